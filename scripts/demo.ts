@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { ClusterHealth } from '../node/src/server/api/health.ts';
 import { ClusterClient } from '../node/src/cli/client.ts';
-import { checkOutputFile, fail, printReport } from '../node/src/cli/output.ts';
+import { checkOutputFiles, fail, printReport } from '../node/src/cli/output.ts';
 import { progressLine } from '../node/src/cli/progress.ts';
 import type { RunProgress } from '../node/src/cluster/coordinator/run-service.ts';
 import { exitCodes } from '../node/src/lib/exit-codes.ts';
@@ -60,7 +60,7 @@ const patienceMs = 10 * 60_000;
 const remarkEveryMs = 10_000;
 
 try {
-  checkOutputFile(options.out);
+  await checkOutputFiles([options.out]);
 } catch (error) {
   fail(error);
 }
@@ -116,7 +116,7 @@ async function demo(): Promise<void> {
 
   const report = await client.get<RunReport>('/result');
   console.log('\n4. Result, merged over all nodes:\n');
-  printReport(report, { json: false, out: options.out });
+  await printReport(report, { out: [options.out], plan: { text } });
   summarize(report, killed);
   if (options.keep) await keepRunning(killed.leader);
 }

@@ -6,7 +6,7 @@ import { exitCodes } from '../lib/exit-codes.ts';
 import type { RunReport } from '../load/results/report.ts';
 import type { ClusterClient } from './client.ts';
 import { addClusterOptions, clientOf, type ClusterOptions } from './connect.ts';
-import { checkOutputFile, printJson, printLine, printReport } from './output.ts';
+import { addOutOption, checkOutputFiles, printJson, printLine, printReport } from './output.ts';
 import { describeProgress } from './progress.ts';
 import { type Accepted, missingNodesText, submit } from './submit.ts';
 import { addUrlOptions } from './url-plan.ts';
@@ -23,13 +23,12 @@ export function addClusterCommands(program: Command): void {
     .option('--wait', 'show the progress of the run, then print its result')
     .option('--idempotency-key <key>', 'submitting a plan twice with the same key starts only one run')
     .option('--quiet', 'show no progress')
-    .option('--out <file>', 'with --wait: write the result to this file as JSON')
     .addHelpText(
       'after',
       '\nExample:\n  tutti submit examples/checkout.yaml --wait --node http://127.0.0.1:8081,http://127.0.0.1:8082\n',
     )
     .action(submit);
-  addUrlOptions(submitCommand);
+  addUrlOptions(addOutOption(submitCommand, 'with --wait: '));
   command('reload', 'Read the plan from its source (CLUSTER_CONFIG_SOURCE) now, and run it if it is new.')
     .addHelpText(
       'after',
@@ -38,9 +37,7 @@ export function addClusterCommands(program: Command): void {
     )
     .action(reload);
   command('status', 'Show the state of the cluster and its current run.').action(status);
-  command('result', 'Print the merged result of the current run, or of the last one.')
-    .option('--out <file>', 'write the result to this file as JSON')
-    .action(result);
+  addOutOption(command('result', 'Print the merged result of the current run, or of the last one.')).action(result);
   command('stop', 'Stop the current run gracefully.')
     .option('--tenant <tenant>', 'stop the run only if it belongs to this tenant')
     .action(stop);
@@ -105,9 +102,9 @@ async function reload(options: ClusterOptions): Promise<void> {
 }
 
 async function result(options: ClusterOptions): Promise<void> {
-  checkOutputFile(options.out);
-  const report = await clientOf(options).get<RunReport>('/result');
-  printReport(report, { json: options.json ?? false, out: options.out ?? null });
+  await checkOutputFiles(options.out);
+  const client = clientOf(options);
+  await printReport(await client.get<RunReport>('/result'), { ...options, plan: { client } });
 }
 
 async function stop(options: ClusterOptions & { readonly tenant?: string }): Promise<void> {

@@ -13,7 +13,7 @@ export interface ClusterOptions {
   readonly patience: string;
   readonly json?: true;
   readonly quiet?: true;
-  readonly out?: string;
+  readonly out?: readonly string[];
 }
 
 /** Adds the options of every command that talks to the nodes of a cluster. */

@@ -1,10 +1,12 @@
 import { closeSync, existsSync, openSync, readFileSync, statSync, unlinkSync, writeFileSync } from 'node:fs';
+import { type Command, InvalidArgumentError } from 'commander';
 import { type ErrorCode, TuttiError } from '../lib/errors.ts';
 import { visibleJson } from '../lib/escape/json.ts';
 import { visibleLines, visibleText } from '../lib/escape/terminal.ts';
 import { type ExitCode, exitCodes } from '../lib/exit-codes.ts';
 import type { RunReport } from '../load/results/report.ts';
 import { renderReport } from '../load/results/text/render-report.ts';
+import type { ClusterClient } from './client.ts';
 
 const exitCodeOfError: Partial<Record<ErrorCode, ExitCode>> = {
   PLAN_INVALID: exitCodes.invalidInput,
@@ -62,12 +64,25 @@ const standardStreams: Readonly<Record<string, NodeJS.WriteStream>> = {
   '/dev/stderr': process.stderr,
 };
 
+/** Adds `--out`, which may be repeated. */
+export function addOutOption(command: Command, when = ''): Command {
+  return command.option('--out <file>', `${when}write the result to this file as JSON`, (file, earlier?: string[]) => {
+    if (file === '') throw new InvalidArgumentError('expected a file name');
+    return [...(earlier ?? []), file];
+  });
+}
+
 /**
  * Throws SETTINGS_INVALID if the result cannot be written to the file, or would replace anything but an earlier result.
  * Call this before any load is sent. It leaves no new file behind.
  */
-export function checkOutputFile(file: string | undefined): void {
-  if (file === undefined || file in standardStreams) return;
+export function checkOutputFiles(files: readonly string[] = []): Promise<void> {
+  files.forEach(checkOutputFile);
+  return Promise.resolve();
+}
+
+function checkOutputFile(file: string): void {
+  if (file in standardStreams) return;
   try {
     const wasThere = existsSync(file);
     if (wasThere && !isDevice(file) && !isReplaceable(file)) {
@@ -102,20 +117,31 @@ function isReplaceable(file: string): boolean {
  * Prints the report, then writes it to the file. Throws OUTPUT_FAILED if the file cannot be written; the user has
  * already seen the report by then.
  */
-export function printReport(report: RunReport, options: { readonly json: boolean; readonly out: string | null }): void {
+export function printReport(report: RunReport, options: ReportOptions): Promise<void> {
   if (options.json) printJson(report, true);
   else console.log(renderReport(report, { color: wantsColor(process.stdout), width: process.stdout.columns || 100 }));
-  if (options.out === null) return;
+  for (const file of options.out ?? []) writeReport(report, file);
+  return Promise.resolve();
+}
+
+export interface ReportOptions {
+  readonly json?: boolean;
+  readonly out?: readonly string[];
+  /** The text of the plan with its secrets, or the cluster that has it. */
+  readonly plan?: { readonly text: string } | { readonly client: ClusterClient };
+}
+
+function writeReport(report: RunReport, file: string): void {
   const text = `${jsonText(report, true)}\n`;
   try {
     // Opening /dev/stdout would truncate the file that a shell has redirected it to.
-    const stream = standardStreams[options.out];
-    if (stream === undefined) writeFileSync(options.out, text, { flag: isDevice(options.out) ? 'a' : 'w' });
+    const stream = standardStreams[file];
+    if (stream === undefined) writeFileSync(file, text, { flag: isDevice(file) ? 'a' : 'w' });
     else stream.write(text);
   } catch (error) {
-    throw new TuttiError('OUTPUT_FAILED', cannotWrite(options.out, error), { cause: error });
+    throw new TuttiError('OUTPUT_FAILED', cannotWrite(file, error), { cause: error });
   }
-  printNote(`result written to ${options.out}`);
+  printNote(`result written to ${file}`);
 }
 
 function cannotWrite(file: string, error: unknown): string {

@@ -1,10 +1,10 @@
-import { type Command, InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
 import { TuttiError } from '../lib/errors.ts';
 import { exitCodes } from '../lib/exit-codes.ts';
 import { onStopRequest } from '../lib/stop-requests.ts';
 import { exitCodeOf } from '../load/results/verdict.ts';
 import { readSettings } from '../settings/read.ts';
-import { checkOutputFile, printReport } from './output.ts';
+import { addOutOption, checkOutputFiles, printReport } from './output.ts';
 import { loadPlanOrUrl } from './plan-file.ts';
 import { progressLine } from './progress.ts';
 import { addUrlOptions, type UrlOptions } from './url-plan.ts';
@@ -15,7 +15,7 @@ interface RunOptions extends UrlOptions {
   readonly metricsAddr?: string;
   readonly json?: true;
   readonly quiet?: true;
-  readonly out?: string;
+  readonly out?: readonly string[];
 }
 
 /**
@@ -33,16 +33,12 @@ export function addRunCommands(program: Command): void {
     )
     .option('--json', 'print the result as JSON')
     .option('--quiet', 'show no progress')
-    .option('--out <file>', 'write the result to this file as JSON', (value) => {
-      if (value === '') throw new InvalidArgumentError('expected a file name');
-      return value;
-    })
     .addHelpText(
       'after',
       '\nExamples:\n  tutti run examples/minimal.yaml\n  tutti run http://127.0.0.1:18080/health --rate 50 --duration 1m\n  tutti run plan.yaml --json --quiet > result.json\n',
     )
     .action(run);
-  addUrlOptions(runCommand);
+  addUrlOptions(addOutOption(runCommand));
   program
     .command('validate <plan>')
     .description('Check a plan without running it, and say what it will do.')
@@ -65,7 +61,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
   const { secretReader } = await import('../load/run/read-secrets.ts');
   const readSecrets = secretReader({ settings, environment: process.env, machine: () => 'this machine' });
   await readSecrets(plan);
-  checkOutputFile(options.out);
+  await checkOutputFiles(options.out);
   const { runStandalone } = await import('../load/run/standalone.ts');
   const { createLog } = await import('../lib/logger.ts');
   const line = progressLine(options);
@@ -90,6 +86,6 @@ async function run(file: string, options: RunOptions): Promise<void> {
     log: createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) }),
   });
   line.end();
-  printReport(report, { json: options.json ?? false, out: options.out ?? null });
+  await printReport(report, { ...options, plan: { text } });
   process.exitCode = exitCodeOf(report);
 }

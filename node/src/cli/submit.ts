@@ -10,7 +10,7 @@ import type { RunReport } from '../load/results/report.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';
 import { announceLeaderChanges } from './leader-changes.ts';
-import { checkOutputFile, printJson, printLine, printNote, printReport } from './output.ts';
+import { checkOutputFiles, printJson, printLine, printNote, printReport } from './output.ts';
 import { loadPlanOrUrl, type LoadedPlan } from './plan-file.ts';
 import { type ProgressLine, progressLine } from './progress.ts';
 import type { UrlOptions } from './url-plan.ts';
@@ -28,7 +28,7 @@ export async function submit(
   if (options.out !== undefined && options.wait !== true)
     throw new TuttiError('SETTINGS_INVALID', '--out needs --wait, because there is no result before the run has ended');
   const loaded = await loadPlanOrUrl(file, options);
-  checkOutputFile(options.out);
+  await checkOutputFiles(options.out);
   const client = clientOf(options);
   const accepted = await send(client, loaded, options.idempotencyKey ?? randomUUID());
   if (accepted.missing.length > 0) printNote(missingNodesText(accepted.missing));
@@ -45,7 +45,7 @@ export async function submit(
   };
   onStopRequest({ stop });
   const report = await follow(client, accepted.run_id, progressLine(options));
-  printReport(report, { json: options.json ?? false, out: options.out ?? null });
+  await printReport(report, { ...options, plan: { text: loaded.text } });
   process.exitCode = exitCodeOf(report);
 }
 

@@ -1,4 +1,4 @@
-import { checkOutputFile, printReport } from '../../../../node/src/cli/output.ts';
+import { checkOutputFiles, printReport } from '../../../../node/src/cli/output.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
 import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
@@ -21,7 +21,8 @@ export const result: CloudCommand = {
   examples: ['scripts/cloud result', 'scripts/cloud result --wait --json > result.json', 'scripts/cloud result --list'],
   async run(context, _args, options) {
     const timeoutMs = numberOf(options, 'timeout', 1, 30 * 86_400) * 1000;
-    checkOutputFile(textOf(options, 'out') ?? undefined);
+    const out = [textOf(options, 'out') ?? []].flat();
+    await checkOutputFiles(out);
     const outputs = await deployedStack(context);
     const { printer, storage } = context;
     const bucket = bucketOf(outputs.results);
@@ -35,7 +36,7 @@ export const result: CloudCommand = {
         ? await awaitResult(context, { bucket, submission: await currentSubmission(context, outputs), timeoutMs })
         : await stored(context, bucket, textOf(options, 'run'));
     printer.progress(`gs://${bucket}/${found.name}`);
-    printReport(found.report, { json: printer.json, out: textOf(options, 'out') });
+    await printReport(found.report, { json: printer.json, out });
     return exitCodeOf(found.report);
   },
 };

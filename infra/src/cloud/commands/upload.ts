@@ -1,4 +1,4 @@
-import { checkOutputFile, printReport } from '../../../../node/src/cli/output.ts';
+import { checkOutputFiles, printReport } from '../../../../node/src/cli/output.ts';
 import { loadPlan } from '../../../../node/src/cli/plan-file.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
@@ -29,7 +29,8 @@ export const upload: CloudCommand = {
   async run(context, [file = ''], options) {
     const aroundMs = numberOf(options, 'timeout', 1, 30 * 86_400) * 1000;
     const { plan, text } = await loadPlan(file);
-    checkOutputFile(textOf(options, 'out') ?? undefined);
+    const out = [textOf(options, 'out') ?? []].flat();
+    await checkOutputFiles(out);
     const outputs = await deployedStack(context);
     const { bucket, object } = objectOf(outputs.plan);
     context.printer.progress(describeEgress(egressOf(plan)));
@@ -48,7 +49,7 @@ export const upload: CloudCommand = {
     );
     const timeoutMs = plan.durationMs + aroundMs;
     const { report } = await awaitResult(context, { bucket: bucketOf(outputs.results), submission, timeoutMs });
-    printReport(report, { json: context.printer.json, out: textOf(options, 'out') });
+    await printReport(report, { json: context.printer.json, out, plan: { text } });
     return exitCodeOf(report);
   },
 };

@@ -51,10 +51,12 @@ export interface RunReport {
     readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;
     /** Why one of the requests failed, such as an untrusted certificate. Omitted if there is nothing to say. */
     readonly errorReasons?: Readonly<Partial<Record<ErrorCategory, string>>>;
+    /** How the response times of the whole run are distributed. Reports of older nodes lack it. */
+    readonly histogram?: Bins;
   };
   readonly scenarios: readonly ScenarioReport[];
   /** The same measurements by region. A single element if all nodes share a region. */
-  readonly regions: readonly { readonly region: string; readonly scenarios: readonly ScenarioReport[] }[];
+  readonly regions: readonly RegionReport[];
   readonly books: IterationReport;
   readonly nodes: readonly NodeReport[];
   /**
@@ -78,6 +80,64 @@ export interface RunReport {
   }[];
   readonly firedPerSecond: readonly number[];
   readonly endedPerSecond: readonly number[];
+  /** The run over time. Reports of older nodes lack it. */
+  readonly timeline?: readonly RunPeriod[];
+  /** What happened to the run, in the order of time. Reports of older nodes lack it. */
+  readonly events?: readonly RunEvent[];
+}
+
+export interface RegionReport {
+  readonly region: string;
+  readonly scenarios: readonly ScenarioReport[];
+  /** The requests of all steps. Reports of older nodes lack it. */
+  readonly totals?: { readonly requests: number; readonly failedRequests: number; readonly response: Percentiles };
+  /** The region over time. Omitted if it is the only one: the timeline of the run is the same. */
+  readonly timeline?: readonly Period[];
+}
+
+/**
+ * The requests that ended in a period of run time. A timeline has a period for each of the latest seconds, and longer
+ * ones before them, so divide counts by the length of their period. It leaves out periods that no node measured.
+ */
+export interface Period {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly requests: number;
+  readonly failed: number;
+  readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;
+  /** The requests that were waiting for a response at the end of a second, averaged over the period. */
+  readonly waiting: number;
+  /** From a merged histogram. The percentiles are exact to 2.5 %, the rest is exact. */
+  readonly response: Omit<Percentiles, 'p999'>;
+}
+
+/** A period of the whole run, with its iterations. */
+export interface RunPeriod extends Period {
+  readonly started: number;
+  /** Not started, because the maximum number of iterations was already in flight. */
+  readonly dropped: number;
+  /** The iterations in flight at the end of a second, averaged over the period. This includes think time. */
+  readonly inFlight: number;
+  readonly histogram: Bins;
+}
+
+/**
+ * Response times in bins of equal width on a logarithmic scale. `counts[i]` belongs to the bin `first + i`, and bin `n`
+ * holds the times from 2^(n / 4) to 2^((n + 1) / 4) microseconds (`binStartMs`).
+ */
+export interface Bins {
+  readonly first: number;
+  readonly counts: readonly number[];
+}
+
+/** Returns the shortest response time of a bin, which is also where the bin before it ends. */
+export const binStartMs = (bin: number): number => 2 ** (bin / 4) / 1_000;
+
+export interface RunEvent {
+  readonly atMs: number;
+  readonly kind: 'nodeLost' | 'nodeJoined' | 'leaderElected' | 'noMajority' | 'loadChanged' | 'stopped';
+  /** A sentence without a full stop, such as "the load changed: 50/s to 80/s". */
+  readonly text: string;
 }
 
 /** A condition of the plan on the merged result. */
@@ -167,6 +227,11 @@ export interface StepReport {
   readonly response: Percentiles;
   readonly service: Percentiles;
   readonly lateness: Percentiles;
+  /**
+   * The step over time. Omitted if the plan has no other step, since the timeline of the run is the same then, and for
+   * the steps of a region.
+   */
+  readonly timeline?: readonly Period[];
 }
 
 export interface AssertionFailure {
