@@ -1,5 +1,5 @@
-import type { RunProgress } from '../cluster/coordinator/run-service.ts';
 import { visibleText } from '../lib/escape/terminal.ts';
+import type { LiveRun, RunProgress } from '../load/results/progress.ts';
 import { wantsColor } from './output.ts';
 
 /**
@@ -7,7 +7,7 @@ import { wantsColor } from './output.ts';
  * `quiet`, it shows nothing. `say` prints a message above the progress. With `json`, only these messages appear.
  */
 export interface ProgressLine {
-  show(progress: RunProgress): void;
+  show(progress: RunProgress, live?: () => LiveRun | null): void;
   say(sentence: string): void;
   end(): void;
 }

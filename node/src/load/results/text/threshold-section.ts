@@ -25,11 +25,12 @@ export function thresholds({ thresholds: all = [] }: RunReport, colors: Colors, 
   return [colors.bold('thresholds'), ...lines];
 }
 
-function outcomeOf({ passed }: ThresholdReport): string {
+export function outcomeOf({ passed }: ThresholdReport): string {
   return passed === null ? 'not judged' : passed ? 'passed' : 'FAILED';
 }
 
-function describeActual({ actual, passed, unit }: ThresholdReport): string {
+/** Returns the measured value of a threshold with its unit. */
+export function describeActual({ actual, passed, unit }: ThresholdReport): string {
   if (actual === null) return passed === null ? '-' : 'nothing measured';
   switch (unit) {
     case 'ms':

@@ -1,0 +1,67 @@
+import type { RunReport, Verdict } from '../report.ts';
+import { formatRunTime } from './format.ts';
+import { totalFailure } from './measurement-sections.ts';
+import { thresholdFailure } from './threshold-section.ts';
+
+/** The verdict of a run in words. The texts contain names from the plan, so the caller escapes them for its medium. */
+export interface VerdictText {
+  /** In capitals, such as "VALID" or "DEGRADED, AND STOPPED at 5.4 s of 20.0 s". */
+  readonly title: string;
+  /** What the title means, such as "the load was sent as planned, and all measurements arrived". */
+  readonly meaning: string;
+  /** The title and its meaning as one sentence, without a full stop. */
+  readonly sentence: string;
+  /** How far the measurements can be trusted. This says nothing about `failures`. */
+  readonly tone: 'good' | 'warning' | 'bad';
+  readonly reasons: readonly string[];
+  /** What went wrong with the target, such as "1 OF 2 THRESHOLDS FAILED". A valid run may have failures. */
+  readonly failures: readonly string[];
+}
+
+/** Puts the verdict of a report into the words that the terminal, the page and the report files share. */
+export function verdictText(report: RunReport): VerdictText {
+  const { kind, reasons } = report.verdict;
+  const [title, meaning] = wordsOf(report);
+  return {
+    title,
+    meaning,
+    sentence: `${title}: ${meaning}`,
+    tone: tones[kind],
+    reasons,
+    failures:
+      kind === 'aborted' ? [] : [totalFailure(report), thresholdFailure(report)].filter((each) => each !== null),
+  };
+}
+
+/** Returns how long the run took, such as "20.0 s", or "5.4 s of 20.0 s" if it has not reached its planned end. */
+export function runTimeText({ durationMs, plannedDurationMs }: RunReport['run']): string {
+  const reached = formatRunTime(durationMs);
+  return durationMs >= plannedDurationMs ? reached : `${reached} of ${formatRunTime(plannedDurationMs)}`;
+}
+
+function wordsOf({ run, verdict: { kind } }: RunReport): readonly [title: string, meaning: string] {
+  if (kind === 'aborted') return ['ABORTED before the start', meanings.aborted];
+  const word = kind === 'running' ? 'VALID' : kind.toUpperCase();
+  // While the run is in progress, the verdict can still change.
+  if (run.ended === null) return [`${word} SO FAR`, meanings[kind]];
+  if (run.ended !== 'stopped' || run.durationMs >= run.plannedDurationMs) return [word, meanings[kind]];
+  // If a run was stopped early, the verdict covers only the time up to the stop.
+  if (kind === 'valid') return [`VALID UNTIL IT WAS STOPPED at ${runTimeText(run)}`, `until then, ${meanings.valid}`];
+  return [`${word}, AND STOPPED at ${runTimeText(run)}`, meanings[kind]];
+}
+
+const meanings = {
+  valid: 'the load was sent as planned, and all measurements arrived',
+  running: 'nothing has gone wrong yet',
+  'generator-limited': 'the generators could not send the load as planned',
+  degraded: 'part of the load or of the measurements is missing',
+  aborted: 'no load was sent',
+} as const satisfies Record<Verdict['kind'], string>;
+
+const tones = {
+  valid: 'good',
+  running: 'good',
+  'generator-limited': 'warning',
+  degraded: 'bad',
+  aborted: 'bad',
+} as const satisfies Record<Verdict['kind'], VerdictText['tone']>;
