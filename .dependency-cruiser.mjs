@@ -49,7 +49,7 @@ export default {
     only('consensus', 'lib/'),
     only('load/plan', 'lib/'),
     only('load/results', 'load/plan/', 'lib/'),
-    only('load/generator/schedule', 'load/plan/plan', 'lib/'),
+    only('load/generator/schedule', 'load/plan/plan', 'load/plan/limits', 'load/plan/describe-load', 'lib/'),
     only('load/generator', 'load/plan/', 'load/results/', 'lib/'),
     only('load', 'settings/', 'lib/'),
     only('cluster/state', 'load/plan/', 'load/results/', 'load/generator/schedule/', 'lib/'),

@@ -7,6 +7,7 @@ import type { Consensus } from '../consensus/member/consensus.ts';
 import { Coordinator } from './coordinator/coordinator.ts';
 import type { LeaderContext } from './coordinator/context.ts';
 import { createLeaderCalls, type LeaderCalls } from './coordinator/leader-calls.ts';
+import { liveRunOf } from './coordinator/leader-runs.ts';
 import { createRunService } from './coordinator/create-run-service.ts';
 import type { RunService } from './coordinator/run-service.ts';
 import { maxPrepareAttempts } from './coordinator/timings.ts';
@@ -114,7 +115,11 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
   });
   const leading = (): LeaderContext | null => coordinator.leading;
   const calls = createLeaderCalls({ consensus, leading, clock });
-  const runs = createRunService({ calls, leaderId: () => consensus.status().leaderId, runMs, checkPlan, newRunId });
+  const runs = createRunService({
+    ...{ calls, runMs, checkPlan, newRunId },
+    leaderId: () => consensus.status().leaderId,
+    live: () => liveRunOf({ state, presence: coordinator.presence, runMs }),
+  });
   return {
     runs,
     calls,

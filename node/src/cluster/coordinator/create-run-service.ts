@@ -3,7 +3,14 @@ import type { CheckPlan } from '../../load/check/check-plan.ts';
 import { isStoppable } from '../../load/results/progress.ts';
 import type { RunReport } from '../../load/results/report.ts';
 import type { LeaderCall, LeaderCalls } from './leader-calls.ts';
-import { progressOf, reportOf, stopAsLeader, submitAsLeader, type PlanSubmission } from './leader-runs.ts';
+import {
+  adjustLoadAsLeader,
+  progressOf,
+  reportOf,
+  stopAsLeader,
+  submitAsLeader,
+  type PlanSubmission,
+} from './leader-runs.ts';
 import type { RunProgress, RunService, StopRequest, Submitted } from './run-service.ts';
 
 export interface RunServiceOptions {
@@ -13,10 +20,12 @@ export interface RunServiceOptions {
   readonly checkPlan: CheckPlan;
   /** Returns a new run id that is never used again. */
   readonly newRunId: () => string;
+  readonly live: RunService['live'];
 }
 
 /** Creates the run service of a node. Requests are idempotent: a submission has an id, and a stop names its run. */
-export function createRunService({ calls, leaderId, runMs, checkPlan, newRunId }: RunServiceOptions): RunService {
+export function createRunService(options: RunServiceOptions): RunService {
+  const { calls, leaderId, runMs, checkPlan, newRunId, live } = options;
   // The node that receives the plan chooses the run id, not the leader. After a retry, a new leader then recognizes the
   // run of this request.
   const submit: LeaderCall<PlanSubmission & { readonly runId: string }, Submitted> = {
@@ -32,6 +41,8 @@ export function createRunService({ calls, leaderId, runMs, checkPlan, newRunId }
     local: (leader) => progressOf(leader, runMs),
   };
   const report: LeaderCall<object, RunReport> = { method: 'run.report', local: reportOf };
+  const adjust = { method: 'run.changeLoad', local: adjustLoadAsLeader };
+  calls.register(adjust);
   calls.register(submit);
   calls.register(stop);
   calls.register(progress);
@@ -53,6 +64,18 @@ export function createRunService({ calls, leaderId, runMs, checkPlan, newRunId }
         throw asVersionMismatch(TuttiError.from(thrown), leaderId());
       });
     },
+    async validate({ planText, fileName, files }) {
+      await checkPlan(planText, fileName, files);
+    },
+    async changeLoad(request, signal) {
+      await calls.call(adjust, { ...request, submissionId: `load:${newRunId()}` }, signal).catch((thrown: unknown) => {
+        // The leader does not know the method.
+        if (TuttiError.from(thrown).code !== 'NOT_SET_UP') throw thrown;
+        const message = `the leader, node ${leaderId() ?? 'unknown'}, cannot change the load on request: upgrade it`;
+        throw new TuttiError('UPGRADE_NEEDED', message, { cause: thrown });
+      });
+    },
+    live,
     stop: async ({ tenant, runId }: StopRequest, signal) =>
       calls.call(stop, { tenant, runId: runId ?? (await currentRunId(signal)) }, signal),
     progress: () => calls.call(progress, {}),

@@ -2,13 +2,16 @@ import type { CommandResult } from '../state/commands.ts';
 import type { ClusterState, Run } from '../state/state.ts';
 import { standbyOf } from '../state/standby.ts';
 import { isOver } from '../state/reducer/transitions.ts';
-import { differInLoadAlone } from '../state/reducer/load-change.ts';
-import { countedSeconds, reportInput, runProgress } from '../state/views.ts';
+import { mayChangeLoad } from '../state/reducer/horizon.ts';
+import { currentTerms, differInLoadAlone } from '../state/reducer/load-change.ts';
+import { countedSeconds, liveRun, reportInput, runProgress } from '../state/views.ts';
 import { termsOf } from '../../load/generator/schedule/load-changes.ts';
+import { changedTerms, type LoadChange } from '../../load/generator/schedule/requested-change.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { planHash } from '../../load/check/plan-hash.ts';
 import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
 import { buildReport } from '../../load/results/build-report.ts';
+import type { LiveRun } from '../../load/results/progress.ts';
 import type { RunReport } from '../../load/results/report.ts';
 import type { LeaderContext } from './context.ts';
 import { stopRun } from './controllers/finish.ts';
@@ -69,12 +72,7 @@ export async function changeLoadAsLeader(
   const plan = await context.checkPlan(planText, fileName, files);
   return context.exclusively(async () => {
     const { run } = context.state();
-    if (run === null || isOver(run.phase) || run.phase.name === 'draining') return null;
-    if (!differInLoadAlone(run.plan, plan)) return null;
-    if (run.phase.name === 'preparing' || run.phase.name === 'ready') {
-      throw new TuttiError('BUSY', `run ${run.id} is ${run.phase.name}: its load can change once it has begun`);
-    }
-    if (run.horizonMs >= run.plan.durationMs) return null;
+    if (run === null || !differInLoadAlone(run.plan, plan) || !takesNewLoad(run)) return null;
     const result = await context.propose({
       kind: 'changeLoad',
       runId: run.id,
@@ -85,6 +83,33 @@ export async function changeLoadAsLeader(
     });
     return { runId: runIdOrThrow(result) };
   });
+}
+
+/** Applies a change that a user asks for. See `RunService.changeLoad`; rejects with BUSY before the run has begun. */
+export function adjustLoadAsLeader(
+  context: LeaderContext,
+  {
+    runId,
+    change,
+    submissionId,
+  }: { readonly runId: string; readonly change: LoadChange; readonly submissionId: string },
+): Promise<{ readonly runId: string }> {
+  return context.exclusively(async () => {
+    const { run, submissions } = context.state();
+    if (submissions.some((each) => each.submissionId === submissionId)) return { runId };
+    if (run?.id !== runId || !takesNewLoad(run))
+      throw new TuttiError('RUN_NOT_FOUND', `${runId} is not in progress, or is about to end`);
+    const terms = changedTerms(currentTerms(run), change);
+    const submission = { submissionId, source: null, planHash: planHash(JSON.stringify(terms)) };
+    return { runId: runIdOrThrow(await context.propose({ kind: 'changeLoad', runId, ...submission, terms })) };
+  });
+}
+
+/** Returns false if the run has ended or is about to. Throws BUSY until its start is scheduled. */
+function takesNewLoad(run: Run): boolean {
+  if (run.phase.name === 'preparing' || run.phase.name === 'ready')
+    throw new TuttiError('BUSY', `run ${run.id} is ${run.phase.name}: its load can change once it has begun`);
+  return mayChangeLoad(run) && run.horizonMs < run.plan.durationMs;
 }
 
 /** Returns whether the submission may start a run. If not, there is no need to wait for missing members. */
@@ -134,9 +159,17 @@ function abortUnlessScheduled(context: LeaderContext, runId: string): Promise<bo
 /** Returns the progress of the current run, or of the last one. Throws RUN_NOT_FOUND if there has been no run. */
 export function progressOf(context: LeaderContext, runMs: (runId: string) => number | null): RunProgress {
   const run = currentRun(context.state());
-  if (run.phase.name === 'finished') return runProgress(run, Infinity);
-  const countedMs = countedSeconds(run) * 1_000;
-  return runProgress(run, Math.max(0, runMs(run.id) ?? countedMs), isConnected(context));
+  return runProgress(run, elapsedMs(run, runMs), isConnected(context));
+}
+
+/** Like `progressOf`, with what the page draws. Every node can answer this, since each knows which agents it reaches. */
+export function liveRunOf(node: Pick<LeaderContext, 'state' | 'presence' | 'runMs'>): LiveRun | null {
+  const { run } = node.state();
+  return run === null ? null : liveRun(run, elapsedMs(run, node.runMs), isConnected(node));
+}
+
+function elapsedMs(run: Run, runMs: (runId: string) => number | null): number {
+  return run.phase.name === 'finished' ? Infinity : Math.max(0, runMs(run.id) ?? countedSeconds(run) * 1_000);
 }
 
 export function reportOf(context: LeaderContext): RunReport {
@@ -144,7 +177,7 @@ export function reportOf(context: LeaderContext): RunReport {
 }
 
 /** A connection that recovers at once does not count as lost, just as for the assignment of stripes. */
-function isConnected({ presence }: LeaderContext): (key: string) => boolean {
+function isConnected({ presence }: Pick<LeaderContext, 'presence'>): (key: string) => boolean {
   return (key) => presence.downForMs(key) <= goneAfterMs;
 }
 

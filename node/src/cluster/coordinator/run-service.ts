@@ -1,5 +1,6 @@
 import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
-import type { RunProgress } from '../../load/results/progress.ts';
+import type { LoadChange } from '../../load/generator/schedule/requested-change.ts';
+import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
 import type { RunReport } from '../../load/results/report.ts';
 
 export type { RunProgress } from '../../load/results/progress.ts';
@@ -48,6 +49,13 @@ export interface RunService {
     },
     signal?: AbortSignal,
   ): Promise<Submitted>;
+  /** Checks a plan as `submit` does, without running it. Rejects with PLAN_INVALID. */
+  validate(plan: { readonly planText: string; readonly files?: PlanFiles; readonly fileName?: string }): Promise<void>;
+  /**
+   * Changes the load of the run from its horizon on. The request may be repeated. Rejects with RUN_NOT_FOUND if this run
+   * is not in progress or is about to end, and with PLAN_INVALID if it cannot have this load.
+   */
+  changeLoad(request: { readonly runId: string; readonly change: LoadChange }, signal?: AbortSignal): Promise<void>;
   /**
    * Stops a run gracefully, and resolves once the stop is committed. A request that names a run may be repeated, even
    * after the run has ended. Rejects with RUN_NOT_FOUND if the named run is neither the current nor the last one, or if
@@ -63,4 +71,6 @@ export interface RunService {
    * been no run.
    */
   report(): Promise<RunReport>;
+  /** Returns the current run or the last one as this node has it, without asking the leader. Null if there is none. */
+  live(): LiveRun | null;
 }

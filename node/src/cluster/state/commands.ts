@@ -89,7 +89,7 @@ export type CommandBody =
       readonly kind: 'countIntervals';
       readonly runId: string;
       readonly intervals: readonly CountedInterval[];
-      /** The measurements of these intervals, merged by region. */
+      /** The measurements of these intervals, merged by second and region (reducer/count-seconds.ts). */
       readonly regions: readonly EncodedRegion[];
     }
   | { readonly kind: 'beginDraining'; readonly runId: string; readonly stop: DrainOrder }

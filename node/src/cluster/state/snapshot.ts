@@ -3,16 +3,18 @@ import { decodeMeasurements, encodeMeasurements } from '../../load/results/encod
 import { Histogram } from '../../load/results/histogram.ts';
 import type { EncodedStep, StepMeasurements } from '../../load/results/measurements.ts';
 import { decodeSample, encodeSample } from '../../load/results/thresholds/sample.ts';
+import { emptyTimeline } from '../../load/results/timeline/timeline.ts';
 import type { EncodedRegion } from './commands.ts';
 import { checkReadable, firstFormat } from './formats.ts';
 import { jsonPieces } from './json-pieces.ts';
 import type { ClusterState, Run } from './state.ts';
 
-type EncodedRun = Omit<Run, 'regions' | 'secondsPerStep'> & {
-  /** Omitted if it is 1, as in the first release, so that all members write the same bytes. */
-  readonly secondsPerStep?: number;
-  readonly regions: readonly EncodedRegion[];
-};
+type EncodedRun = Omit<Run, 'regions' | 'secondsPerStep' | 'timeline' | 'elections'> &
+  Partial<Pick<Run, 'timeline' | 'elections'>> & {
+    /** Omitted if it is 1, as in the first release, so that all members write the same bytes. */
+    readonly secondsPerStep?: number;
+    readonly regions: readonly EncodedRegion[];
+  };
 
 const noDurations = new Histogram();
 
@@ -45,9 +47,11 @@ export function snapshotPieces(state: ClusterState): Iterable<Uint8Array> {
 }
 
 /** The measurements are encoded one step at a time, since those of a large plan take tens of milliseconds. */
-function encodeRun({ secondsPerStep, regions, ...run }: Run): object {
+function encodeRun({ secondsPerStep, regions, timeline, elections, ...run }: Run): object {
   return {
     ...run,
+    ...(timeline.run.length > 0 && { timeline }),
+    ...(elections.length > 0 && { elections }),
     ...(secondsPerStep === 1 ? {} : { secondsPerStep }),
     regions: regions.map(({ region, measurements, windows }) => ({
       region,
@@ -84,5 +88,5 @@ export function decodeSnapshot(bytes: Uint8Array): ClusterState {
     measurements: decodeMeasurements(measurements),
     ...(windows && { windows: windows.map(decodeSample) }),
   }));
-  return { ...common, run: { secondsPerStep: 1, ...run, regions } };
+  return { ...common, run: { secondsPerStep: 1, timeline: emptyTimeline, elections: [], ...run, regions } };
 }

@@ -2,6 +2,7 @@ import type { StripeTable } from '../../load/generator/schedule/types.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import type { IterationCounts } from '../../load/results/measurements.ts';
 import type { MeasuredRegion } from '../../load/results/thresholds/windows.ts';
+import type { Timeline } from '../../load/results/timeline/timeline.ts';
 
 /** One process of a node. A node that restarts becomes a new agent with a new session (ADR 2). */
 export interface AgentRef {
@@ -131,6 +132,13 @@ export interface Run {
   /** How many iterations started and ended in each step of the run, on all nodes together. */
   readonly firedPerSecond: readonly number[];
   readonly endedPerSecond: readonly number[];
+  /**
+   * The measurements over time. Like `elections`, each replica derives it from commands that every version can read, so
+   * it needs no format. A replica of version 0.1.0 does not keep it, and its snapshots leave a gap.
+   */
+  readonly timeline: Timeline;
+  /** The leaders after the one that started the run, with the run time at which each first acted. */
+  readonly elections: readonly { readonly term: number; readonly atMs: number }[];
   /** Present once the standby load after the run has been stopped. */
   readonly hasStandbyEnded?: true;
 }

@@ -1,11 +1,15 @@
 import { arrivalsBefore } from '../../load/generator/schedule/arrivals.ts';
-import { meanUsers } from '../../load/generator/schedule/load-changes.ts';
+import { loadChangesIn, meanUsers } from '../../load/generator/schedule/load-changes.ts';
 import { describeLoad } from '../../load/plan/describe-load.ts';
 import type { ReportInput, ReportNode } from '../../load/results/build-report.ts';
 import { zeroCounts } from '../../load/results/measurements.ts';
 import { Histogram } from '../../load/results/histogram.ts';
 import { addCounts, createMeasurements } from '../../load/results/merge.ts';
-import type { RunProgress } from '../../load/results/progress.ts';
+import { buildLiveRun } from '../../load/results/live-run.ts';
+import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
+import { recentFigures } from '../../load/results/timeline/periods.ts';
+import { eventsOf } from './events.ts';
+import { currentTerms } from './reducer/load-change.ts';
 import { neverBegan, plannedArrivals, plannedEndMs } from './reducer/settle.ts';
 import { isOver } from './reducer/transitions.ts';
 import { assignedNow, byAgent, isReady } from './by-agent.ts';
@@ -50,10 +54,30 @@ export function reportInput(run: Run, isConnected: IsConnected = everyone): Repo
     missing: run.missing,
     withoutMajority: standstills(run),
     stripeChanges: run.changes,
-    loadChanges: loadChanges(run),
+    loadChanges: loadChangesIn(run.tables),
     firedPerSecond: perSecond(run, run.firedPerSecond),
     endedPerSecond: perSecond(run, run.endedPerSecond),
+    timeline: run.timeline,
+    reportedSeconds: reportedSeconds(run, isConnected),
+    events: eventsOf(run),
   };
+}
+
+/** Returns what the page and the terminal draw. The parameters are those of `runProgress`. */
+export function liveRun(run: Run, elapsedMs: number, isConnected: IsConnected): LiveRun {
+  return buildLiveRun(reportInput(run, isConnected), runProgress(run, elapsedMs, isConnected), currentTerms(run));
+}
+
+/** Returns how many seconds have been reported by every agent that sends load and can still report. */
+function reportedSeconds(run: Run, isConnected: IsConnected): number {
+  const agents = byAgent(run.agents);
+  const awaited = firingAgents(run, isConnected).flatMap((key) => {
+    const progress = agents.get(key);
+    // An agent that joins begins with the second in which it gets its stripe.
+    if (progress === undefined) return Math.floor(run.tables.find(({ slots }) => slots.includes(key))!.fromMs / 1_000);
+    return progress.final ? [] : progress.lastInterval + 1;
+  });
+  return Math.min(countedSeconds(run), ...awaited);
 }
 
 /**
@@ -65,14 +89,6 @@ export function regionsFromStart({ expected, plan, regions }: Run): ReportInput[
   const missing = new Set(expected.map(({ region }) => region).filter((region) => !measured.has(region)));
   if (missing.size === 0) return regions;
   return [...regions, ...[...missing].map((region) => ({ region, measurements: createMeasurements(plan) }))];
-}
-
-function loadChanges({ tables }: Run): ReportInput['loadChanges'] {
-  return tables.flatMap(({ fromMs, terms }) => {
-    if (terms === undefined) return [];
-    const { ratePerSecond, workers, durationMs } = terms;
-    return [{ fromMs, ratePerSecond, workers, durationMs }];
-  });
 }
 
 function standstills({ plan: { load }, standstills: all }: Run): ReportInput['withoutMajority'] {
@@ -168,6 +184,7 @@ export function runProgress(run: Run, elapsedMs: number, isConnected: IsConnecte
   const nodesFiring = firingAgents(run, isOver(run.phase) ? everyone : isConnected).length;
   const standby = standbyOf(run);
   const isSilent = run.phase.name === 'running' && nodesFiring === 0;
+  const recent = isOver(run.phase) ? null : recentFigures(run.timeline.run, reportedSeconds(run, isConnected));
   const withinMs = Math.min(durationMs, Math.max(0, elapsedMs));
   return {
     runId: run.id,
@@ -188,7 +205,20 @@ export function runProgress(run: Run, elapsedMs: number, isConnected: IsConnecte
     responseMsP50: quantileMs(0.5),
     responseMsP99: quantileMs(0.99),
     nodes: progressNodes(run),
+    ...(recent && { recent }),
+    ...drainingOf(run, elapsedMs),
   };
+}
+
+function drainingOf(run: Run, elapsedMs: number): Pick<RunProgress, 'draining'> {
+  if (run.phase.name !== 'draining') return {};
+  const awaited = run.acknowledgements
+    .map(({ agent }) => agent)
+    .filter(
+      (agent) => assignedNow(run).has(agentKey(agent)) && byAgent(run.agents).get(agentKey(agent))?.final !== true,
+    );
+  const remainingMs = Math.max(0, run.phase.stop.deadlineMs - elapsedMs);
+  return { draining: { remainingMs, nodes: awaited.map(({ node }) => node).sort() } };
 }
 
 function firingAgents(run: Run, isConnected: IsConnected): readonly string[] {

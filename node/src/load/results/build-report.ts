@@ -8,12 +8,14 @@ import {
   type Measurements,
   type StepMeasurements,
 } from './measurements.ts';
-import { addCounts, addMeasurements, addStep, createMeasurements, createStep } from './merge.ts';
+import { addCounts, addMeasurements, createMeasurements, sumOfSteps } from './merge.ts';
 import type {
   AssertionFailure,
   IterationReport,
   NodeReport,
   Percentiles,
+  RegionReport,
+  RunEvent,
   RunReport,
   ScenarioReport,
   StepReport,
@@ -21,6 +23,9 @@ import type {
 import { judgeThresholds } from './thresholds/judge.ts';
 import type { JudgedPlan, Sample } from './thresholds/sample.ts';
 import { samplesOf, type MeasuredRegion } from './thresholds/windows.ts';
+import { binsOf, coarsen } from './timeline/log-histogram.ts';
+import { withTimelines } from './timeline/periods.ts';
+import type { Timeline } from './timeline/timeline.ts';
 import { verdictOf, lateAboveMs } from './verdict.ts';
 
 /** The input for a report. Standalone runs and clusters provide the same values, so that both get the same report. */
@@ -61,6 +66,10 @@ export interface ReportInput {
   readonly loadChanges: RunReport['loadChanges'];
   readonly firedPerSecond: readonly number[];
   readonly endedPerSecond: readonly number[];
+  readonly timeline: Timeline;
+  /** The seconds that all nodes have reported. Later ones would look like a drop of the load, so they are left out. */
+  readonly reportedSeconds: number;
+  readonly events: readonly RunEvent[];
 }
 
 interface ReportedStep {
@@ -78,6 +87,7 @@ export interface ReportNode extends Omit<NodeReport, 'countedMs'> {
 /** Builds the report. Throws an InvariantViolation if the measurements do not have the shape of the plan. */
 export function buildReport(input: ReportInput): RunReport {
   const { iterations, allSteps, samples, scenarios, regions } = summaryOf(input);
+  const timed = withTimelines({ scenarios, regions }, input.timeline, shownSeconds(input));
   const books = iterationsOf(input);
   const localErrors = { requests: allSteps.errors.get('local_error') ?? 0, of: allSteps.requests };
   const late = { requests: allSteps.latenessUs.countAbove(lateAboveMs * 1_000), of: allSteps.latenessUs.count };
@@ -89,8 +99,8 @@ export function buildReport(input: ReportInput): RunReport {
       thresholds: judgeThresholds(input.plan, samples, { ...input, durationMs: input.run.durationMs }),
     }),
     totals: totalsOf(iterations, allSteps, input.run.durationMs),
-    scenarios,
-    regions,
+    scenarios: timed.scenarios,
+    regions: timed.regions,
     books,
     nodes: input.nodes.map((node) => ({
       ...nodeOf(node, input.run.durationMs),
@@ -102,7 +112,18 @@ export function buildReport(input: ReportInput): RunReport {
     loadChanges: input.loadChanges,
     firedPerSecond: input.firedPerSecond,
     endedPerSecond: input.endedPerSecond,
+    timeline: timed.timeline,
+    events: input.events,
   };
+}
+
+/** The last interval of a node begins at the end of the load, and mostly has nothing in it. */
+function shownSeconds({ reportedSeconds, run, settled, timeline }: ReportInput): number {
+  if (!settled) return reportedSeconds;
+  const last = timeline.run.findLast(
+    ({ from, requests, waiting }) => from * 1_000 < run.durationMs || requests + waiting > 0,
+  );
+  return last?.to ?? 0;
 }
 
 /** What depends on the plan and the measurements alone. */
@@ -121,9 +142,12 @@ function summaryOf({ plan, regions }: ReportInput): Summary {
   if (known?.plan === plan) return known;
   const whole = createMeasurements(plan);
   for (const { measurements } of regions) addMeasurements(whole, measurements);
-  const allSteps = createStep();
-  for (const scenario of whole.scenarios) for (const step of scenario.steps) addStep(allSteps, step);
-  const byRegion = regions.map(({ region, measurements }) => ({ region, scenarios: scenariosOf(plan, measurements) }));
+  const allSteps = sumOfSteps(whole);
+  const byRegion = regions.map(({ region, measurements }) => ({
+    region,
+    scenarios: scenariosOf(plan, measurements),
+    totals: regionTotals(regions.length === 1 ? allSteps : sumOfSteps(measurements)),
+  }));
   const scenarios = byRegion.length === 1 ? byRegion[0]!.scenarios : scenariosOf(plan, whole);
   const iterations = {
     succeeded: whole.scenarios.reduce((sum, scenario) => sum + scenario.succeeded, 0),
@@ -133,6 +157,10 @@ function summaryOf({ plan, regions }: ReportInput): Summary {
   const summary = { plan, iterations, allSteps, samples, scenarios, regions: byRegion };
   summaries.set(regions, summary);
   return summary;
+}
+
+function regionTotals({ requests, failed, responseUs }: StepMeasurements): NonNullable<RegionReport['totals']> {
+  return { requests, failedRequests: failed, response: percentiles(responseUs) };
 }
 
 function totalsOf(
@@ -155,6 +183,7 @@ function totalsOf(
     lateness: percentiles(allSteps.latenessUs),
     errors: errorsOf(allSteps),
     ...reasonsOf(allSteps),
+    histogram: binsOf(coarsen(allSteps.responseUs)),
   };
 }
 

@@ -32,6 +32,7 @@ function encodeStep(step: StepMeasurements): EncodedStep {
   return {
     n: step.requests,
     failed: step.failed,
+    ...(step.waiting > 0 ? { waiting: step.waiting } : {}),
     statuses: Object.fromEntries(step.statuses),
     errors: inOrder(step.errors),
     ...(step.errorReasons.size > 0 ? { errorReasons: inOrder(step.errorReasons) } : {}),
@@ -90,6 +91,7 @@ function decodeStep(encoded: unknown, at: string): StepMeasurements {
   return {
     requests: count(step.n, at),
     failed: count(step.failed, at),
+    waiting: count(step.waiting ?? 0, at),
     statuses: new Map(statuses.map(([status, times]) => [Number(status), count(times, at)])),
     errors: new Map(known.map((error) => [error, count(errors[error], at)])),
     errorReasons: decodeReasons(step.errorReasons ?? {}, at),

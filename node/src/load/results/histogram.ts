@@ -164,6 +164,15 @@ export class Histogram {
     }
   }
 
+  /** Like `buckets`, but several times as fast, for what every member does with each step in each second. */
+  forEachBucket(visit: (bucket: number, count: number) => void): void {
+    this.#octaves.forEach((counts, octave) => {
+      if (counts === undefined) return;
+      for (let sub = 0; sub < subBuckets; sub++)
+        if (counts[sub]! > 0) visit((octave << mantissaBits) + sub, counts[sub]!);
+    });
+  }
+
   /** Restores a histogram from its `buckets` and exact values (results/encode-histogram.ts). */
   static of(
     buckets: Iterable<BucketCount>,

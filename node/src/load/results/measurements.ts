@@ -25,6 +25,11 @@ export interface StepMeasurements {
   requests: number;
   /** Requests that failed, for one of the causes in `errorCategories`. */
   failed: number;
+  /**
+   * Requests that were sent and had not ended when the interval did. Added up over several intervals, it is roughly the
+   * seconds spent waiting.
+   */
+  waiting: number;
   /** Responses by status code. */
   readonly statuses: Map<number, number>;
   readonly errors: Map<ErrorCategory, number>;
@@ -118,6 +123,8 @@ export interface EncodedScenario {
 export interface EncodedStep {
   readonly n: number;
   readonly failed: number;
+  /** Omitted if zero. Version 0.1.0 ignores it, and loses nothing that it would report. */
+  readonly waiting?: number;
   readonly statuses: Readonly<Record<string, number>>;
   readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;
   /** Omitted if empty. */

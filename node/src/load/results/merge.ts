@@ -23,6 +23,7 @@ export function createStep(): StepMeasurements {
   return {
     requests: 0,
     failed: 0,
+    waiting: 0,
     statuses: new Map(),
     errors: new Map(),
     errorReasons: new Map(),
@@ -68,6 +69,7 @@ function addScenario(into: ScenarioMeasurements, from: ScenarioMeasurements): vo
 export function addStep(into: StepMeasurements, from: StepMeasurements): void {
   into.requests += from.requests;
   into.failed += from.failed;
+  into.waiting += from.waiting;
   for (const [status, count] of from.statuses) into.statuses.set(status, (into.statuses.get(status) ?? 0) + count);
   for (const [error, count] of from.errors) into.errors.set(error, (into.errors.get(error) ?? 0) + count);
   for (const [error, reason] of from.errorReasons) {
@@ -94,6 +96,13 @@ export function addStep(into: StepMeasurements, from: StepMeasurements): void {
   into.responseUs.add(from.responseUs);
   into.serviceUs.add(from.serviceUs);
   into.latenessUs.add(from.latenessUs);
+}
+
+/** Returns the measurements of all steps together. */
+export function sumOfSteps({ scenarios }: Measurements): StepMeasurements {
+  const sum = createStep();
+  for (const scenario of scenarios) for (const step of scenario.steps) addStep(sum, step);
+  return sum;
 }
 
 export const countNames = [

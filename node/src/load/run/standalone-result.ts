@@ -1,12 +1,24 @@
+import { TuttiError } from '../../lib/errors.ts';
 import { arrivalsBefore, inFlightLimit } from '../generator/schedule/arrivals.ts';
-import { meanUsers } from '../generator/schedule/load-changes.ts';
+import { loadChangesIn, loadWithChanges, meanUsers, termsAt } from '../generator/schedule/load-changes.ts';
+import {
+  changedTerms,
+  describeChange,
+  maxLoadChanges,
+  type LoadChange,
+} from '../generator/schedule/requested-change.ts';
+import type { LoadTerms, StripeTable } from '../generator/schedule/types.ts';
 import { describeLoad } from '../plan/describe-load.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { ReportInput, ReportNode } from '../results/build-report.ts';
-import { addCounts, addMeasurements, createMeasurements, addStep, createStep } from '../results/merge.ts';
+import { addCounts, addMeasurements, createMeasurements, sumOfSteps } from '../results/merge.ts';
 import { intervalFromJson } from '../results/encoding.ts';
 import { zeroCounts, type EncodedInterval } from '../results/measurements.ts';
 import type { RunProgress } from '../results/progress.ts';
+import { stopEvent } from '../results/live-run.ts';
+import type { RunEvent } from '../results/report.ts';
+import { recentFigures } from '../results/timeline/periods.ts';
+import { emptyTimeline, withSecond } from '../results/timeline/timeline.ts';
 import { thresholdToStopAt } from '../results/thresholds/judge.ts';
 import { addToWindows, createWindows, type MeasuredRegion } from '../results/thresholds/windows.ts';
 
@@ -16,6 +28,8 @@ export interface RunStatus {
   readonly ended: string | null;
   /** The end of the plan, or the stop. No arrival is planned at or after it. */
   readonly endMs: number;
+  /** The run time at which iterations in flight are abandoned. Present from the state `draining` on. */
+  readonly deadlineMs?: number;
   /** The position of the threshold that stopped the run. */
   readonly stoppedBy?: number;
 }
@@ -23,11 +37,13 @@ export interface RunStatus {
 /** The name of the only node of a standalone run. */
 export const standaloneNode = 'standalone';
 
-const wholeRun = [{ fromMs: 0, slots: [standaloneNode] }];
-
 /** Collects the measurements of a standalone run, and provides them as a report and as progress. */
 export class StandaloneResult {
-  readonly #plan: Plan;
+  /** With the duration and the rate as they were changed. */
+  #plan: Plan;
+  #tables: readonly StripeTable[];
+  #timeline = emptyTimeline;
+  readonly #loadEvents: RunEvent[] = [];
   readonly #runInfo: { readonly id: string; readonly planHash: string };
   readonly #measurements;
   readonly #windows;
@@ -43,9 +59,35 @@ export class StandaloneResult {
 
   constructor(plan: Plan, runInfo: { readonly id: string; readonly planHash: string }) {
     this.#plan = plan;
+    // Only the rows of unique data depend on whether more tables follow, and `changeLoad` refuses such plans.
+    this.#tables = [{ fromMs: 0, slots: [standaloneNode], isLast: true }];
     this.#runInfo = runInfo;
     this.#measurements = createMeasurements(plan);
     this.#windows = createWindows(plan);
+  }
+
+  get tables(): readonly StripeTable[] {
+    return this.#tables;
+  }
+
+  get terms(): LoadTerms {
+    return termsAt(this.#plan, this.#tables, this.#tables.length - 1);
+  }
+
+  /** Adds a stripe table with the new load. Throws PLAN_INVALID if the run cannot have it. */
+  changeLoad(change: LoadChange, fromMs: number): void {
+    const plan = this.#plan;
+    const wanted = changedTerms(this.terms, change);
+    const terms = { ...wanted, durationMs: Math.max(wanted.durationMs, fromMs) };
+    const text = describeChange(this.terms, terms);
+    if (text === null) return;
+    if (plan.load.model === 'concurrent' && plan.scenarios.some(({ data }) => data?.strategy === 'unique'))
+      throw new TuttiError('PLAN_INVALID', 'the load cannot change: the rows of unique data are already shared out');
+    if (this.#tables.length > maxLoadChanges)
+      throw new TuttiError('PLAN_INVALID', `the load has already changed ${maxLoadChanges} times, the maximum`);
+    this.#tables = [...this.#tables, { fromMs, slots: [standaloneNode], terms }];
+    this.#plan = { ...plan, durationMs: terms.durationMs, load: loadWithChanges(plan.load, this.#tables) };
+    this.#loadEvents.push({ atMs: fromMs, kind: 'loadChanged', text });
   }
 
   planStart(startedAtUnixMs: number): void {
@@ -62,6 +104,9 @@ export class StandaloneResult {
     addMeasurements(this.#measurements, interval.measurements);
     addToWindows(this.#windows, this.#plan, interval.number, interval.measurements);
     addCounts(this.#counts, interval.books);
+    const { books, inFlight, measurements, number: second } = interval;
+    const iterations = { started: books.fired, dropped: books.dropped, inFlight };
+    this.#timeline = withSecond(this.#timeline, { second, region: 'local', measurements, iterations });
     this.#inFlight = interval.inFlight;
     this.#lastInterval = interval.number;
     this.#intervals++;
@@ -86,6 +131,7 @@ export class StandaloneResult {
   reportInput({ state, ended, endMs, stoppedBy }: RunStatus): ReportInput {
     const { metadata } = this.#plan;
     const isOver = state === 'finished' || state === 'aborted';
+    const wasStopped = ended === 'stopped' && state !== 'aborted';
     const measuredMs = Math.min(endMs, this.#firedPerSecond.length * 1_000);
     return {
       run: {
@@ -105,22 +151,25 @@ export class StandaloneResult {
       neverBegan: state === 'aborted',
       nodesFiring: null,
       planned: this.#planned(endMs),
-      users: this.#plan.load.model === 'concurrent' ? meanUsers(this.#plan, wholeRun, endMs) : null,
+      users: this.#plan.load.model === 'concurrent' ? meanUsers(this.#plan, this.#tables, endMs) : null,
       ...(stoppedBy !== undefined && { stoppedBy }),
       regions: this.#regions(),
       nodes: [this.#node(state, endMs)],
       missing: [],
       withoutMajority: [],
-      stripeChanges: [],
-      loadChanges: [],
+      stripeChanges: this.#loadEvents.map(({ atMs, text }) => ({ fromMs: atMs, reason: text })),
+      loadChanges: loadChangesIn(this.#tables),
       firedPerSecond: this.#firedPerSecond,
       endedPerSecond: this.#endedPerSecond,
+      timeline: this.#timeline,
+      reportedSeconds: this.#lastInterval + 1,
+      events: [...this.#loadEvents, ...(wasStopped ? [stopEvent(this.#plan, endMs, stoppedBy)] : [])],
     };
   }
 
-  progress({ state, ended, endMs }: RunStatus, elapsedMs: number): RunProgress {
-    const allSteps = createStep();
-    for (const scenario of this.#measurements.scenarios) for (const step of scenario.steps) addStep(allSteps, step);
+  progress({ state, ended, endMs, deadlineMs = 0 }: RunStatus, elapsedMs: number): RunProgress {
+    const allSteps = sumOfSteps(this.#measurements);
+    const recent = state === 'finished' ? null : recentFigures(this.#timeline.run, this.#lastInterval + 1);
     const quantileMs = (q: number): number | null =>
       allSteps.responseUs.count === 0 ? null : allSteps.responseUs.quantile(q) / 1_000;
     const withinMs = Math.min(endMs, Math.max(0, elapsedMs));
@@ -152,6 +201,8 @@ export class StandaloneResult {
           inStripes: state === 'running',
         },
       ],
+      ...(recent && { recent }),
+      ...(state === 'draining' && { draining: { remainingMs: Math.max(0, deadlineMs - elapsedMs), nodes: [] } }),
     };
   }
 

@@ -7,11 +7,13 @@ import { deferred } from '../../lib/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import { planHash } from '../check/plan-hash.ts';
+import type { LoadChange } from '../generator/schedule/requested-change.ts';
 import type { PlanFiles } from '../plan/files/plan-files.ts';
 import type { Plan } from '../plan/plan.ts';
 import { describeThreshold } from '../plan/thresholds.ts';
 import { buildReport } from '../results/build-report.ts';
-import type { RunProgress } from '../results/progress.ts';
+import { buildLiveRun } from '../results/live-run.ts';
+import type { LiveRun, RunProgress } from '../results/progress.ts';
 import type { RunReport } from '../results/report.ts';
 import type { ReadSecrets } from './read-secrets.ts';
 import { openMetricsPort } from './metrics-port.ts';
@@ -55,7 +57,10 @@ export interface StandaloneOptions {
   readonly metricsAddress: { readonly host: string; readonly port: number } | null;
   /** Host names accepted on that port, in addition to those of this machine. */
   readonly hostNames: readonly string[];
-  readonly onProgress: (progress: RunProgress) => void;
+  /** `live` builds a report, so call it only to draw one. */
+  readonly onProgress: (progress: RunProgress, live: () => LiveRun) => void;
+  /** Called before anything else happens, with what the live page needs. */
+  readonly onCreated?: (run: RunControls) => void;
   /** Aborting this signal stops the run gracefully. The report shows that the run was stopped. */
   readonly signal: AbortSignal;
   readonly log: Log;
@@ -65,6 +70,15 @@ export interface StandaloneOptions {
   /** The wall clock, for the start time in the report. */
   readonly unixMs?: () => number;
   readonly createGenerators?: CreateGenerators;
+}
+
+/** Shows and changes a standalone run. The functions that read also work after its end. */
+export interface RunControls {
+  readonly id: string;
+  report(): RunReport;
+  live(): LiveRun;
+  /** Changes the load from the horizon on. Fails like `RunService.changeLoad`, and with BUSY before the start. */
+  changeLoad(change: LoadChange): void;
 }
 
 /**
@@ -77,6 +91,7 @@ export async function runStandalone(options: StandaloneOptions): Promise<RunRepo
     options.log.warn({}, 'no standby load is sent, because this command ends with the run; use a cluster (tutti node)');
   }
   const run = new StandaloneRun(options);
+  options.onCreated?.(run);
   const metrics = options.metricsAddress === null ? null : await openMetrics(options.metricsAddress, options, run);
   try {
     // The run may have been stopped while the metrics port was opened.
@@ -101,14 +116,16 @@ async function openMetrics(
   }
 }
 
-class StandaloneRun {
+class StandaloneRun implements RunControls {
+  readonly id: string;
   readonly #options: StandaloneOptions;
   readonly #clock: Clock;
   readonly #result: StandaloneResult;
-  readonly #id: string;
   readonly #timers = new Map<string, () => void>();
   readonly #ended = deferred<undefined>();
   #status: RunStatus;
+  /** Null before the start. */
+  #generators: Generators | null = null;
   #startMs: number | null = null;
   #horizonMs = 0;
 
@@ -116,9 +133,9 @@ class StandaloneRun {
     const { files, plan, planText } = options;
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
-    this.#id = plan.metadata.runId ?? `run-${randomUUID().slice(0, 8)}`;
+    this.id = plan.metadata.runId ?? `run-${randomUUID().slice(0, 8)}`;
     this.#result = new StandaloneResult(plan, {
-      id: this.#id,
+      id: this.id,
       planHash: planHash(planText, files),
     });
     this.#status = { state: 'preparing', ended: null, endMs: plan.durationMs };
@@ -126,6 +143,20 @@ class StandaloneRun {
 
   report(): RunReport {
     return buildReport(this.#result.reportInput(this.#status));
+  }
+
+  live(): LiveRun {
+    return buildLiveRun(this.#result.reportInput(this.#status), this.#progress(), this.#result.terms);
+  }
+
+  changeLoad(change: LoadChange): void {
+    const { endMs, state } = this.#status;
+    if (state === 'preparing') throw new TuttiError('BUSY', 'the load can change once the run has begun');
+    if (state !== 'running' || this.#horizonMs >= endMs)
+      throw new TuttiError('RUN_NOT_FOUND', `${this.id} is not in progress, or is about to end`);
+    this.#result.changeLoad(change, this.#horizonMs);
+    this.#generators!.setTables(this.#result.tables);
+    this.#planEnd(this.#generators!);
   }
 
   async toEnd(): Promise<RunReport> {
@@ -139,10 +170,10 @@ class StandaloneRun {
       if (!outcome.ok) await nextTurn();
       if (signal.aborted) return this.abort();
       if (!outcome.ok) {
-        throw new TuttiError(
-          'GENERATOR_FAILED',
-          `the run could not be prepared (step: ${outcome.step}): ${outcome.message}`,
-        );
+        const message = `the run could not be prepared (step: ${outcome.step}): ${outcome.message}`;
+        // The live page outlasts the run, and shows why it ended.
+        this.abort(message);
+        throw new TuttiError('GENERATOR_FAILED', message);
       }
       this.#start(generators);
       await this.#ended.promise;
@@ -156,9 +187,9 @@ class StandaloneRun {
     }
   }
 
-  /** Ends a run that was stopped before its start. */
-  abort(): RunReport {
-    this.#status = { state: 'aborted', ended: 'stopped', endMs: this.#options.plan.durationMs };
+  /** Ends a run before its start. */
+  abort(ended = 'stopped'): RunReport {
+    this.#status = { state: 'aborted', ended, endMs: this.#options.plan.durationMs };
     return this.report();
   }
 
@@ -172,7 +203,7 @@ class StandaloneRun {
         log,
         ...(readSecrets !== undefined && { readSecrets }),
       });
-    const job = { plan, seed: seedOf(this.#id), slot: standaloneNode, prepareTimeoutMs };
+    const job = { plan, seed: seedOf(this.id), slot: standaloneNode, prepareTimeoutMs };
     const generators = create(job, {
       onStarted: (lateMs) => this.#result.started(lateMs),
       onInterval: (interval) => {
@@ -192,16 +223,22 @@ class StandaloneRun {
   }
 
   #start(generators: Generators): void {
-    const { durationMs } = this.#options.plan;
     const startMs = this.#clock.nowMs() + startLeadMs;
     this.#startMs = startMs;
-    generators.setTables([{ fromMs: 0, slots: [standaloneNode], isLast: true }]);
+    this.#generators = generators;
+    generators.setTables(this.#result.tables);
     this.#extendHorizon(generators);
     generators.start(startMs);
     this.#result.planStart((this.#options.unixMs ?? Date.now)() + startLeadMs);
-    this.#status = { state: 'running', ended: null, endMs: durationMs };
-    this.#at('end', startMs + durationMs, () => this.#drain(generators, 'completed', durationMs, completedGraceMs));
+    this.#planEnd(generators);
     this.#tick(startMs);
+  }
+
+  #planEnd(generators: Generators): void {
+    const { durationMs: endMs } = this.#result.terms;
+    this.#status = { state: 'running', ended: null, endMs };
+    this.#timers.get('end')?.();
+    this.#at('end', this.#startMs! + endMs, () => this.#drain(generators, 'completed', endMs, completedGraceMs));
   }
 
   #stop(generators: Generators): void {
@@ -224,7 +261,7 @@ class StandaloneRun {
   }
 
   #extendHorizon(generators: Generators): void {
-    const { durationMs } = this.#options.plan;
+    const { durationMs } = this.#result.terms;
     const nowMs = this.#clock.nowMs();
     this.#horizonMs = Math.min(durationMs, Math.ceil(Math.max(0, nowMs - this.#startMs!)) + horizonLengthMs);
     generators.setHorizon(this.#horizonMs);
@@ -238,7 +275,7 @@ class StandaloneRun {
     // After a pause of this process, the horizon may not have reached the end yet, but the generators need it there to
     // settle the last arrivals.
     if (this.#horizonMs < atMs) generators.setHorizon(atMs);
-    this.#status = { state: 'draining', ended, endMs: atMs };
+    this.#status = { state: 'draining', ended, endMs: atMs, deadlineMs: atMs + graceMs };
     generators.drain(atMs, atMs + graceMs);
     this.#at('deadline', this.#startMs! + atMs + graceMs + lastCutMs, () => {
       this.#options.log.error({}, 'generators did not send their last measurements in time; the rest counts as lost');
@@ -254,7 +291,11 @@ class StandaloneRun {
   }
 
   #showProgress(): void {
-    this.#options.onProgress(this.#result.progress(this.#status, this.#clock.nowMs() - (this.#startMs ?? 0)));
+    this.#options.onProgress(this.#progress(), () => this.live());
+  }
+
+  #progress(): RunProgress {
+    return this.#result.progress(this.#status, this.#startMs === null ? 0 : this.#clock.nowMs() - this.#startMs);
   }
 
   #at(name: string, atMs: number, callback: () => void): void {

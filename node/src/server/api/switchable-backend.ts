@@ -51,7 +51,15 @@ function formingBackend(node: FormingNode, reason: () => string): ApiBackend {
     new TuttiError('NO_LEADER', `node "${nodeId}" belongs to no cluster yet: ${reason()}`, { reason: 'notStarted' });
   const refuse = (): Promise<never> => Promise.reject(notYet());
   return {
-    runs: { submit: refuse, stop: refuse, progress: refuse, report: refuse },
+    runs: {
+      submit: refuse,
+      stop: refuse,
+      progress: refuse,
+      report: refuse,
+      validate: refuse,
+      changeLoad: refuse,
+      live: () => null,
+    },
     reload: refuse,
     region,
     status: () => formingStatus(node),

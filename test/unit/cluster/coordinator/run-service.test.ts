@@ -30,6 +30,7 @@ function nodeWithoutLeader(): { readonly service: ReturnType<typeof createRunSer
     handle: () => undefined,
   } as unknown as Consensus<CommandResult>;
   const service = createRunService({
+    live: () => null,
     checkPlan: checkPlanHere,
     calls: createLeaderCalls({
       ...{ consensus, clock: systemClock },
@@ -96,6 +97,7 @@ describe('a change that is forwarded', () => {
     };
     let runs = 0;
     const service = createRunService({
+      live: () => null,
       checkPlan: checkPlanHere,
       calls: createLeaderCalls({ consensus, clock, leading: () => null }),
       ...{ leaderId: () => 'b', runMs: () => null, newRunId: () => `run-${++runs}` },
@@ -136,6 +138,7 @@ it('asks for an upgrade of the leader if only the leader rejects a plan', async 
     request: () => Promise.reject(new TuttiError('PLAN_INVALID', 'plan:9:40 ${newUuid} is set by no earlier step')),
   } as unknown as Consensus<CommandResult>;
   const service = createRunService({
+    live: () => null,
     checkPlan: checkPlanHere,
     calls: createLeaderCalls({ consensus, clock: systemClock, leading: () => null }),
     ...{ leaderId: () => 'b', runMs: () => null, newRunId: () => 'run-1' },
@@ -161,6 +164,7 @@ describe('a stop that names no run', () => {
       throw new Error('no new run is expected');
     };
     return createRunService({
+      live: () => null,
       checkPlan: checkPlanHere,
       calls: createLeaderCalls({ consensus, clock: systemClock, leading: () => null }),
       ...{ leaderId: () => 'b', runMs: () => null, newRunId: never },

@@ -40,6 +40,7 @@ const step = fc.record({
   failedAssertions: fc
     .array(fc.tuple(fc.nat(99), fc.record({ count: amount, example: fc.string() })), { maxLength: 4 })
     .map((each) => new Map(each)),
+  waiting: amount,
   extractionsFailed: amount,
   resent: amount,
   redirects: amount,

@@ -1,3 +1,4 @@
+import { emptyTimeline } from '../../../../node/src/load/results/timeline/timeline.ts';
 import type { ReportInput, ReportNode } from '../../../../node/src/load/results/build-report.ts';
 import { createMeasurements } from '../../../../node/src/load/results/merge.ts';
 import { zeroCounts, type IterationCounts, type Measurements } from '../../../../node/src/load/results/measurements.ts';
@@ -77,6 +78,9 @@ export function input(change: Partial<ReportInput> = {}): ReportInput {
     stripeChanges: [],
     loadChanges: [],
     firedPerSecond: Array.from({ length: 20 }, () => 100),
+    timeline: emptyTimeline,
+    reportedSeconds: 0,
+    events: [],
     endedPerSecond: Array.from({ length: 20 }, () => 100),
     ...change,
   };

@@ -17,7 +17,16 @@ export function fakeBackend(
 ): ApiBackend {
   const notFound = (): Promise<never> => Promise.reject(new TuttiError('RUN_NOT_FOUND', 'no run was ever submitted'));
   return {
-    runs: { submit: notFound, stop: notFound, progress: notFound, report: notFound, ...parts.runs },
+    runs: {
+      submit: notFound,
+      stop: notFound,
+      progress: notFound,
+      report: notFound,
+      validate: notFound,
+      changeLoad: notFound,
+      live: () => null,
+      ...parts.runs,
+    },
     region: 'eu',
     reload: parts.reload ?? notFound,
     status: () => ({

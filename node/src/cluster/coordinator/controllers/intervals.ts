@@ -9,7 +9,7 @@ import { mergeBatch, type MergedBatch } from './merge-batch.ts';
 import { batchIntervalMs, maxIntervalsPerBatch } from '../timings.ts';
 
 /**
- * Proposes the intervals of all agents in batches, one at a time, with the measurements merged by region. Each batch
+ * Proposes the intervals of all agents in batches, one at a time, with the measurements merged by second and region. Each batch
  * continues from the last intervals that the state shows as counted, so a refused batch is followed by a correct one.
  */
 export class IntervalController implements Controller {

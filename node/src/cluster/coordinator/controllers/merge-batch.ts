@@ -1,5 +1,6 @@
 import { agentKey, type Run } from '../../state/state.ts';
 import type { CommandBody, EncodedRegion } from '../../state/commands.ts';
+import { bySecondAndRegion } from '../../state/reducer/count-seconds.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { addMeasurements, createMeasurements, sameShape } from '../../../load/results/merge.ts';
 import { decodeMeasurements, encodeMeasurements } from '../../../load/results/encoding.ts';
@@ -12,8 +13,8 @@ import type { CollectedInterval } from './interval-collector.ts';
 type CountIntervals = Extract<CommandBody, { kind: 'countIntervals' }>;
 
 /**
- * Applying a command takes every member up to 0.1 ms for each step and region. If their product is larger than this,
- * each region gets a command of its own, so that heartbeats can be sent in between.
+ * Applying a command takes every member up to 0.1 ms for each step of each second and region. A batch with more than
+ * this is split into several commands, so that heartbeats can be sent in between.
  */
 const maxStepsTogether = 100;
 
@@ -24,48 +25,45 @@ export interface MergedBatch {
 }
 
 /**
- * Merges the measurements of a batch by region, in slices of time. The reducer refuses a batch as a whole, so an
- * interval with invalid measurements is left out here, with those that follow it.
+ * Merges the measurements of a batch by second and region, in slices of time. The reducer refuses a batch as a whole, so
+ * an interval with invalid measurements is left out here, with those that follow it.
  */
 export async function mergeBatch(
   run: Run,
   batch: readonly CollectedInterval[],
   slices: Pick<WorkSlices, 'run'>,
 ): Promise<MergedBatch> {
-  const regions = new Map<string, MeasuredRegion>();
-  const merged: CollectedInterval[] = [];
   const unreadable = new Map<string, MergedBatch['unreadable'][number]>();
-  for (const each of batch) {
-    const key = agentKey(each.agent);
-    if (unreadable.has(key)) continue;
-    const why = await slices.run(() => add(regions, run, each));
-    if (why === null) merged.push(each);
-    else unreadable.set(key, { of: each, why });
-  }
-  const encoded: EncodedRegion[] = [];
-  for (const { region, measurements, windows } of regions.values()) {
-    encoded.push({
-      region,
-      measurements: await encodeInSlices(measurements, slices),
-      ...(windows && { windows: await slices.run(() => windows.map(encodeSample)) }),
-    });
+  const parts: Part[] = [];
+  // In this order, the intervals of each agent follow each other, however the parts are split into commands.
+  const inOrder = batch.toSorted((one, other) => one.interval.number - other.interval.number);
+  for (const group of bySecondAndRegion(inOrder, ({ interval, agent }) => [interval.number, agent.region])) {
+    const merged = emptyRegion(group[0]!.agent.region, run.plan);
+    const intervals: CollectedInterval[] = [];
+    for (const each of group) {
+      const key = agentKey(each.agent);
+      if (unreadable.has(key)) continue;
+      const why = await slices.run(() => add(merged, run, each));
+      if (why === null) intervals.push(each);
+      else unreadable.set(key, { of: each, why });
+    }
+    if (intervals.length > 0) parts.push({ intervals, encoded: await encodeRegion(merged, slices) });
   }
   const steps = run.plan.scenarios.reduce((sum, scenario) => sum + scenario.steps.length, 0);
-  const together = steps * encoded.length > maxStepsTogether ? encoded.map((each) => [each]) : [encoded];
-  const commands = together.map((regions) => {
-    const names = new Set(regions.map(({ region }) => region));
-    const intervals = merged.filter(({ agent }) => names.has(agent.region));
-    return commandOf(run, intervals, regions);
-  });
-  return { commands: merged.length === 0 ? [] : commands, unreadable: [...unreadable.values()] };
+  const atOnce = Math.max(1, Math.floor(maxStepsTogether / steps));
+  const commands: CountIntervals[] = [];
+  for (let at = 0; at < parts.length; at += atOnce) commands.push(commandOf(run, parts.slice(at, at + atOnce)));
+  return { commands, unreadable: [...unreadable.values()] };
+}
+
+/** The intervals of one second and one region. */
+interface Part {
+  readonly intervals: readonly CollectedInterval[];
+  readonly encoded: EncodedRegion;
 }
 
 /** Adds the measurements of one interval to those of its region, or returns why they are invalid. */
-function add(
-  regions: Map<string, MeasuredRegion>,
-  { plan }: Run,
-  { agent: { region }, interval }: CollectedInterval,
-): string | null {
+function add(merged: MeasuredRegion, { plan }: Run, { interval }: CollectedInterval): string | null {
   let measurements: Measurements;
   try {
     measurements = decodeMeasurements(interval.measurements);
@@ -73,8 +71,6 @@ function add(
     return TuttiError.from(thrown).message;
   }
   if (!sameShape(measurements, plan)) return 'the measurements do not match the plan';
-  const merged = regions.get(region) ?? emptyRegion(region, plan);
-  regions.set(region, merged);
   addMeasurements(merged.measurements, measurements);
   addToWindows(merged.windows, plan, interval.number, measurements);
   return null;
@@ -86,23 +82,29 @@ function emptyRegion(region: string, plan: Run['plan']): MeasuredRegion {
 }
 
 /** Encodes one scenario at a time, since a plan may have hundreds of steps. */
-async function encodeInSlices(
-  { scenarios }: Measurements,
+async function encodeRegion(
+  { region, measurements, windows }: MeasuredRegion,
   slices: Pick<WorkSlices, 'run'>,
-): Promise<EncodedMeasurements> {
+): Promise<EncodedRegion> {
   const encoded: EncodedMeasurements[number][] = [];
-  for (const scenario of scenarios)
+  for (const scenario of measurements.scenarios)
     encoded.push(...(await slices.run(() => encodeMeasurements({ scenarios: [scenario] }))));
-  return encoded;
+  return {
+    region,
+    measurements: encoded,
+    ...(windows && { windows: await slices.run(() => windows.map(encodeSample)) }),
+  };
 }
 
-function commandOf(run: Run, batch: readonly CollectedInterval[], regions: CountIntervals['regions']): CountIntervals {
+function commandOf(run: Run, parts: readonly Part[]): CountIntervals {
   return {
     kind: 'countIntervals',
     runId: run.id,
-    intervals: batch.map(({ agent, start, interval: { number, final, books, inFlight } }) => ({
-      ...{ agent, number, final, books, inFlight, start },
-    })),
-    regions,
+    intervals: parts
+      .flatMap(({ intervals }) => intervals)
+      .map(({ agent, start, interval: { number, final, books, inFlight } }) => ({
+        ...{ agent, number, final, books, inFlight, start },
+      })),
+    regions: parts.map(({ encoded }) => encoded),
   };
 }

@@ -3,10 +3,11 @@ import { addCounts, addMeasurements, sameShape } from '../../../load/results/mer
 import { decodeMeasurements } from '../../../load/results/encoding.ts';
 import { zeroCounts, type Measurements } from '../../../load/results/measurements.ts';
 import { addSample, decodeSample, type Sample } from '../../../load/results/thresholds/sample.ts';
-import { createWindows } from '../../../load/results/thresholds/windows.ts';
+import { createWindows, type MeasuredRegion } from '../../../load/results/thresholds/windows.ts';
 import type { CommandBody, CountedInterval } from '../commands.ts';
 import { byAgent, isReady } from '../by-agent.ts';
 import { agentKey, type AgentProgress, type Run } from '../state.ts';
+import { countSeconds } from './count-seconds.ts';
 
 /**
  * One hour, far longer than any run drains. The limit keeps an interval with an absurd number from filling the memory.
@@ -28,14 +29,17 @@ export function countIntervals(run: Run, command: CountIntervals): Counted {
     if (why !== null) return { ok: false, why: `interval ${interval.number} of ${key}: ${why}` };
     agents.set(key, advanced(agents.get(key), interval));
   }
-  const regions = mergedRegions(run, command.regions);
-  if (typeof regions === 'string') return { ok: false, why: regions };
+  const added = decodeRegions(run, command.regions);
+  if (typeof added === 'string') return { ok: false, why: added };
+  // This comes first, because merging changes the decoded measurements.
+  const timeline = countSeconds(run.timeline, command.intervals, added);
   return {
     ok: true,
     run: {
       ...run,
       agents: [...agents.values()],
-      regions,
+      regions: mergedRegions(run, added),
+      timeline,
       firedPerSecond: withIntervals(run.firedPerSecond, run, command, ({ books }) => books.fired),
       endedPerSecond: withIntervals(run.endedPerSecond, run, command, ({ books }) => books.answered + books.failed),
     },
@@ -67,15 +71,14 @@ function advanced(known: AgentProgress | undefined, interval: CountedInterval): 
   };
 }
 
-/** Merges the measurements into new objects, because others may be reading the old ones. */
-function mergedRegions(run: Run, added: CountIntervals['regions']): Run['regions'] | string {
-  const regions = new Map(run.regions.map((each) => [each.region, each]));
+function decodeRegions(run: Run, encoded: CountIntervals['regions']): Run['regions'] | string {
   const windowCount = createWindows(run.plan)?.length ?? 0;
-  for (const { region, measurements: encoded, windows: encodedWindows = [] } of added) {
+  const decoded: MeasuredRegion[] = [];
+  for (const { region, measurements: encodedMeasurements, windows: encodedWindows = [] } of encoded) {
     let measurements: Measurements;
     let windows: readonly Sample[];
     try {
-      measurements = decodeMeasurements(encoded);
+      measurements = decodeMeasurements(encodedMeasurements);
       windows = encodedWindows.map(decodeSample);
     } catch (thrown) {
       // The batch is in the log, so every node must refuse it in the same way instead of failing.
@@ -83,10 +86,19 @@ function mergedRegions(run: Run, added: CountIntervals['regions']): Run['regions
     }
     if (!sameShape(measurements, run.plan)) return `the measurements of region ${region} do not have the plan's shape`;
     if (windows.length !== windowCount) return `region ${region} does not have a sample for each time window`;
-    const before = regions.get(region);
-    if (before !== undefined) addMeasurements(measurements, before.measurements);
-    before?.windows?.forEach((sample, index) => addSample(windows[index]!, sample));
-    regions.set(region, { region, measurements, ...(windowCount > 0 && { windows }) });
+    decoded.push({ region, measurements, ...(windowCount > 0 && { windows }) });
+  }
+  return decoded;
+}
+
+/** Adds the old measurements to the new ones, because others may be reading the old ones. */
+function mergedRegions(run: Run, added: Run['regions']): Run['regions'] {
+  const regions = new Map(run.regions.map((each) => [each.region, each]));
+  for (const each of added) {
+    const before = regions.get(each.region);
+    if (before !== undefined) addMeasurements(each.measurements, before.measurements);
+    before?.windows?.forEach((sample, index) => addSample(each.windows![index]!, sample));
+    regions.set(each.region, each);
   }
   return [...regions.values()].sort((one, other) => (one.region < other.region ? -1 : 1));
 }

@@ -1,23 +1,11 @@
-import {
-  concurrencyOf,
-  isSameRate,
-  isSameUsers,
-  loadWithChanges,
-  termsAt,
-} from '../../../load/generator/schedule/load-changes.ts';
+import { concurrencyOf, loadWithChanges, termsAt } from '../../../load/generator/schedule/load-changes.ts';
+import { describeChange, maxLoadChanges } from '../../../load/generator/schedule/requested-change.ts';
 import type { LoadTerms } from '../../../load/generator/schedule/types.ts';
-import { describeAmount } from '../../../load/plan/describe-load.ts';
 import type { Plan } from '../../../load/plan/plan.ts';
 import { mayChangeLoad } from './horizon.ts';
 import { wrongPhase, refuse, type ApplyResult, type CommandOf } from './apply-result.ts';
 import { withSourceDecision, clearRefusals, withSubmission, resultOfRepeat } from './submissions.ts';
 import type { ClusterState, Run } from '../state.ts';
-
-/**
- * Enough for a change every minute of a working day. Each adds a stripe table that is kept for the whole run and sent
- * to every generator.
- */
-const maxLoadChanges = 500;
 
 /**
  * Applies a plan that differs from the current run's plan only in its load. The new rate, number of users and duration
@@ -38,7 +26,7 @@ export function changeLoad(state: ClusterState, run: Run, command: CommandOf<'ch
       result: { ok: false, code: 'RUN_IN_PROGRESS', message: why },
     };
   }
-  const changed = isSame(current, terms) ? run : changedRun(run, current, terms);
+  const changed = describeChange(current, terms) === null ? run : changedRun(run, current, terms);
   if (typeof changed === 'string') return refuse(state, changed);
   const submission = { submissionId, planHash, runId: run.id };
   const next = {
@@ -65,7 +53,7 @@ function changedRun(run: Run, from: LoadTerms, to: LoadTerms): Run | string {
     ...run,
     plan: { ...plan, durationMs: terms.durationMs, load: loadWithChanges(plan.load, tables) },
     tables,
-    changes: [...run.changes, { fromMs, reason: `the load changed: ${describe(from, terms)}` }],
+    changes: [...run.changes, { fromMs, reason: describeChange(from, terms) ?? 'the load changed' }],
   };
 }
 
@@ -85,21 +73,6 @@ function whyNever(run: Run, to: LoadTerms): string | null {
  */
 export function currentTerms({ plan, tables }: Run): LoadTerms {
   return { ...termsAt(plan, tables, tables.length - 1), durationMs: plan.durationMs };
-}
-
-function isSame(one: LoadTerms, other: LoadTerms): boolean {
-  return describe(one, other) === '';
-}
-
-function describe(from: LoadTerms, to: LoadTerms): string {
-  const isRate = from.ratePerSecond !== null;
-  const parts = [
-    isRate && !isSameRate(from, to) ? [`${describeAmount(from)}/s to ${describeAmount(to)}/s`] : [],
-    isRate && from.workers !== to.workers ? [`workers ${from.workers ?? 'derived'} to ${to.workers ?? 'derived'}`] : [],
-    !isRate && !isSameUsers(from, to) ? [`workers ${describeAmount(from)} to ${describeAmount(to)}`] : [],
-    from.durationMs === to.durationMs ? [] : [`duration ${from.durationMs / 1000} s to ${to.durationMs / 1000} s`],
-  ];
-  return parts.flat().join(', ');
 }
 
 /** Returns whether the plans differ at most in rate, number of users and duration. */

@@ -16,6 +16,9 @@ import { widenSteps } from './widen-steps.ts';
 export type { ApplyResult } from './apply-result.ts';
 export { decodeCommand, encodeCommand } from '../codec.ts';
 
+/** Nobody reads a longer list. */
+const maxElections = 1_000;
+
 export const initialState: ClusterState = {
   format: firstFormat,
   run: null,
@@ -58,7 +61,10 @@ export function apply(
   if (command.kind === 'changeLoad') return changeLoad(state, run, command);
   const next = applyToRun(run, command);
   if (typeof next === 'string') return refuse(state, next);
-  return { state: next === run ? state : { ...state, run: next }, result: { ok: true, runId: run.id } };
+  return {
+    state: next === run ? state : { ...state, run: withElection(next, command) },
+    result: { ok: true, runId: run.id },
+  };
 }
 
 type RunCommand = Exclude<Command, { kind: 'submitRun' | 'noteSource' | 'setHosts' | 'changeLoad' | 'endStandby' }>;
@@ -108,6 +114,16 @@ function settledAtOnce(run: Run): { readonly endMs: number; readonly lostSpans: 
   const isUnheard = run.phase.name === 'scheduled' && run.agents.length === 0;
   const endMs = isUnheard ? run.horizonMs : plannedEndMs(run);
   return { endMs, lostSpans: lostSpans(run, endMs) };
+}
+
+/** Notes the first command of a new leader. Only some commands have a run time; the others take the latest one known. */
+function withElection(run: Run, command: RunCommand): Run {
+  const { agents, elections, horizonMovedAtMs, phase } = run;
+  if (!('start' in phase) || elections.length >= maxElections) return run;
+  if (command.term <= (elections.at(-1)?.term ?? phase.start.term)) return run;
+  const countedMs = 1_000 * agents.reduce((most, { lastInterval }) => Math.max(most, lastInterval + 1), 0);
+  const atMs = command.kind === 'extendHorizon' ? command.runMs : Math.max(horizonMovedAtMs, countedMs);
+  return { ...run, elections: [...elections, { term: command.term, atMs }] };
 }
 
 function isStarted(run: Run): boolean {

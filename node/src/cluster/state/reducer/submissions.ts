@@ -1,3 +1,4 @@
+import { emptyTimeline } from '../../../load/results/timeline/timeline.ts';
 import { refuse, type ApplyResult, type CommandOf } from './apply-result.ts';
 import type { CommandResult } from '../commands.ts';
 import type { ClusterState, Run, SourceDecision, Submission } from '../state.ts';
@@ -103,6 +104,8 @@ function createRun(state: ClusterState, command: CommandOf<'submitRun'>): ApplyR
     secondsPerStep: 1,
     firedPerSecond: [],
     endedPerSecond: [],
+    timeline: emptyTimeline,
+    elections: [],
   };
   const submissions = withSubmission(state.submissions, { submissionId, planHash, runId: id });
   const sources = clearRefusals(state.sources, planHash, id);

@@ -69,6 +69,7 @@ export class IntervalRecorder {
   }
 }
 
+/** Leaves `waiting` as it is, because those requests go on waiting in the next interval. */
 function clear(measurements: Measurements): void {
   for (const scenario of measurements.scenarios) {
     scenario.succeeded = 0;

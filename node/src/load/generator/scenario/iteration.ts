@@ -110,6 +110,7 @@ export class Iteration implements ExchangeHandler, EarlierCookies {
     }
     const measured = this.#stepMeasured;
     const responseMs = nowMs - this.#plannedMs;
+    measured.waiting--;
     measured.responseUs.record(responseMs * 1000);
     measured.serviceUs.record((nowMs - this.#sentMs) * 1000);
     this.#recordLateness();
@@ -118,6 +119,7 @@ export class Iteration implements ExchangeHandler, EarlierCookies {
   }
 
   onError(exchange: Exchange, category: ErrorCategory, nowMs: number): void {
+    this.#stepMeasured.waiting--;
     this.#recordLateness();
     this.#explain(category, exchange.failureReason);
     this.#count(exchange, category, nowMs);
@@ -148,6 +150,7 @@ export class Iteration implements ExchangeHandler, EarlierCookies {
     const request = step.request.render(this.#variables, this.#owner.random);
     if (request !== null) {
       this.#sentMs = nowMs;
+      this.#stepMeasured.waiting++;
       return this.#transmit(request, nowMs);
     }
     this.#fail('', nowMs);

@@ -1,0 +1,45 @@
+import type { Measurements } from '../../../load/results/measurements.ts';
+import { withSecond, type Timeline } from '../../../load/results/timeline/timeline.ts';
+import type { CountedInterval } from '../commands.ts';
+
+/** Groups intervals by their second and region, in the order in which each pair first appears. */
+export function bySecondAndRegion<Each>(
+  all: readonly Each[],
+  keyOf: (each: Each) => readonly [second: number, region: string],
+): readonly (readonly Each[])[] {
+  const groups = new Map<string, Each[]>();
+  for (const each of all) {
+    const key = keyOf(each).join(' ');
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [each]);
+    else group.push(each);
+  }
+  return [...groups.values()];
+}
+
+/**
+ * Adds a batch to the timeline. The batch has one element of `measured` for each group of `bySecondAndRegion`, which
+ * tells the second without a field that older nodes could not read. A leader of version 0.1.0 merges all seconds of a
+ * region instead; those of its batches that have several are counted in the last of them.
+ */
+export function countSeconds(
+  timeline: Timeline,
+  intervals: readonly CountedInterval[],
+  measured: readonly { readonly region: string; readonly measurements: Measurements }[],
+): Timeline {
+  const groups = bySecondAndRegion(intervals, ({ number, agent }) => [number, agent.region]);
+  const isBySecond =
+    groups.length === measured.length &&
+    groups.every(([first], index) => first!.agent.region === measured[index]!.region);
+  return measured.reduce((before, { region, measurements }, index) => {
+    const own = isBySecond ? groups[index]! : intervals.filter(({ agent }) => agent.region === region);
+    if (own.length === 0) return before;
+    const second = Math.max(...own.map(({ number }) => number));
+    const iterations = {
+      started: own.reduce((sum, { books }) => sum + books.fired, 0),
+      dropped: own.reduce((sum, { books }) => sum + books.dropped, 0),
+      inFlight: own.reduce((sum, { number, inFlight }) => sum + (number === second ? inFlight : 0), 0),
+    };
+    return withSecond(before, { second, region, measurements, iterations });
+  }, timeline);
+}

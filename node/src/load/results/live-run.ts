@@ -1,0 +1,42 @@
+import type { LoadCurve, Plan } from '../plan/plan.ts';
+import { describeThreshold } from '../plan/thresholds.ts';
+import { buildReport, type ReportInput } from './build-report.ts';
+import type { LiveRun, RunProgress } from './progress.ts';
+import type { RunEvent } from './report.ts';
+import { recentPeriod } from './timeline/periods.ts';
+
+/** The load in force. */
+interface Terms extends Pick<Plan, 'workers' | 'durationMs'> {
+  readonly ratePerSecond: number | null;
+  readonly curve?: LoadCurve;
+}
+
+/** Returns what the page and the terminal draw. Standalone runs and clusters both use this. */
+export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: Terms): LiveRun {
+  const { ratePerSecond, workers, durationMs, curve } = terms;
+  const users = ratePerSecond === null ? workers : null;
+  const load = { ratePerSecond, users, durationMs, hasCurve: curve !== undefined };
+  const { plan, settled, timeline, reportedSeconds } = input;
+  const whole = buildReport({ ...input, timeline: { run: timeline.run, steps: [], regions: [] } });
+  const regions = whole.regions.map((region) => ({ ...region, scenarios: [] }));
+  const report = { ...whole, regions, firedPerSecond: [], endedPerSecond: [] };
+  if (settled) return { progress, report, load, recentSteps: [], recentRegions: [] };
+  let position = 0;
+  return {
+    ...{ progress, report, load },
+    recentSteps: plan.scenarios.map(({ steps }) =>
+      // A single step has no series of its own.
+      steps.map(() => recentPeriod(timeline.steps[position++] ?? timeline.run, reportedSeconds)),
+    ),
+    recentRegions: regions.map(({ region }) =>
+      recentPeriod(timeline.regions.find((each) => each.region === region)?.series ?? [], reportedSeconds),
+    ),
+  };
+}
+
+/** `threshold` is the position of the threshold that stopped the run, if one did. */
+export function stopEvent(plan: Plan, atMs: number, threshold: number | undefined): RunEvent {
+  const failed = threshold === undefined ? undefined : plan.thresholds?.[threshold];
+  const why = failed === undefined ? '' : `, because a threshold failed: ${describeThreshold(failed)}`;
+  return { atMs, kind: 'stopped', text: `the run was stopped${why}` };
+}
