@@ -3,10 +3,12 @@ import { TuttiError } from '../lib/errors.ts';
 import { exitCodes } from '../lib/exit-codes.ts';
 import { onStopRequest } from '../lib/stop-requests.ts';
 import { exitCodeOf } from '../load/results/verdict.ts';
+import type { RunControls } from '../load/run/standalone.ts';
+import type { LocalPlan } from '../server/standalone/local-runs.ts';
 import { readSettings } from '../settings/read.ts';
 import { addOutOption, checkOutputFiles, printReport } from './output.ts';
 import { loadPlanOrUrl } from './plan-file.ts';
-import { progressLine } from './progress.ts';
+import { progressLine, type ProgressLine } from './progress.ts';
 import { addUrlOptions, type UrlOptions } from './url-plan.ts';
 import { validate } from './validate.ts';
 
@@ -15,6 +17,7 @@ interface RunOptions extends UrlOptions {
   readonly metricsAddr?: string;
   readonly json?: true;
   readonly quiet?: true;
+  readonly open?: true;
   readonly out?: readonly string[];
 }
 
@@ -33,9 +36,10 @@ export function addRunCommands(program: Command): void {
     )
     .option('--json', 'print the result as JSON')
     .option('--quiet', 'show no progress')
+    .option('--open', 'show the run on a page in the browser, and keep serving that page until Ctrl-C')
     .addHelpText(
       'after',
-      '\nExamples:\n  tutti run examples/minimal.yaml\n  tutti run http://127.0.0.1:18080/health --rate 50 --duration 1m\n  tutti run plan.yaml --json --quiet > result.json\n',
+      '\nExamples:\n  tutti run examples/minimal.yaml\n  tutti run examples/minimal.yaml --open --out report.html\n  tutti run http://127.0.0.1:18080/health --rate 50 --duration 1m\n  tutti run plan.yaml --json --quiet > result.json\n',
     )
     .action(run);
   addUrlOptions(addOutOption(runCommand));
@@ -57,35 +61,46 @@ async function run(file: string, options: RunOptions): Promise<void> {
       'CLUSTER_ENABLED is true, but `tutti run` uses only this machine: unset it, or use `tutti node` and `tutti submit`',
     );
   }
-  const { files, text, plan } = await loadPlanOrUrl(file, options);
+  const loaded = await loadPlanOrUrl(file, options);
   const { secretReader } = await import('../load/run/read-secrets.ts');
   const readSecrets = secretReader({ settings, environment: process.env, machine: () => 'this machine' });
-  await readSecrets(plan);
+  await readSecrets(loaded.plan);
   await checkOutputFiles(options.out);
   const { runStandalone } = await import('../load/run/standalone.ts');
   const { createLog } = await import('../lib/logger.ts');
-  const line = progressLine(options);
+  const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
+  /** Null between the runs of a page. */
+  let line: ProgressLine | null = null;
   const stop = new AbortController();
   onStopRequest({
     stop: () => {
-      line.say('stopping: waiting for requests in flight (repeat to stop immediately)');
+      line?.say('stopping: waiting for requests in flight (repeat to stop immediately)');
       stop.abort();
     },
     giveUp: () => process.exit(exitCodes.stopped),
   });
-  const report = await runStandalone({
-    plan,
-    planText: text,
-    readSecrets,
-    ...(files !== undefined && { files }),
-    generators: settings.generators,
-    metricsAddress: settings.metricsAddress,
-    hostNames: settings.apiHostNames,
-    onProgress: (progress) => line.show(progress),
-    signal: stop.signal,
-    log: createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) }),
-  });
-  line.end();
-  await printReport(report, { ...options, plan: { text } });
-  process.exitCode = exitCodeOf(report);
+  const execute = async (
+    { plan, text, files }: LocalPlan,
+    signal: AbortSignal,
+    onCreated?: (run: RunControls) => void,
+  ): Promise<void> => {
+    const shown = (line = progressLine(options));
+    const report = await runStandalone({
+      ...{ plan, planText: text, readSecrets, signal, log },
+      ...(files && { files }),
+      ...(onCreated && { onCreated }),
+      generators: settings.generators,
+      metricsAddress: settings.metricsAddress,
+      hostNames: settings.apiHostNames,
+      onProgress: (progress, live) => shown.show(progress, live),
+    }).finally(() => {
+      shown.end();
+      line = null;
+    });
+    await printReport(report, { ...options, plan: { text } });
+    process.exitCode = exitCodeOf(report);
+  };
+  if (options.open !== true) return execute(loaded, stop.signal);
+  const { runWithPage } = await import('./run-with-page.ts');
+  await runWithPage(loaded, { execute, readSecrets, signal: stop.signal, log });
 }

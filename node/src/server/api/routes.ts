@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { z } from 'zod';
 import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleJson } from '../../lib/escape/json.ts';
@@ -7,10 +8,13 @@ import type { Log } from '../../lib/log.ts';
 import type { Reloaded, StopRequest } from '../../cluster/coordinator/run-service.ts';
 import type { ApiBackend } from './backend.ts';
 import { clip } from '../../load/plan/units.ts';
+import type { LoadChange } from '../../load/generator/schedule/requested-change.ts';
+import type { LiveView } from '../../load/results/progress.ts';
 import { checkPlanContentType } from './access.ts';
 import { shared } from './answers.ts';
 import { badRequest, sendRefusal } from './errors.ts';
 import { clusterHealth, nodeState, readiness } from './health.ts';
+import type { LiveCluster } from './live.ts';
 import { acceptPlans, submittedPlan } from './submitted-plan.ts';
 import type { TokenGuard } from './token-guard.ts';
 
@@ -18,8 +22,13 @@ const maxIdempotencyKeyLength = 200;
 const maxFileNameLength = 1000;
 const keyPrefix = 'key:';
 
-/** Routes that only read. They need no token. */
-export function readingRoutes(server: FastifyInstance, backend: ApiBackend): void {
+/** What the routes of runs need. Both a node and `tutti run --open` have this. */
+export interface RunsBackend extends Pick<ApiBackend, 'runs' | 'region'> {
+  status(): { readonly nodeId: string };
+}
+
+/** The routes that only a node of a cluster has. */
+export function nodeRoutes(server: FastifyInstance, backend: ApiBackend, guard: TokenGuard, log: Log): void {
   server.get('/health/cluster', () => clusterHealth(backend));
   server.get('/health', () => {
     const status = backend.status();
@@ -37,11 +46,14 @@ export function readingRoutes(server: FastifyInstance, backend: ApiBackend): voi
     const answer = readiness(backend.status());
     return reply.code(answer.ready ? 200 : 503).send(answer);
   });
-  answerTogether(server, '/run', () => json(backend.runs.progress()));
-  answerTogether(server, '/result', () => json(backend.runs.report()));
   answerTogether(server, '/metrics', async () => {
     const { contentType, text } = await backend.metrics();
     return { contentType, bytes: Buffer.from(text) };
+  });
+  server.post('/reload', { onRequest: authorizing(guard) }, async (request, reply) => {
+    const reloaded = await backend.reload(whileConnected(reply));
+    log.info({ run: reloaded.runId || undefined, from: request.ip }, 'a client has reloaded the plan');
+    return answerSubmitted(reply, backend, reloaded);
   });
 }
 
@@ -51,7 +63,7 @@ interface Answer {
   readonly bytes: Buffer;
 }
 
-const json = async (answer: Promise<object>): Promise<Answer> => ({
+const json = async (answer: Promise<object> | object): Promise<Answer> => ({
   contentType: 'application/json; charset=utf-8',
   bytes: Buffer.from(visibleJson(JSON.stringify(await answer))),
 });
@@ -76,8 +88,24 @@ export function authorizing(guard: TokenGuard): (request: FastifyRequest, reply:
   };
 }
 
-/** Routes that change something. They need the token, if one is set. */
-export function changingRoutes(server: FastifyInstance, backend: ApiBackend, guard: TokenGuard, log: Log): void {
+/** The routes that show and control runs. Those with POST need the token, if one is set. */
+export function runRoutes(
+  server: FastifyInstance,
+  parts: {
+    readonly backend: RunsBackend;
+    readonly cluster: () => LiveCluster;
+    readonly guard: TokenGuard;
+    readonly log: Log;
+  },
+): void {
+  const { backend, cluster, guard, log } = parts;
+  answerTogether(server, '/run', () => json(backend.runs.progress()));
+  answerTogether(server, '/result', () => json(backend.runs.report()));
+  answerTogether(server, '/live', () => {
+    const { nodeId } = backend.status();
+    return json({ nodeId, needsToken: guard.needsToken, ...cluster(), run: backend.runs.live() } satisfies LiveView);
+  });
+
   acceptPlans(server);
   const authorize = authorizing(guard);
   const requirePlan = (request: FastifyRequest, reply: FastifyReply): Promise<void> =>
@@ -95,10 +123,17 @@ export function changingRoutes(server: FastifyInstance, backend: ApiBackend, gua
     return answerSubmitted(reply, backend, { ...submitted, waitsFor: null, changed: false });
   });
 
-  server.post('/reload', { onRequest: authorize }, async (request, reply) => {
-    const reloaded = await backend.reload(whileConnected(reply));
-    log.info({ run: reloaded.runId || undefined, from: request.ip }, 'a client has reloaded the plan');
-    return answerSubmitted(reply, backend, reloaded);
+  server.post('/validate', { onRequest: [authorize, requirePlan] }, async (request) => {
+    const name = fileNameOf(request);
+    await backend.runs.validate({ ...(await submittedPlan(request, name.fileName)), ...name });
+    return { status: 'valid' };
+  });
+
+  server.post('/load', { onRequest: authorize }, async (request, reply) => {
+    const { runId, change } = loadRequestOf(request.body);
+    await backend.runs.changeLoad({ runId, change }, whileConnected(reply));
+    log.info({ run: runId, from: request.ip, ...change }, 'a client has changed the load of this run');
+    return { status: 'changed', run_id: runId };
   });
 
   server.post('/stop', { onRequest: authorize }, async (request, reply) => {
@@ -110,7 +145,7 @@ export function changingRoutes(server: FastifyInstance, backend: ApiBackend, gua
 
 function answerSubmitted(
   reply: FastifyReply,
-  backend: ApiBackend,
+  backend: RunsBackend,
   { runId, changed, created, missing, waitsFor }: Reloaded,
 ): FastifyReply {
   const { nodeId } = backend.status();
@@ -140,6 +175,26 @@ function stopRequestOf(body: unknown): StopRequest {
     );
   }
   return { tenant, runId };
+}
+
+const loadRequest = z
+  .strictObject({
+    run_id: z.string().min(1),
+    ...{ rate: z.number().exactOptional(), users: z.number().exactOptional(), duration_ms: z.number().exactOptional() },
+  })
+  .refine((fields) => Object.keys(fields).length > 1);
+
+function loadRequestOf(body: unknown): { readonly runId: string; readonly change: LoadChange } {
+  const read = loadRequest.safeParse(body);
+  if (!read.success)
+    throw badRequest('send JSON with the "run_id" and at least one of the numbers "rate", "users" and "duration_ms"');
+  const { run_id: runId, rate: ratePerSecond, users, duration_ms: durationMs } = read.data;
+  const change = {
+    ...(ratePerSecond !== undefined && { ratePerSecond }),
+    ...(users !== undefined && { users }),
+    ...(durationMs !== undefined && { durationMs }),
+  };
+  return { runId, change };
 }
 
 function isTextOrNull(value: unknown): value is string | null {

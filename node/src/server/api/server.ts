@@ -2,7 +2,8 @@ import { systemClock } from '../../lib/clock.ts';
 import type { ApiBackend } from './backend.ts';
 import { type HttpServer, type HttpServerOptions, startHttpServer } from './http-server.ts';
 import { adminRoutes } from './admin.ts';
-import { authorizing, changingRoutes, readingRoutes } from './routes.ts';
+import { liveCluster } from './live.ts';
+import { authorizing, nodeRoutes, runRoutes } from './routes.ts';
 import { TokenGuard } from './token-guard.ts';
 
 export type ApiServer = HttpServer;
@@ -17,9 +18,10 @@ export interface ApiOptions extends HttpServerOptions {
 export function startApi(options: ApiOptions): Promise<ApiServer> {
   const { backend, token, log } = options;
   return startHttpServer(options, 'CLUSTER_HEALTH_ADDR', (server) => {
-    readingRoutes(server, backend);
     const guard = new TokenGuard({ token, clock: systemClock, log });
-    changingRoutes(server, backend, guard, log);
+    nodeRoutes(server, backend, guard, log);
+    const scheme = options.certificate == null ? 'http' : 'https';
+    runRoutes(server, { backend, guard, log, cluster: () => liveCluster(backend, scheme) });
     adminRoutes(server, backend, authorizing(guard), log);
   });
 }

@@ -48,6 +48,10 @@ export class TokenGuard {
     this.#throttle = new LogThrottle(options.clock);
   }
 
+  get needsToken(): boolean {
+    return this.#options.token() !== null;
+  }
+
   /** Resolves with why the request is refused, or with null. Never rejects. */
   async check({ authorization, from, asked }: GuardedRequest): Promise<RequestRefusal> {
     const { token, clock, log } = this.#options;

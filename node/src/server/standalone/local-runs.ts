@@ -1,0 +1,121 @@
+import type { RunService, StopRequest, Submitted } from '../../cluster/coordinator/run-service.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import type { CheckPlan } from '../../load/check/check-plan.ts';
+import { planHash } from '../../load/check/plan-hash.ts';
+import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import type { Plan } from '../../load/plan/plan.ts';
+import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
+import type { RunReport } from '../../load/results/report.ts';
+import type { RunControls } from '../../load/run/standalone.ts';
+
+export interface LocalPlan {
+  readonly plan: Plan;
+  readonly text: string;
+  readonly files?: PlanFiles;
+}
+
+export interface LocalRunsOptions {
+  readonly checkPlan: CheckPlan;
+  /** Runs the plan to its end, and calls `onCreated` before it first waits. Aborting `signal` stops the run. */
+  readonly execute: (plan: LocalPlan, signal: AbortSignal, onCreated: (run: RunControls) => void) => Promise<void>;
+  /** Called if a submitted run fails, since its client has had its answer by then. */
+  readonly onFailure: (error: unknown) => void;
+}
+
+interface LocalRun {
+  readonly controls: RunControls;
+  readonly plan: LocalPlan;
+  readonly stop: AbortController;
+}
+
+/** The runs of `tutti run --open`: one after the other on this machine, with the same API as those of a cluster. */
+export class LocalRuns implements RunService {
+  readonly #options: LocalRunsOptions;
+  /** By submission id. */
+  readonly #submissions = new Map<string, { readonly planHash: string; readonly runId: string }>();
+  #last: LocalRun | null = null;
+  /** Settles when the run in progress has ended and its reports are written. Null if there is none. */
+  #running: Promise<unknown> | null = null;
+  #isClosed = false;
+
+  constructor(options: LocalRunsOptions) {
+    this.#options = options;
+  }
+
+  /** Runs a plan to its end, and rejects if `execute` does. Throws RUN_IN_PROGRESS or SHUTTING_DOWN. */
+  run(plan: LocalPlan): Promise<void> {
+    if (this.#isClosed) throw new TuttiError('SHUTTING_DOWN', 'tutti run is ending');
+    if (this.#running !== null)
+      throw new TuttiError(
+        'RUN_IN_PROGRESS',
+        `run ${this.#runId()} is in progress: wait until it has ended, or stop it`,
+      );
+    const stop = new AbortController();
+    const ended = this.#options
+      .execute(plan, stop.signal, (controls) => (this.#last = { controls, plan, stop }))
+      .finally(() => (this.#running = null));
+    this.#running = Promise.allSettled([ended]);
+    return ended;
+  }
+
+  /** Stops the run in progress, and resolves when it has ended. No other run starts after this. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#last?.stop.abort();
+    await this.#running;
+  }
+
+  async submit({ planText, fileName, files, submissionId }: Parameters<RunService['submit']>[0]): Promise<Submitted> {
+    const plan = await this.#options.checkPlan(planText, fileName, files);
+    const hash = planHash(planText, files);
+    const earlier = this.#submissions.get(submissionId);
+    if (earlier?.planHash === hash) return { runId: earlier.runId, created: false, missing: [] };
+    if (earlier !== undefined) throw new TuttiError('KEY_REUSED', `${submissionId} was already used for another plan`);
+    this.run({ plan, text: planText, ...(files && { files }) }).catch(this.#options.onFailure);
+    this.#submissions.set(submissionId, { planHash: hash, runId: this.#runId() });
+    return { runId: this.#runId(), created: true, missing: [] };
+  }
+
+  async validate({ planText, fileName, files }: Parameters<RunService['validate']>[0]): Promise<void> {
+    await this.#options.checkPlan(planText, fileName, files);
+  }
+
+  changeLoad({ runId, change }: Parameters<RunService['changeLoad']>[0]): Promise<void> {
+    return this.#with(runId, ({ controls }) => controls.changeLoad(change));
+  }
+
+  stop({ runId, tenant }: StopRequest): Promise<{ readonly runId: string }> {
+    return this.#with(runId, ({ plan, stop }) => {
+      if (runId === null && this.#running === null) throw new TuttiError('RUN_NOT_FOUND', 'no run is in progress');
+      if (tenant !== null && tenant !== plan.plan.metadata.tenant)
+        throw new TuttiError('RUN_NOT_FOUND', `no run of tenant ${tenant} is in progress`);
+      stop.abort();
+      return { runId: this.#runId() };
+    });
+  }
+
+  progress(): Promise<RunProgress> {
+    return this.#with(null, ({ controls }) => controls.live().progress);
+  }
+
+  report(): Promise<RunReport> {
+    return this.#with(null, ({ controls }) => controls.report());
+  }
+
+  live(): LiveRun | null {
+    return this.#last?.controls.live() ?? null;
+  }
+
+  #runId(): string {
+    return this.#last!.controls.id;
+  }
+
+  #with<Answer>(runId: string | null, act: (run: LocalRun) => Answer): Promise<Answer> {
+    return Promise.resolve(this.#last).then((run) => {
+      if (run === null) throw new TuttiError('RUN_NOT_FOUND', 'there has been no run yet');
+      if (runId !== null && runId !== run.controls.id)
+        throw new TuttiError('RUN_NOT_FOUND', `${runId} is neither the current run nor the last one`);
+      return act(run);
+    });
+  }
+}

@@ -1,0 +1,40 @@
+import { randomBytes } from 'node:crypto';
+import { systemClock } from '../../lib/clock.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import type { Log } from '../../lib/log.ts';
+import { ownHostNames } from '../../lib/net/host-header.ts';
+import { standaloneNode } from '../../load/run/standalone-result.ts';
+import { startHttpServer, type HttpServer } from '../api/http-server.ts';
+import { runRoutes } from '../api/routes.ts';
+import { TokenGuard } from '../api/token-guard.ts';
+import type { LocalRuns } from './local-runs.ts';
+
+const host = '127.0.0.1';
+/** Always the same if it is free, so that it can be forwarded by SSH. */
+const usualPort = 8089;
+
+export interface PageServer {
+  /** Contains the token that lets the page start, change and stop runs. */
+  readonly url: string;
+  close(): Promise<void>;
+}
+
+/**
+ * Serves the live page of `tutti run --open` on loopback. Other users of the machine can reach that too, so changes need
+ * a token that only this process prints. Rejects with SETTINGS_INVALID if it cannot listen.
+ */
+export async function startPageServer(runs: LocalRuns, log: Log): Promise<PageServer> {
+  const token = randomBytes(16).toString('hex');
+  const guard = new TokenGuard({ token: () => token, clock: systemClock, log });
+  const backend = { runs, region: 'local', status: () => ({ nodeId: standaloneNode }) };
+  const cluster = { isStandalone: true, leaderId: null, members: [], problems: [] };
+  const listen = (port: number): Promise<HttpServer> =>
+    startHttpServer({ host, port, ownNames: ownHostNames([host]), log }, '--open', (server) => {
+      runRoutes(server, { backend, guard, log, cluster: () => cluster });
+    });
+  const server = await listen(usualPort).catch((thrown: unknown) => {
+    if (TuttiError.from(thrown).code !== 'ADDRESS_IN_USE') throw thrown;
+    return listen(0);
+  });
+  return { url: `http://${host}:${server.address.port}/#token=${token}`, close: () => server.close() };
+}
