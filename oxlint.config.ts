@@ -132,6 +132,16 @@ export default defineConfig({
       },
     },
     {
+      files: ['node/src/web/**'],
+      rules: {
+        'no-restricted-imports': [
+          'error',
+          { patterns: [{ group: ['node:*'], message: 'the live page runs in a browser' }] },
+        ],
+        'no-restricted-globals': ['error', 'process', 'Buffer'],
+      },
+    },
+    {
       // The consensus core takes values and returns values: the same seed must replay the same cluster.
       files: [
         'node/src/consensus/raft/**',

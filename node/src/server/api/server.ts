@@ -1,4 +1,5 @@
 import { systemClock } from '../../lib/clock.ts';
+import { pageRoutes } from '../page/routes.ts';
 import type { ApiBackend } from './backend.ts';
 import { type HttpServer, type HttpServerOptions, startHttpServer } from './http-server.ts';
 import { adminRoutes } from './admin.ts';
@@ -23,5 +24,6 @@ export function startApi(options: ApiOptions): Promise<ApiServer> {
     const scheme = options.certificate == null ? 'http' : 'https';
     runRoutes(server, { backend, guard, log, cluster: () => liveCluster(backend, scheme) });
     adminRoutes(server, backend, authorizing(guard), log);
+    pageRoutes(server);
   });
 }

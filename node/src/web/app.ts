@@ -1,0 +1,84 @@
+import { type ComponentChild, Fragment, h } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { isStoppable, type LiveView } from '../load/results/progress.ts';
+import { Alerts, alertsOf, Notices } from './alerts.ts';
+import { type Connection, follow } from './connection/follow.ts';
+import { type Draft, emptyDraft, type Handover } from './connection/handover.ts';
+import { type AskForToken, post } from './connection/post.ts';
+import { moveTo, saveDraft } from './connection/session.ts';
+import type { Controls } from './controls/controls.ts';
+import { TokenDialog, type TokenQuestion } from './controls/dialogs.ts';
+import { PlanForm } from './controls/plan-form.ts';
+import { RunView } from './run/run-view.ts';
+import { Nodes } from './run/tables.ts';
+
+/** The whole page. */
+export function App({ arrival }: { readonly arrival: Handover }): ComponentChild {
+  const [connection, setConnection] = useState<Connection>({ view: null, lost: null });
+  const [draft, setDraft] = useState(arrival.draft ?? emptyDraft);
+  const [question, setQuestion] = useState<TokenQuestion | null>(null);
+  const latestDraft = useRef(draft);
+  const [follower] = useState(() => follow(setConnection, (to, from) => moveTo(to, from, latestDraft.current)));
+  const { view, lost } = connection;
+  const alerts = alertsOf(connection);
+  const title = [alerts[0]?.title, view?.run?.progress.planName, 'tutti'].filter(Boolean).join(' · ');
+
+  useEffect(() => saveDraft(draft), [draft]);
+  useEffect(() => void (document.title = title), [title]);
+
+  const askForToken: AskForToken = (wasRefused) =>
+    new Promise<string | null>((answer) => setQuestion({ wasRefused, answer })).finally(() => setQuestion(null));
+  const controls: Controls = {
+    draft,
+    edit: (change: Partial<Draft>) => setDraft((latestDraft.current = { ...latestDraft.current, ...change })),
+    post: (change, { mayAsk } = { mayAsk: true }) =>
+      post(change, view?.needsToken ?? false, mayAsk ? askForToken : () => Promise.resolve(null)),
+    refresh: follower.refresh,
+  };
+
+  return h(
+    Fragment,
+    null,
+    h(
+      'header',
+      { class: 'bar' },
+      h('span', { class: 'brand' }, h('img', { src: '/page/icon.svg', alt: '', width: 22, height: 22 }), 'tutti'),
+      h('span', { class: `status ${toneOf(connection)}` }, statusOf(connection)),
+    ),
+    h(
+      'main',
+      { class: lost === null ? '' : 'stale' },
+      h(Alerts, { alerts }),
+      view && h(Notices, { arrival, view }),
+      view && h(Content, { view, controls }),
+    ),
+    question && h(TokenDialog, question),
+  );
+}
+
+function Content({ view, controls }: { readonly view: LiveView; readonly controls: Controls }): ComponentChild {
+  const { run } = view;
+  if (run !== null && controls.draft.form !== 'plan')
+    return h(RunView, { key: run.progress.runId, view, run, controls });
+  return h(
+    Fragment,
+    null,
+    h(PlanForm, { controls, hasRun: run !== null, isBusy: run !== null && isStoppable(run.progress) }),
+    run === null && h(Nodes, { view }),
+  );
+}
+
+function statusOf({ view, lost }: Connection): string {
+  if (lost !== null) return 'Not connected';
+  if (view === null) return 'Connecting';
+  if (view.isStandalone) return 'One machine';
+  const connected = `${view.members.filter((member) => member.connected).length} of ${view.members.length} connected`;
+  return `Node ${view.nodeId} · ${view.leaderId === null ? 'no leader' : `leader ${view.leaderId}`} · ${connected}`;
+}
+
+function toneOf({ view, lost }: Connection): string {
+  if (lost !== null) return 'bad';
+  if (view === null) return '';
+  if (view.leaderId === null && !view.isStandalone) return 'bad';
+  return view.members.every((member) => member.connected) ? 'good' : 'warning';
+}

@@ -1,0 +1,70 @@
+import { type ComponentChild, type ComponentChildren, h } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import uPlot from 'uplot';
+
+const heightPx = 190;
+
+export interface ChartProps {
+  readonly title: string;
+  /** Beside the title: the unit, or the time that the legend shows. */
+  readonly note: string;
+  /** Read once. To change them, give the chart another key. */
+  readonly options: Omit<uPlot.Options, 'width' | 'height'>;
+  readonly data: uPlot.AlignedData;
+  /** Called with the index of the point under the cursor, or with null when the cursor leaves. */
+  readonly onCursor: (index: number | null) => void;
+  /** The legend. It also says in words what the chart shows. */
+  readonly children?: ComponentChildren;
+}
+
+/** A card with a chart that follows its width and the theme. The arrow keys move its cursor. */
+export function Chart({ title, note, options, data, onCursor, children }: ChartProps): ComponentChild {
+  const frame = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot | null>(null);
+  useLayoutEffect(() => {
+    const element = frame.current!;
+    const size = (): { width: number; height: number } => ({ width: element.clientWidth, height: heightPx });
+    const hooks = { ...options.hooks, setCursor: [({ cursor }: uPlot) => onCursor(cursor.idx ?? null)] };
+    const cursor = { y: false, drag: { x: false, y: false }, points: { show: false }, ...options.cursor };
+    const chart = new uPlot({ ...options, ...size(), hooks, cursor, legend: { show: false } }, data, element);
+    plot.current = chart;
+    const resizing = new ResizeObserver(() => chart.setSize(size()));
+    resizing.observe(element);
+    const theme = matchMedia('(prefers-color-scheme: dark)');
+    theme.onchange = (): void => chart.redraw();
+    return () => {
+      theme.onchange = null;
+      resizing.disconnect();
+      chart.destroy();
+    };
+  }, []);
+  useLayoutEffect(() => plot.current!.setData(data), [data]);
+
+  const moveCursor = (index: number | null): void => {
+    const x = index === null ? undefined : data[0][Math.max(0, Math.min(index, data[0].length - 1))];
+    plot.current!.setCursor({ left: x === undefined ? -10 : plot.current!.valToPos(x, 'x'), top: 0 });
+  };
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const { length } = data[0];
+    const now = plot.current!.cursor.idx;
+    const moves = { ArrowLeft: (now ?? length) - 1, ArrowRight: (now ?? -1) + 1, Home: 0, End: length, Escape: null };
+    if (!Object.hasOwn(moves, event.key) || event.altKey || event.metaKey) return;
+    event.preventDefault();
+    moveCursor(moves[event.key as keyof typeof moves]);
+  };
+  return h(
+    'section',
+    { class: 'card chart', 'aria-label': title },
+    h('div', { class: 'title' }, h('h2', null, title), h('span', { class: 'muted' }, note)),
+    h('div', {
+      ref: frame,
+      class: 'plot',
+      role: 'img',
+      'aria-label': `Chart: ${title}. The arrow keys choose what the legend shows.`,
+      tabindex: 0,
+      onKeyDown,
+      onBlur: () => moveCursor(null),
+    }),
+    h('div', { class: 'legend' }, children),
+  );
+}

@@ -1,0 +1,87 @@
+import uPlot from 'uplot';
+import type { RunEvent, RunPeriod } from '../../load/results/report.ts';
+import { eventNames, eventTone } from './series.ts';
+
+/** What the charts draw on their canvas besides lines, and their colours and axes. */
+
+/** Returns a colour of page.css, which depends on the theme. */
+export const color = (name: string): string => getComputedStyle(document.body).getPropertyValue(`--${name}`);
+
+const font = (scale: number): string => `${11 * scale}px ${getComputedStyle(document.body).fontFamily}`;
+
+export function axis(own: uPlot.Axis): uPlot.Axis {
+  return {
+    font: font(1),
+    stroke: () => color('muted'),
+    grid: { stroke: () => color('grid'), width: 1 },
+    ticks: { show: false },
+    gap: 6,
+    ...own,
+  };
+}
+
+/** Draws a dashed line for each event. Events that are close to each other share a label above the chart. */
+export function drawEvents(plot: uPlot, events: readonly RunEvent[]): void {
+  const { ctx, bbox } = plot;
+  const scale = uPlot.pxRatio;
+  const labels: { x: number; tone: string; names: Set<string> }[] = [];
+  const textOf = (names: Set<string>): string => {
+    const [name, ...others] = names;
+    return others.length > 1 ? `${name!} and more` : [name, ...others.map((other) => other.toLowerCase())].join(', ');
+  };
+  const widthOf = (names: Set<string>): number => ctx.measureText(textOf(names)).width;
+  // A label begins at its line, unless it would leave the canvas.
+  const leftOf = (x: number, names: Set<string>): number => Math.min(x - scale, ctx.canvas.width - widthOf(names));
+  ctx.save();
+  Object.assign(ctx, { font: font(scale), textAlign: 'left', textBaseline: 'bottom', lineWidth: scale });
+  ctx.setLineDash([3 * scale, 3 * scale]);
+  for (const event of events) {
+    const x = Math.round(plot.valToPos(event.atMs / 1_000, 'x', true));
+    if (x < bbox.left || x > bbox.left + bbox.width + 1) continue;
+    const label = { x, tone: eventTone(event), names: new Set<string>([eventNames[event.kind]]) };
+    ctx.strokeStyle = color(label.tone);
+    ctx.beginPath();
+    ctx.moveTo(x + 0.5, bbox.top - 3 * scale);
+    ctx.lineTo(x + 0.5, bbox.top + bbox.height);
+    ctx.stroke();
+    for (let last = labels.at(-1); last !== undefined; last = labels.at(-1)) {
+      if (leftOf(last.x, last.names) + widthOf(last.names) + 8 * scale <= leftOf(label.x, label.names)) break;
+      labels.pop();
+      label.x = last.x;
+      label.names = new Set([...last.names, ...label.names]);
+      if (last.tone === 'bad') label.tone = last.tone;
+    }
+    labels.push(label);
+  }
+  for (const { x, tone, names } of labels) {
+    ctx.fillStyle = color(tone);
+    ctx.fillText(textOf(names), leftOf(x, names), bbox.top - 5 * scale);
+  }
+  ctx.restore();
+}
+
+/**
+ * Draws a cell for each bin of each period, the stronger the larger its share of the period. Shares keep long and short
+ * periods comparable, and their square root keeps a small hump visible beside a large one.
+ */
+export function drawHeatMap(plot: uPlot, timeline: readonly RunPeriod[]): void {
+  const { ctx, bbox } = plot;
+  const at = (value: number, scale: string): number => Math.round(plot.valToPos(value, scale, true));
+  ctx.save();
+  ctx.beginPath();
+  ctx.rect(bbox.left, bbox.top, bbox.width, bbox.height);
+  ctx.clip();
+  ctx.fillStyle = color('blue');
+  for (const { fromMs, toMs, histogram } of timeline) {
+    const left = at(fromMs / 1_000, 'x');
+    const width = Math.max(1, at(toMs / 1_000, 'x') - left);
+    const most = Math.max(...histogram.counts);
+    histogram.counts.forEach((count, index) => {
+      if (count === 0) return;
+      const top = at(histogram.first + index + 1, 'y');
+      ctx.globalAlpha = 0.08 + 0.92 * Math.sqrt(count / most);
+      ctx.fillRect(left, top, width, at(histogram.first + index, 'y') - top);
+    });
+  }
+  ctx.restore();
+}

@@ -1,0 +1,90 @@
+import { type Bins, binStartMs, type Period, type RunEvent } from '../../load/results/report.ts';
+
+/** Turns a timeline into what the charts draw. Their x values are run times in seconds. */
+
+export const perSecond = (count: number, { fromMs, toMs }: Period): number => (count * 1_000) / (toMs - fromMs);
+
+/** A value of a period. Null if nothing was measured. */
+export type Measure<Of extends Period> = (period: Of) => number | null;
+
+/** Returns a point in the middle of each period, and one without a period in each gap, so that lines break there. */
+export function pointsOf<Of extends Period>(timeline: readonly Of[]): readonly { x: number; period: Of | null }[] {
+  return timeline.flatMap((period, index) => {
+    const point = { x: (period.fromMs + period.toMs) / 2_000, period };
+    const endedMs = timeline[index - 1]?.toMs ?? period.fromMs;
+    return endedMs < period.fromMs ? [{ x: (endedMs + period.fromMs) / 2_000, period: null }, point] : [point];
+  });
+}
+
+/** Returns the bins from the shortest to the longest time with some room, and at least a factor of 16. */
+export function binRange(histograms: readonly Bins[]): [from: number, to: number] {
+  const filled = histograms.filter(({ counts }) => counts.length > 0);
+  if (filled.length === 0) return [40, 68];
+  const from = filled.reduce((least, { first }) => Math.min(least, first), Infinity);
+  const to = filled.reduce((most, { first, counts }) => Math.max(most, first + counts.length), 0);
+  const room = Math.max(1, Math.ceil((16 - (to - from)) / 2));
+  return [from - room, to + room];
+}
+
+/** Returns the places of round times on a scale of bins, at most `most` of them if possible. */
+export function binTicks(from: number, to: number, most: number): number[] {
+  const ticksOf = (factors: readonly number[], step: number): number[] =>
+    Array.from({ length: 12 }, (_, power) => factors.map((factor) => 4 * Math.log2(factor * 10 ** (power * step))))
+      .flat()
+      .filter((bin) => bin >= from && bin <= to);
+  return (
+    [ticksOf([1, 2, 5], 1), ticksOf([1, 3], 1), ticksOf([1], 1)].find(({ length }) => length <= most) ?? ticksOf([1], 2)
+  );
+}
+
+/** Formats a round time for an axis: 0.5 ms, 20 ms, 1.5 s. */
+export function shortMs(ms: number): string {
+  const rounded = Number(ms.toPrecision(3));
+  return rounded >= 1_000 ? `${rounded / 1_000} s` : `${rounded} ms`;
+}
+
+/** Formats a round number for an axis: 0.5, 200, 1.5k, 2M. */
+export function shortCount(count: number): string {
+  const [factor, suffix] = count >= 1e6 ? [1e6, 'M'] : count >= 1e3 ? [1e3, 'k'] : [1, ''];
+  return `${Number((count / factor).toPrecision(4))}${suffix}`;
+}
+
+/** Formats a run time like a clock: 0:05, 12:30, 1:02:03. */
+export function clockTime(ms: number): string {
+  const seconds = Math.floor(ms / 1_000);
+  const two = (part: number): string => String(Math.floor(part) % 60).padStart(2, '0');
+  const hours = Math.floor(seconds / 3_600);
+  return `${hours > 0 ? `${hours}:${two(seconds / 60)}` : Math.floor(seconds / 60)}:${two(seconds)}`;
+}
+
+/**
+ * Returns the times around which responses cluster, the shortest first. Two clusters are separate if the counts between
+ * them fall below a quarter of the lower peak, and each holds at least 3 % of the responses.
+ */
+export function humpsMs({ first, counts }: Bins): readonly number[] {
+  const humps: { bin: number; peak: number; count: number }[] = [];
+  let valley = 0;
+  counts.forEach((count, index) => {
+    let hump = humps.at(-1);
+    if (hump === undefined || valley < Math.min(hump.peak, count) / 4)
+      humps.push((hump = { bin: 0, peak: 0, count: 0 }));
+    hump.count += count;
+    valley = count > hump.peak ? count : Math.min(valley, count);
+    if (count > hump.peak) Object.assign(hump, { bin: first + index, peak: count });
+  });
+  const total = counts.reduce((sum, count) => sum + count, 0);
+  return humps.filter(({ count }) => count > 0 && count >= total * 0.03).map(({ bin }) => binStartMs(bin + 0.5));
+}
+
+export const eventNames = {
+  nodeLost: 'Node lost',
+  nodeJoined: 'Node joined',
+  leaderElected: 'New leader',
+  noMajority: 'No majority',
+  loadChanged: 'Load changed',
+  stopped: 'Stopped',
+} as const satisfies Record<RunEvent['kind'], string>;
+
+/** The class of an event's colour in page.css. */
+export const eventTone = ({ kind }: RunEvent): string =>
+  kind === 'nodeLost' || kind === 'noMajority' ? 'bad' : 'muted';

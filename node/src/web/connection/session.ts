@@ -1,0 +1,40 @@
+import { type Draft, type Handover, readDraft, readHandover, writeHandover } from './handover.ts';
+
+/** Keeps the token and the draft for as long as the tab is open, and carries them to another node. */
+
+const kept = new Map<string, string>();
+
+function load(name: string): string | null {
+  try {
+    return kept.get(name) ?? sessionStorage.getItem(name);
+  } catch {
+    return null;
+  }
+}
+
+function save(name: string, value: string): void {
+  kept.set(name, value);
+  try {
+    sessionStorage.removeItem(name);
+    sessionStorage.setItem(name, value);
+  } catch {
+    // The browser's storage is full or switched off, so the value lasts until the page is loaded again.
+  }
+}
+
+export const savedToken = (): string | null => load('token') || null;
+export const saveToken = (token: string | null): void => save('token', token ?? '');
+export const saveDraft = (draft: Draft): void => save('draft', JSON.stringify(draft));
+
+/** Takes what the address carries and removes it from there, so that nobody copies the token along with a link. */
+export function arrive(): Handover {
+  const handover = readHandover(location.hash.slice(1));
+  if (location.hash !== '') history.replaceState(null, '', location.pathname);
+  if (handover.token !== null) saveToken(handover.token);
+  return { ...handover, draft: handover.draft ?? readDraft(load('draft')) };
+}
+
+/** Opens the page of the node at `origin` in place of this one. */
+export function moveTo(origin: string, from: string, draft: Draft): void {
+  location.replace(`${origin}/#${writeHandover(savedToken(), from, draft)}`);
+}

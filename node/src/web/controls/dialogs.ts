@@ -1,0 +1,162 @@
+import { type ComponentChild, type ComponentChildren, h, type TargetedEvent } from 'preact';
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { LiveRun } from '../../load/results/progress.ts';
+import { formatCount, formatRunTime } from '../../load/results/text/format.ts';
+import { type Change, jsonChange } from '../connection/post.ts';
+import type { Controls } from './controls.ts';
+import { loadChangeOf } from './input.ts';
+
+interface DialogProps {
+  readonly title: string;
+  readonly action: string;
+  readonly isDangerous?: boolean;
+  /** Resolves with what went wrong, or with null. */
+  readonly onSubmit: () => Promise<string | null>;
+  readonly onCancel: () => void;
+  readonly children?: ComponentChildren;
+}
+
+/** A form in front of the page. The browser keeps the focus inside, and gives it back afterwards. */
+function Dialog({ title, action, isDangerous, onSubmit, onCancel, children }: DialogProps): ComponentChild {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [isSending, setSending] = useState(false);
+  const [problem, setProblem] = useState<string | null>(null);
+  const id = useId();
+  useLayoutEffect(() => {
+    const element = dialog.current!;
+    element.showModal();
+    return () => element.close();
+  }, []);
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (isSending) return;
+    setSending(true);
+    void onSubmit()
+      .then(setProblem)
+      .finally(() => setSending(false));
+  };
+  return h(
+    'dialog',
+    { ref: dialog, 'aria-labelledby': id, onCancel },
+    h(
+      'form',
+      { onSubmit: submit },
+      h('h2', { id }, title),
+      children,
+      problem !== null && h('p', { class: 'problem', role: 'alert' }, problem),
+      h(
+        'div',
+        { class: 'actions' },
+        h('button', { type: 'button', onClick: onCancel }, 'Cancel'),
+        h('button', { class: isDangerous ? 'danger' : 'primary', 'aria-disabled': isSending }, action),
+      ),
+    ),
+  );
+}
+
+interface FieldProps {
+  readonly label: string;
+  readonly hint: string;
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+  readonly attributes?: object;
+}
+
+function Field({ label, hint, value, onChange, attributes }: FieldProps): ComponentChild {
+  const id = useId();
+  const onInput = (event: TargetedEvent<HTMLInputElement>): void => onChange(event.currentTarget.value);
+  return h(
+    'div',
+    { class: 'field' },
+    h('label', { for: id }, label),
+    h('input', { id, value, onInput, autocomplete: 'off', 'aria-describedby': `${id}-hint`, ...attributes }),
+    h('small', { id: `${id}-hint` }, hint),
+  );
+}
+
+export interface TokenQuestion {
+  readonly wasRefused: boolean;
+  readonly answer: (token: string | null) => void;
+}
+
+export function TokenDialog({ wasRefused, answer }: TokenQuestion): ComponentChild {
+  const [token, setToken] = useState('');
+  const onSubmit = (): Promise<null> => {
+    answer(token.trim());
+    return Promise.resolve(null);
+  };
+  return h(
+    Dialog,
+    { title: 'Enter the API token', action: 'Continue', onSubmit, onCancel: () => answer(null) },
+    wasRefused && h('p', { class: 'problem', role: 'alert' }, 'The node refused that token. Enter the current one.'),
+    h(Field, {
+      label: 'API token',
+      hint: 'The value of API_AUTH_TOKEN on the nodes. This tab keeps it until you close it.',
+      value: token,
+      onChange: setToken,
+      attributes: { type: 'password', required: true },
+    }),
+  );
+}
+
+interface RunDialogProps {
+  readonly run: LiveRun;
+  readonly controls: Controls;
+  readonly onClose: () => void;
+}
+
+async function apply(change: Change, { controls, onClose }: RunDialogProps): Promise<string | null> {
+  const outcome = await controls.post(change);
+  if (outcome.kind === 'failed') return outcome.message;
+  if (outcome.kind === 'done') {
+    onClose();
+    await controls.refresh();
+  }
+  return null;
+}
+
+export function StopDialog(props: RunDialogProps): ComponentChild {
+  const { runId, standbyPerSecond } = props.run.progress;
+  const [what, effect] =
+    standbyPerSecond === undefined
+      ? ['the run', 'No more iterations start. Those in flight may finish, and the result covers the run until now.']
+      : ['the standby load', 'The nodes send nothing more until the next run.'];
+  const onSubmit = (): Promise<string | null> => apply(jsonChange('/stop', { run_id: runId }), props);
+  return h(
+    Dialog,
+    { title: `Stop ${what}?`, action: `Stop ${what}`, isDangerous: true, onSubmit, onCancel: props.onClose },
+    h('p', null, effect),
+  );
+}
+
+export function LoadDialog(props: RunDialogProps): ComponentChild {
+  const { load, progress } = props.run;
+  const { draft, edit } = props.controls;
+  const onSubmit = async (): Promise<string | null> => {
+    const change = loadChangeOf(draft.amount, draft.duration, load);
+    return typeof change === 'string'
+      ? change
+      : apply(jsonChange('/load', { run_id: progress.runId, ...change }), props);
+  };
+  const amount = load.users === null ? String(Number(load.ratePerSecond?.toPrecision(6))) : formatCount(load.users);
+  return h(
+    Dialog,
+    { title: 'Change the load', action: 'Apply', onSubmit, onCancel: props.onClose },
+    h('p', null, 'The run continues with the new values. An empty field stays as it is.'),
+    h(Field, {
+      label: load.users === null ? 'Iterations per second' : 'Users',
+      hint: load.hasCurve
+        ? `Now a curve up to ${amount}, for all nodes together. A number replaces the curve.`
+        : `Now ${amount}, for all nodes together.`,
+      value: draft.amount,
+      onChange: (value) => edit({ amount: value }),
+      attributes: { inputmode: 'decimal' },
+    }),
+    h(Field, {
+      label: 'Duration',
+      hint: `Now ${formatRunTime(load.durationMs)}, counted from the start of the run. For example 90s, 10m or 2h.`,
+      value: draft.duration,
+      onChange: (value) => edit({ duration: value }),
+    }),
+  );
+}

@@ -1,0 +1,61 @@
+import { planLimits } from '../../load/plan/limits.ts';
+import { formatBytes } from '../../load/results/text/format.ts';
+import type { DataFile, Draft } from '../connection/handover.ts';
+
+/** Reads the files that the user opens or drops, and packs a plan with its files for the API. */
+
+export const bytesOf = ({ base64 }: DataFile): number => Math.floor((base64.replace(/=+$/, '').length * 3) / 4);
+
+/**
+ * Returns the draft's plan and files with these added: a YAML file replaces the plan, and any other is a data file.
+ * Rejects with a message for the user if a file is too large, or if the plan is no text.
+ */
+export async function withFiles(draft: Draft, added: readonly File[]): Promise<Pick<Draft, 'planText' | 'files'>> {
+  const [plan, another] = added.filter(({ name }) => /\.ya?ml$/i.test(name));
+  if (plan && another) throw new Error(`${plan.name} and ${another.name} are both plans; choose one.`);
+  if (plan && plan.size > planLimits.textBytes)
+    throw new Error(`${plan.name} has ${formatBytes(plan.size)}, but a plan can have at most 1 MiB.`);
+  const data = added.filter((file) => file !== plan);
+  const kept = draft.files.filter(({ name }) => !data.some((file) => file.name === name));
+  const bytes = [...kept.map(bytesOf), ...data.map(({ size }) => size)].reduce((sum, size) => sum + size, 0);
+  if (bytes > planLimits.filesBytes)
+    throw new Error(`The files would have ${formatBytes(bytes)} in all, but a plan can take at most 4 MiB along.`);
+  return {
+    planText: plan ? await textOf(plan) : draft.planText,
+    files: [...kept, ...(await Promise.all(data.map(dataFileOf)))],
+  };
+}
+
+async function bytesIn(file: File): Promise<Uint8Array> {
+  try {
+    return new Uint8Array(await file.arrayBuffer());
+  } catch (error) {
+    throw new Error(`${file.name} cannot be read; add files, not folders.`, { cause: error });
+  }
+}
+
+async function textOf(file: File): Promise<string> {
+  const bytes = await bytesIn(file);
+  const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0] ?? 0] ?? 'utf-8';
+  try {
+    // A text area has no other line ends, and its offsets must be those of the text.
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/\r\n?/g, '\n');
+  } catch (error) {
+    throw new Error(`${file.name} is not UTF-8 text; save the file as UTF-8.`, { cause: error });
+  }
+}
+
+async function dataFileOf(file: File): Promise<DataFile> {
+  const characters = Array.from(await bytesIn(file), (byte) => String.fromCharCode(byte));
+  return { name: file.name, base64: btoa(characters.join('')) };
+}
+
+/** Returns the body of `POST /config` and `POST /validate`. */
+export function planBody(planText: string, files: readonly DataFile[]): FormData {
+  const form = new FormData();
+  // As a file, because browsers change the line ends of a field.
+  form.append('plan', new Blob([planText]), 'plan.yaml');
+  for (const { name, base64 } of files)
+    form.append('data', new Blob([Uint8Array.from(atob(base64), (character) => character.charCodeAt(0))]), name);
+  return form;
+}

@@ -1,0 +1,221 @@
+import { type ComponentChild, h, type TargetedEvent } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { visibleText } from '../../lib/escape/terminal.ts';
+import { formatBytes, formatCounted } from '../../load/results/text/format.ts';
+import type { Draft } from '../connection/handover.ts';
+import type { Outcome } from '../connection/post.ts';
+import type { Controls } from './controls.ts';
+import { Editor, goTo } from './editor.ts';
+import { type Problem, problemsOf } from './input.ts';
+import { bytesOf, planBody, withFiles } from './plan-files.ts';
+
+const example = `version: '1.0'
+metadata:
+  name: my first test
+config:
+  # The address of your target. Only test what is yours.
+  baseUrl: http://127.0.0.1:18080
+  duration: 1m
+# Iterations per second, for all nodes together.
+load:
+  model: rps
+  target: 10
+scenarios:
+  - name: browse
+    steps:
+      - name: list products
+        request: { method: GET, path: /products }
+`;
+const typingPauseMs = 600;
+
+interface PlanFormProps {
+  readonly controls: Controls;
+  /** Whether there is a run to go back to. */
+  readonly hasRun: boolean;
+  readonly isBusy: boolean;
+}
+
+/** Edits, checks and starts a plan. */
+export function PlanForm({ controls, hasRun, isBusy }: PlanFormProps): ComponentChild {
+  const plan = usePlan(controls);
+  const area = useRef<HTMLTextAreaElement>(null);
+  const picker = useRef<HTMLInputElement>(null);
+  const { outcome } = plan;
+  const problems = outcome?.kind === 'failed' && outcome.code === 'PLAN_INVALID' ? problemsOf(outcome.message) : [];
+  const isDragging = useDroppedFiles(plan.add);
+  useEffect(() => {
+    // The button that opened the form is gone.
+    if (hasRun) area.current?.focus();
+  }, []);
+  const onChosen = ({ currentTarget: input }: TargetedEvent<HTMLInputElement>): void => {
+    plan.add([...(input.files ?? [])]);
+    input.value = '';
+  };
+  return h(
+    'section',
+    { class: 'plan' },
+    h(
+      'div',
+      { class: 'heading' },
+      h(
+        'div',
+        null,
+        h('h1', null, 'New run'),
+        h('p', { class: 'muted' }, 'Edit the plan, or drop a YAML file and its data files on this page.'),
+      ),
+      h(
+        'div',
+        { class: 'actions' },
+        hasRun &&
+          h('button', { onClick: () => controls.edit({ form: null }) }, isBusy ? 'Watch the run' : 'Last result'),
+        h('input', { ref: picker, type: 'file', multiple: true, hidden: true, onChange: onChosen }),
+        h('button', { onClick: () => picker.current?.click() }, 'Open files'),
+        h('button', { onClick: plan.check }, 'Check'),
+        h(
+          'button',
+          { class: 'primary', 'aria-disabled': plan.isStarting, onClick: plan.start },
+          plan.isStarting ? 'Starting…' : 'Start',
+        ),
+      ),
+    ),
+    h(Files, { files: controls.draft.files, onChange: (files) => plan.edit({ files }) }),
+    h(
+      'div',
+      { class: isDragging ? 'card dragging' : 'card' },
+      h(Editor, { text: plan.text, problems, area, onChange: (planText) => plan.edit({ planText }) }),
+    ),
+    // Below the editor, so that the text does not move while the user types.
+    h(Findings, { outcome, problems, onPlace: (place) => goTo(area.current!, place) }),
+  );
+}
+
+interface Plan {
+  readonly text: string;
+  /** Of the latest check or start, or of a file that was refused. */
+  readonly outcome: Outcome | null;
+  readonly isStarting: boolean;
+  readonly edit: (change: Partial<Draft>) => void;
+  readonly add: (files: readonly File[]) => void;
+  readonly check: () => void;
+  readonly start: () => void;
+}
+
+function usePlan(controls: Controls): Plan {
+  const { draft } = controls;
+  const text = draft.planText ?? example;
+  const [outcome, setOutcome] = useState<Outcome | null>(null);
+  const [isStarting, setStarting] = useState(false);
+  const typingTimer = useRef(0);
+  const requests = useRef(0);
+  const send = async (path: string, headers: Record<string, string>, mayAsk: boolean): Promise<Outcome> => {
+    clearTimeout(typingTimer.current);
+    const request = ++requests.current;
+    const answer = await controls.post({ path, headers, body: planBody(text, draft.files) }, { mayAsk });
+    // The answer about an older text would mark the wrong lines.
+    if (request === requests.current) setOutcome(answer);
+    return answer;
+  };
+  useEffect(() => {
+    if (draft.planText !== null || draft.files.length > 0)
+      typingTimer.current = window.setTimeout(() => void send('/validate', {}, false), typingPauseMs);
+    return () => clearTimeout(typingTimer.current);
+  }, [text, draft.files]);
+  const edit = (change: Partial<Draft>): void => {
+    requests.current++;
+    if (outcome?.kind === 'done') setOutcome(null);
+    // The form stays open if somebody else starts a run meanwhile.
+    controls.edit({ ...change, key: '', form: 'plan' });
+  };
+  const start = async (): Promise<void> => {
+    setStarting(true);
+    const key = draft.key || crypto.getRandomValues(new Uint32Array(4)).join('-');
+    controls.edit({ key });
+    if ((await send('/config', { 'idempotency-key': key }, true)).kind === 'done') {
+      await controls.refresh();
+      controls.edit({ form: null, key: '' });
+    }
+    setStarting(false);
+  };
+  const refuse = (error: unknown): void =>
+    setOutcome({ kind: 'failed', code: '', message: visibleText((error as Error).message) });
+  return {
+    text,
+    outcome,
+    isStarting,
+    edit,
+    add: (files) => void withFiles(draft, files).then(edit, refuse),
+    check: () => void (isStarting || send('/validate', {}, true)),
+    start: () => void (isStarting || start()),
+  };
+}
+
+/** Takes files that are dropped anywhere on the page, which the browser would open instead. Returns whether some hover. */
+function useDroppedFiles(onDrop: (files: readonly File[]) => void): boolean {
+  const [isDragging, setDragging] = useState(false);
+  useEffect(() => {
+    const listener = (event: DragEvent): void => {
+      if (!event.dataTransfer?.types.includes('Files')) return;
+      event.preventDefault();
+      setDragging(event.type === 'dragover');
+      if (event.type === 'drop') onDrop([...event.dataTransfer.files]);
+    };
+    const types = ['dragover', 'dragleave', 'drop'] as const;
+    for (const type of types) document.addEventListener(type, listener);
+    return () => types.forEach((type) => document.removeEventListener(type, listener));
+  }, [onDrop]);
+  return isDragging;
+}
+
+interface FindingsProps {
+  readonly outcome: Outcome | null;
+  readonly problems: readonly Problem[];
+  readonly onPlace: (place: NonNullable<Problem['place']>) => void;
+}
+
+function Findings({ outcome, problems, onPlace }: FindingsProps): ComponentChild {
+  const items = problems.map(({ place, text }) =>
+    h(
+      'li',
+      null,
+      place && h('button', { class: 'quiet', onClick: () => onPlace(place) }, `Line ${place.line}`),
+      ' ',
+      text,
+    ),
+  );
+  return h(
+    'div',
+    { id: 'findings', role: 'status' },
+    outcome?.kind === 'done' && h('p', { class: 'notice good' }, 'The plan is valid.'),
+    outcome?.kind === 'failed' &&
+      h(
+        'div',
+        { class: 'problem' },
+        h(
+          'strong',
+          null,
+          items.length > 0 ? `The plan has ${formatCounted(items.length, 'problem')}` : outcome.message,
+        ),
+        items.length > 0 && h('ul', null, items),
+      ),
+  );
+}
+
+interface FilesProps {
+  readonly files: Draft['files'];
+  readonly onChange: (files: Draft['files']) => void;
+}
+
+function Files({ files, onChange }: FilesProps): ComponentChild {
+  const items = files.map((file) => {
+    const name = visibleText(file.name);
+    const onClick = (): void => onChange(files.filter((other) => other !== file));
+    return h(
+      'li',
+      null,
+      name,
+      h('span', { class: 'muted' }, formatBytes(bytesOf(file))),
+      h('button', { class: 'quiet', 'aria-label': `Remove ${name}`, onClick }, 'Remove'),
+    );
+  });
+  return items.length === 0 ? null : h('ul', { class: 'files', 'aria-label': 'Data files' }, items);
+}

@@ -1,0 +1,165 @@
+import { type ComponentChild, h } from 'preact';
+import type { LiveRun, RecentFigures } from '../../load/results/progress.ts';
+import type { Period, RunReport } from '../../load/results/report.ts';
+import { formatCount, formatCounted, formatMs, formatRate, formatShare } from '../../load/results/text/format.ts';
+import { describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
+import { verdictText } from '../../load/results/text/verdict-text.ts';
+import { clockTime, eventTone, perSecond } from '../charts/series.ts';
+
+/** The run in words and in a few figures. */
+
+const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+/** The terminal needs capitals to stand out, but the page has bold type. Only the words at the start are tutti's own. */
+const calm = (text: string): string => capitalized(text.replace(/^[^a-z]+/, (words) => words.toLowerCase()));
+
+export function Verdict({ report }: { readonly report: RunReport }): ComponentChild {
+  const { title, meaning, tone, reasons, failures } = verdictText(report);
+  const thresholds = (report.thresholds ?? []).map((threshold) =>
+    h(
+      'li',
+      null,
+      h(
+        'span',
+        { class: `status ${{ true: 'good', false: 'bad', null: '' }[`${threshold.passed}`]}` },
+        calm(outcomeOf(threshold)),
+      ),
+      h('span', null, threshold.text),
+      h('b', null, describeActual(threshold)),
+    ),
+  );
+  return h(
+    'section',
+    { class: `card verdict ${failures.length > 0 ? 'bad' : tone}`, 'aria-label': 'Verdict' },
+    h(
+      'div',
+      null,
+      failures.map((failure) => h('p', null, h('strong', { class: 'bad' }, calm(failure)))),
+      h('p', null, h('strong', { class: tone }, calm(title)), `: ${meaning}.`),
+      reasons.length > 0 &&
+        h(
+          'ul',
+          { class: 'reasons' },
+          reasons.map((reason) => h('li', null, reason)),
+        ),
+    ),
+    thresholds.length > 0 && h('ul', { class: 'thresholds', 'aria-label': 'Thresholds' }, thresholds),
+  );
+}
+
+interface Figure {
+  readonly name: string;
+  readonly value: string;
+  readonly below: string;
+  readonly isBad?: boolean;
+}
+
+/** Formats a percentile, which does not exist without responses. */
+export const timeOf = (response: Period['response'], name: 'p50' | 'p95' | 'p99' | 'max'): string =>
+  response.count === 0 ? '–' : formatMs(response[name]);
+
+/** During a run, the last seconds beside the whole run; otherwise the whole run. */
+export function Figures({ run: { progress, report } }: { readonly run: LiveRun }): ComponentChild {
+  const { recent } = progress;
+  const figures = recent === undefined ? wholeFigures(report) : recentFigures(recent, report);
+  const period = recent === undefined ? 'Whole run' : `Last ${Math.round((recent.toMs - recent.fromMs) / 1_000)} s`;
+  return h(
+    'section',
+    { 'aria-label': 'Figures' },
+    h('h2', { class: 'caption' }, period),
+    h(
+      'dl',
+      { class: 'card figures' },
+      figures.map(({ name, value, below, isBad }) =>
+        h(
+          'div',
+          null,
+          h('dt', null, name),
+          h('dd', { class: isBad ? 'value bad' : 'value' }, value),
+          h('dd', { class: 'muted' }, below),
+        ),
+      ),
+    ),
+  );
+}
+
+function recentFigures(recent: RecentFigures, { totals, books }: RunReport): readonly Figure[] {
+  const isSilent = recent.silentMs > 0;
+  const time = (name: 'p50' | 'p99'): Figure => ({
+    name: `Response ${name}`,
+    value: timeOf(recent.response, name),
+    below: `${timeOf(totals.response, name)} whole run`,
+  });
+  return [
+    {
+      name: 'Iterations started',
+      value: `${formatRate(perSecond(recent.started, recent))}/s`,
+      below: `${formatCount(books.fired)} whole run${books.dropped > 0 ? `, ${formatCount(books.dropped)} dropped` : ''}`,
+      isBad: recent.dropped > 0,
+    },
+    {
+      name: 'Requests',
+      value: `${formatRate(perSecond(recent.requests, recent))}/s`,
+      below: `${formatCount(totals.requests)} whole run`,
+      isBad: isSilent,
+    },
+    {
+      name: 'Requests waiting',
+      value: formatCount(recent.waiting),
+      below: `${formatCounted(recent.inFlight, 'iteration')} in flight`,
+      isBad: isSilent,
+    },
+    time('p50'),
+    time('p99'),
+    {
+      name: 'Failed',
+      value: recent.requests === 0 ? '–' : formatShare(recent.failed, recent.requests),
+      below: `${formatShare(totals.failedRequests, totals.requests)} whole run`,
+      isBad: recent.failed > 0,
+    },
+  ];
+}
+
+function wholeFigures({ totals, books }: RunReport): readonly Figure[] {
+  const { response } = totals;
+  const time = (name: 'p50' | 'p95' | 'p99', other: 'mean' | 'p90' | 'max'): Figure => ({
+    name: `Response ${name}`,
+    value: timeOf(response, name),
+    below: response.count === 0 ? 'no responses' : `${other} ${formatMs(response[other])}`,
+  });
+  return [
+    {
+      name: 'Iterations started',
+      value: formatCount(books.fired),
+      below:
+        books.planned === null ? `${formatCount(books.failed)} failed` : `of ${formatCount(books.planned)} planned`,
+    },
+    {
+      name: 'Requests',
+      value: formatCount(totals.requests),
+      below: `${formatRate(totals.requestsPerSecond)} per second`,
+    },
+    time('p50', 'mean'),
+    time('p95', 'p90'),
+    time('p99', 'max'),
+    {
+      name: 'Failed',
+      value: formatShare(totals.failedRequests, totals.requests),
+      below: formatCounted(totals.failedRequests, 'request'),
+      isBad: totals.failedRequests > 0,
+    },
+  ];
+}
+
+/** Explains the marks on the charts. */
+export function Events({ report: { events = [] } }: { readonly report: RunReport }): ComponentChild {
+  if (events.length === 0) return null;
+  const items = events.map((event) =>
+    h('li', null, h('span', { class: eventTone(event) }, clockTime(event.atMs)), h('span', null, event.text)),
+  );
+  return h(
+    'section',
+    { class: 'card', 'aria-label': 'Events' },
+    h('div', { class: 'title' }, h('h2', null, 'Events')),
+    h('ol', { class: 'events', tabindex: 0 }, items),
+  );
+}

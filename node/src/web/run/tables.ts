@@ -1,0 +1,198 @@
+import { type ComponentChild, type ComponentChildren, h } from 'preact';
+import { useState } from 'preact/hooks';
+import type { ErrorCategory } from '../../load/results/measurements.ts';
+import type { LiveRun, LiveView } from '../../load/results/progress.ts';
+import type { NodeReport, Percentiles, Period } from '../../load/results/report.ts';
+import { formatCount, formatRate, formatRunTime, formatShare } from '../../load/results/text/format.ts';
+import { errorMeanings } from '../../load/results/text/measurement-sections.ts';
+import { perSecond } from '../charts/series.ts';
+import { originOf } from '../connection/follow.ts';
+import { timeOf } from './summary.ts';
+
+/** A plan may have a thousand steps, which would be slow to draw every second. */
+const rowsAtFirst = 30;
+
+interface Column<Row> {
+  readonly name: string;
+  /** The heading above this column and its neighbours of the same group. */
+  readonly group?: string;
+  readonly isText?: boolean;
+  readonly cell: (row: Row) => ComponentChildren;
+}
+
+interface TableProps<Row> {
+  readonly title: string;
+  /** The first one names the row. */
+  readonly columns: readonly Column<Row>[];
+  readonly rows: readonly Row[];
+}
+
+function Table<Row>({ title, columns, rows }: TableProps<Row>): ComponentChild {
+  const [showsAll, setShowsAll] = useState(false);
+  const groups = [...Map.groupBy(columns, ({ group }) => group)].map(([name, { length }]) =>
+    name === undefined ? h('td', { colspan: length }) : h('th', { colspan: length, class: 'text first' }, name),
+  );
+  const classes = columns.map(
+    ({ isText, group }, at) => `${isText ? 'text' : ''} ${group === columns[at - 1]?.group ? '' : 'first'}`,
+  );
+  const headings = columns.map(({ name }, at) => h('th', { scope: 'col', class: classes[at] }, name));
+  const lines = (showsAll ? rows : rows.slice(0, rowsAtFirst)).map((row) =>
+    h(
+      'tr',
+      null,
+      columns.map(({ cell }, at) =>
+        at === 0 ? h('th', { scope: 'row', class: 'text' }, cell(row)) : h('td', { class: classes[at] }, cell(row)),
+      ),
+    ),
+  );
+  const toggle = showsAll ? `Show the first ${rowsAtFirst}` : `Show all ${formatCount(rows.length)}`;
+  return h(
+    'section',
+    { class: 'card' },
+    h(
+      'div',
+      { class: 'title' },
+      h('h2', null, title),
+      rows.length > rowsAtFirst && h('button', { class: 'quiet', onClick: () => setShowsAll(!showsAll) }, toggle),
+    ),
+    h(
+      'div',
+      { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': title },
+      h(
+        'table',
+        { 'aria-label': title },
+        h('thead', null, groups.length > 1 && h('tr', { class: 'groups' }, groups), h('tr', null, headings)),
+        h('tbody', null, lines),
+      ),
+    ),
+  );
+}
+
+/** The requests of a step or a region. */
+interface Requests {
+  readonly name: ComponentChildren;
+  readonly requests: number;
+  readonly failed: number;
+  readonly response: Percentiles;
+  readonly recent: Period | null;
+}
+
+const failures = ({ failed, requests }: Pick<Period, 'failed' | 'requests'>): ComponentChildren =>
+  failed === 0 ? '0' : h('span', { class: 'bad' }, `${formatCount(failed)} (${formatShare(failed, requests)})`);
+
+function requestsTable(title: string, name: string, rows: readonly Requests[], { progress }: LiveRun): ComponentChild {
+  const now = (heading: string, cell: (recent: Period) => ComponentChildren): Column<Requests> => ({
+    name: heading,
+    group: 'Last seconds',
+    cell: ({ recent }) => (recent === null ? '–' : cell(recent)),
+  });
+  const recent = [
+    now('Requests/s', (period) => formatRate(perSecond(period.requests, period))),
+    now('Waiting', ({ waiting }) => formatCount(waiting)),
+    now('Failed', failures),
+    now('p99', ({ response }) => timeOf(response, 'p99')),
+  ];
+  const whole: Column<Requests>[] = [
+    { name: 'Requests', cell: ({ requests }) => formatCount(requests) },
+    { name: 'Failed', cell: failures },
+    ...(['p50', 'p95', 'p99', 'max'] as const).map((time) => ({
+      name: time,
+      cell: ({ response }: Requests) => timeOf(response, time),
+    })),
+  ];
+  const figures = progress.recent ? [...recent, ...whole.map((column) => ({ ...column, group: 'Whole run' }))] : whole;
+  return h(Table<Requests>, { title, rows, columns: [{ name, isText: true, cell: (row) => row.name }, ...figures] });
+}
+
+export function Steps({ run }: { readonly run: LiveRun }): ComponentChild {
+  const { scenarios } = run.report;
+  const rows = scenarios.flatMap((scenario, scenarioAt) =>
+    scenario.steps.map((step, stepAt) => ({
+      ...step,
+      name: [scenarios.length > 1 && h('span', { class: 'muted' }, `${scenario.name} › `), step.name],
+      recent: run.recentSteps[scenarioAt]?.[stepAt] ?? null,
+    })),
+  );
+  return requestsTable('Steps', 'Step', rows, run);
+}
+
+/** Shown only if there are several regions. */
+export function Regions({ run }: { readonly run: LiveRun }): ComponentChild {
+  const rows = run.report.regions.flatMap(({ region, totals }, at) =>
+    totals ? [{ ...totals, name: region, failed: totals.failedRequests, recent: run.recentRegions[at] ?? null }] : [],
+  );
+  return rows.length < 2 ? null : requestsTable('Regions', 'Region', rows, run);
+}
+
+export function Errors({ run: { report, progress } }: { readonly run: LiveRun }): ComponentChild {
+  type Row = [cause: ErrorCategory, count: number];
+  const { errors, errorReasons } = report.totals;
+  const rows = (Object.entries(errors) as Row[]).sort(([, one], [, other]) => other - one);
+  if (rows.length === 0) return null;
+  const steps = report.scenarios.flatMap((scenario) => scenario.steps);
+  const assertions = steps
+    .flatMap((step) => (step.assertions.failures ?? []).map((failure) => ({ ...failure, step: step.name })))
+    .sort((one, other) => other.failed - one.failed)
+    .slice(0, 3)
+    .map(({ step, expected, example }) => `${step}: expected ${expected}; for example, ${example}`);
+  const meaning = ([cause]: Row): ComponentChildren => [
+    errorMeanings[cause],
+    (cause === 'assertion_failed' ? assertions : [errorReasons?.[cause]]).map((it) => it && h('small', null, it)),
+  ];
+  const { recent } = progress;
+  const columns: Column<Row>[] = [
+    { name: 'Cause', isText: true, cell: ([cause]) => cause },
+    ...(recent ? [{ name: 'Last seconds', cell: ([cause]: Row) => formatCount(recent.errors[cause] ?? 0) }] : []),
+    { name: 'Whole run', cell: ([, count]) => formatCount(count) },
+    { name: 'Meaning', isText: true, cell: meaning },
+  ];
+  return h(Table<Row>, { title: 'Errors by cause', rows, columns });
+}
+
+interface NodeRow {
+  readonly id: string;
+  readonly member: LiveView['members'][number] | undefined;
+  /** One for each time that the node's process took part in the run. */
+  readonly sessions: readonly NodeReport[];
+}
+
+/** The members of the cluster, and the nodes of the run that have left it. */
+export function Nodes({ view }: { readonly view: LiveView }): ComponentChild {
+  if (view.isStandalone) return null;
+  const reports = view.run?.report.nodes ?? [];
+  const ids = new Set([...view.members.map(({ id }) => id), ...reports.map(({ node }) => node)]);
+  const rows = [...ids].sort().map((id) => ({
+    id,
+    member: view.members.find((member) => member.id === id),
+    sessions: reports.filter(({ node }) => node === id),
+  }));
+  const name = ({ id, member }: NodeRow): ComponentChildren => {
+    const href = member?.connected && originOf(member);
+    return href ? h('a', { href }, id) : [id, id === view.nodeId && h('span', { class: 'muted' }, ' (this page)')];
+  };
+  const state = ({ id, member }: NodeRow): ComponentChildren => {
+    if (!member?.connected) return h('span', { class: 'status bad' }, member ? 'not connected' : 'no member');
+    return h('span', { class: 'status good' }, id === view.leaderId ? 'leader' : 'connected');
+  };
+  const part = ({ sessions }: NodeRow): ComponentChildren => [
+    sessions.at(-1)?.state ?? '–',
+    sessions.map(
+      ({ lost }) =>
+        lost && h('small', null, `not measured from ${formatRunTime(lost.fromMs)} to ${formatRunTime(lost.toMs)}`),
+    ),
+  ];
+  const ofRun: Column<NodeRow>[] = [
+    { name: 'In the run', isText: true, cell: part },
+    {
+      name: 'Iterations',
+      cell: ({ sessions }) => formatCount(sessions.reduce((sum, { books }) => sum + books.fired, 0)),
+    },
+  ];
+  const columns: Column<NodeRow>[] = [
+    { name: 'Node', isText: true, cell: name },
+    { name: 'Region', isText: true, cell: ({ member, sessions }) => member?.region ?? sessions[0]?.region ?? '–' },
+    { name: 'State', isText: true, cell: state },
+    ...(view.run === null ? [] : ofRun),
+  ];
+  return h(Table<NodeRow>, { title: 'Nodes', rows, columns });
+}

@@ -1,0 +1,34 @@
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { type Browser, chromium, type Page } from 'playwright-core';
+import { findDebianProgram } from './find-program.ts';
+
+/** As long as the other waits of the tests, for a very busy machine. */
+export const browserTimeoutMs = 120_000;
+
+/** Starts the Chromium of this machine without a window. @throws Unavailable */
+export async function startBrowser(): Promise<Browser> {
+  return chromium.launch({
+    executablePath: await findDebianProgram('chromium', 'chromium'),
+    timeout: browserTimeoutMs,
+  });
+}
+
+interface Violation {
+  readonly id: string;
+  readonly nodes: readonly { readonly html: string; readonly failureSummary: string }[];
+}
+
+/** Returns what axe finds on the page as it is now, in the light theme and in the dark one. */
+export async function accessibilityProblems(page: Page): Promise<readonly string[]> {
+  await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'));
+  const problems: string[] = [];
+  for (const colorScheme of ['dark', 'light'] as const) {
+    await page.emulateMedia({ colorScheme });
+    // Preloading would fetch the style sheet, which the page's policy may not allow.
+    const { violations } = await page.evaluate<{ violations: Violation[] }>('axe.run({ preload: false })');
+    for (const { id, nodes } of violations)
+      problems.push(...nodes.map(({ html, failureSummary }) => `${colorScheme}: ${id}: ${html}: ${failureSummary}`));
+  }
+  return problems;
+}
