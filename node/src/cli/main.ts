@@ -2,6 +2,7 @@ import { Command } from 'commander';
 import { visibleLines } from '../lib/escape/terminal.ts';
 import { exitCodeMeanings, exitCodes } from '../lib/exit-codes.ts';
 import { addApiServerCommand } from './api-server.ts';
+import { addCompletionCommands } from './completion.ts';
 import { addCredentialsCommand } from './credentials.ts';
 import { addNodeCommand, expandSwitches } from './node.ts';
 import { fail } from './output.ts';
@@ -13,6 +14,7 @@ import { addScaleCommand } from './scale.ts';
 import { addClusterCommands } from './cluster.ts';
 import { addClusterAdminCommand } from './cluster-admin.ts';
 import { addTryCommand } from './try.ts';
+import { addWatchCommand } from './watch.ts';
 
 const exitCodeHelp = Object.entries(exitCodeMeanings)
   .map(([code, meaning]) => `  ${code.padStart(3)}  ${meaning}`)
@@ -52,12 +54,14 @@ addRunCommands(program);
 addTryCommand(program);
 addNodeCommand(program);
 addClusterCommands(program);
+addWatchCommand(program);
 addClusterAdminCommand(program);
 addApiServerCommand(program);
 addScaleCommand(program);
 addRestartCommand(program);
 addCredentialsCommand(program);
 addRecoverCommand(program);
+addCompletionCommands(program);
 addPrecompileCommand(program);
 for (const command of program.commands)
   command.showHelpAfterError(`(tutti ${command.name()} --help lists its options)`);

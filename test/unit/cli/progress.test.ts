@@ -1,25 +1,95 @@
-import { describe, expect, it } from 'vitest';
-import { rowsFor } from '../../../node/src/cli/progress.ts';
+import { EventEmitter } from 'node:events';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { describeProgress, progressLine } from '../../../node/src/cli/progress.ts';
+import { noAnswers, progress, recent } from './terminal/sample.ts';
 
-const bar = '░'.repeat(20);
-const description =
-  'running 10.2 s of 20 s | 60 iterations/s | 812 requests, 3 failed | response p50 4.0 ms, p99 70.1 ms | 3 nodes';
+function start(isTTY: boolean, environment: NodeJS.ProcessEnv = {}, options = {}) {
+  const written: string[] = [];
+  const clock = { ms: 0 };
+  const write = (text: string): number => written.push(text);
+  const stream = Object.assign(new EventEmitter(), {
+    isTTY,
+    columns: 80,
+    rows: 24,
+    write,
+  }) as unknown as NodeJS.WriteStream;
+  const line = progressLine(options, { stream, environment, nowMs: () => clock.ms });
+  onTestFinished(() => line.end());
+  return { line, written, clock, stream };
+}
 
-describe('the live progress', () => {
-  it('has a bar if the terminal is wide enough, and only one row of text if that just fits', () => {
-    expect(rowsFor(description, bar, description.length + 22)).toEqual([`${bar} ${description}`]);
-    expect(rowsFor(description, bar, description.length + 21)).toEqual([description]);
-    expect(rowsFor(description, bar, description.length + 1)).toEqual([description]);
+describe('the plain line', () => {
+  it('has the figures of now before those of the whole run', () => {
+    const now = recent({ failed: 5, errors: { reset_error: 1, server_error: 4 } });
+    expect(describeProgress(progress({ recent: now, failedRequests: 7, responseMsP99: 80 }))).toBe(
+      'running 10.2 s of 20 s | now: 100 iterations/s, 2 in flight, 1 waiting, 5 failed (4 server_error, 1 reset_error), ' +
+        'p50 4.00 ms, p99 22.0 ms | whole run: 1,000 requests, 7 failed, p50 4.00 ms, p99 80.0 ms | 2 nodes',
+    );
   });
 
-  it('shows every figure on a terminal with 80 columns', () => {
-    expect(rowsFor(description, bar, 80)).toEqual([
-      'running 10.2 s of 20 s | 60 iterations/s | 812 requests, 3 failed',
-      'response p50 4.0 ms, p99 70.1 ms | 3 nodes',
-    ]);
+  it('has what nodes of the first release report', () => {
+    expect(describeProgress(progress())).toContain('| now: 100 iterations/s | whole run: 1,000 requests');
+    expect(describeProgress(progress({ nodesFiring: 0 }))).toContain('| NO NODE IS SENDING LOAD |');
   });
 
-  it.each([1, 2, 10, 30, 79])('has no row that a terminal with %d columns would wrap', (columns) => {
-    expect(rowsFor(description, bar, columns).filter((row) => row.length >= columns)).toEqual([]);
+  it('appears every five seconds, also while the run drains and its time stands still', () => {
+    const { line, written, clock } = start(false);
+    for (; clock.ms <= 11_000; clock.ms += 500) line.show(progress({ state: 'draining' }));
+    expect(written).toHaveLength(3);
+    expect(written[2]).toContain('| waiting for 2 iterations in flight |');
   });
+
+  it('appears at once when the target falls silent, and when it answers again', () => {
+    const { line, written } = start(false);
+    for (const silentMs of [0, 0, 1_000, 2_000, 0])
+      line.show(progress({ recent: recent({ silentMs, ...(silentMs > 0 && noAnswers) }) }));
+    expect(written.map((text) => text.includes('| NO RESPONSE FOR 1 s |'))).toEqual([false, true, false]);
+  });
+
+  it.each([{ CI: 'true' }, { TERM: 'dumb' }])('replaces the view on a terminal with %j', (environment) => {
+    const { line, written } = start(true, environment);
+    line.show(progress());
+    expect(written).toEqual([`${describeProgress(progress())}\n`]);
+  });
+});
+
+describe('the view on a terminal', () => {
+  it('writes nothing if nothing has changed, unless the terminal was resized', () => {
+    const { line, written, stream } = start(true, { CI: 'false' });
+    line.show(progress());
+    line.show(progress());
+    expect(written).toHaveLength(1);
+    stream.emit('resize');
+    expect(written).toHaveLength(2);
+  });
+
+  it('leaves the cursor visible after every write, so that even a killed process does', () => {
+    const { line, written } = start(true);
+    line.show(progress());
+    line.say('a message');
+    line.end();
+    expect(written.filter((text) => text.lastIndexOf('\u001b[?25l') > text.lastIndexOf('\u001b[?25h'))).toEqual([]);
+  });
+
+  it('draws nothing after its end, and leaves no listener behind', () => {
+    const before = process.listenerCount('exit') + process.listenerCount('SIGTSTP');
+    const { line, written, stream } = start(true);
+    line.show(progress());
+    line.end();
+    written.length = 0;
+    stream.emit('resize');
+    line.say('\u001b[2J');
+    expect(written).toEqual(['\\u001b[2J\n']);
+    expect(process.listenerCount('exit') + process.listenerCount('SIGTSTP')).toBe(before);
+  });
+});
+
+it.each([
+  [{ json: true }, ['a message\n']],
+  [{ quiet: true }, []],
+])('with %j, no progress appears', (options, expected) => {
+  const { line, written } = start(true, {}, options);
+  line.show(progress());
+  line.say('a message');
+  expect(written).toEqual(expected);
 });

@@ -62,6 +62,7 @@ function reportOf(name: string): RunReport {
       nodes: [node(name, {}, { region: name, state: 'lost', lost: { fromMs: 0, toMs: 1_000, arrivals: 10 } })],
       missing: [name],
       stripeChanges: [{ fromMs: 1_000, reason: `node ${name} is not connected` }],
+      events: [{ atMs: 1_000, kind: 'nodeLost', text: `node ${name} is not connected` }],
     }),
   );
 }

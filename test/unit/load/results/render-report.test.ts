@@ -12,6 +12,7 @@ import {
 } from '../../../../node/src/load/results/text/format.ts';
 import { renderReport } from '../../../../node/src/load/results/text/render-report.ts';
 import { alignColumns, sparkline, wrap } from '../../../../node/src/load/results/text/layout.ts';
+import { period } from '../../cli/terminal/sample.ts';
 import { degradedInput, input, measured, node } from './sample.ts';
 
 const text = (given: ReportInput, width = 100, color = false): string =>
@@ -23,7 +24,8 @@ describe('the text report', () => {
   });
 
   it('of a run that lost a node, in 100 columns', async () => {
-    await expect(text(degradedInput())).toMatchFileSnapshot('golden/degraded-100.txt');
+    const events = [{ atMs: 13_900, kind: 'nodeLost', text: 'node b is not connected' }] as const;
+    await expect(text({ ...degradedInput(), events })).toMatchFileSnapshot('golden/degraded-100.txt');
   });
 
   it('of a closed model while the run is in progress', async () => {
@@ -81,23 +83,26 @@ describe('the text report', () => {
     );
   });
 
-  it('says in its first line that nearly nothing succeeded, and why', () => {
+  it('says in its last line that nearly nothing succeeded, and why', () => {
     const measurements = measured(10);
     const { scenarios } = measurements;
-    const firstLine = (): string => text(input({ regions: [{ region: 'eu', measurements }] }), 200).split('\n')[0]!;
-    expect(firstLine()).toMatch(/^checkout {2}·/);
+    const lastLine = (): string =>
+      text(input({ regions: [{ region: 'eu', measurements }] }), 200)
+        .split('\n')
+        .at(-1)!;
+    expect(lastLine()).toMatch(/^VALID: /);
     for (const scenario of scenarios) Object.assign(scenario, { succeeded: 0, failed: 1_000 });
     scenarios[0]!.steps[0]!.errors.set('client_error', 2);
     scenarios[0]!.steps[0]!.failed = 2;
-    expect(firstLine()).toMatch(/^NONE OF 2,000 ITERATIONS SUCCEEDED, .*client_error: the target/);
+    expect(lastLine()).toMatch(/^NONE OF 2,000 ITERATIONS SUCCEEDED, .*client_error: the target/);
     scenarios[0]!.succeeded = 3;
-    expect(firstLine()).toMatch(/^ONLY 3 OF 2,003 ITERATIONS SUCCEEDED, /);
+    expect(lastLine()).toMatch(/^ONLY 3 OF 2,003 ITERATIONS SUCCEEDED, /);
     for (const step of scenarios.flatMap(({ steps }) => steps)) {
       step.failed = step.requests;
       step.errors.clear();
       step.errors.set('connect_error', step.requests);
     }
-    expect(firstLine()).toMatch(/^EVERY REQUEST FAILED, .*connect_error: the target/);
+    expect(lastLine()).toMatch(/^EVERY REQUEST FAILED, .*connect_error: the target/);
   });
 
   it('gives a reason for the errors that may have several', () => {
@@ -185,6 +190,17 @@ describe('the text report', () => {
     expect(text(input())).not.toMatch(/redirects|cookies/);
   });
 
+  it('tells how the load was redistributed if the nodes are too old to report events', () => {
+    const { events: _, ...older } = buildReport(degradedInput());
+    expect(renderReport(older, { width: 100, color: false })).toContain('events\n  at 13.9 s: node b is not connected');
+  });
+
+  it('shows an outage of the target, during which iterations went on starting', () => {
+    const timeline = [period(0, { toMs: 4_000, requests: 400 }), period(4, { requests: 0 }), period(5, { failed: 50 })];
+    const page = renderReport({ ...buildReport(input()), timeline }, { width: 80, color: false });
+    expect(page).toContain('successful requests per second\n  ████_▄\n  lowest 0 (second 4), highest 100');
+  });
+
   it('says how long users were held back', () => {
     const nodes = [node('a', { fired: 90, answered: 90, heldUserMs: 12_340 })];
     expect(text(input({ planned: null, users: 5, nodes }))).toContain('held back for 12.3 s');
@@ -201,15 +217,16 @@ describe('the text report', () => {
     expect(colored.replace(/\u001b\[\d+m/g, '')).toBe(text(degradedInput()));
   });
 
-  it('fits into 80 columns, even with long names', () => {
+  it.each([60, 70, 80])('fits into %d columns, even with long and wide names', (width) => {
     const plan = {
       scenarios: input().plan.scenarios.map((each) => ({
         ...each,
-        steps: each.steps.map(() => ({ name: 'x'.repeat(90) })),
+        steps: each.steps.map(() => ({ name: 'x結'.repeat(45) })),
       })),
     };
     for (const given of [degradedInput(), input({ plan })]) {
-      for (const line of text(given, 80).split('\n')) expect([line, line.length <= 80]).toEqual([line, true]);
+      for (const line of text(given, width).split('\n'))
+        expect([line, line.replaceAll('結', 'xx').length <= width]).toEqual([line, true]);
     }
   });
 
@@ -222,12 +239,12 @@ describe('the text report', () => {
     const none = { neverBegan: true, nodes: [], regions: [], firedPerSecond: [], endedPerSecond: [] };
     const page = (ended: string): string => text(input({ ...none, run: { ...run, ended }, planned: 50 }), 200);
     const lines = page('node c could not prepare').split('\n');
-    expect(lines).toHaveLength(6);
+    expect(lines).toHaveLength(8);
     expect(lines[0]).toBe('checkout  ·  run r-1  ·  0.0 s of 20.0 s  ·  aborted  ·  100 iterations/s');
-    expect(lines[1]).toMatch(/^ABORTED .*: node c could not prepare$/);
-    expect(lines[4]).toContain('planned 50 = 0 fired + 0 dropped + 50 not fired + 0 lost');
-    expect(lines[5]).toContain('fired 0 = 0 answered + 0 failed + 0 unanswered');
-    expect(page('stopped')).toMatch(/ABORTED .*: it was stopped/);
+    expect(lines[3]).toContain('planned 50 = 0 fired + 0 dropped + 50 not fired + 0 lost');
+    expect(lines[4]).toContain('fired 0 = 0 answered + 0 failed + 0 unanswered');
+    expect(lines.slice(6)).toEqual(['ABORTED before the start: no load was sent', '  - node c could not prepare']);
+    expect(page('stopped')).toMatch(/ABORTED .*\n {2}- it was stopped/);
     expect(page('stopped')).toContain('  planned 50 =');
   });
 

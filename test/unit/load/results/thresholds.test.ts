@@ -128,12 +128,16 @@ describe('a report with thresholds', () => {
     expect(exitCodeOf(reportOf([failing], { run, stoppedBy: 0 }))).toBe(99);
   });
 
-  it('says in its first line how many failed, and lists them all', () => {
+  it('ends with the verdict, the thresholds and how many of them failed', () => {
     const lines = textOf(reportOf([passing, failing])).split('\n');
-    expect(lines[0]).toBe('1 OF 2 THRESHOLDS FAILED');
-    const at = lines.indexOf('thresholds');
-    expect(lines[at + 1]).toBe('  passed    3,000  requests count > 5');
-    expect(lines[at + 2]).toBe('  FAILED  94.8 ms  responseTime p95 < 10ms (step log in)');
+    expect(lines.slice(-6)).toEqual([
+      'VALID: the load was sent as planned, and all measurements arrived',
+      '',
+      'thresholds',
+      '  passed    3,000  requests count > 5',
+      '  FAILED  94.8 ms  responseTime p95 < 10ms (step log in)',
+      '1 OF 2 THRESHOLDS FAILED',
+    ]);
     expect(textOf(reportOf([passing]))).not.toContain('FAILED');
     expect(textOf(reportOf([]))).not.toContain('thresholds');
   });
@@ -143,7 +147,7 @@ describe('a report with thresholds', () => {
     const report = reportOf([failing, passing], { run, stoppedBy: 1 });
     expect(report.thresholds).toMatchObject([{ passed: false }, { passed: false, stoppedRun: true }]);
     expect(textOf(report)).toMatch(
-      /^2 OF 2 THRESHOLDS FAILED, and the run was stopped because of requests count > 5\n/,
+      /\n2 OF 2 THRESHOLDS FAILED, and the run was stopped because of requests count > 5$/,
     );
   });
 });

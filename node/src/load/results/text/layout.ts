@@ -1,3 +1,5 @@
+import { clip, paddingOf, startOf, widthOf } from './width.ts';
+
 export type TextLines = readonly string[];
 
 /** Functions that colour text for the terminal, or return it unchanged if colours are off. */
@@ -7,6 +9,7 @@ export interface Colors {
   readonly red: (text: string) => string;
   readonly green: (text: string) => string;
   readonly yellow: (text: string) => string;
+  readonly cyan: (text: string) => string;
 }
 
 export function colorsFor(color: boolean): Colors {
@@ -14,7 +17,14 @@ export function colorsFor(color: boolean): Colors {
     (on: number, off: number) =>
     (text: string): string =>
       color ? `\u001b[${on}m${text}\u001b[${off}m` : text;
-  return { bold: code(1, 22), dim: code(2, 22), red: code(31, 39), green: code(32, 39), yellow: code(33, 39) };
+  return {
+    bold: code(1, 22),
+    dim: code(2, 22),
+    red: code(31, 39),
+    green: code(32, 39),
+    yellow: code(33, 39),
+    cyan: code(36, 39),
+  };
 }
 
 /**
@@ -24,23 +34,20 @@ export function colorsFor(color: boolean): Colors {
 export function alignColumns(rows: readonly (readonly string[])[], width: number): readonly string[] {
   const columns = Math.max(0, ...rows.map((row) => row.length));
   const widths = Array.from({ length: columns }, (_, column) =>
-    Math.max(...rows.map((row) => row[column]?.length ?? 0)),
+    Math.max(...rows.map((row) => widthOf(row[column] ?? ''))),
   );
   const rest = widths.slice(1).reduce((sum, each) => sum + each + 2, 0);
   const longest = widths[0] ?? 0;
   const first = Math.min(longest, Math.max(minNameWidth, width - rest));
   return rows.map(([name = '', ...cells]) => {
-    const aligned = cells.map((cell, index) => `  ${cell.padStart(widths[index + 1]!)}`).join('');
-    return (clip(name, first).padEnd(first) + aligned).trimEnd();
+    const aligned = cells.map((cell, index) => `  ${paddingOf(cell, widths[index + 1]!)}${cell}`).join('');
+    const shown = clip(name, first);
+    return (shown + paddingOf(shown, first) + aligned).trimEnd();
   });
 }
 
 /** Keeps the name of a step recognisable in a very narrow terminal, even if the line then wraps. */
 const minNameWidth = 12;
-
-export function clip(text: string, length: number): string {
-  return text.length <= length ? text : `${text.slice(0, Math.max(0, length - 1))}…`;
-}
 
 /**
  * Wraps text at spaces. The first line keeps its indent, and all others start with `indent`. Words that are too long are
@@ -50,12 +57,12 @@ export function wrap(text: string, width: number, indent: string): readonly stri
   const lines: string[] = [];
   let line = / */.exec(text)![0];
   let empty = true;
-  const cut = new RegExp(`.{1,${Math.max(minNameWidth, width - indent.length)}}`, 'gu');
+  const longest = Math.max(minNameWidth, width - indent.length);
   for (const word of text
     .trim()
     .split(' ')
-    .flatMap((each) => each.match(cut) ?? [''])) {
-    if (!empty && line.length + 1 + word.length > width) {
+    .flatMap((each) => piecesOf(each, longest))) {
+    if (!empty && widthOf(line) + 1 + widthOf(word) > width) {
       lines.push(line);
       line = indent;
       empty = true;
@@ -64,6 +71,16 @@ export function wrap(text: string, width: number, indent: string): readonly stri
     empty = false;
   }
   return [...lines, line];
+}
+
+function piecesOf(word: string, width: number): readonly string[] {
+  const pieces: string[] = [];
+  let rest = word;
+  do {
+    pieces.push(startOf(rest, width));
+    rest = rest.slice(pieces.at(-1)!.length);
+  } while (rest !== '');
+  return pieces;
 }
 
 const levels = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'] as const;

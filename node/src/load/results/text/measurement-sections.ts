@@ -7,7 +7,7 @@ import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
 
 /** The sections of the text report that show the measurements: totals, steps and errors. */
 
-export function totals({ totals: sum }: RunReport): TextLines {
+export function totals({ totals: sum }: RunReport, _colors: Colors, width: number): TextLines {
   const failed = (count: number, of: number): string => `${formatCount(count)} failed (${formatShare(count, of)})`;
   return [
     `requests    ${formatCount(sum.requests)} (${formatRate(sum.requestsPerSecond)} per second), ${failed(sum.failedRequests, sum.requests)}`,
@@ -17,15 +17,16 @@ export function totals({ totals: sum }: RunReport): TextLines {
       : []),
     ...(sum.redirects > 0 ? [`redirects   ${formatCount(sum.redirects)} followed`] : []),
     `data        ${formatBytes(sum.bytesReceived)} received, ${formatBytes(sum.bytesSent)} sent`,
-  ];
+  ].flatMap((line) => wrap(line, width, ' '.repeat(12)));
 }
 
-/** In narrower terminals, the table omits p90, so that the names of the steps stay readable in 80 columns. */
-const roomyWidth = 90;
+/** Narrower terminals omit these columns, so that the names of the steps stay readable. */
+const minWidths: Readonly<Record<string, number>> = { p90: 90, p95: 76, 'per s': 68 };
 
 export function steps(report: RunReport, colors: Colors, width: number): TextLines {
   const seconds = report.run.durationMs / 1_000;
-  const shown = (['p50', 'p90', 'p95', 'p99', 'max'] as const).filter((each) => each !== 'p90' || width >= roomyWidth);
+  const shown = ['p50', 'p90', 'p95', 'p99', 'max'] as const;
+  const headings = ['response time', 'requests', 'failed', 'per s', ...shown];
   const times = (measured: Percentiles): readonly string[] =>
     shown.map((each) => (measured.count === 0 ? '-' : formatMs(measured[each]).replace(' ', '')));
   const row = (name: string, step: Pick<StepReport, 'requests' | 'failed' | 'response'>): readonly string[] => [
@@ -42,12 +43,12 @@ export function steps(report: RunReport, colors: Colors, width: number): TextLin
   ]);
   const table = alignColumns(
     [
-      ['response time', 'requests', 'failed', 'per s', ...shown],
+      headings,
       ...rows.map(({ cells }) => cells),
       row('all steps', { requests: sum.requests, failed: sum.failedRequests, response: sum.response }),
       ['  service time', '', '', '', ...times(sum.service)],
       ['  sent late by', '', '', '', ...times(sum.lateness)],
-    ],
+    ].map((cells) => cells.filter((_, column) => width >= (minWidths[headings[column]!] ?? 0))),
     width,
   );
   const [head, ...body] = table;
@@ -98,7 +99,8 @@ export function totalFailure(report: RunReport): string | null {
   return `${what}${most === undefined ? '' : `, mostly because of ${most[0]}: ${errorMeanings[most[0]]}`}`;
 }
 
-const errorsByCount = (errors: RunReport['totals']['errors']): [ErrorCategory, number][] =>
+/** Returns the causes of failed requests with their counts, the most frequent first. */
+export const errorsByCount = (errors: RunReport['totals']['errors']): [ErrorCategory, number][] =>
   (Object.entries(errors) as [ErrorCategory, number][]).sort(([, a], [, b]) => b - a);
 
 export function errors(report: RunReport, colors: Colors, width: number): TextLines {

@@ -1,27 +1,42 @@
 import { formatCount, formatCounted, formatMs, formatRunTime } from './format.ts';
 import type { NodeReport, RunReport } from '../report.ts';
-import { alignColumns, clip, sparkline, wrap, type TextLines, type Colors } from './layout.ts';
+import { alignColumns, sparkline, wrap, type TextLines, type Colors } from './layout.ts';
+import { clip } from './width.ts';
 
-/** The sections of the text report that describe the course of the run: timeline, iterations and nodes. */
+/** The sections of the text report that describe the course of the run: timeline, iterations, nodes and events. */
 
-export function timeline({ firedPerSecond, nodes, run }: RunReport, colors: Colors, width: number): TextLines {
+export function timeline(report: RunReport, colors: Colors, width: number): TextLines {
   // Omit the seconds in which the run drained: no iterations start then, but that is not a dip.
-  const fired = firedPerSecond.slice(0, Math.ceil(run.durationMs / 1000));
-  if (fired.length === 0) return [];
-  // Math.min(...fired) would overflow the stack if the run took two days.
-  const lowest = fired.reduce((least, count) => Math.min(least, count));
-  const second = fired.indexOf(lowest);
-  const highest = fired.reduce((most, count) => Math.max(most, count));
+  const seconds = Math.ceil(report.run.durationMs / 1000);
+  // The last measurements of a lost node are missing, so there may be no real dip.
+  const known = report.nodes.some(({ lost }) => lost !== null) ? ', as far as measured' : '';
+  return [
+    ...chart(`iterations fired per second${known}`, report.firedPerSecond.slice(0, seconds), colors, width),
+    ...chart(`successful requests per second${known}`, successes(report).slice(0, seconds), colors, width),
+  ];
+}
+
+/** An outage of the target shows here, because iterations go on starting during it. */
+function successes({ timeline = [] }: RunReport): readonly number[] {
+  const series = new Array<number>(Math.ceil((timeline.at(-1)?.toMs ?? 0) / 1_000)).fill(0);
+  for (const { fromMs, toMs, requests, failed } of timeline)
+    series.fill(((requests - failed) * 1_000) / (toMs - fromMs), fromMs / 1_000, Math.ceil(toMs / 1_000));
+  return series;
+}
+
+function chart(title: string, series: readonly number[], colors: Colors, width: number): TextLines {
+  if (series.length === 0) return [];
+  // Math.min(...series) would overflow the stack if the run took two days.
+  const lowest = series.reduce((least, count) => Math.min(least, count));
+  const highest = series.reduce((most, count) => Math.max(most, count));
   const scale =
     lowest === highest
       ? `  ${formatCount(lowest)} in every second`
-      : `  lowest ${formatCount(lowest)} (second ${second}), highest ${formatCount(highest)}`;
-  // The last measurements of a lost node are missing, so there may be no real dip.
-  const known = nodes.some(({ lost }) => lost !== null) ? ', as far as measured' : '';
-  return [colors.bold(`iterations fired per second${known}`), `  ${sparkline(fired, width - 2)}`, colors.dim(scale)];
+      : `  lowest ${formatCount(lowest)} (second ${series.indexOf(lowest)}), highest ${formatCount(highest)}`;
+  return [colors.bold(title), `  ${sparkline(series, width - 2)}`, colors.dim(scale)];
 }
 
-export function iterationCounts({ run, verdict, books }: RunReport, colors: Colors): TextLines {
+export function iterationCounts({ run, verdict, books }: RunReport, colors: Colors, width: number): TextLines {
   const { planned, fired, dropped, notFired, lost, answered, failed, unanswered } = books;
   const title = colors.bold('iterations by outcome');
   const second: CountsLine = ['fired', fired, { answered, failed, unanswered }];
@@ -35,21 +50,30 @@ export function iterationCounts({ run, verdict, books }: RunReport, colors: Colo
         ];
   const closed = '  nothing planned ahead: each user starts its next iteration when the previous one ends';
   const held = books.heldUserMs === 0 ? [] : [`  users were held back for ${formatRunTime(books.heldUserMs)} in total`];
-  return [title, first === null ? closed : countsLine(run, first, colors), countsLine(run, second, colors), ...held];
+  return [
+    title,
+    ...(first === null ? wrap(closed, width, '    ') : countsLine(run, first, colors, width)),
+    ...countsLine(run, second, colors, width),
+    ...held,
+  ];
 }
 
 type CountsLine = readonly [name: string, whole: number, parts: Readonly<Record<string, number>>];
 
-function countsLine(run: RunReport['run'], [name, whole, parts]: CountsLine, colors: Colors): string {
+function countsLine(run: RunReport['run'], [name, whole, parts]: CountsLine, colors: Colors, width: number): TextLines {
   const sum = Object.values(parts).reduce((left, right) => left + right, 0);
   const terms = Object.entries(parts).map(([part, count]) => `${formatCount(count)} ${part}`);
+  const withCheck = (counts: string, check: string, color: (text: string) => string): TextLines => {
+    const lines = wrap(`  ${name} ${formatCount(whole)}${counts}`, width, '    ');
+    const last = lines.at(-1)!;
+    const fits = last.length + 3 + check.length <= width;
+    return fits ? [...lines.slice(0, -1), `${last}   ${color(check)}`] : [...lines, `    ${color(check)}`];
+  };
   // While the run is in progress, the counts need not add up yet.
-  if (run.ended === null) {
-    return `  ${name} ${formatCount(whole)}: ${terms.join(', ')}   ${colors.dim('so far')}`;
-  }
-  const difference = formatCount(Math.abs(whole - sum));
-  const check = whole === sum ? colors.green('adds up') : colors.red(`DOES NOT ADD UP: off by ${difference}`);
-  return `  ${name} ${formatCount(whole)} = ${terms.join(' + ')}   ${check}`;
+  if (run.ended === null) return withCheck(`: ${terms.join(', ')}`, 'so far', colors.dim);
+  const equation = ` = ${terms.join(' + ')}`;
+  if (whole === sum) return withCheck(equation, 'adds up', colors.green);
+  return withCheck(equation, `DOES NOT ADD UP: off by ${formatCount(Math.abs(whole - sum))}`, colors.red);
 }
 
 /** The JSON result lists them all. */
@@ -74,6 +98,8 @@ export function majorityGaps({ withoutMajority: spans }: RunReport, colors: Colo
 
 /** A longer line would continue at the start of the next one, where it could look like a verdict. */
 const maxRegionLength = 30;
+/** In narrower terminals, the table omits how late each node started. */
+const minWidthForStart = 76;
 
 export function nodes(report: RunReport, colors: Colors, width: number): TextLines {
   if (report.nodes.length === 0) return [];
@@ -82,7 +108,7 @@ export function nodes(report: RunReport, colors: Colors, width: number): TextLin
       `  ${node.node}`,
       clip(node.region, maxRegionLength),
       `${formatRunTime(node.countedMs)} measured`,
-      startOf(node),
+      ...(width >= minWidthForStart ? [startOf(node)] : []),
       node.state === 'lost' ? 'LOST' : node.state,
     ]),
     width,
@@ -91,14 +117,27 @@ export function nodes(report: RunReport, colors: Colors, width: number): TextLin
     const line = table[index]!;
     return [node.state === 'lost' ? colors.red(line) : line, ...lostOf(node, width)];
   });
-  const changes = report.stripeChanges.flatMap(({ fromMs, reason }) =>
-    wrap(`  at ${formatRunTime(fromMs)}: ${reason}`, width, '    '),
-  );
-  const what = report.loadChanges.length === 0 ? 'redistributed' : 'changed or redistributed';
-  const moved = changes.length === 0 ? [] : ['', colors.bold(`the load was ${what}`), ...changes];
   const absent = `  not connected when the run started: ${report.missing.join(', ')}`;
   const missing = report.missing.length === 0 ? [] : wrap(absent, width, '    ').map(colors.red);
-  return [colors.bold('nodes'), ...lines, ...missing, ...moved];
+  return [colors.bold('nodes'), ...lines, ...missing];
+}
+
+/** The JSON result lists them all. */
+const maxEventsShown = 30;
+
+/** Tells what happened to the run. Older nodes report only when the load was changed or redistributed. */
+export function events(report: RunReport, colors: Colors, width: number): TextLines {
+  const all = report.events ?? report.stripeChanges.map(({ fromMs, reason }) => ({ atMs: fromMs, text: reason }));
+  if (all.length === 0) return [];
+  const lines = all
+    .slice(0, maxEventsShown)
+    .flatMap(({ atMs, text }) => wrap(`  at ${formatRunTime(atMs)}: ${text}`, width, '    '));
+  const more = all.length - maxEventsShown;
+  return [
+    colors.bold('events'),
+    ...lines,
+    ...(more > 0 ? [`  and ${formatCount(more)} more (see the JSON result)`] : []),
+  ];
 }
 
 function startOf({ startedLateMs, clockErrorMs }: NodeReport): string {

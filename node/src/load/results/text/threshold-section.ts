@@ -12,7 +12,9 @@ export function thresholdFailure({ run, thresholds = [] }: RunReport): string | 
   return run.ended === null ? `${count} SO FAR` : count;
 }
 
-export function thresholds({ thresholds: all = [] }: RunReport, colors: Colors, width: number): TextLines {
+/** Lists the thresholds with their values, and then says how many failed. */
+export function thresholds(report: RunReport, colors: Colors, width: number): TextLines {
+  const all = report.thresholds ?? [];
   if (all.length === 0) return [];
   const rows = alignColumns(
     all.map((each) => [`  ${outcomeOf(each)}`, describeActual(each)]),
@@ -22,7 +24,8 @@ export function thresholds({ thresholds: all = [] }: RunReport, colors: Colors, 
     const wrapped = wrap(`${rows[index]!}  ${text}`, width, '    ');
     return passed === false ? wrapped.map(colors.red) : wrapped;
   });
-  return [colors.bold('thresholds'), ...lines];
+  const failure = thresholdFailure(report);
+  return [colors.bold('thresholds'), ...lines, ...(failure === null ? [] : wrap(failure, width, '  ').map(colors.red))];
 }
 
 export function outcomeOf({ passed }: ThresholdReport): string {

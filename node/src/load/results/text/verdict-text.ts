@@ -52,7 +52,7 @@ function wordsOf({ run, verdict: { kind } }: RunReport): readonly [title: string
 
 const meanings = {
   valid: 'the load was sent as planned, and all measurements arrived',
-  running: 'nothing has gone wrong yet',
+  running: 'the load is being sent as planned',
   'generator-limited': 'the generators could not send the load as planned',
   degraded: 'part of the load or of the measurements is missing',
   aborted: 'no load was sent',

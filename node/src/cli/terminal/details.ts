@@ -1,0 +1,205 @@
+import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
+import type { NodeReport, RunReport } from '../../load/results/report.ts';
+import { formatCount, formatRate, formatRunTime, formatShare } from '../../load/results/text/format.ts';
+import { alignColumns } from '../../load/results/text/layout.ts';
+import { errorMeanings, errorsByCount } from '../../load/results/text/measurement-sections.ts';
+import { toneColors } from '../../load/results/text/render-report.ts';
+import { describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
+import { verdictText } from '../../load/results/text/verdict-text.ts';
+import { clip } from '../../load/results/text/width.ts';
+import { compactMs } from './charts.ts';
+import { perSecond } from './progress-text.ts';
+import { type Row, span, type Style } from './rows.ts';
+import type { Size } from './screen.ts';
+
+/** A part of the view below the charts. The view shows as much of it as there is room for. */
+interface Section {
+  /** One row, or null if the section may be left out. */
+  readonly brief: Row | null;
+  /** A heading and its rows. Empty if there is no more to say. */
+  readonly full: readonly Row[];
+}
+
+/** Draws errors, nodes, steps, events and the verdict so far: as tables where there is room, or else in a row each. */
+export function details(progress: RunProgress, live: LiveRun | null, { width, height }: Size): readonly Row[] {
+  const byImportance = {
+    errors: errors(progress, live),
+    nodes: nodes(progress, live, width),
+    ...(live !== null && { verdict: verdict(live.report), events: events(live.report), steps: steps(live, width) }),
+  };
+  const shown = new Map<Section | undefined, readonly Row[]>();
+  for (const section of Object.values(byImportance)) shown.set(section, section.brief === null ? [] : [section.brief]);
+  // An empty row sets the details off, unless it would displace one of them.
+  const briefRows = [...shown.values()].flat().length;
+  const gap: readonly Row[] = height > briefRows ? [[]] : [];
+  let left = height - briefRows - gap.length;
+  for (const section of Object.values(byImportance)) {
+    const room = left + shown.get(section)!.length - 1;
+    const rows = section.brief === null ? shortened(section.full, room) : section.full;
+    if (rows.length === 0 || rows.length > room) continue;
+    shown.set(section, [...rows, []]);
+    left = room - rows.length;
+  }
+  const order = ['steps', 'errors', 'events', 'nodes', 'verdict'] as const;
+  const rows = order.flatMap((name) => shown.get(byImportance[name]) ?? []);
+  return [...gap, ...(rows.at(-1)?.length === 0 ? rows.slice(0, -1) : rows)];
+}
+
+/** Keeps the heading and the first rows, and says how many are left out. */
+function shortened(rows: readonly Row[], room: number): readonly Row[] {
+  if (rows.length <= room) return rows;
+  if (room < 4) return [];
+  return [...rows.slice(0, room - 1), [span(`  and ${formatCount(rows.length - room + 1)} more`, 'dim')]];
+}
+
+const label = (name: string): Row => [span(name.padEnd(8), 'bold')];
+
+function table(
+  cells: readonly (readonly string[])[],
+  width: number,
+  styleOf: (index: number) => Style | undefined,
+): readonly Row[] {
+  return alignColumns(cells, width).map((line, index) => [span(line, index === 0 ? 'bold' : styleOf(index - 1))]);
+}
+
+type Errors = RunReport['totals']['errors'];
+
+function errors({ recent, failedRequests }: RunProgress, live: LiveRun | null): Section {
+  const now = recent?.errors ?? {};
+  // The whole run may be a moment older than the figures of now.
+  const causes = errorsByCount({ ...now, ...live?.report.totals.errors })
+    .map(([cause, count]) => ({ cause, now: now[cause] ?? 0, all: Math.max(count, now[cause] ?? 0) }))
+    .sort((one, other) => other.now - one.now);
+  if (causes.length === 0) {
+    const text = failedRequests === 0 ? span('none', 'dim') : span(`${formatCount(failedRequests)} in the whole run`);
+    return { brief: [...label('errors'), text], full: [] };
+  }
+  const styleOf = (index: number): Style | undefined => (causes[index]!.now > 0 ? 'red' : undefined);
+  const listed = (counts: Errors): string =>
+    errorsByCount(counts)
+      .map(([cause, count]) => `${formatCount(count)} ${cause}`)
+      .join(', ');
+  const brief = [
+    ...label('errors'),
+    listed(now) === '' ? span('none now') : span(`now ${listed(now)}`, 'red'),
+    span(`; whole run ${live === null ? formatCount(failedRequests) : listed(live.report.totals.errors) || '-'}`),
+  ];
+  if (live === null) return { brief, full: [] };
+  const cells = causes.map(({ cause, now, all }) => [`  ${cause}`, formatCount(now), formatCount(all)]);
+  const meanings: Readonly<Record<string, string | undefined>> = {
+    ...errorMeanings,
+    ...live.report.totals.errorReasons,
+  };
+  const full = table([['errors', 'now', 'whole run'], ...cells], Infinity, styleOf).map((row, index) =>
+    index === 0 ? row : [...row, span(`  ${meanings[causes[index - 1]!.cause] ?? ''}`, 'dim')],
+  );
+  return { brief, full };
+}
+
+const maxRegionWidth = 16;
+
+function nodes(progress: RunProgress, live: LiveRun | null, width: number): Section {
+  const all = live?.report.nodes ?? [];
+  const sharing = progress.nodes.filter(({ inStripes }) => inStripes).map(({ node }) => node);
+  // A node that has come back has a second entry.
+  const isBack = (name: string): boolean => all.some(({ node, state }) => node === name && state !== 'lost');
+  const lost = [...new Set(all.map(({ node }) => node).filter((node) => !isBack(node)))];
+  const names = sharing.filter((node) => !lost.includes(node));
+  const { state, nodesFiring } = progress;
+  const count = nodesFiring === names.length ? `${nodesFiring}` : `${nodesFiring} of ${names.length}`;
+  const brief = [
+    ...label('nodes'),
+    ...(lost.length === 0 ? [] : [span(`${lost.join(', ')} LOST; `, 'red')]),
+    span(`${state === 'running' ? `${count} sending load: ` : ''}${names.join(', ')}`),
+  ];
+  if (all.length < 2) return { brief, full: [] };
+  const cells = ({ node, region, books, countedMs, state }: NodeReport): readonly string[] => [
+    `  ${node}`,
+    clip(region, maxRegionWidth),
+    formatCount(books.fired),
+    formatCount(books.failed),
+    formatRunTime(countedMs),
+    state === 'lost' ? 'LOST' : state,
+  ];
+  const head = ['nodes', 'region', 'started', 'failed', 'measured', 'state'];
+  return {
+    brief,
+    full: table([head, ...all.map(cells)], width, (at) => (all[at]!.state === 'lost' ? 'red' : undefined)),
+  };
+}
+
+const maxReasonsShown = 3;
+
+function verdict(report: RunReport): Section {
+  const { title, sentence, tone, reasons, failures } = verdictText(report);
+  const style = toneColors[tone];
+  const { thresholds = [] } = report;
+  const values = alignColumns(
+    thresholds.map((each) => [`  ${outcomeOf(each)}`, describeActual(each)]),
+    Infinity,
+  );
+  const more = [
+    ...reasons.slice(0, maxReasonsShown).map((reason) => [span(`  - ${reason}`)]),
+    ...failures.map((failure) => [span(`  ${failure}`, 'red')]),
+    ...thresholds.map(({ passed, text }, at) => [
+      span(`${values[at]!}  ${text}`, passed === false ? 'red' : undefined),
+    ]),
+  ];
+  const why = reasons[0] === undefined ? sentence : `${title}: ${reasons[0]}`;
+  const brief =
+    failures.length === 0 ? [span(why, style)] : [span(`${title}; `, style), span(failures.join('; '), 'red')];
+  return {
+    brief: [...label('verdict'), ...brief],
+    full: more.length === 0 ? [] : [[...label('verdict'), span(sentence, style)], ...more],
+  };
+}
+
+const maxEventsShown = 4;
+
+function events({ events = [] }: RunReport): Section {
+  const latest = events.slice(-maxEventsShown).reverse();
+  const rows = latest.map(({ atMs, text }) => [span(`  at ${formatRunTime(atMs)}: ${text}`)]);
+  return { brief: null, full: rows.length === 0 ? [] : [[span('latest events', 'bold')], ...rows] };
+}
+
+/** Narrower tables show only the figures of now. */
+const minWidthForWholeRun = 100;
+
+function steps({ report, recentSteps }: LiveRun, width: number): Section {
+  const all = report.scenarios.flatMap((scenario, at) =>
+    scenario.steps.map((step, index) => ({
+      name: report.scenarios.length > 1 ? `${scenario.name}: ${step.name}` : step.name,
+      step,
+      now: recentSteps[at]?.[index] ?? null,
+    })),
+  );
+  if (all.length < 2) return { brief: null, full: [] };
+  const times = (response?: { count: number; p50: number; p99: number }): readonly string[] =>
+    response === undefined || response.count === 0 ? ['-', '-'] : [compactMs(response.p50), compactMs(response.p99)];
+  const isWide = width >= minWidthForWholeRun;
+  const cells = all.map(({ name, step, now }) => [
+    `  ${name}`,
+    ...(now === null
+      ? ['-', '-', '-']
+      : [
+          `${formatRate(perSecond(now.requests, now))}/s`,
+          formatCount(now.waiting),
+          formatShare(now.failed, now.requests),
+        ]),
+    ...times(now?.response),
+    ...(isWide ? [formatCount(step.requests), formatShare(step.failed, step.requests), ...times(step.response)] : []),
+  ]);
+  const head = [
+    'steps',
+    'now',
+    'waiting',
+    'failed',
+    'p50',
+    'p99',
+    ...(isWide ? ['   whole run', 'failed', 'p50', 'p99'] : []),
+  ];
+  return {
+    brief: null,
+    full: table([head, ...cells], width, (at) => ((all[at]!.now?.failed ?? 0) > 0 ? 'red' : undefined)),
+  };
+}

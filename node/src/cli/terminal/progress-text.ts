@@ -1,0 +1,84 @@
+import { visibleText } from '../../lib/escape/terminal.ts';
+import type { RecentFigures, RunProgress } from '../../load/results/progress.ts';
+import type { Period } from '../../load/results/report.ts';
+import { formatCount, formatCounted, formatMs, formatRate, formatRunTime } from '../../load/results/text/format.ts';
+import { errorsByCount } from '../../load/results/text/measurement-sections.ts';
+
+/** The progress of a run in words, for the plain line and for the view. */
+
+/** Returns the progress as one line, with the figures of now before those of the whole run. */
+export function describeProgress(progress: RunProgress): string {
+  const { nodesFiring, standbyPerSecond } = progress;
+  const parts = [
+    ...(hasStarted(progress)
+      ? [`${progress.state} ${timeText(progress)}`, alarmText(progress), drainingText(progress)]
+      : [progress.state]),
+    ...(hasStarted(progress) ? [nowText(progress), wholeRunText(progress)] : []),
+    standbyPerSecond === undefined ? null : `standby load of ${standbyPerSecond}/s`,
+    nodesFiring > 0 ? formatCounted(nodesFiring, 'node') : null,
+  ];
+  return visibleText(parts.filter((part) => part !== null).join(' | '));
+}
+
+export const hasStarted = ({ elapsedMs, iterations }: RunProgress): boolean => elapsedMs > 0 || iterations.fired > 0;
+
+export const hasEnded = ({ state }: RunProgress): boolean => state === 'finished' || state === 'aborted';
+
+/** Formats a run time without a fraction of zero: 20 s, 10.2 s, 2 min 5 s. */
+export const shortTime = (ms: number): string => formatRunTime(ms).replace('.0 s', ' s');
+
+/** Returns, for example, "10.2 s of 20 s". */
+export function timeText({ elapsedMs, durationMs }: RunProgress): string {
+  return `${formatRunTime(Math.min(elapsedMs, durationMs))} of ${shortTime(durationMs)}`;
+}
+
+export const perSecond = (count: number, { fromMs, toMs }: Period): number =>
+  toMs > fromMs ? (count * 1_000) / (toMs - fromMs) : 0;
+
+/** Returns what the user must see at once, or null. */
+export function alarmText(progress: RunProgress): string | null {
+  const { state, nodesFiring, recent } = progress;
+  if (hasStarted(progress) && state === 'running' && nodesFiring === 0) return 'NO NODE IS SENDING LOAD';
+  return recent !== undefined && recent.silentMs > 0 ? `NO RESPONSE FOR ${shortTime(recent.silentMs)}` : null;
+}
+
+const maxNodesNamed = 3;
+
+/** Says what a draining run waits for. Returns null in any other state. */
+export function drainingText({ state, iterations: { inFlight }, draining }: RunProgress): string | null {
+  if (state !== 'draining') return null;
+  if (inFlight > 0) {
+    const limit = draining === undefined ? '' : `, at most ${Math.ceil(draining.remainingMs / 1_000)} s more`;
+    return `waiting for ${formatCounted(inFlight, 'iteration')} in flight${limit}`;
+  }
+  const nodes = draining?.nodes ?? [];
+  const whose = nodes.length > maxNodesNamed ? formatCounted(nodes.length, 'node') : nodes.join(', ');
+  return `waiting for the last measurements${whose === '' ? '' : ` of ${whose}`}`;
+}
+
+function nowText(progress: RunProgress): string | null {
+  if (hasEnded(progress)) return null;
+  const { recent, iterationsPerSecond } = progress;
+  if (recent === undefined) {
+    return progress.state === 'draining' ? null : `now: ${formatCount(iterationsPerSecond)} iterations/s`;
+  }
+  const { response, dropped } = recent;
+  return `now: ${[
+    `${formatRate(perSecond(recent.started, recent))} iterations/s`,
+    ...(dropped > 0 ? [`${formatCount(dropped)} dropped`] : []),
+    `${formatCount(recent.inFlight)} in flight`,
+    `${formatCount(recent.waiting)} waiting`,
+    failedText(recent),
+    ...(response.count === 0 ? [] : [`p50 ${formatMs(response.p50)}`, `p99 ${formatMs(response.p99)}`]),
+  ].join(', ')}`;
+}
+
+function failedText({ failed, errors }: RecentFigures): string {
+  const causes = errorsByCount(errors).map(([cause, count]) => `${formatCount(count)} ${cause}`);
+  return `${formatCount(failed)} failed${causes.length === 0 ? '' : ` (${causes.join(', ')})`}`;
+}
+
+function wholeRunText({ requests, failedRequests, responseMsP50: p50, responseMsP99: p99 }: RunProgress): string {
+  const times = p50 === null || p99 === null ? '' : `, p50 ${formatMs(p50)}, p99 ${formatMs(p99)}`;
+  return `whole run: ${formatCounted(requests, 'request')}, ${formatCount(failedRequests)} failed${times}`;
+}

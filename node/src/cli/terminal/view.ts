@@ -1,0 +1,131 @@
+import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
+import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
+import type { Percentiles } from '../../load/results/report.ts';
+import { formatCount, formatCounted, formatRate, formatShare } from '../../load/results/text/format.ts';
+import { colorsFor } from '../../load/results/text/layout.ts';
+import { clip } from '../../load/results/text/width.ts';
+import { compactMs, histograms, timeCharts } from './charts.ts';
+import { details } from './details.ts';
+import { alarmText, drainingText, hasStarted, perSecond, shortTime, timeText } from './progress-text.ts';
+import { paint, type Row, rowWidth, sideBySide, span, type Span } from './rows.ts';
+import type { Size } from './screen.ts';
+
+export interface ViewInput {
+  readonly progress: RunProgress;
+  /** Null if the nodes are too old to serve it. The view then has no charts. */
+  readonly live: LiveRun | null;
+  /** The time since `progress` arrived. */
+  readonly ageMs: number;
+}
+
+/** Progress arrives twice a second, and an election takes less than this. */
+const staleMs = 3_000;
+/** The least room for charts: a terminal of 60 columns and 16 rows. */
+const minChartsSize: Size = { width: 59, height: 13 };
+/** From this height on, an empty row follows the progress bar. */
+const roomyHeight = 20;
+const maxChartHeight = 7;
+
+/** Draws a run in progress as rows that fit into the size. Names in it cannot control the terminal or add rows. */
+export function renderView(given: ViewInput, size: Size, color: boolean): readonly string[] {
+  const input = mapTexts(given, visibleText);
+  const { progress, live } = input;
+  const { width, height } = size;
+  const head = [title(input, width), progressBar(progress, width)];
+  const gap = height >= roomyHeight ? [[]] : [];
+  const top = [...head, ...situation(input), ...gap, ...figures(input, width)];
+  const hasCharts = live !== null && width >= minChartsSize.width && height >= minChartsSize.height;
+  const upper = hasCharts ? [...top, [], ...charts(progress, live, size)] : top;
+  const rows = hasStarted(progress)
+    ? [...upper, ...details(progress, live, { width, height: height - upper.length })]
+    : [...head, ...(input.ageMs >= staleMs ? situation(input) : [])];
+  const colors = colorsFor(color);
+  return rows.slice(0, height).map((row) => paint(row, width, colors));
+}
+
+function title({ progress: { planName, runId }, live }: ViewInput, width: number): Row {
+  const rest = [runId, live?.report.run.load].filter((part) => part !== undefined);
+  return [span(clip(planName ?? 'unnamed plan', Math.floor(width / 2)), 'bold'), span(` · ${rest.join(' · ')}`, 'dim')];
+}
+
+function progressBar(progress: RunProgress, width: number): Row {
+  const state = span(`${progress.state} `);
+  if (!hasStarted(progress)) return [state];
+  // The bar keeps its length while the time gets more digits.
+  const timeWidth = timeText({ ...progress, elapsedMs: progress.durationMs }).length;
+  const time = span(` ${timeText(progress).padStart(timeWidth)}`);
+  const length = Math.max(0, width - rowWidth([state, time]));
+  const filled = Math.round((Math.min(100, Math.max(0, progress.percent)) / 100) * length);
+  const style = alarmText(progress) === null ? 'cyan' : 'red';
+  return [state, span('█'.repeat(filled), style), span('░'.repeat(length - filled), 'dim'), time];
+}
+
+/** Says what is going on at this moment: what is in flight, and anything alarming. */
+function situation({ progress, ageMs }: ViewInput): readonly Row[] {
+  if (ageMs >= staleMs) {
+    return [
+      [span(`NO NEW FIGURES FOR ${shortTime(Math.floor(ageMs / 1_000) * 1_000)}: these are out of date`, 'yellow')],
+    ];
+  }
+  const { recent, iterations } = progress;
+  const [alarm, draining] = [alarmText(progress), drainingText(progress)];
+  const inFlight = formatCount(recent?.inFlight ?? iterations.inFlight);
+  const dropped =
+    recent === undefined || recent.dropped === 0 ? [] : [span(`, ${formatCount(recent.dropped)} dropped`, 'yellow')];
+  const waiting = recent === undefined ? '' : `, ${formatCounted(recent.waiting, 'request')} waiting`;
+  if (draining !== null) return [...(alarm === null ? [] : [[span(alarm, 'red')]]), [span(draining, 'yellow')]];
+  if (alarm !== null) return [[span(`${alarm}: ${inFlight} in flight${waiting}`, 'red'), ...dropped]];
+  return [[span(`${inFlight} ${inFlight === '1' ? 'iteration' : 'iterations'} in flight${waiting}`), ...dropped]];
+}
+
+type Times = Partial<Record<keyof Percentiles, number | null>>;
+
+/** Compares the last seconds with the whole run. The columns have fixed widths, so that they stand still. */
+function figures({ progress, live }: ViewInput, width: number): readonly Row[] {
+  const { recent, iterations, requests, failedRequests } = progress;
+  const shown = width >= 79 ? (['p50', 'p90', 'p95', 'p99', 'max'] as const) : (['p50', 'p99', 'max'] as const);
+  const extra = Math.min(3, Math.max(0, Math.floor((width - 79) / 8)));
+  const row = (name: Span, [started, ended, failed]: readonly [Span, Span, Span], times: readonly Span[]): Row => {
+    const cell = ({ text, style }: Span, columns: number): Span => span(` ${text.padStart(columns + extra)}`, style);
+    const counts = [cell(started, width >= 79 ? 11 : 9), cell(ended, width >= 79 ? 11 : 10), cell(failed, 7)];
+    return [span(name.text.padEnd(9), name.style), ...counts, ...times.map((time) => cell(time, 6))];
+  };
+  const times = (measured: Times | undefined): readonly Span[] =>
+    shown.map((each) => span(measured?.[each] == null || measured.count === 0 ? '-' : compactMs(measured[each])));
+  const share = (failed: number, of: number): Span => span(formatShare(failed, of), failed > 0 ? 'red' : undefined);
+  const rate = (value: number): Span => span(`${formatRate(value)}/s`);
+  const now: readonly [Span, Span, Span] =
+    recent === undefined
+      ? [progress.state === 'running' ? rate(progress.iterationsPerSecond) : span('-'), span('-'), span('-')]
+      : [
+          rate(perSecond(recent.started, recent)),
+          rate(perSecond(recent.requests, recent)),
+          share(recent.failed, recent.requests),
+        ];
+  const whole = [
+    span(formatCount(iterations.fired)),
+    span(formatCount(requests)),
+    share(failedRequests, requests),
+  ] as const;
+  const wholeTimes = live?.report.totals.response ?? { p50: progress.responseMsP50, p99: progress.responseMsP99 };
+  const bold = (text: string): Span => span(text, 'bold');
+  return [
+    row(span(''), [bold('started'), bold('requests'), bold('failed')], shown.map(bold)),
+    row(bold('now'), now, times(recent?.response)),
+    row(bold('whole run'), whole, times(wholeTimes)),
+  ];
+}
+
+/** The height of the charts depends on the terminal alone, so that they stand still when errors appear below them. */
+function charts({ recent, durationMs }: RunProgress, { report }: LiveRun, { width, height }: Size): readonly Row[] {
+  const chartHeight = Math.min(maxChartHeight, Math.max(1, Math.floor((height - 9) / 4)));
+  const gap = width >= 79 ? 3 : 2;
+  const rightWidth = Math.max(28, Math.floor(width * 0.38));
+  const leftWidth = width - gap - rightWidth;
+  const left = timeCharts(report.timeline ?? [], durationMs, { width: leftWidth, height: chartHeight });
+  const columns = [
+    { title: 'now', bins: recent?.histogram },
+    { title: 'whole run', bins: report.totals.histogram },
+  ];
+  return sideBySide(left, leftWidth, gap, histograms(columns, { width: rightWidth, height: left.length }));
+}

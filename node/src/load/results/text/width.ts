@@ -1,0 +1,49 @@
+/** Measures text in the columns of a terminal, where a character may take none, one or two. */
+
+const narrowOnly = /^[ -~]*$/;
+/** The emoji selector counts as a column, because it makes the narrow character before it wide. */
+const zeroWidth = /(?![\ufe0f\u00ad])[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u;
+/** The blocks that Unicode's East Asian Width calls wide or fullwidth. */
+const eastAsian =
+  /[\u1100-\u115f\u2329\u232a\u2e80-\u303e\u3041-\ua4cf\ua960-\ua97f\uac00-\ud7a3\uf900-\ufaff\ufe10-\ufe19\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{16fe0}-\u{1b2ff}\u{1f200}-\u{1f2ff}\u{20000}-\u{3fffd}]/u;
+/** A flag is two regional indicators of one column each. */
+const emoji = /(?!\p{Regional_Indicator})\p{Emoji_Presentation}/u;
+
+function characterWidth(character: string): number {
+  if (character < '\u0300') return 1;
+  if (zeroWidth.test(character)) return 0;
+  return eastAsian.test(character) || emoji.test(character) ? 2 : 1;
+}
+
+/**
+ * Returns the number of columns that the text takes. Terminals disagree about joined emoji, so these count as their
+ * parts, which is the most that any terminal takes.
+ */
+export function widthOf(text: string): number {
+  if (narrowOnly.test(text)) return text.length;
+  let width = 0;
+  for (const character of text) width += characterWidth(character);
+  return width;
+}
+
+/** Returns the longest start of the text that fits into `width` columns. */
+export function startOf(text: string, width: number): string {
+  let [length, used] = [0, 0];
+  for (const character of text) {
+    used += characterWidth(character);
+    if (used > width) break;
+    length += character.length;
+  }
+  return text.slice(0, length);
+}
+
+/** Shortens text to `width` columns, with an ellipsis if anything is cut off. */
+export function clip(text: string, width: number): string {
+  if (widthOf(text) <= width) return text;
+  return width < 1 ? '' : `${startOf(text, width - 1)}…`;
+}
+
+/** Returns the spaces that fill the text up to `width` columns. */
+export function paddingOf(text: string, width: number): string {
+  return ' '.repeat(Math.max(0, width - widthOf(text)));
+}

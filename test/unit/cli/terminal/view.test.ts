@@ -1,0 +1,133 @@
+import { stripVTControlCharacters } from 'node:util';
+import { describe, expect, it } from 'vitest';
+import { histograms, timeCharts } from '../../../../node/src/cli/terminal/charts.ts';
+import type { Row } from '../../../../node/src/cli/terminal/rows.ts';
+import { renderView, type ViewInput } from '../../../../node/src/cli/terminal/view.ts';
+import { mapTexts } from '../../../../node/src/lib/escape/terminal.ts';
+import { clip, widthOf } from '../../../../node/src/load/results/text/width.ts';
+import { liveRun, noAnswers, period, progress, recent } from './sample.ts';
+
+const view = (input: Partial<ViewInput>, width = 79, height = 21): string =>
+  renderView({ progress: progress(), live: null, ageMs: 0, ...input }, { width, height }, false).join('\n');
+
+/** The target has failed for a second, and then stopped answering. */
+function outage(): ViewInput {
+  const errors = { server_error: 40 };
+  const now = progress({
+    failedRequests: 40,
+    recent: recent({ requests: 200, failed: 40, errors, inFlight: 300, waiting: 300, silentMs: 3_000 }),
+  });
+  const timeline = Array.from({ length: 10 }, (_, second) =>
+    period(second, second > 6 ? noAnswers : second === 6 ? { failed: 40, errors } : {}),
+  );
+  const { report } = liveRun(now);
+  const live = liveRun(now, {
+    timeline,
+    totals: { ...report.totals, errors },
+    events: [{ atMs: 4_000, kind: 'leaderElected', text: 'a new leader was elected' }],
+    thresholds: [{ text: 'failedRequests share < 1%', unit: 'share', limit: 0.01, actual: 0.04, passed: false }],
+  });
+  return { progress: now, live, ageMs: 0 };
+}
+
+describe('the view', () => {
+  it.each([
+    [60, 20],
+    [160, 50],
+  ])('of an outage on a terminal of %d by %d', async (columns, rows) => {
+    await expect(view(outage(), columns - 1, rows - 3)).toMatchFileSnapshot(`golden/outage-${columns}x${rows}.txt`);
+  });
+
+  it('fits any terminal, and keeps hostile and wide names as text', () => {
+    const name = `結\u001b[2J\n${'結'.repeat(70)}`;
+    const names = ['checkout', 'r-1', 'a', 'eu', 'log in', 'a new leader was elected'];
+    const input = mapTexts(outage(), (text) => (names.includes(text) ? name : text));
+    for (const width of [1, 20, 59, 60, 78, 79, 99, 100, 159, 400]) {
+      for (const height of [1, 5, 12, 13, 17, 20, 21, 33, 47]) {
+        const rows = renderView(input, { width, height }, true).map(stripVTControlCharacters);
+        expect(rows.length).toBeLessThanOrEqual(height);
+        expect(rows.filter((row) => row.replaceAll('結', 'xx').length > width || /\p{Cc}/u.test(row))).toEqual([]);
+      }
+    }
+    expect(view(input)).toContain('結\\u001b[2J\\n結');
+  });
+
+  it('shows errors, nodes and the verdict at every height from 20 rows on', () => {
+    for (let height = 17; height < 60; height++)
+      expect(view(outage(), 59, height)).toMatch(/^errors[^]*server_error[^]*^nodes[^]*^verdict/m);
+  });
+
+  it('has colours only if it is asked to', () => {
+    const colored = renderView(outage(), { width: 79, height: 21 }, true).join('\n');
+    expect(colored).toContain('\u001b[31mNO RESPONSE FOR 3 s');
+    expect(stripVTControlCharacters(colored).replaceAll(/ +$/gm, '')).toBe(view(outage()));
+  });
+
+  it('shows what nodes of the first release report', () => {
+    expect(view({})).toMatch(/^now +100\/s( +-){7}\nwhole run +1,000 +1,000 +0 % 4.00ms +- +- 22.0ms +-$/m);
+    expect(view({})).toContain('2 sending load: a, b');
+  });
+
+  it('says what a draining run waits for', () => {
+    const draining = progress({ state: 'draining', draining: { remainingMs: 27_400, nodes: ['b'] } });
+    expect(view({ progress: draining })).toContain('waiting for 2 iterations in flight, at most 28 s more');
+    const iterations = { ...draining.iterations, inFlight: 0 };
+    expect(view({ progress: { ...draining, iterations } })).toContain('waiting for the last measurements of b');
+  });
+
+  it('names a lost node, unless it has come back', () => {
+    const { nodes } = liveRun(progress()).report;
+    const lost = { ...nodes[1]!, state: 'lost' } as const;
+    const withNodes = (...all: typeof nodes): string => view({ live: liveRun(progress(), { nodes: all }) }, 59, 17);
+    expect(withNodes(nodes[0]!, lost)).toContain('b LOST');
+    expect(withNodes(nodes[0]!, lost, nodes[1]!)).not.toContain('LOST');
+  });
+
+  it('says when its figures are out of date', () => {
+    expect(view({ ageMs: 4_300 })).toContain('NO NEW FIGURES FOR 4 s');
+    expect(view({ ageMs: 1_000 })).not.toContain('NO NEW FIGURES');
+  });
+});
+
+const plain = (rows: readonly Row[]): readonly string[] =>
+  rows.map((row) =>
+    row
+      .map(({ text }) => text)
+      .join('')
+      .trimEnd(),
+  );
+
+describe('the charts', () => {
+  it('scroll, divide longer periods by their length, and leave a gap where nothing was measured', () => {
+    const timeline = [period(0, { toMs: 96_000, requests: 4_800 }), period(97), period(98, noAnswers), period(99)];
+    const rows = plain(timeCharts(timeline, 600_000, { width: 19, height: 1 }));
+    expect(rows[1]).toBe('   100┤▄▄▄▄▄▄▄▄ █×█');
+    expect(rows.at(-1)).toBe('       88 s   100 s');
+  });
+
+  it('show two humps as two, and a single slow response', () => {
+    const bins = { first: 40, counts: [500, 500, 0, 0, 250, 250, 1] };
+    expect(plain(histograms([{ title: 'now', bins }], { width: 13, height: 5 })).slice(1)).toEqual([
+      '< 1.45ms ████',
+      '< 2.05ms',
+      '< 2.90ms ██',
+      '< 4.10ms ▏',
+    ]);
+  });
+});
+
+it.each([
+  ['abc', 3],
+  ['結果', 4],
+  ['한글', 4],
+  ['e\u0301', 1],
+  ['🚀', 2],
+  ['❤️', 2],
+  ['🇩🇪', 2],
+])('%s takes %d columns', (text, width) => {
+  expect(widthOf(text)).toBe(width);
+});
+
+it('a clipped text never ends with half of a character', () => {
+  expect([4, 5, 6].map((width) => clip('🚀🚀🚀', width))).toEqual(['🚀…', '🚀🚀…', '🚀🚀🚀']);
+});
