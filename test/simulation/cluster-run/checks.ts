@@ -25,11 +25,25 @@ export function checkFinished(sim: SimulatedCluster): { readonly run: Run; reado
   everyIntervalOnce(sim, run);
   expect(report.books.balanced, `books ${JSON.stringify(report.books)} ${JSON.stringify(report.nodes)}`).toBe(true);
   lostAreNamed(sim, run, report);
+  everySecondInItsPlace(run, report);
   return { run, report };
 }
 
 const text = (state: Parameters<typeof encodeSnapshot>[0]): string =>
   Buffer.from(encodeSnapshot(state)).toString('hex');
+
+/** Checks that the timeline has each second where it belongs, in whatever batches it was counted. */
+function everySecondInItsPlace(run: Run, { timeline, totals }: RunReport): void {
+  expect(timeline!.reduce((sum, { requests }) => sum + requests, 0)).toBe(totals.requests);
+  for (const { fromMs, toMs, started, response } of timeline!) {
+    const fired = run.firedPerSecond.slice(fromMs / 1_000, toMs / 1_000);
+    expect(started).toBe(fired.reduce((sum, count) => sum + count, 0));
+    if (response.count === 0 || run.plan.load.model !== 'rps') continue;
+    // The fake generators of open models answer after 1000 us plus the number of the second.
+    expect(Math.round(response.min * 1_000) - 1_000).toBeGreaterThanOrEqual(fromMs / 1_000);
+    expect(Math.round(response.max * 1_000) - 1_000).toBeLessThan(toMs / 1_000);
+  }
+}
 
 /** Checks at the target that no arrival was fired twice. */
 function noArrivalTwice(sim: SimulatedCluster, run: Run): void {

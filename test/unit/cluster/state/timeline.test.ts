@@ -1,0 +1,89 @@
+import { describe, expect, it } from 'vitest';
+import { decodeSnapshot, encodeSnapshot } from '../../../../node/src/cluster/state/snapshot.ts';
+import { liveRun, reportInput, runProgress } from '../../../../node/src/cluster/state/views.ts';
+import { buildReport } from '../../../../node/src/load/results/build-report.ts';
+import { a, agents, b, c, interval, Script } from './reducer/script.ts';
+
+const reportOf = (script: Script) => buildReport(reportInput(script.run));
+const requestsOf = (periods: readonly { fromMs: number; requests: number }[] = []) =>
+  periods.map(({ fromMs, requests }) => [fromMs, requests]);
+
+/** All nodes have reported two seconds, and all but b a third one. */
+function withLateNode(): Script {
+  const script = Script.running();
+  for (const number of [0, 1]) script.count(...agents.map((agent) => interval(agent, number, { fired: 10 }, false, 2)));
+  script.count(interval(a, 2, { fired: 10 }), interval(c, 2, { fired: 10 }));
+  return script;
+}
+
+describe('the timeline of a replicated run', () => {
+  it('ends with the last second that all connected nodes have reported, so that a late node is no drop of the load', () => {
+    const { run } = withLateNode();
+    const live = liveRun(run, 3_200, () => true);
+    expect(requestsOf(live.report.timeline)).toEqual([
+      [0, 30],
+      [1_000, 30],
+    ]);
+    expect(live.progress.recent).toMatchObject({ toMs: 2_000, started: 60, inFlight: 6 });
+    expect(live.recentRegions.map((period) => period?.requests)).toEqual([40, 20]);
+    expect(live.recentSteps).toMatchObject([[{ requests: 60 }]]);
+    expect(live.load).toEqual({ ratePerSecond: 50, users: null, durationMs: 6_000, hasCurve: false });
+    expect(runProgress(run, 3_200, (key) => key !== 'b/s1').recent).toMatchObject({ toMs: 3_000, started: 80 });
+  });
+
+  it('is part of the result, for each region too, and of a snapshot', () => {
+    const script = withLateNode();
+    script.drain();
+    script.finish();
+    const { regions, timeline } = reportOf(script);
+    expect(requestsOf(timeline)).toEqual([
+      [0, 30],
+      [1_000, 30],
+      [2_000, 20],
+    ]);
+    expect(requestsOf(regions[0]!.timeline)).toEqual([
+      [0, 20],
+      [1_000, 20],
+      [2_000, 10],
+    ]);
+    expect(regions.map(({ totals }) => totals?.requests)).toEqual([50, 30]);
+    expect(buildReport(reportInput(decodeSnapshot(encodeSnapshot(script.state)).run!))).toEqual(reportOf(script));
+  });
+
+  it('loses no request of a leader of the first release, which merges several seconds', () => {
+    const script = Script.running();
+    script.count(...[0, 1].flatMap((number) => agents.map((agent) => interval(agent, number, { fired: 10 }))));
+    expect(reportOf(script).timeline).toMatchObject([{ fromMs: 1_000, requests: 60, started: 60 }]);
+  });
+});
+
+describe('the events of a replicated run', () => {
+  it('tell of elections, nodes, changes of the load, a lost majority and the stop, in the order of time', () => {
+    const script = Script.running();
+    script.extend(2_000, 500);
+    script.term = 3;
+    script.extend(3_000, 2_400);
+    script.do({ kind: 'assignStripes', runId: 'run-1', slots: ['b/s1', 'c/s1'], reason: 'a is gone' });
+    script.extend(4_000, 2_900);
+    const terms = { ratePerSecond: 80, workers: null, durationMs: 6_000 };
+    script.do({ kind: 'changeLoad', runId: 'run-1', submissionId: 'x', source: null, planHash: 'y', terms });
+    script.extend(5_000, 3_900);
+    script.do({ kind: 'assignStripes', runId: 'run-1', slots: ['a/s2', 'b/s1', 'c/s1'], reason: 'a joined' });
+    script.drain('stopped', 5_500);
+    expect(reportOf(script).events!.map(({ atMs, kind, text }) => `${atMs} ${kind}: ${text}`)).toEqual([
+      '2000 noMajority: no load was sent for 0.4 s, because no leader had a majority',
+      '2400 leaderElected: a new leader was elected (term 3)',
+      '3000 nodeLost: a is gone; the load was shared out again',
+      '4000 loadChanged: the load changed: 50/s to 80/s',
+      '5000 nodeJoined: a joined; the load was shared out again',
+      '5500 stopped: the run was stopped',
+    ]);
+  });
+
+  it('say what a draining run waits for', () => {
+    const script = Script.running();
+    script.drain();
+    script.count(interval(b, 0, {}, true));
+    expect(runProgress(script.run, 7_000).draining).toEqual({ remainingMs: 4_000, nodes: ['a', 'c'] });
+  });
+});
