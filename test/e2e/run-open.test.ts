@@ -9,7 +9,10 @@ import { Started } from './support/started.ts';
 describe('tutti run --open', () => {
   /** While this is a list, the target keeps its answers to itself. */
   let held: ServerResponse[] | null = null;
-  const target = createServer((_request, response) => void (held?.push(response) ?? response.end('ok')));
+  const target = createServer((_request, response) => {
+    if (held === null) response.end('ok');
+    else held.push(response);
+  });
   let targetUrl: string;
   let command: Started;
   let origin: string;

@@ -28,6 +28,7 @@ export function withoutPlan({ run, ...state }: ClusterState): object {
     regions: _regions,
     firedPerSecond: _fired,
     endedPerSecond: _ended,
+    timeline: _timeline,
     ...rest
   } = run;
   return { ...state, run: rest };

@@ -7,6 +7,7 @@ import { standaloneNode } from '../../load/run/standalone-result.ts';
 import { startHttpServer, type HttpServer } from '../api/http-server.ts';
 import { runRoutes } from '../api/routes.ts';
 import { TokenGuard } from '../api/token-guard.ts';
+import { pageRoutes } from '../page/routes.ts';
 import type { LocalRuns } from './local-runs.ts';
 
 const host = '127.0.0.1';
@@ -31,6 +32,7 @@ export async function startPageServer(runs: LocalRuns, log: Log): Promise<PageSe
   const listen = (port: number): Promise<HttpServer> =>
     startHttpServer({ host, port, ownNames: ownHostNames([host]), log }, '--open', (server) => {
       runRoutes(server, { backend, guard, log, cluster: () => cluster });
+      pageRoutes(server);
     });
   const server = await listen(usualPort).catch((thrown: unknown) => {
     if (TuttiError.from(thrown).code !== 'ADDRESS_IN_USE') throw thrown;

@@ -73,3 +73,17 @@ it('a request after a think time counts as sent when it is sent, not when its ba
   expect(after!.serviceUs).toMatchObject({ min: (100 - 3 * sendMs) * 1000, max: 100_000 });
   expect(after!.responseUs).toMatchObject({ min: 100_000, max: 100_000 });
 });
+
+it('counts a request as waiting until it is answered or fails, but not an iteration that thinks', () => {
+  const { client, measurements, runner } = aRunner();
+  const waiting = (): readonly number[] => measurements.scenarios[0]!.steps.map((step) => step.waiting);
+  for (let user = 0; user < 3; user++) runner.start({ scenario: 0, plannedMs: 0, iteration: 0, user });
+  expect(waiting()).toEqual([3, 0]);
+  const failing = client.exchangesInFlight.pop()!;
+  failing.handler.onError(failing, 'timeout_error', 500);
+  expect(waiting()).toEqual([2, 0]);
+  client.answerAll(1000);
+  expect(waiting()).toEqual([0, 0]);
+  runner.wake(1100);
+  expect(waiting()).toEqual([0, 2]);
+});

@@ -53,7 +53,12 @@ describe('the admin API of a node', () => {
   });
 
   it('shows the replicated state without the plan, which may contain passwords', () => {
-    const secret = { planText: 'hunter2', plan: { baseUrl: 'hunter2' }, regions: ['hunter2'] } as unknown as Run;
+    const secret = {
+      planText: 'hunter2',
+      plan: { baseUrl: 'hunter2' },
+      regions: ['hunter2'],
+      timeline: {},
+    } as unknown as Run;
     const state: ClusterState = { ...initialState, run: { ...secret, id: 'run-1', planHash: 'abc' } };
     const shown = withoutPlan(state);
     expect(shown).toEqual({ ...initialState, run: { id: 'run-1', planHash: 'abc' } });

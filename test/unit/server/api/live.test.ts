@@ -60,8 +60,9 @@ describe('POST /load', () => {
 });
 
 it('POST /validate needs the token, and names the problems of a plan at their lines', async () => {
-  const validate = async (plan: { planText: string; fileName?: string }) =>
-    void (await checkPlanHere(plan.planText, plan.fileName));
+  const validate = async (plan: { planText: string; fileName?: string }) => {
+    await checkPlanHere(plan.planText, plan.fileName);
+  };
   const server = await start(fakeBackend({ runs: { validate } }), 'secret');
   const headers = { ...yaml, authorization: 'Bearer secret' };
   expect((await call(server, 'POST', '/validate', yaml, planText)).status).toBe(401);
