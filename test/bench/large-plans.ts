@@ -54,8 +54,8 @@ async function main(): Promise<void> {
 /** Posts the plan to the leader, and returns the longest pause of any node until the run has ended. */
 async function pauseDuring(shape: LargeShape): Promise<number> {
   const fromMs = monotonicNowMs();
-  const { leader_id: leader } = await health();
-  const response = await fetch(`http://${cluster.member(leader!).api}/config`, {
+  const leader = await cluster.leader();
+  const response = await fetch(`http://${cluster.member(leader).api}/config`, {
     method: 'POST',
     headers: { 'content-type': 'application/yaml', connection: 'close' },
     body: largePlan(shape),

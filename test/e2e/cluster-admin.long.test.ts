@@ -7,12 +7,8 @@ describe('tutti cluster', () => {
   const list = (...ids: readonly string[]): string => ids.map((id) => `${id}=${cluster.member(id).raft}`).join(',');
   const nodeUrls = (): string => ['a', 'b', 'c'].map((id) => `http://${cluster.member(id).api}`).join(',');
   const admin = (...args: readonly string[]): Promise<Ended> => tutti(['cluster', ...args, '--node', nodeUrls()]);
-  const post = async (path: string): Promise<{ readonly status: number; readonly text: string }> => {
-    const headers = { 'content-type': 'application/json' };
-    const url = `http://${cluster.member('a').api}/admin${path}`;
-    const response = await fetch(url, { method: 'POST', headers, body: '{}' });
-    return { status: response.status, text: await response.text() };
-  };
+  const post = (path: string): ReturnType<TestCluster['postTo']> =>
+    cluster.postTo('a', `/admin${path}`, { headers: { 'content-type': 'application/json' }, body: '{}' });
   /** An election can fail a transfer, which may be repeated. */
   const transferTo = (id: string): Promise<boolean> =>
     cluster.until(`${id} to lead`, async () => {

@@ -113,7 +113,8 @@ describe('DISCOVERY_MODE=consul, with a real Consul', { timeout }, () => {
     const cluster = await prepare(context, 3, {}, { CLUSTER_LEAVE_ON_STOP: 'true' });
     cluster.start();
     const id = await cluster.formed();
-    const [last, ...gone] = [await cluster.leader(), ...others(await cluster.leader())];
+    const last = await cluster.leader();
+    const gone = others(last);
     for (const node of gone) await cluster.nodes.processes.kill(node, 'SIGTERM');
     await cluster.formed([last]);
     await cluster.nodes.processes.kill(last, 'SIGKILL');

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { RunReport } from '../../node/src/load/results/report.ts';
 import { TestCluster } from './support/cluster.ts';
+import { expectCompleted } from './support/completed-run.ts';
 import { type Recorder, startRecorder } from './support/recorder.ts';
 import { tutti } from './support/tutti.ts';
 
@@ -42,11 +42,8 @@ it('the nodes share the rows of a large file that comes with the plan, and use n
   writeFileSync(join(folder, 'plan.yaml'), plan('3s', 'unique'));
   writeFileSync(join(folder, 'data', 'users.csv'), users(4_000, 4 * 1024 * 1024 - 10_000));
   const node = cluster.members.map(({ api }) => `http://${api}`).join(',');
-  const { code, stdout, stderr } = await tutti([
-    ...['submit', join(folder, 'plan.yaml'), '--wait', '--json', '--node', node],
-  ]);
-  expect(code, stderr).toBe(0);
-  const { totals, books } = JSON.parse(stdout) as RunReport;
+  const ended = await tutti(['submit', join(folder, 'plan.yaml'), '--wait', '--json', '--node', node]);
+  const { totals, books } = expectCompleted(ended);
   expect(totals.failedRequests).toBe(0);
   const { numbers } = await recorder.hits();
   expect(numbers).toHaveLength(books.fired);
@@ -60,13 +57,20 @@ it('the nodes share the rows of a large file that comes with the plan, and use n
 it('a client sends a plan and its files as a form', async () => {
   const form = new FormData();
   form.set('plan', new Blob([plan('1s', 'cycle')]), 'plan.yaml');
-  const send = async (): Promise<{ readonly status: number; readonly text: string }> => {
-    const answer = await fetch(`http://${cluster.members[0]!.api}/config`, { method: 'POST', body: form });
-    return { status: answer.status, text: await answer.text() };
-  };
+  const send = (): ReturnType<TestCluster['postTo']> =>
+    cluster.postTo('a', '/config', { headers: { 'idempotency-key': 'form' }, body: form });
+  const earlier = (await recorder.hits()).numbers.length;
   expect(await send()).toMatchObject({ status: 400, text: expect.stringContaining('dataFile.path') as string });
   form.set('users', new Blob(['id\n7\n']), 'users.csv');
-  expect(await send()).toMatchObject({ status: 202 });
-  await cluster.runReaches('finished');
-  expect((await recorder.hits()).numbers.slice(-20)).toEqual(Array.from({ length: 20 }, () => 7));
+  const { status, text } = await send();
+  // The status is 200 if an election made the client send the form again.
+  expect([200, 202], text).toContain(status);
+  const { run_id: runId } = JSON.parse(text) as { readonly run_id: string };
+  // A node that is behind still reports the run before.
+  const { books } = await cluster.until('the run to finish', async () => {
+    const report = await cluster.report();
+    return report.run.id === runId && report.run.state === 'finished' && report;
+  });
+  expect(books.fired).toBeGreaterThan(0);
+  expect((await recorder.hits()).numbers.slice(earlier)).toEqual(Array.from({ length: books.fired }, () => 7));
 });

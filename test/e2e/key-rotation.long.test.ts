@@ -69,10 +69,12 @@ describe.each(['grpc', 'tcp'])(
         startNode(id, transport);
       }
       await cluster.formed();
-      const [leader, elections] = [await cluster.leader(), lines(/^elected leader/).length];
       await cluster.submit(plan(), 'rotation');
       await cluster.runReaches('running', 1_000);
       const isLost = (): readonly LogLine[] => lines(/^lost: |^now (preCandidate|candidate)/);
+      // Starting the generators can cause an election on a busy machine, so only what follows counts.
+      await cluster.formed();
+      const [leader, elections] = [await cluster.leader(), lines(/^elected leader/).length];
       const lostBefore = isLost().length;
       await rotate((id) => before.keysOf(id, { ca: both }));
       await rotate((id) => after.keysOf(id, { ca: both }));

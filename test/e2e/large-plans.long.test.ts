@@ -30,21 +30,19 @@ const peakMemoryMb = (pid: number): number =>
 
 it('large texts of any shape are answered with a run or with their problems, and every node goes on', async () => {
   const random = new Random(seed, 'plans');
-  const statuses = new Set<number>();
+  const outcomes = new Set<string>();
   for (let request = 0; request < requests; request += 1) {
     const shape: LargeShape = largeShapes[request % largeShapes.length]!;
     const text = request < largeShapes.length ? largePlan(shape) : changed(largePlan(shape), random);
-    const { api } = cluster.members[Math.floor(random.between(0, 3))]!;
-    const response = await fetch(`http://${api}/config`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/yaml', connection: 'close' },
+    const { id } = cluster.members[Math.floor(random.between(0, 3))]!;
+    const { status: answered, text: answer } = await cluster.postTo(id, '/config', {
+      headers: { 'content-type': 'application/yaml', 'idempotency-key': `plan-${request}`, connection: 'close' },
       body: text,
     });
-    const answer = await response.text();
-    expect([200, 202, 400], `${shape}: ${response.status} ${answer.slice(0, 300)}`).toContain(response.status);
-    statuses.add(response.status);
-    if (response.status !== 400) {
-      await fetch(`http://${api}/stop`, { method: 'POST' });
+    expect([200, 202, 400], `${shape}: ${answered} ${answer.slice(0, 300)}`).toContain(answered);
+    outcomes.add(answered === 400 ? 'refused' : 'accepted');
+    if (answered !== 400) {
+      await cluster.postTo(id, '/stop', { headers: { connection: 'close' } });
       await cluster.until('the run to end', async () =>
         ['finished', 'aborted'].includes((await cluster.client.get<{ state: string }>('/run')).state),
       );
@@ -54,6 +52,6 @@ it('large texts of any shape are answered with a run or with their problems, and
       expect(status, `node ${member.id} after ${shape}`).toBe(200);
     }
   }
-  expect(statuses.size).toBe(2);
+  expect(outcomes.size).toBe(2);
   for (const pid of cluster.processes.pids()) expect(peakMemoryMb(pid)).toBeLessThan(maxMemoryMb);
 }, 600_000);

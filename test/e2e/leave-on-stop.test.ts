@@ -48,6 +48,10 @@ it('nodes that stop at the same moment leave the others a majority, and the last
 
   // A restart is no departure.
   await cluster.processes.kill('a', 'SIGABRT');
-  const { members } = await cluster.client.get<ClusterHealth>('/health/cluster');
-  expect(members.find(({ id }) => id === 'a')).toMatchObject({ role: 'voter', connected: false });
+  const restarting = await cluster.until('the others to notice that a has ended', async () => {
+    const { members } = await cluster.client.get<ClusterHealth>('/health/cluster');
+    const member = members.find(({ id }) => id === 'a');
+    return member?.connected !== true && member;
+  });
+  expect(restarting).toMatchObject({ role: 'voter', connected: false });
 }, 240_000);

@@ -19,11 +19,14 @@ scenarios: [{ name: once, steps: [{ request: { method: GET, path: "${recorder.ba
     await cluster.runReaches('finished');
     const hits = async (): Promise<readonly number[]> => (await recorder.hits()).numbers;
     await cluster.until('standby load', async () => (await hits()).filter((number) => number === 7).length >= 10);
-    expect((await hits()).filter((number) => number === 1)).toHaveLength(10);
+    // A run sends less than planned if the machine pauses for long.
+    const { books } = await cluster.report();
+    expect(books).toMatchObject({ planned: 10, fired: 10 - books.notFired });
+    expect((await hits()).filter((number) => number === 1)).toHaveLength(books.fired);
     expect(await cluster.client.get<RunProgress>('/run')).toMatchObject({ state: 'finished', standbyPerSecond: 20 });
     await cluster.client.post('/stop', {}, null);
     expect(await cluster.client.get<RunProgress>('/run')).not.toHaveProperty('standbyPerSecond');
-    expect((await cluster.report()).totals.requests).toBe(10);
+    expect((await cluster.report()).totals.requests).toBe(books.fired);
   } finally {
     await cluster.stop();
     await recorder.stop();

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { ErrorBody } from '../../node/src/server/api/errors.ts';
+import type { ClusterHealth } from '../../node/src/server/api/health.ts';
 import type { RunReport } from '../../node/src/load/results/report.ts';
 import { firstReleaseOrSkip } from '../support/first-release.ts';
 import { TestCluster } from './support/cluster.ts';
@@ -31,15 +32,29 @@ scenarios:
     steps: [{ request: { method: GET, path: "/hit/\${iteration}", headers: { X-Id: "${header}" } } }]
 `;
 
+type Answer = { readonly status: number } & Partial<ErrorBody>;
+
 /** Submits a plan that needs the newer format to this node only, and returns its answer. */
-async function submitNewer(id: string, duration = '2s'): Promise<{ readonly status: number } & Partial<ErrorBody>> {
-  const answer = await fetch(`http://${cluster.member(id).api}/config`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/yaml' },
-    body: plan(duration, '${newUuid}'),
-  });
-  return { ...((await answer.json()) as Partial<ErrorBody>), status: answer.status };
+async function submitNewer(id: string): Promise<Answer> {
+  const headers = { 'content-type': 'application/yaml', 'idempotency-key': 'newer' };
+  const { status, text } = await cluster.postTo(id, '/config', { headers, body: plan('2s', '${newUuid}') });
+  return { ...(JSON.parse(text) as Partial<ErrorBody>), status };
 }
+
+/** Like `submitNewer`, but repeats a refused plan until a has led throughout, since the leader words the refusal. */
+function submitWhileALeads(id: string): Promise<Answer> {
+  const health = async (): Promise<ClusterHealth> =>
+    (await (await fetch(`http://${cluster.member(id).api}/health/cluster`)).json()) as ClusterHealth;
+  return cluster.until('an answer while a leads', async () => {
+    const before = await health();
+    if (before.leader_id !== 'a') return false;
+    const answer = await submitNewer(id);
+    return (answer.error === undefined || (await health()).term === before.term) && answer;
+  });
+}
+
+/** The status is 200 if an election made the client send the plan again. */
+const accepted = { status: expect.toBeOneOf([200, 202]) as number };
 
 const refusal = (message: string): object => ({
   status: 409,
@@ -67,7 +82,7 @@ it('a cluster of the first release can be upgraded node by node during a run, an
   expect((await cluster.report()).nodes.map(({ node, state }) => `${node} ${state}`).sort()).toEqual([
     ...['a finished', 'b finished', 'c finished'],
   ]);
-  expect(await submitNewer('c')).toMatchObject(refusal('the leader, node a, runs a version'));
+  expect(await submitWhileALeads('c')).toMatchObject(refusal('the leader, node a, runs a version'));
 
   // An upgraded node leads during a run.
   const before = (await recorder.hits()).numbers.length;
@@ -77,10 +92,10 @@ it('a cluster of the first release can be upgraded node by node during a run, an
   cluster.startNode('a', first);
   await cluster.formed();
   await led('a');
-  expect(await submitNewer('a')).toMatchObject(refusal('upgrade node b'));
+  expect(await submitWhileALeads('a')).toMatchObject(refusal('upgrade node b'));
   await cluster.processes.kill('b', 'SIGTERM');
   // The dead node is known to be too old.
-  expect(await submitNewer('a')).toMatchObject(refusal('upgrade node b'));
+  expect(await submitWhileALeads('a')).toMatchObject(refusal('upgrade node b'));
   cluster.startNode('b', flags);
   await cluster.formed();
   await cluster.until('all to send load', async () => (await cluster.firing()) === 'abc');
@@ -93,7 +108,7 @@ it('a cluster of the first release can be upgraded node by node during a run, an
 
   // The node that is down is known to be new enough.
   await cluster.processes.kill('b', 'SIGTERM');
-  expect(await submitNewer('a')).toMatchObject({ status: 202 });
+  expect(await submitNewer('a')).toMatchObject(accepted);
   await cluster.runReaches('finished');
   expect(await cluster.report()).toMatchObject({ books: { balanced: true }, totals: { failedRequests: 0 } });
 
@@ -128,7 +143,7 @@ it('reads the data of the first release, which can read it again until a new fea
   expect(ofThis).toMatchObject(await restarted({}, released));
   // With these settings the node takes a snapshot only because the format is new.
   expect(await restarted({})).toEqual(ofThis);
-  expect(await submitNewer('a')).toMatchObject({ status: 202 });
+  expect(await submitNewer('a')).toMatchObject(accepted);
   await cluster.runReaches('finished');
   await cluster.processes.kill('a', 'SIGTERM');
   cluster.startNode('a', { nodes }, {}, released);

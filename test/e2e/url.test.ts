@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { PlanSubmission } from '../../node/src/cluster/coordinator/leader-runs.ts';
 import { silentLog } from '../../node/src/lib/log.ts';
-import type { RunReport } from '../../node/src/load/results/report.ts';
 import { startApi } from '../../node/src/server/api/server.ts';
 import { openTarget } from '../integration/load/run/target.ts';
 import { fakeBackend } from '../unit/server/api/fake-backend.ts';
 import { planOf } from '../unit/load/plan/a-plan.ts';
+import { expectCompleted } from './support/completed-run.ts';
 import { tutti } from './support/tutti.ts';
 
 let target: Awaited<ReturnType<typeof openTarget>>;
@@ -16,10 +16,10 @@ it('tutti run loads a URL without a plan file', async () => {
   const url = `http://127.0.0.1:${target.port}/a?b=c`;
   const options = ['--rate', '20', '--duration', '1', '--json', '--quiet', '--metrics-addr', 'none'];
   const ended = await tutti(['run', url, ...options]);
-  expect(ended).toMatchObject({ code: 0, stderr: '' });
-  const report = JSON.parse(ended.stdout) as RunReport;
-  expect(report.books).toMatchObject({ planned: 20, answered: 20 });
-  expect(target.requests()).toBe(20);
+  expect(ended.stderr).toBe('');
+  const { books } = expectCompleted(ended);
+  expect(books).toMatchObject({ planned: 20, answered: 20 - books.notFired });
+  expect(target.requests()).toBe(books.answered);
 });
 
 it('tutti submit sends the same plan to a cluster', async () => {

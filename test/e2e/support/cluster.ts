@@ -17,6 +17,9 @@ const waitMs = 120_000;
  */
 const abortedTimeoutMs = 10_000;
 
+/** A node answers with these while it is too busy or has no leader, or if it has lost the leader during the request. */
+const passingStatuses = [429, 503, 504];
+
 export interface TestMember {
   readonly id: string;
   readonly raft: string;
@@ -141,6 +144,29 @@ export class TestCluster {
 
   submit(planText: string, key: string): Promise<{ readonly run_id: string; readonly created: boolean }> {
     return this.client.post('/config', { 'content-type': 'application/yaml', 'idempotency-key': key }, planText);
+  }
+
+  /**
+   * Posts to one node, and again while it is too busy or has no leader. An outcome may be unknown, so the request must
+   * be safe to repeat.
+   */
+  async postTo(
+    id: string,
+    path: string,
+    request: Pick<RequestInit, 'headers' | 'body'>,
+  ): Promise<{ readonly status: number; readonly text: string }> {
+    const answer = await this.until(`${id} to answer POST ${path}`, async () => {
+      const response = await fetch(`http://${this.member(id).api}${path}`, { ...request, method: 'POST' }).catch(
+        // Returning the error keeps the wait from hiding a connection that the node has dropped.
+        (error: unknown) => new Error(`POST ${path} to ${id} failed`, { cause: error }),
+      );
+      if (response instanceof Error) return response;
+      const text = await response.text();
+      if (passingStatuses.includes(response.status)) throw new Error(`${response.status} ${text}`);
+      return { status: response.status, text };
+    });
+    if (answer instanceof Error) throw answer;
+    return answer;
   }
 
   /**

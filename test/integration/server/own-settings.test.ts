@@ -32,8 +32,8 @@ it('a member that restarts with a wrong setting reports that it cannot see the l
         all.some(({ reason }) => cannotTell.test(reason)),
     );
     expect(problems.filter(({ reason }) => alarms.test(reason))).toEqual([]);
-    const others = await nodes.reports('a', 'a leader', ({ leader_id: leader }) => leader !== null);
-    expect(['a', 'b']).toContain(others.leader_id);
+    // For a moment, a may still name c.
+    await nodes.reports('a', 'a or b as the leader', ({ leader_id: leader }) => leader === 'a' || leader === 'b');
   }
   for (const text of [`its entry in CLUSTER_NODES is c=${nodes.raft('c')}: `, 'has not connected to this node'])
     await waitFor(`the log of c to say ${text}`, 40_000, () =>
