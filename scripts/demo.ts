@@ -75,7 +75,7 @@ if (taken !== null) {
 
 const directory = mkdtempSync(join(tmpdir(), 'tutti-demo-'));
 const processes = new Processes(directory, options.keep === true);
-const client = new ClusterClient({ nodes: members.map(({ api }) => `http://${api}`), token: null, patienceMs: 15_000 });
+const client = new ClusterClient({ nodes: members.map(({ api }) => `http://${api}`), token: null, patienceMs: 60_000 });
 const line = progressLine({});
 const leaders = new LeaderStory();
 let keeping = false;
@@ -141,7 +141,8 @@ function startNode(member: (typeof members)[number]): void {
     'health-addr': member.api,
     'data-dir': join(directory, member.id),
   };
-  const fixed = { 'config-source': 'api', generators: '1', 'log-format': 'json' };
+  // Generators may start slowly on a busy machine.
+  const fixed = { 'config-source': 'api', 'config-timeout-secs': '120', generators: '1', 'log-format': 'json' };
   const flagList = Object.entries({ ...flags, ...fixed }).flatMap(([flag, value]) => [`--${flag}`, value]);
   processes.start(member.id, ['node/bin/tutti', 'node', ...flagList]);
 }
@@ -154,15 +155,19 @@ async function formedCluster(): Promise<ClusterHealth | false> {
 /** Shows the progress of the run, and kills the leader's process half-way, as a power cut would. */
 async function followAndKillLeader(): Promise<Kill> {
   const seen: { kill: Kill | null } = { kill: null };
-  await waitFor('the run to end', patienceMs, async () => {
+  const last = await waitFor('the run to end', patienceMs, async () => {
     const progress = await client.get<RunProgress>('/run');
-    if (progress.state === 'aborted') throw new Error(`the run was aborted: ${progress.reason ?? ''}`);
+    if (progress.state === 'aborted') return progress;
     line.show(progress);
-    tellLeader(await client.get<ClusterHealth>('/health/cluster'));
-    if (seen.kill === null && progress.elapsedMs >= progress.durationMs / 2) seen.kill = await killLeader();
-    return progress.state === 'finished';
+    const health = await client.get<ClusterHealth>('/health/cluster');
+    tellLeader(health);
+    const isDue = seen.kill === null && progress.elapsedMs >= progress.durationMs / 2;
+    // During an election there is no leader to kill, so a later look has to find one.
+    if (isDue && health.leader_id !== null) seen.kill = await killLeader(health.leader_id, progress.elapsedMs);
+    return progress.state === 'finished' && progress;
   });
   line.end();
+  if (last.state === 'aborted') throw new Error(`the run was aborted: ${last.reason ?? ''}`);
   if (seen.kill === null) throw new Error('the run ended before its leader could be killed');
   return seen.kill;
 }
@@ -179,12 +184,7 @@ function tellLeader(health: ClusterHealth): void {
   if (sentence !== null) line.say(`   ${sentence}`);
 }
 
-async function killLeader(): Promise<Kill> {
-  const before = await client.get<ClusterHealth>('/health/cluster');
-  tellLeader(before);
-  const { elapsedMs: atMs } = await client.get<RunProgress>('/run');
-  const leader = before.leader_id;
-  if (leader === null) throw new Error('no leader is known half-way through the run');
+async function killLeader(leader: string, atMs: number): Promise<Kill> {
   const killedAtMs = performance.now();
   await processes.kill(leader, 'SIGKILL');
   line.say(

@@ -14,7 +14,8 @@ import { waitFor } from './wait-for.ts';
 
 /** Enough for a very busy machine. If the api-server ends, nobody waits for it. */
 const patienceMs = 10 * 60_000;
-const askPatienceMs = 10_000;
+/** A busy cluster may have no leader for many seconds. */
+const askPatienceMs = 60_000;
 
 /** A `tutti api-server` on this machine, which runs the nodes of a cluster. */
 export class HealingCluster {
@@ -59,10 +60,10 @@ export class HealingCluster {
     return reachDesiredState(this.client, { patienceMs, say });
   }
 
-  /** Returns a client for the nodes that there are now. */
-  async nodes(): Promise<ClusterClient> {
+  /** Returns a client for the nodes that there are now, which repeats a request for up to `withinMs`. */
+  async nodes(withinMs = askPatienceMs): Promise<ClusterClient> {
     const nodes = (await this.client.hosts()).map(({ apiUrl }) => apiUrl);
-    return new ClusterClient({ nodes, token: null, patienceMs: askPatienceMs });
+    return new ClusterClient({ nodes, token: null, patienceMs: withinMs });
   }
 
   /** The api-server stops its nodes. If it has failed itself, they are still running. */
