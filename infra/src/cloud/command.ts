@@ -30,7 +30,7 @@ export interface CloudContext {
   readonly confirm: ((question: string) => Promise<boolean>) | null;
 }
 
-export type CommandOptions = Readonly<Record<string, string | boolean | undefined>>;
+export type CommandOptions = Readonly<Record<string, string | readonly string[] | boolean | undefined>>;
 
 /** A subcommand of `scripts/cloud`. Each has its own file in ./commands and is listed in ./main.ts. */
 export interface CloudCommand {
@@ -39,6 +39,8 @@ export interface CloudCommand {
   readonly description: string;
   /** Flags, description and, where there is one, the default. */
   readonly options: readonly (readonly [flags: string, description: string, fallback?: string])[];
+  /** Present if the command takes `--out`. `when` begins the help text of that option. */
+  readonly out?: { readonly when?: string };
   readonly examples: readonly string[];
   /** Further explanation, which `--help` shows after the options. */
   readonly notes?: string;
@@ -49,6 +51,12 @@ export interface CloudCommand {
 export function textOf(options: CommandOptions, name: string): string | null {
   const value = options[name];
   return typeof value === 'string' ? value : null;
+}
+
+/** Returns the texts given for an option that may be repeated. */
+export function textsOf(options: CommandOptions, name: string): readonly string[] {
+  const value = options[name];
+  return typeof value === 'object' ? value : [textOf(options, name) ?? []].flat();
 }
 
 /**

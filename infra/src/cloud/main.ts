@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Command, CommanderError } from 'commander';
-import { fail } from '../../../node/src/cli/output.ts';
+import { addOutOption, fail } from '../../../node/src/cli/output.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { CloudCommand, CloudContext, CommandOptions } from './command.ts';
 import { destroy } from './commands/destroy.ts';
@@ -83,9 +83,10 @@ export async function main(argv: readonly string[]): Promise<never> {
   process.exit();
 }
 
-function add(program: Command, { usage, description, options, examples, notes, run }: CloudCommand): void {
+function add(program: Command, { usage, description, options, out, examples, notes, run }: CloudCommand): void {
   const command = program.command(usage).description(description);
   for (const [flags, text, fallback] of options) command.option(flags, text, fallback);
+  if (out !== undefined) addOutOption(command, out.when);
   command
     .option('--stack <name>', 'Pulumi stack (default: the selected one)')
     .option('--cwd <folder>', 'folder of Pulumi.yaml', infra)

@@ -78,11 +78,14 @@ export class FakeGcsServer {
     await this.#ask('DELETE', `/storage/v1/b/plans/o/${encodeURIComponent(object)}`);
   }
 
-  /** Returns the content of every object in the bucket `results`, ordered by name. */
-  async results(): Promise<readonly string[]> {
+  /** Returns the content of every object with this extension in the bucket `results`, ordered by name. */
+  async results(extension = 'json'): Promise<readonly string[]> {
     const path = '/storage/v1/b/results/o';
     const { items = [] } = (await this.#ask('GET', path)) as { readonly items?: readonly { readonly name: string }[] };
-    const names = items.map(({ name }) => name).sort();
+    const names = items
+      .map(({ name }) => name)
+      .filter((name) => name.endsWith(`.${extension}`))
+      .sort();
     return Promise.all(names.map((name) => this.#text(`${path}/${encodeURIComponent(name)}?alt=media`)));
   }
 

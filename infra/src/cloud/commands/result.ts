@@ -2,7 +2,7 @@ import { checkOutputFiles, printReport } from '../../../../node/src/cli/output.t
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
 import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
-import { type CloudCommand, type CloudContext, numberOf, textOf } from '../command.ts';
+import { type CloudCommand, type CloudContext, numberOf, textOf, textsOf } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
 import { awaitResult, readResult, resultNames, type StoredResult } from '../results.ts';
@@ -16,12 +16,12 @@ export const result: CloudCommand = {
     ['--list', 'list all results, oldest first'],
     ['--wait', 'wait for the result of the plan that is currently in the bucket'],
     ['--timeout <seconds>', 'how long to wait', '3600'],
-    ['--out <file>', 'also write the result to a file, as JSON'],
   ],
+  out: {},
   examples: ['scripts/cloud result', 'scripts/cloud result --wait --json > result.json', 'scripts/cloud result --list'],
   async run(context, _args, options) {
     const timeoutMs = numberOf(options, 'timeout', 1, 30 * 86_400) * 1000;
-    const out = [textOf(options, 'out') ?? []].flat();
+    const out = textsOf(options, 'out');
     await checkOutputFiles(out);
     const outputs = await deployedStack(context);
     const { printer, storage } = context;
@@ -36,7 +36,8 @@ export const result: CloudCommand = {
         ? await awaitResult(context, { bucket, submission: await currentSubmission(context, outputs), timeoutMs })
         : await stored(context, bucket, textOf(options, 'run'));
     printer.progress(`gs://${bucket}/${found.name}`);
-    await printReport(found.report, { json: printer.json, out });
+    const plan = { missing: `the results bucket has it only in ${found.name.replace(/json$/, 'html')}` };
+    await printReport(found.report, { json: printer.json, out, plan });
     return exitCodeOf(found.report);
   },
 };

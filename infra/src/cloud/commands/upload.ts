@@ -4,7 +4,7 @@ import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
 import { bucketOf, objectOf } from '../../outputs.ts';
 import { describeEgress, egressOf } from '../../plan/egress.ts';
-import { type CloudCommand, numberOf, textOf } from '../command.ts';
+import { type CloudCommand, numberOf, textsOf } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
 import { awaitResult } from '../results.ts';
 
@@ -21,15 +21,15 @@ export const upload: CloudCommand = {
   options: [
     ['--wait', 'wait for the result and print it'],
     ['--timeout <seconds>', 'with --wait: how long to wait beyond the duration of the plan', String(overheadMs / 1000)],
-    ['--out <file>', 'with --wait: also write the result to a file, as JSON'],
   ],
+  out: { when: 'with --wait: ' },
   examples: ['scripts/cloud upload examples/checkout.yaml --wait'],
   notes:
     'During a run, a plan that differs only in its load changes that run; any other plan starts when the run has ended.',
   async run(context, [file = ''], options) {
     const aroundMs = numberOf(options, 'timeout', 1, 30 * 86_400) * 1000;
     const { plan, text } = await loadPlan(file);
-    const out = [textOf(options, 'out') ?? []].flat();
+    const out = textsOf(options, 'out');
     await checkOutputFiles(out);
     const outputs = await deployedStack(context);
     const { bucket, object } = objectOf(outputs.plan);

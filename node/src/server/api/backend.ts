@@ -18,6 +18,8 @@ export interface ApiBackend {
    * every expected agent has acknowledged it.
    */
   localRun(): { readonly runId: string; readonly state: string; readonly acknowledged: boolean } | null;
+  /** Returns the plan of the current or last run as it was submitted, with its secrets, from this node's replica. */
+  localPlan(): { readonly runId: string; readonly text: string } | null;
   /** Returns what the admin API acts on. Throws NO_LEADER while this node belongs to no cluster. */
   admin(): AdminBackend;
   /** In the text format of Prometheus. */

@@ -45,6 +45,10 @@ export function createBackend(parts: {
       const run = state().run;
       return run === null ? null : { runId: run.id, state: run.phase.name, acknowledged: isAcknowledged(run) };
     },
+    localPlan() {
+      const run = state().run;
+      return run === null ? null : { runId: run.id, text: run.planText };
+    },
     metrics() {
       const run = state().run;
       const status = consensus.status();

@@ -4,6 +4,7 @@ import type { ApiBackend } from './backend.ts';
 import { type HttpServer, type HttpServerOptions, startHttpServer } from './http-server.ts';
 import { adminRoutes } from './admin.ts';
 import { liveCluster } from './live.ts';
+import { reportRoutes } from './report-routes.ts';
 import { authorizing, nodeRoutes, runRoutes } from './routes.ts';
 import { TokenGuard } from './token-guard.ts';
 
@@ -23,6 +24,7 @@ export function startApi(options: ApiOptions): Promise<ApiServer> {
     nodeRoutes(server, backend, guard, log);
     const scheme = options.certificate == null ? 'http' : 'https';
     runRoutes(server, { backend, guard, log, cluster: () => liveCluster(backend, scheme) });
+    reportRoutes(server, { report: () => backend.runs.report(), plan: () => backend.localPlan() }, guard);
     adminRoutes(server, backend, authorizing(guard), log);
     pageRoutes(server);
   });

@@ -41,6 +41,7 @@ export class SwitchableBackend implements ApiBackend {
   readonly status: ApiBackend['status'] = () => this.#current.status();
   readonly peers: ApiBackend['peers'] = () => this.#current.peers();
   readonly localRun: ApiBackend['localRun'] = () => this.#current.localRun();
+  readonly localPlan: ApiBackend['localPlan'] = () => this.#current.localPlan();
   readonly admin: ApiBackend['admin'] = () => this.#current.admin();
   readonly metrics: ApiBackend['metrics'] = () => this.#current.metrics();
 }
@@ -65,6 +66,7 @@ function formingBackend(node: FormingNode, reason: () => string): ApiBackend {
     status: () => formingStatus(node),
     peers: () => [],
     localRun: () => null,
+    localPlan: () => null,
     admin() {
       throw notYet();
     },

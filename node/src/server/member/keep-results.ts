@@ -1,4 +1,4 @@
-import { writeNewObject } from '../../integrations/google/storage/write-object.ts';
+import { type NewObject, writeNewObject } from '../../integrations/google/storage/write-object.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { gcsClient } from '../clients/gcs-access.ts';
 import type { ClusterState, Run } from '../../cluster/state/state.ts';
@@ -11,12 +11,15 @@ import { type Clock, waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
+import { jsonInSlices, ReportRenderer } from '../../load/render/report-renderer.ts';
 import { buildReport } from '../../load/results/build-report.ts';
+import { contentTypes, derivedFormats } from '../../load/results/formats/formats.ts';
 
-/** Writes the text under this name. If the name already exists, nothing is written and `isNew` is false. */
+type ResultObject = Pick<NewObject, 'object' | 'content' | 'contentType'>;
+
+/** Writes one form of a result. If its name already exists, nothing is written and `isNew` is false. */
 export type WriteResult = (
-  name: string,
-  text: string,
+  result: ResultObject,
   signal: AbortSignal,
 ) => Promise<{ readonly isNew: boolean; readonly where: string }>;
 
@@ -25,9 +28,9 @@ export async function openResults(settings: Settings): Promise<WriteResult | nul
   const { gcsResultsBucket: bucket } = settings;
   if (bucket === null) return null;
   const client = await gcsClient(settings, 'write');
-  return async (object, text, signal) => ({
-    isNew: await writeNewObject(client, { bucket, object, text }, signal),
-    where: `gs://${bucket}/${object}`,
+  return async (result, signal) => ({
+    isNew: await writeNewObject(client, { bucket, ...result }, signal),
+    where: `gs://${bucket}/${result.object}`,
   });
 }
 
@@ -43,9 +46,9 @@ export interface KeepResultsOptions {
 }
 
 /**
- * While this node leads, writes the result of each finished run to a place outside the cluster, and retries until it
- * succeeds. A new leader does the same for the last run. The name depends on the run alone, so a new leader finds a
- * result that an earlier one has written. Returns the function that stops this.
+ * While this node leads, writes the result of each finished run in every format to a place outside the cluster, and
+ * retries until it succeeds. A new leader does the same for the last run. The names depend on the run alone, so a new
+ * leader finds what an earlier one has written. Returns the function that stops this.
  */
 export function keepResults(options: KeepResultsOptions): () => void {
   const keeper = new ResultKeeper(options);
@@ -81,8 +84,7 @@ class ResultKeeper {
     this.close();
     this.#runId = run.id;
     this.#pending = new AbortController();
-    // The text is created now, because another run may have replaced this one by the time the write succeeds.
-    void this.#write(nameOf(run), textOf(run), run.id, this.#pending.signal);
+    void this.#keep(run, this.#pending.signal);
   }
 
   close(): void {
@@ -90,26 +92,46 @@ class ResultKeeper {
     this.#pending = null;
   }
 
-  /** Never rejects. */
-  async #write(name: string, text: string, runId: string, signal: AbortSignal): Promise<void> {
+  /** Never rejects. JSON comes first, because programs wait for it and the other formats can be made from it. */
+  async #keep(run: Run, signal: AbortSignal): Promise<void> {
+    const { clock, log } = this.#options;
+    const renderer = new ReportRenderer({ clock });
+    try {
+      const report = buildReport(reportInput(run));
+      for (const format of ['json', ...derivedFormats] as const) {
+        const plan = format === 'html' ? { masked: await renderer.maskPlan(run.planText) } : undefined;
+        const content = await (format === 'json' ? jsonInSlices(report) : renderer.render(format, report, plan));
+        const result = { object: `${nameOf(run)}.${format}`, content, contentType: contentTypes[format] };
+        if (!(await this.#write(result, run.id, signal))) return;
+      }
+    } catch (thrown) {
+      log.error({ run: run.id }, `could not write the result in every format: ${TuttiError.from(thrown).message}`);
+    } finally {
+      if (!signal.aborted) this.#pending = null;
+      await renderer.close();
+    }
+  }
+
+  /** Retries until the object exists. Returns false if the signal is aborted first. */
+  async #write(result: ResultObject, runId: string, signal: AbortSignal): Promise<boolean> {
     const { clock, log, random, write } = this.#options;
+    const isAborted = (): boolean => signal.aborted;
     let lastFailure = '';
-    for (let failures = 1; ; failures += 1) {
+    for (let failures = 1; !isAborted(); failures += 1) {
       try {
-        const { isNew, where } = await write(name, text, signal);
+        const { isNew, where } = await write(result, signal);
         if (isNew) log.info({ run: runId, where }, 'wrote the result');
         else log.debug({ run: runId, where }, 'the result already exists');
-        if (!signal.aborted) this.#pending = null;
-        return;
+        return true;
       } catch (thrown) {
-        if (signal.aborted) return;
+        if (isAborted()) break;
         const { message } = TuttiError.from(thrown);
         if (message !== lastFailure) log.error({ run: runId }, `could not write the result yet; retrying: ${message}`);
         lastFailure = message;
-        if (!(await waitUntil(clock, clock.nowMs() + backoffMs(failures, random, sharedServiceBackoff), signal)))
-          return;
+        await waitUntil(clock, clock.nowMs() + backoffMs(failures, random, sharedServiceBackoff), signal);
       }
     }
+    return false;
   }
 }
 
@@ -119,9 +141,5 @@ function nameOf({ id, submittedAtUnixMs }: Run): string {
     .toISOString()
     .replace(/\.\d+Z$/, 'Z')
     .replaceAll(':', '');
-  return `${submitted}-${id}.json`;
-}
-
-function textOf(run: Run): string {
-  return `${JSON.stringify(buildReport(reportInput(run)), null, 2)}\n`;
+  return `${submitted}-${id}`;
 }

@@ -18,5 +18,9 @@ const before = loaded;
 loaded = [];
 const { signal } = new AbortController();
 await readObject({ client, bucket: 'plans', object: 'plan.yaml', maxBytes: 1_000 }, null, signal);
-await writeNewObject(client, { bucket: 'results', object: 'run-1.json', text: '{}' }, signal);
+await writeNewObject(
+  client,
+  { bucket: 'results', object: 'run-1.json', content: '{}', contentType: 'application/json' },
+  signal,
+);
 process.stdout.write(JSON.stringify({ before, after: loaded }));

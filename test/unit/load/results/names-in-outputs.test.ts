@@ -1,9 +1,12 @@
 import { readdirSync } from 'node:fs';
+import { parse as parseCsv } from 'csv-parse/sync';
+import { DomUtils, parseDocument } from 'htmlparser2';
 import { describe, expect, it } from 'vitest';
 import { visibleJson } from '../../../../node/src/lib/escape/json.ts';
 import { visibleLines, visibleText } from '../../../../node/src/lib/escape/terminal.ts';
 import { formatLogLine } from '../../../../node/src/lib/log-line.ts';
 import { buildReport } from '../../../../node/src/load/results/build-report.ts';
+import { renderAs } from '../../../../node/src/load/results/formats/render.ts';
 import { renderMetrics } from '../../../../node/src/load/results/prometheus.ts';
 import type { RunReport } from '../../../../node/src/load/results/report.ts';
 import { renderReport } from '../../../../node/src/load/results/text/render-report.ts';
@@ -30,7 +33,13 @@ const names = {
   'that is a function': '@SUM(1)',
   'that is a wide formula': '\uff1d1+1',
   'that is a formula after a tab': '\t=1+1',
+  'that is a formula after a semicolon': 'a;=1+1',
+  'that is a formula after a blank': ' =1+1',
   'with the cells of a table': 'a | b',
+  'with an escaped bar': 'a \\| <b>',
+  'that is a code span': '`a` `` b`',
+  'that refers to an issue': 'GH-1',
+  'that is an emoji': 'a :smile:',
   'with formatting': '# a *b* _c_ `d` ~e~',
   'that is a link': '[a](https://shop.example) ![b](https://shop.example/c.png) https://shop.example www.shop.example',
   'that mentions someone': '@someone a@shop.example',
@@ -106,6 +115,34 @@ const outputs: Readonly<Record<string, Output>> = {
     },
     expected: visibleLines,
   },
+  HTML: {
+    escape: 'markup.ts',
+    write: (name) => renderAs('html', reportOf(name), { missing: name }),
+    read: (output) => DomUtils.textContent(DomUtils.getElementsByTagName('h1', parseDocument(output))),
+    expected: visibleText,
+  },
+  JUnit: {
+    escape: 'markup.ts',
+    write: (name) => renderAs('xml', reportOf(name)),
+    read: (output) =>
+      DomUtils.getElementsByTagName('testcase', parseDocument(output, { xmlMode: true }))[1]?.attribs.name,
+    expected: visibleText,
+  },
+  CSV: {
+    escape: 'csv.ts',
+    write: (name) => renderAs('csv', reportOf(name)),
+    read: (output) => parseCsv<{ step: string }>(output, { columns: true, bom: true })[1]?.step.replaceAll("'", ''),
+    expected: (name) => visibleText(name).replaceAll("'", ''),
+  },
+  Markdown: {
+    escape: 'markdown.ts',
+    write: (name) => renderAs('md', reportOf(name)),
+    read(output) {
+      const title = /^## \S+ Failed: (.*)$/m.exec(output)![1]!;
+      return /^(`+)( ?)(.*)\2\1$/.exec(title)?.[3] ?? title;
+    },
+    expected: visibleText,
+  },
 };
 
 it('every way to escape text has a row', () => {
@@ -119,6 +156,33 @@ describe.each(Object.entries(outputs))('in %s', (_format, { write, read, expecte
     expect(/(?![\n\t])[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}\p{Cs}]/u.exec(output)).toBeNull();
     expect(output.split('\n')).toHaveLength((await write('plain')).split('\n').length);
     expect(read(output)).toBe(expected(name));
+  });
+});
+
+describe.each(Object.entries(names))('a name %s', (_what, name) => {
+  it('adds no element and no attribute to HTML or XML', () => {
+    const structure = (format: 'html' | 'xml', text: string): readonly string[] =>
+      DomUtils.findAll(
+        () => true,
+        parseDocument(renderAs(format, reportOf(text), { masked: text }), { xmlMode: format === 'xml' }).children,
+      ).map((element) => [element.name, ...Object.keys(element.attribs).filter((each) => each !== 'class')].join(' '));
+    for (const format of ['html', 'xml'] as const) expect(structure(format, name)).toEqual(structure(format, 'plain'));
+  });
+
+  it('starts no formula in a spreadsheet, whether it splits at commas or at semicolons', () => {
+    const text = renderAs('csv', reportOf(name));
+    const cells = [...parseCsv(text, { bom: true }).flat(), ...text.split(/[;\n]/)];
+    expect(cells.filter((cell) => /^[\s"]*[=+\-@\uff1d]/.test(cell))).toEqual([]);
+  });
+
+  it('adds no cell, link, mention or formatting to Markdown', () => {
+    const structure = (text: string): readonly string[] =>
+      renderAs('md', reportOf(text))
+        .split('\n')
+        .map((line) => (line.startsWith('|') ? line.match(/(?:\\.|[^|])+/g)! : [line]))
+        .map((cells) => cells.map((cell) => cell.replace(/(?<!`)(`+)(?!`).*?(?<!`)\1(?!`)/g, '')).join('|'))
+        .map((line) => line.match(/[|*~`<>[\]#@&\\]|:\/\/|www\.|GH-|:\w+: ?\|/g)?.join('') ?? '');
+    expect(structure(name)).toEqual(structure('plain'));
   });
 });
 

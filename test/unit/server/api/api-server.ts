@@ -10,12 +10,16 @@ export async function closeServers(): Promise<void> {
   await Promise.all(servers.splice(0).map((server) => server.close()));
 }
 
-export async function start(backend = fakeBackend(), token: string | null = null, log = silentLog): Promise<ApiServer> {
+export async function start(
+  backend = fakeBackend(),
+  token: string | null | (() => string | null) = null,
+  log = silentLog,
+): Promise<ApiServer> {
   const server = await startApi({
     backend,
     host: '127.0.0.1',
     port: 0,
-    token: () => token,
+    token: typeof token === 'function' ? token : () => token,
     ownNames: new Set(['localhost']),
     log,
   });

@@ -12,6 +12,7 @@ export function fakeBackend(
     reload?: ApiBackend['reload'];
     status?: Partial<ConsensusStatus>;
     acknowledged?: boolean;
+    plan?: ReturnType<ApiBackend['localPlan']>;
     admin?: ApiBackend['admin'];
   } = {},
 ): ApiBackend {
@@ -56,6 +57,7 @@ export function fakeBackend(
     ],
     localRun: () =>
       parts.acknowledged === undefined ? null : { runId: 'r', state: 'running', acknowledged: parts.acknowledged },
+    localPlan: () => parts.plan ?? null,
     admin: parts.admin ?? (() => Promise.reject(new Error('no admin backend')) as never),
     metrics: () => Promise.resolve({ contentType: 'text/plain', text: 'x 1\n' }),
   };

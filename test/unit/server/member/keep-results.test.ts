@@ -1,27 +1,29 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { LeaderContext } from '../../../../node/src/cluster/coordinator/context.ts';
 import { keepResults, type KeepResultsOptions } from '../../../../node/src/server/member/keep-results.ts';
 import type { RunReport } from '../../../../node/src/load/results/report.ts';
 import { Script } from '../../cluster/state/reducer/script.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
-const patient = { timeout: 10_000, interval: 5 };
+const patient = { timeout: 60_000, interval: 5 };
 
 /** A node with a replicated value, which may lead, and a bucket. */
 class Keeper {
   readonly script = new Script();
   readonly clock = new ManualClock();
-  readonly bucket = new Map<string, string>();
+  readonly bucket = new Map<string, { readonly text: string; readonly contentType: string }>();
   readonly logged: string[] = [];
   leads = true;
-  /** The number of attempts to write. */
+  /** The number of attempts to write the JSON of a result. */
   attempts = 0;
   failsWith: string | null = null;
   readonly #events = new Set<() => void>();
   readonly end: () => void;
 
   constructor() {
-    const say = (_fields: unknown, message: string): void => void this.logged.push(message);
+    const say = (fields: { readonly where?: unknown }, message: string): void => {
+      if (typeof fields.where !== 'string' || fields.where.endsWith('.json')) this.logged.push(message);
+    };
     const options: KeepResultsOptions = {
       consensus: {
         subscribe: (listener) => {
@@ -32,11 +34,11 @@ class Keeper {
       },
       runtime: { leading: () => (this.leads ? ({} as LeaderContext) : null) },
       state: () => this.script.state,
-      write: (name, text) => {
-        this.attempts += 1;
+      write: ({ object: name, content, contentType }) => {
+        if (name.endsWith('.json')) this.attempts += 1;
         if (this.failsWith !== null) return Promise.reject(new Error(this.failsWith));
         const isNew = !this.bucket.has(name);
-        if (isNew) this.bucket.set(name, text);
+        if (isNew) this.bucket.set(name, { text: content.toString(), contentType });
         return Promise.resolve({ isNew, where: `gs://results/${name}` });
       },
       clock: this.clock,
@@ -44,6 +46,7 @@ class Keeper {
       log: { debug: say, info: say, warn: say, error: say },
     };
     this.end = keepResults(options);
+    onTestFinished(this.end);
   }
 
   changed(): void {
@@ -59,7 +62,7 @@ class Keeper {
 }
 
 const runsIn = ({ bucket }: Keeper): readonly string[] =>
-  [...bucket.values()].map((text) => (JSON.parse(text) as RunReport).run.id);
+  [...bucket].filter(([name]) => name.endsWith('.json')).map(([, { text }]) => (JSON.parse(text) as RunReport).run.id);
 
 describe('the result of a run', () => {
   it('is written once when the run has ended, under a name of its own', async () => {
@@ -71,10 +74,37 @@ describe('the result of a run', () => {
     keeper.changed();
     keeper.changed();
     await vi.waitFor(() => expect(keeper.logged).toEqual(['wrote the result']), patient);
+    await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
     keeper.ended('run-2');
     await vi.waitFor(() => expect(runsIn(keeper)).toEqual(['run-1', 'run-2']), patient);
     expect(keeper.attempts).toBe(2);
-    for (const name of keeper.bucket.keys()) expect(name).toMatch(/^\d{4}-\d\d-\d\dT\d{6}Z-run-\d\.json$/);
+    for (const name of keeper.bucket.keys()) expect(name).toMatch(/^\d{4}-\d\d-\d\dT\d{6}Z-run-\d\.\w+$/);
+  });
+
+  it('is written in every format, under the same name and with its content type', async () => {
+    const keeper = new Keeper();
+    keeper.ended('run-1');
+    await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
+    expect(new Set([...keeper.bucket.keys()].map((name) => name.split('.')[0])).size).toBe(1);
+    expect([...keeper.bucket].map(([name, { text, contentType }]) => [name.split('.')[1], contentType, text])).toEqual([
+      ['json', 'application/json', expect.stringContaining('"id": "run-1"')],
+      ['html', 'text/html; charset=utf-8', expect.stringMatching(/^<!doctype html>.*run-1.*<pre>/s)],
+      ['csv', 'text/csv; charset=utf-8', expect.stringContaining('\nrun-1,run,')],
+      ['xml', 'application/xml; charset=utf-8', expect.stringContaining('<testsuites ')],
+      ['md', 'text/markdown; charset=utf-8', expect.stringContaining('Run: run-1')],
+    ]);
+  });
+
+  it('is completed by the next leader if only its JSON was written', async () => {
+    const keeper = new Keeper();
+    keeper.ended('run-1');
+    await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
+    keeper.leads = false;
+    keeper.changed();
+    for (const name of keeper.bucket.keys()) if (!name.endsWith('.json')) keeper.bucket.delete(name);
+    keeper.leads = true;
+    keeper.changed();
+    await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
   });
 
   it('is written by the leader, and the next leader checks that it is there', async () => {

@@ -5,42 +5,51 @@ import type { StorageClient, StorageRequest } from './client.ts';
 /** Enough for some megabytes over a slow connection. */
 const requestTimeoutMs = 30_000;
 
+export interface NewObject {
+  readonly bucket: string;
+  readonly object: string;
+  readonly content: string | Buffer;
+  readonly contentType: string;
+  /** The generation that this object may replace, which takes the right to delete objects. */
+  readonly replaces?: string;
+}
+
 /**
- * Writes the object unless one of that name exists, so that no attempt overwrites another's, and an attempt with an
- * unknown outcome can be repeated. Returns false if the object exists. Rejects with a GoogleFailure.
+ * Writes the object unless another one of that name exists, so that no attempt overwrites another's, and an attempt with
+ * an unknown outcome can be repeated. Returns false if the object exists. Rejects with a GoogleFailure.
  */
 export async function writeNewObject(
   client: StorageClient,
-  { bucket, object, text }: { readonly bucket: string; readonly object: string; readonly text: string },
+  { bucket, object, content, contentType, replaces }: NewObject,
   signal: AbortSignal,
 ): Promise<boolean> {
   const about = `gs://${bucket}/${object}`;
   const request: StorageRequest = {
     ...{ about, timeoutMs: requestTimeoutMs, signal, missingCode: 'SOURCE_FAILED' },
     missing: `there is no bucket gs://${bucket}; create it with: gcloud storage buckets create gs://${bucket}`,
-    allow: allowOn(bucket, 'roles/storage.objectCreator'),
+    allow: allowOn(bucket, replaces === undefined ? 'roles/storage.objectCreator' : 'roles/storage.objectUser'),
   };
   const options = {
-    ...{ contentType: 'application/json', resumable: false },
+    ...{ contentType, resumable: false },
     // After an upload with another checksum, the library would try to delete the object, which the role does not allow.
     validation: false,
-    preconditionOpts: { ifGenerationMatch: 0 },
+    preconditionOpts: { ifGenerationMatch: replaces ?? 0 },
   };
   try {
     const { generation } = await client.request(request, async (storage) => {
       const file = storage.bucket(bucket).file(object);
-      await file.save(text, options);
+      await file.save(content, options);
       return file.metadata;
     });
     if (generation !== undefined) return true;
   } catch (thrown) {
-    if (thrown instanceof GoogleFailure && isAboutExisting(thrown)) return false;
+    if (thrown instanceof GoogleFailure && isAboutExisting(thrown, replaces === undefined)) return false;
     throw thrown;
   }
   throw new GoogleFailure('lasting', `${about}: the response has no generation; is this Cloud Storage?`);
 }
 
 /** If the caller may only create objects, Cloud Storage answers that replacing this one requires another permission. */
-function isAboutExisting({ status, message }: GoogleFailure): boolean {
-  return status === 412 || (status === 403 && message.includes('storage.objects.delete'));
+function isAboutExisting({ status, message }: GoogleFailure, isCreation: boolean): boolean {
+  return status === 412 || (isCreation && status === 403 && message.includes('storage.objects.delete'));
 }

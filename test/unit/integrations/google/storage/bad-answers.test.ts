@@ -26,7 +26,11 @@ afterEach(async () => {
 const { signal } = new AbortController();
 const read = (): Promise<unknown> => readObject(google.address, null, signal);
 const write = (): Promise<unknown> =>
-  writeNewObject(google.address.client, { bucket: 'results', object: 'run-1.json', text: '{}' }, signal);
+  writeNewObject(
+    google.address.client,
+    { bucket: 'results', object: 'run-1.json', content: '{}', contentType: 'application/json' },
+    signal,
+  );
 const failureOf = async (asked: Promise<unknown>): Promise<GoogleFailure> => {
   const thrown = await asked.then(
     (answer) => expect.fail(`resolved with ${JSON.stringify(answer)}`),

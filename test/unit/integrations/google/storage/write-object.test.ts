@@ -11,7 +11,7 @@ describe('a new object in Cloud Storage', () => {
   afterEach(() => google.stop());
 
   const write = (): Promise<boolean> => {
-    const what = { bucket: 'results', object: 'a b/run-1.json', text: '{"ü":1}' };
+    const what = { bucket: 'results', object: 'a b/run-1.json', content: '{"ü":1}', contentType: 'application/json' };
     return writeNewObject(google.address.client, what, new AbortController().signal);
   };
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { SecretMask } from '../../../node/src/cli/secret-mask.ts';
+import { SecretMask } from '../../../../node/src/load/mask/secret-mask.ts';
 
 it.each([
   ['Authorization: Bearer abc.def', 'Authorization: Bearer ***'],

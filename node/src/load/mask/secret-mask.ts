@@ -1,10 +1,10 @@
-import { credentialHeader } from '../load/generator/scenario/redirect.ts';
-import { hideValue } from '../load/plan/hide-value.ts';
+import { credentialHeader } from '../generator/scenario/redirect.ts';
+import { hideValue } from '../plan/hide-value.ts';
 
 const hidden = '***';
 /** Shorter values would hide parts of ordinary words wherever they appear. */
 const minKnownLength = 6;
-const credentialField =
+export const credentialField =
   /passw|passphrase|secret|token|session|credential|api[-_]?key|authori[sz]ation|^(?:pass|pwd|auth|code)$/i;
 
 /**
@@ -24,6 +24,11 @@ export class SecretMask {
   /** Whether anything was hidden so far. */
   hasHidden = false;
   readonly #known = new Set<string>();
+
+  /** The values that were hidden so far, and are long enough to be recognized elsewhere. */
+  get known(): ReadonlySet<string> {
+    return this.#known;
+  }
 
   /** Takes and returns a line such as `Authorization: Bearer ***`. */
   header(line: string): string {

@@ -1,0 +1,25 @@
+import { visibleText } from './terminal.ts';
+
+const plainCharacters = /^[\p{L}\p{N}][\p{L}\p{M}\p{N} ,.:;%/()'"=+_-]*$/u;
+/** What has a meaning although its characters are plain: links, references, emoji, emphasis and list items. */
+const meaningful = /:(?!\s|$|(?<=\d:)\d\d\b)|www\.|GH-\d|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])|^\d+[.)]( |$)/iu;
+
+/**
+ * Makes text safe for a line of Markdown. Anything but plain words becomes a code span, because backslashes do not keep
+ * GitHub from linking addresses and notifying the people that a text mentions.
+ */
+export function markdownText(text: string): string {
+  const visible = visibleText(text);
+  if (visible === '' || (plainCharacters.test(visible) && !meaningful.test(visible))) return visible;
+  const longestRun = (visible.match(/`+/g) ?? []).reduce((longest, run) => Math.max(longest, run.length), 0);
+  const fence = '`'.repeat(longestRun + 1);
+  const padding = /^[` ]|[` ]$/.test(visible) ? ' ' : '';
+  return fence + padding + visible + padding + fence;
+}
+
+/** Does the same for a cell of a table, which a bar would end even inside a code span. */
+export function markdownCell(text: string): string {
+  return markdownText(text).replace(/\\+\|?|\|/g, (found) =>
+    found.endsWith('|') ? found.replace(/./g, String.raw`\$&`) : found,
+  );
+}

@@ -1,0 +1,127 @@
+import { visibleText } from '../../../lib/escape/terminal.ts';
+import { type Markup, markup, markupLines } from '../../../lib/escape/markup.ts';
+import { exitCodes } from '../../../lib/exit-codes.ts';
+import type { RunReport, StepReport, ThresholdReport } from '../report.ts';
+import { formatCount, formatCounted, formatMs } from '../text/format.ts';
+import { totalFailure } from '../text/measurement-sections.ts';
+import { describeActual } from '../text/threshold-section.ts';
+import { verdictText } from '../text/verdict-text.ts';
+import { isTotalFailure } from '../total-failure.ts';
+import { exitCodeOf } from '../verdict.ts';
+import { titleOf } from './summary.ts';
+import { problemsOf } from './tables.ts';
+
+/** How every such file begins. */
+export const junitStart = '<?xml version="1.0" encoding="UTF-8"?>\n<!-- tutti.report/1 -->\n';
+
+/** A step may have a hundred assertions. The JSON result lists them all. */
+const maxAssertions = 10;
+
+interface TestCase {
+  readonly name: string;
+  readonly outcome: 'passed' | 'failure' | 'skipped';
+  readonly message: string;
+  readonly details?: readonly string[];
+}
+
+interface Suite {
+  readonly name: string;
+  readonly cases: readonly TestCase[];
+  readonly timeMs?: number;
+}
+
+/**
+ * Renders JUnit XML with a test case for the verdict, each threshold and each step. Once the run has ended, a case fails
+ * if and only if the exit code is not 0, so failed requests alone fail none.
+ */
+export function renderJunit(report: RunReport): string {
+  const { run, scenarios, thresholds = [] } = report;
+  const suites: readonly Suite[] = [
+    { name: 'run', cases: [verdictCase(report)], timeMs: run.durationMs },
+    ...(thresholds.length === 0 ? [] : [{ name: 'thresholds', cases: thresholds.map(thresholdCase) }]),
+    ...scenarios.map(({ name, steps }) => ({
+      name: `scenario ${name}`,
+      cases: steps.map((step) => stepCase(step, report)),
+    })),
+  ];
+  const all = suites.flatMap(({ cases }) => cases);
+  const root = markup`<testsuites name="${titleOf(report)}" ${countsOf(all, run.durationMs)}>
+${suites.map((suite) => suiteOf(suite, report))}</testsuites>\n`;
+  return junitStart + root.source;
+}
+
+function verdictCase(report: RunReport): TestCase {
+  const { sentence, reasons } = verdictText(report);
+  const common = { name: 'verdict', details: reasons };
+  if (report.verdict.kind === 'running') return { ...common, outcome: 'skipped', message: 'the run is in progress' };
+  // Each threshold has a case of its own.
+  const isGood = exitCodeOf({ ...report, thresholds: [] }) === exitCodes.ok;
+  return { ...common, outcome: isGood ? 'passed' : 'failure', message: totalFailure(report) ?? sentence };
+}
+
+function thresholdCase(threshold: ThresholdReport): TestCase {
+  const { text: name, passed, actual, stoppedRun } = threshold;
+  if (passed === null) return { name, outcome: 'skipped', message: 'the run did not reach what this threshold judges' };
+  const measured = actual === null ? describeActual(threshold) : `measured ${describeActual(threshold)}`;
+  const message = stoppedRun === true ? `${measured}, which stopped the run` : measured;
+  return { name, outcome: passed ? 'passed' : 'failure', message };
+}
+
+function stepCase(step: StepReport, report: RunReport): TestCase {
+  const { name, requests, failed, response } = step;
+  if (requests === 0) return { name, outcome: 'skipped', message: 'no request of this step has ended' };
+  const times = (['p50', 'p95', 'p99', 'max'] as const).map((each) => `${each} ${formatMs(response[each])}`);
+  const assertions = (step.assertions.failures ?? []).toSorted((a, b) => b.failed - a.failed).slice(0, maxAssertions);
+  return {
+    name,
+    outcome: failed > 0 && isTotalFailure(report) ? 'failure' : 'passed',
+    message: `${formatCounted(requests, 'request')}, ${formatCount(failed)} failed`,
+    details: [
+      ...(response.count === 0 ? [] : [`response time: ${times.join(', ')}`]),
+      ...problemsOf(step).map(({ cause, count, meaning }) => `${formatCount(count)} ${cause}: ${meaning}`),
+      ...assertions.map(
+        (each) =>
+          `assertion ${each.number} failed ${formatCounted(each.failed, 'time')}: ${each.expected}; found ${each.example}`,
+      ),
+    ],
+  };
+}
+
+const seconds = (ms: number): string => (ms / 1_000).toFixed(3);
+
+function countsOf(cases: readonly TestCase[], timeMs: number): Markup {
+  const failures = cases.filter(({ outcome }) => outcome === 'failure').length;
+  return markup`tests="${cases.length}" failures="${failures}" errors="0" time="${seconds(timeMs)}"`;
+}
+
+function suiteOf({ name, cases, timeMs = 0 }: Suite, report: RunReport): Markup {
+  const { startedAt } = report.run;
+  const skipped = cases.filter(({ outcome }) => outcome === 'skipped').length;
+  const timestamp = startedAt === null ? null : markup` timestamp="${startedAt.slice(0, 19)}"`;
+  // CI systems follow a case from run to run by its class and name, so neither contains a figure or the id of the run.
+  const classname = `${titleOf(report)}.${name}`;
+  const elements = withUniqueNames(cases).map(
+    (each) => markup`    <testcase classname="${classname}" name="${each.name}" time="${seconds(timeMs)}">
+      ${outcomeElement(each)}
+    </testcase>\n`,
+  );
+  return markup`  <testsuite name="${name}" ${countsOf(cases, timeMs)} skipped="${skipped}"${timestamp}>
+${elements}  </testsuite>\n`;
+}
+
+/** Some CI systems show only one of several cases with the same name. */
+function withUniqueNames(cases: readonly TestCase[]): readonly TestCase[] {
+  const seen = new Map<string, number>();
+  return cases.map((each) => {
+    const count = (seen.get(each.name) ?? 0) + 1;
+    seen.set(each.name, count);
+    return count === 1 ? each : { ...each, name: `${each.name} (${count})` };
+  });
+}
+
+function outcomeElement({ outcome, message, details = [] }: TestCase): Markup {
+  if (outcome === 'skipped') return markup`<skipped message="${message}"/>`;
+  const text = markupLines([message, ...details].map(visibleText).join('\n'));
+  if (outcome === 'passed') return markup`<system-out>${text}</system-out>`;
+  return markup`<failure message="${message}" type="tutti">${text}</failure>`;
+}

@@ -1,0 +1,27 @@
+import { htmlStart, renderHtml } from '../html/page.ts';
+import type { RunReport } from '../report.ts';
+import { csvStart, renderCsv } from './csv.ts';
+import type { DerivedFormat, ShownPlan } from './formats.ts';
+import { junitStart, renderJunit } from './junit.ts';
+import { markdownStart, renderMarkdown } from './markdown.ts';
+
+const noPlan: ShownPlan = { missing: 'the program that wrote this report did not have it' };
+const renderers = { html: renderHtml, csv: renderCsv, xml: renderJunit, md: renderMarkdown } as const;
+
+/** Renders a report as the content of a file. Only HTML shows the plan. A large report takes a tenth of a second or more. */
+export function renderAs(format: DerivedFormat, report: RunReport, plan = noPlan): string {
+  return renderers[format](report, plan);
+}
+
+/** Returns whether the text is a report that tutti wrote, in any format. */
+export function isReport(text: string): boolean {
+  if ([htmlStart, csvStart, `\ufeff${csvStart}`, junitStart, markdownStart].some((start) => text.startsWith(start)))
+    return true;
+  try {
+    const content = JSON.parse(text) as { readonly schema?: unknown } | null;
+    return typeof content?.schema === 'string' && content.schema.startsWith('tutti.report/');
+  } catch (error) {
+    if (error instanceof SyntaxError) return false;
+    throw error;
+  }
+}

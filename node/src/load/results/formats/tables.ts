@@ -1,0 +1,242 @@
+import type { ErrorCategory } from '../measurements.ts';
+import type { NodeReport, Percentiles, RegionReport, RunReport, StepReport } from '../report.ts';
+import { formatCount, formatCounted, formatMs, formatRate, formatRunTime, formatShare } from '../text/format.ts';
+import { errorMeanings } from '../text/measurement-sections.ts';
+import { describeActual, outcomeOf } from '../text/threshold-section.ts';
+
+/** A table of plain text, which HTML and Markdown each write in their own way. */
+export interface Table {
+  readonly columns: readonly Column[];
+  readonly rows: readonly Row[];
+}
+
+export interface Column {
+  readonly title: string;
+  /** `text` may contain what users wrote. `figure` never does, and is aligned to the right. */
+  readonly kind: 'text' | 'figure';
+}
+
+export interface Row {
+  readonly cells: readonly string[];
+  /** The column that shows what went wrong, if anything did. */
+  readonly badColumn?: number;
+}
+
+const texts = (...titles: readonly string[]): readonly Column[] => titles.map((title) => ({ title, kind: 'text' }));
+const figures = (...titles: readonly string[]): readonly Column[] => titles.map((title) => ({ title, kind: 'figure' }));
+
+export interface NamedStep extends StepReport {
+  readonly scenario: string;
+  /** The name of the step, after that of its scenario if the plan has several. */
+  readonly title: string;
+}
+
+/** Lists the steps of all scenarios, in the order of the plan. */
+export function stepsOf({ scenarios }: Pick<RunReport, 'scenarios'>): readonly NamedStep[] {
+  return scenarios.flatMap(({ name: scenario, steps }) =>
+    steps.map((step) => ({
+      ...step,
+      scenario,
+      title: scenarios.length > 1 ? `${scenario} / ${step.name}` : step.name,
+    })),
+  );
+}
+
+/** Chooses the steps that failed most often, then the slowest ones. They stay in the order of the plan. */
+export function notableSteps(steps: readonly NamedStep[], count: number): readonly NamedStep[] {
+  const worstFirst = steps.toSorted((a, b) => b.failed - a.failed || b.response.p95 - a.response.p95);
+  const chosen = new Set(worstFirst.slice(0, count));
+  return steps.filter((step) => chosen.has(step));
+}
+
+export interface Requests {
+  readonly requests: number;
+  readonly failed: number;
+  /** Null if an older node made the report, and it has no percentiles for these requests. */
+  readonly response: Percentiles | null;
+}
+
+export function requestsOfRun({ totals: { requests, failedRequests, response } }: RunReport): Requests {
+  return { requests, failed: failedRequests, response };
+}
+
+export function requestsOfRegion(region: RegionReport): Requests {
+  const steps = stepsOf(region);
+  return {
+    requests: steps.reduce((sum, step) => sum + step.requests, 0),
+    failed: steps.reduce((sum, step) => sum + step.failed, 0),
+    response: region.totals?.response ?? null,
+  };
+}
+
+const shownTimes = ['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const;
+const timeColumns = figures('Mean', 'p50', 'p90', 'p95', 'p99', 'Max');
+
+const timeCells = (times: Percentiles | null): readonly string[] =>
+  shownTimes.map((each) => (times === null || times.count === 0 ? '-' : formatMs(times[each])));
+
+/** Returns a table with the number of requests and their response times for each title. */
+export function requestTable(
+  { run }: RunReport,
+  heading: string,
+  entries: readonly (Requests & { readonly title: string })[],
+): Table {
+  return {
+    columns: [...texts(heading), ...figures('Requests', 'Per s', 'Failed'), ...timeColumns],
+    rows: entries.map(({ title, requests, failed, response }) => ({
+      cells: [
+        title,
+        formatCount(requests),
+        run.durationMs > 0 ? formatRate((requests * 1_000) / run.durationMs) : '-',
+        failed === 0 ? '0' : `${formatCount(failed)} (${formatShare(failed, requests)})`,
+        ...timeCells(response),
+      ],
+      ...(failed > 0 && { badColumn: 3 }),
+    })),
+  };
+}
+
+export function regionTable(report: RunReport): Table {
+  const entries = report.regions.map((region) => ({ title: region.region, ...requestsOfRegion(region) }));
+  return requestTable(report, 'Region', entries);
+}
+
+export function timeTable({ totals: { response, service, lateness } }: RunReport): Table {
+  const times = { 'Response time': response, 'Service time': service, 'Sent late by': lateness };
+  return {
+    columns: [...texts('All requests'), ...timeColumns],
+    rows: Object.entries(times).map(([title, each]) => ({ cells: [title, ...timeCells(each)] })),
+  };
+}
+
+export function scenarioTable({ scenarios }: RunReport): Table {
+  return {
+    columns: [...texts('Scenario'), ...figures('Succeeded', 'Failed'), ...timeColumns],
+    rows: scenarios.map(({ name, succeeded, failed, duration }) => ({
+      cells: [name, formatCount(succeeded), formatCount(failed), ...timeCells(duration)],
+      ...(failed > 0 && { badColumn: 2 }),
+    })),
+  };
+}
+
+/** The thresholds that failed come first. */
+export function thresholdTable({ thresholds = [] }: RunReport): Table {
+  return {
+    columns: [...texts('Outcome', 'Threshold'), ...figures('Measured')],
+    rows: thresholds
+      .toSorted((a, b) => Number(b.passed === false) - Number(a.passed === false))
+      .map((each) => ({
+        cells: [
+          outcomeOf(each) + (each.stoppedRun === true ? ', stopped the run' : ''),
+          each.text,
+          describeActual(each),
+        ],
+        ...(each.passed === false && { badColumn: 0 }),
+      })),
+  };
+}
+
+/** Lists the causes of errors with their counts, the most frequent first. */
+export function errorsByCount(errors: StepReport['errors']): readonly (readonly [ErrorCategory, number])[] {
+  return (Object.entries(errors) as [ErrorCategory, number][]).sort(([, a], [, b]) => b - a);
+}
+
+/** Returns a row for each step and cause, the most frequent first. */
+export function errorTable(report: RunReport): Table {
+  const found = stepsOf(report).flatMap((step) => problemsOf(step).map((problem) => ({ step, ...problem })));
+  return {
+    columns: [...texts('Cause', 'Step'), ...figures('Count'), ...texts('Meaning')],
+    rows: found
+      .sort((a, b) => b.count - a.count)
+      .map(({ step, cause, count, meaning }) => ({ cells: [cause, step.title, formatCount(count), meaning] })),
+  };
+}
+
+export interface Problem {
+  readonly cause: string;
+  readonly count: number;
+  readonly meaning: string;
+}
+
+/** Lists the errors of a step, and what often explains the errors of later steps. */
+export function problemsOf(step: StepReport): readonly Problem[] {
+  const errors = errorsByCount(step.errors).map(([cause, count]) => {
+    // A newer node may report a cause that this version does not know.
+    const meaning = Object.hasOwn(errorMeanings, cause) ? errorMeanings[cause] : '';
+    const detail = step.errorReasons?.[cause] ?? statusesOf(step, cause);
+    return { cause, count, meaning: [meaning, detail].filter((part) => part !== '').join(': ') };
+  });
+  return [
+    ...errors,
+    { cause: 'not extracted', count: step.extractionsFailed, meaning: 'the response did not contain the value' },
+    { cause: 'cookies refused', count: step.cookiesRefused, meaning: 'a browser would not keep them either' },
+  ].filter(({ count }) => count > 0);
+}
+
+function statusesOf({ statuses }: StepReport, cause: string): string {
+  const hundreds = { client_error: '4', server_error: '5' }[cause];
+  return Object.entries(statuses)
+    .filter(([status]) => status[0] === hundreds)
+    .map(([status, count]) => `${status} (${formatCounted(count, 'time')})`)
+    .join(', ');
+}
+
+/** Returns a row for each assertion that failed, the most frequent first. */
+export function assertionTable(report: RunReport): Table {
+  const failures = stepsOf(report).flatMap(({ title, assertions }) =>
+    (assertions.failures ?? []).map((failure) => ({ title, ...failure })),
+  );
+  return {
+    columns: [...texts('Step', 'Expected', 'Found, for example'), ...figures('Failed')],
+    rows: failures
+      .sort((a, b) => b.failed - a.failed)
+      .map(({ title, expected, example, failed }) => ({ cells: [title, expected, example, formatCount(failed)] })),
+  };
+}
+
+/** The nodes that were lost come first. */
+export function nodeTable({ nodes }: RunReport): Table {
+  return {
+    columns: [
+      ...texts('Node', 'Region', 'State'),
+      ...figures('Measured', 'Started late', 'Fired', 'Failed', 'Dropped', 'Not fired'),
+    ],
+    rows: nodes
+      .toSorted((a, b) => Number(b.state === 'lost') - Number(a.state === 'lost'))
+      .map((node) => ({
+        cells: [
+          ...[node.node, node.region, stateOf(node), formatRunTime(node.countedMs)],
+          node.startedLateMs === null ? '-' : formatMs(Math.max(0, node.startedLateMs)),
+          ...[node.books.fired, node.books.failed, node.books.dropped, node.books.notFired].map(formatCount),
+        ],
+        ...(node.state === 'lost' && { badColumn: 2 }),
+      })),
+  };
+}
+
+function stateOf({ state, lost }: NodeReport): string {
+  if (lost === null) return state;
+  return `${state}: no measurements from ${formatRunTime(lost.fromMs)} to ${formatRunTime(lost.toMs)}`;
+}
+
+/** Accounts for every iteration. A closed model plans none, so its table starts with those that were fired. */
+export function accountingTable({ books }: RunReport): Table {
+  const planned = [
+    ['Planned', books.planned ?? 0, 'fired + dropped + not fired + lost'],
+    ['Dropped', books.dropped, 'not started, because too many iterations were in flight'],
+    ['Not fired', books.notFired, 'not started, for instance because the cluster had no majority'],
+    ['Lost', books.lost, 'lost with a node or a generator'],
+  ] as const;
+  const fired = [
+    ['Fired', books.fired, 'answered + failed + unanswered'],
+    ['Answered', books.answered, 'all steps succeeded'],
+    ['Failed', books.failed, 'a step failed'],
+    ['Unanswered', books.unanswered, 'still in flight at the last measurement'],
+  ] as const;
+  return {
+    columns: [...texts('Iterations'), ...figures('Count'), ...texts('Meaning')],
+    rows: [...(books.planned === null ? [] : planned), ...fired].map(([name, count, meaning]) => ({
+      cells: [name, formatCount(count), meaning],
+    })),
+  };
+}

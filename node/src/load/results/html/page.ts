@@ -1,0 +1,103 @@
+import { type Markup, markup } from '../../../lib/escape/markup.ts';
+import type { ShownPlan } from '../formats/formats.ts';
+import { storyOf } from '../formats/story.ts';
+import { factsOf, keyFigures, missingTimesNote, outcomeOfRun, titleOf } from '../formats/summary.ts';
+import type { RunReport } from '../report.ts';
+import { formatCounted } from '../text/format.ts';
+import { verdictText } from '../text/verdict-text.ts';
+import { exitCodeOf } from '../verdict.ts';
+import { storyMarks } from './chart.ts';
+import * as sections from './sections.ts';
+import { style } from './style.ts';
+
+/** How every such file begins. */
+export const htmlStart = '<!doctype html>\n<!-- tutti.report/1 -->\n';
+
+/** The page needs nothing but itself, so browsers are told to load and run nothing. */
+const contentPolicy =
+  "default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'";
+
+/** Renders the report as one page that needs no scripts and no other files. */
+export function renderHtml(report: RunReport, plan: ShownPlan): string {
+  const { run } = report;
+  const parts = Object.entries(partsOf(report, plan))
+    .filter(([, content]) => content !== null)
+    .map(([title, content]) => ({ title, content, id: title.toLowerCase().replaceAll(' ', '-') }));
+  const page = markup`<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="${contentPolicy}">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${titleOf(report)} · ${outcomeOfRun(report)} · tutti</title>
+<link rel="icon" href="data:,">
+<style>${style}</style>
+</head>
+<body>
+<header>
+<p class="note">Load test report</p>
+<h1>${titleOf(report)}</h1>
+<dl class="facts">${factsOf(report).map(([label, value]) => markup`<div><dt>${label}</dt><dd>${value}</dd></div>`)}</dl>
+</header>
+<main>
+${verdict(report)}
+${report.verdict.kind === 'aborted' ? null : figures(report)}
+<nav aria-label="Sections">${parts.map(({ id, title }) => markup`<a href="#${id}">${title}</a> `)}</nav>
+${parts.map(({ id, title, content }) => markup`<section id="${id}"><h2>${title}</h2>\n${content}</section>\n`)}</main>
+<footer>Made by tutti · plan ${run.planHash.slice(0, 12)}${run.ended === null ? null : ` · exit code ${exitCodeOf(report)}`}</footer>
+</body>
+</html>\n`;
+  return htmlStart + page.source;
+}
+
+function partsOf(report: RunReport, plan: ShownPlan): Readonly<Record<string, Markup | null>> {
+  const last = { Accounting: sections.accounting(report), Plan: sections.plan(plan, report) };
+  // A run that never started has no measurements, and a page of empty charts would look like a result.
+  if (report.verdict.kind === 'aborted') return last;
+  const { run, timeline, endedPerSecond } = report;
+  const story = storyOf(report);
+  const measuredMs = timeline?.at(-1)?.toMs ?? endedPerSecond.length * 1_000;
+  const axis = { endMs: Math.max(1_000, run.durationMs, measuredMs), marks: storyMarks(story) };
+  return {
+    Thresholds: sections.thresholds(report),
+    Charts: sections.charts(report, axis),
+    'Story of the run': sections.story(story),
+    Steps: sections.steps(report, axis),
+    Errors: sections.errors(report),
+    'Failed assertions': sections.assertions(report),
+    Regions: sections.regions(report, axis),
+    Nodes: sections.nodes(report),
+    ...last,
+  };
+}
+
+const outcomeTones = {
+  Passed: 'good',
+  Completed: 'good',
+  Failed: 'bad',
+  Stopped: 'warning',
+  Aborted: 'bad',
+  'In progress': '',
+} as const;
+
+const unjudged = 'The plan has no thresholds, so the failed requests do not fail the run.';
+
+function verdict(report: RunReport): Markup {
+  const { title, meaning, tone, reasons, failures } = verdictText(report);
+  const { thresholds = [] } = report;
+  const outcome = outcomeOfRun(report);
+  const isUnjudged = outcome === 'Completed' && report.totals.failedRequests > 0;
+  const areMet = thresholds.length > 0 && thresholds.every(({ passed }) => passed === true);
+  const met = `${formatCounted(thresholds.length, 'threshold')} passed${report.run.ended === null ? ' so far' : ''}.`;
+  return markup`<div class="verdict ${outcomeTones[outcome]}"><h2>${outcome}</h2>
+${failures.map((failure) => markup`<p><strong class="bad">${failure}</strong></p>`)}
+<p><strong class="${tone}">${title}</strong>: ${meaning}. ${areMet ? met : null}${isUnjudged ? unjudged : null}</p>
+${reasons.length === 0 ? null : markup`<ul>${reasons.map((reason) => markup`<li>${reason}</li>`)}</ul>`}</div>`;
+}
+
+function figures(report: RunReport): Markup {
+  const tiles = keyFigures(report).map(
+    ({ label, value, isBad }) =>
+      markup`<div><dt>${label}</dt><dd${isBad === true ? markup` class="bad"` : null}>${value}</dd></div>`,
+  );
+  return markup`<dl class="figures">${tiles}</dl>${sections.note(missingTimesNote(report))}`;
+}

@@ -1,0 +1,193 @@
+import { type Markup, markup, markupLines, type MarkupPart } from '../../../lib/escape/markup.ts';
+import type { ShownPlan } from '../formats/formats.ts';
+import type { Moment } from '../formats/story.ts';
+import {
+  accountingTable,
+  assertionTable,
+  errorTable,
+  nodeTable,
+  notableSteps,
+  regionTable,
+  requestsOfRun,
+  requestTable,
+  scenarioTable,
+  stepsOf,
+  type Table,
+  thresholdTable,
+  timeTable,
+} from '../formats/tables.ts';
+import type { Period, RunReport } from '../report.ts';
+import { formatBytes, formatCount, formatCounted, formatRunTime } from '../text/format.ts';
+import { heatMap, histogramChart } from './distribution-charts.ts';
+import {
+  errorChart,
+  inFlightChart,
+  iterationChart,
+  olderRateChart,
+  requestChart,
+  responseChart,
+  responseSparkline,
+  type TimeAxis,
+} from './time-charts.ts';
+
+/** The sections of the HTML report. Each returns null if it has nothing to show. */
+
+/** The charts of a step or region take about 10 KB. */
+const maxDetails = 24;
+const maxOpenDetails = 4;
+
+export const note = (text: string | null): Markup | null =>
+  text === null ? null : markup`<p class="note">${text}</p>\n`;
+
+interface TableExtras {
+  readonly maxRows?: number;
+  /** Whether the last row sums up the others. */
+  readonly hasTotal?: boolean;
+  /** A chart for each row. */
+  readonly trends?: readonly (Markup | null)[];
+}
+
+function table(
+  label: string,
+  { columns, rows }: Table,
+  { maxRows = 200, hasTotal, trends = [] }: TableExtras = {},
+): Markup | null {
+  if (rows.length === 0) return null;
+  const hasTrends = trends.some((trend) => trend !== null);
+  const classes = (column: number, text: string, isBad = false): Markup | null => {
+    const kind = columns[column]!.kind === 'figure' ? ['n'] : text.length > 18 ? ['long'] : [];
+    const names = [...kind, ...(isBad ? ['bad'] : [])];
+    return names.length === 0 ? null : markup` class="${names.join(' ')}"`;
+  };
+  const head = columns.map(({ title }, column) => markup`<th${classes(column, title)}>${title}</th>`);
+  const body = rows.slice(0, maxRows).map(({ cells, badColumn }, index) => {
+    const data = cells.map((cell, column) => markup`<td${classes(column, cell, column === badColumn)}>${cell}</td>`);
+    const total = hasTotal === true && index === rows.length - 1 ? markup` class="total"` : null;
+    return markup`<tr${total}>${data}${hasTrends ? markup`<td>${trends[index] ?? null}</td>` : null}</tr>\n`;
+  });
+  const more = rows.length > maxRows ? `The JSON result has ${formatCount(rows.length - maxRows)} more.` : null;
+  // A table that is wider than the screen scrolls, and the keyboard must be able to reach it.
+  return markup`<div class="table" tabindex="0" role="group" aria-label="${label}"><table>
+<thead><tr>${head}${hasTrends ? markup`<th class="n">p95 over time</th>` : null}</tr></thead>
+<tbody>${body}</tbody></table></div>\n${note(more)}`;
+}
+
+export const thresholds = (report: RunReport): Markup | null => table('Thresholds', thresholdTable(report));
+
+export function charts(report: RunReport, axis: TimeAxis): Markup | null {
+  const { timeline, totals, firedPerSecond } = report;
+  if (timeline === undefined) return firedPerSecond.length === 0 ? null : olderRateChart(axis, report);
+  if (timeline.length === 0) return null;
+  const hasResponses = totals.response.count > 0;
+  return markup`<div class="charts">${[
+    requestChart(axis, timeline),
+    hasResponses ? responseChart(axis, timeline) : null,
+    totals.failedRequests > 0 ? errorChart(axis, timeline, totals.errors) : null,
+    heatMap(axis, timeline),
+    iterationChart(axis, timeline),
+    inFlightChart(axis, timeline),
+    totals.histogram === undefined ? null : histogramChart(totals.histogram, totals.response),
+  ]}</div>\n${note(axis.marks.length === 0 ? null : 'The numbered lines mark the events in the story of the run.')}`;
+}
+
+export function story(moments: readonly Moment[]): Markup | null {
+  const hasMarks = moments.some(({ mark }) => mark !== null);
+  return table('Story of the run', {
+    columns: [
+      ...(hasMarks ? [{ title: 'Mark', kind: 'figure' } as const] : []),
+      { title: 'Time', kind: 'figure' },
+      { title: 'What happened', kind: 'text' },
+    ],
+    rows: moments.map(({ mark, atMs, text }) => ({
+      cells: [...(hasMarks ? [String(mark ?? '')] : []), formatRunTime(atMs), text],
+    })),
+  });
+}
+
+interface OverTime {
+  readonly title: string;
+  readonly timeline?: readonly Period[] | undefined;
+}
+
+const hasTimeline = ({ timeline = [] }: OverTime): boolean => timeline.length > 0;
+
+const trendsOf = (axis: TimeAxis, all: readonly Pick<OverTime, 'timeline'>[]): readonly (Markup | null)[] =>
+  all.map(({ timeline }) => (timeline === undefined ? null : responseSparkline(axis, timeline)));
+
+function details(axis: TimeAxis, all: readonly OverTime[]): MarkupPart {
+  const small = { ...axis, isSmall: true };
+  const open = all.length <= maxOpenDetails ? markup` open` : null;
+  return all.map(
+    ({ title, timeline = [] }) =>
+      markup`<details${open}><summary>${title}</summary><div class="charts">${requestChart(small, timeline)}${responseChart(small, timeline)}</div></details>\n`,
+  );
+}
+
+export function steps(report: RunReport, axis: TimeAxis): Markup {
+  const all = stepsOf(report);
+  const hasTotal = all.length > 1;
+  const rows = hasTotal ? [...all, { title: 'All steps', ...requestsOfRun(report), timeline: report.timeline }] : all;
+  const charted = all.filter(hasTimeline);
+  const chosen = notableSteps(charted, maxDetails);
+  const choice = `These ${maxDetails} steps failed most often or were the slowest. The JSON result has all of them over time.`;
+  return markup`${[
+    table('Steps', requestTable(report, 'Step', rows), { maxRows: Infinity, hasTotal, trends: trendsOf(axis, rows) }),
+    chosen.length === 0 ? null : markup`<h3>Steps over time</h3>`,
+    note(chosen.length < charted.length ? choice : null),
+    details(axis, chosen),
+    markup`<h3>Duration of iterations</h3>`,
+    table('Scenarios', scenarioTable(report)),
+    markup`<h3>Response time and service time</h3>`,
+    table('Times of all requests', timeTable(report)),
+    note(
+      'Response time starts at the planned start of a request, so it includes any delay in sending. Service time starts when the request is sent.',
+    ),
+  ]}`;
+}
+
+export function regions(report: RunReport, axis: TimeAxis): Markup | null {
+  if (report.regions.length < 2) return null;
+  const all = report.regions.map(({ region, timeline }) => ({ title: region, timeline }));
+  const charted = all.filter(hasTimeline);
+  return markup`${[
+    table('Regions', regionTable(report), { trends: trendsOf(axis, all) }),
+    details(axis, charted.slice(0, maxDetails)),
+    note(charted.length > maxDetails ? 'The JSON result has the other regions over time.' : null),
+  ]}`;
+}
+
+export const errors = (report: RunReport): Markup | null => table('Errors', errorTable(report));
+
+export const assertions = (report: RunReport): Markup | null => table('Failed assertions', assertionTable(report));
+
+export function nodes(report: RunReport): Markup | null {
+  if (report.nodes.length === 0) return null;
+  const lostRows = report.nodes.flatMap(({ node, lostRows: files = [] }) =>
+    files.map(({ file, atMost }) =>
+      note(
+        `Node ${node} was lost with ${atMost === null ? 'its rows' : `up to ${formatCounted(atMost, 'row')}`} of ${file}.`,
+      ),
+    ),
+  );
+  return markup`${table('Nodes', nodeTable(report))}${lostRows}`;
+}
+
+export function accounting(report: RunReport): Markup {
+  const { books, run, totals } = report;
+  const balance = books.balanced ? 'The counts add up.' : 'THE COUNTS DO NOT ADD UP.';
+  const sentences = [
+    run.ended === null ? 'The counts add up only when the run has ended.' : balance,
+    ...(books.heldUserMs > 0 ? [`Users were held back for ${formatRunTime(books.heldUserMs)} in total.`] : []),
+    `Data: ${formatBytes(totals.bytesReceived)} received, ${formatBytes(totals.bytesSent)} sent.`,
+    ...(totals.redirects > 0 ? [`Redirects followed: ${formatCount(totals.redirects)}.`] : []),
+    ...(totals.resent > 0 ? [`Requests sent again on a new connection: ${formatCount(totals.resent)}.`] : []),
+  ];
+  return markup`${table('Accounting', accountingTable(report))}${note(sentences.join(' '))}`;
+}
+
+export function plan(shown: ShownPlan, { loadChanges }: RunReport): Markup {
+  if ('missing' in shown) return markup`<p>The plan is not included: ${shown.missing}.</p>`;
+  const changed = loadChanges.length > 0 ? ' This is the plan before its load was changed.' : '';
+  return markup`<pre>${markupLines(shown.masked)}</pre>
+${note(`*** stands for a value that may be secret. Comments are left out.${changed}`)}`;
+}

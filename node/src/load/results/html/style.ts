@@ -1,0 +1,92 @@
+import type { Markup } from '../../../lib/escape/markup.ts';
+
+/** The colours of the charts, on a light and on a dark page. */
+export const colors = {
+  blue: ['#2563eb', '#6ea8fe'],
+  orange: ['#d97706', '#fbbf24'],
+  purple: ['#a21caf', '#e879f9'],
+  green: ['#0f766e', '#2dd4bf'],
+  red: ['#dc2626', '#f87171'],
+  grey: ['#9ca3af', '#6b7280'],
+} as const;
+
+export type Color = keyof typeof colors;
+
+const palette = (scheme: 0 | 1): string =>
+  Object.entries(colors)
+    .map(([name, values]) => `.${name} { color: ${values[scheme]} }`)
+    .join(' ');
+
+export const style: Markup = {
+  source: `
+:root { color-scheme: light; --page: #f5f6f8; --card: #fff; --text: #181c25; --soft: #565e6d; --line: #dfe2e8;
+  --good: #15713a; --warning: #8f5400; --bad: #b91c1c; --link: #1d4ed8 }
+${palette(0)}
+@media screen and (prefers-color-scheme: dark) {
+  :root { color-scheme: dark; --page: #0f1218; --card: #181c25; --text: #e8eaef; --soft: #a3abba; --line: #2d3442;
+    --good: #56d384; --warning: #fbbf24; --bad: #fb8a8a; --link: #8ab8ff }
+  ${palette(1)}
+}
+* { box-sizing: border-box }
+body { max-width: 1440px; margin: 0 auto; padding: 28px clamp(12px, 3vw, 36px) 40px; background: var(--page);
+  color: var(--text); font: 15px/1.5 system-ui, -apple-system, "Segoe UI", Roboto, sans-serif; overflow-wrap: anywhere }
+h1 { margin: 0 0 10px; font-size: clamp(22px, 4vw, 30px); line-height: 1.2 }
+h2 { margin: 36px 0 12px; font-size: 19px }
+h3 { margin: 22px 0 8px; font-size: 15px }
+p, dl, dd, figure, pre, ul { margin: 0 }
+a { color: var(--link); text-decoration: none }
+a:hover { text-decoration: underline }
+nav { display: flex; flex-wrap: wrap; gap: 4px 20px; margin-top: 18px; font-size: 14px }
+footer { margin-top: 36px }
+dt, footer, .note { color: var(--soft); font-size: 13px }
+.note { margin-top: 6px }
+.facts { display: flex; flex-wrap: wrap; gap: 6px 32px; margin-bottom: 20px }
+.verdict, .figures div, figure, .table, details, pre { border: 1px solid var(--line); border-radius: 8px; background: var(--card) }
+.verdict { padding: 14px 18px; border-left: 5px solid currentColor }
+.verdict h2 { margin: 0 0 2px; font-size: 22px }
+.verdict p, .verdict ul { color: var(--text) }
+.verdict ul { margin-top: 6px; padding-left: 20px }
+.good { color: var(--good) } .warning { color: var(--warning) } .bad { color: var(--bad) }
+.figures { display: grid; grid-template-columns: repeat(6, 1fr); gap: 12px; margin-top: 12px }
+.figures div { padding: 10px 14px }
+.figures dd { font-size: clamp(18px, 2vw, 24px); font-weight: 600; white-space: nowrap }
+.charts { display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 12px }
+.charts > :last-child:nth-child(odd) { grid-column: 1 / -1 }
+figure { padding: 12px 14px }
+figcaption { display: flex; flex-wrap: wrap; gap: 0 12px; align-items: baseline; font-size: 13px }
+figcaption strong { margin-right: auto; font-size: 15px }
+.plot { padding: 24px 14px 22px 42px; color: var(--soft) }
+svg { display: block; overflow: visible; print-color-adjust: exact }
+.tips rect:hover { fill-opacity: .15 }
+.mark line { opacity: .7; pointer-events: none }
+.mark text { fill: var(--text); font-weight: 600 }
+.table { overflow-x: auto }
+.table + .table, .note + .table, details { margin-top: 12px }
+table { width: 100%; border-collapse: collapse; font-size: 14px; font-variant-numeric: tabular-nums }
+th, td { padding: 7px 12px; text-align: left; vertical-align: top; overflow-wrap: normal }
+th { color: var(--soft); font-size: 13px; font-weight: 600; white-space: nowrap }
+td { border-top: 1px solid var(--line) }
+td svg { margin-top: 2px }
+td.bad, .total td { font-weight: 600 }
+.long { min-width: 180px; overflow-wrap: anywhere }
+.n { width: 1%; text-align: right; white-space: nowrap }
+summary { padding: 9px 14px; cursor: pointer; font-weight: 600 }
+details .charts { gap: 0 }
+details figure { padding-top: 0; border: 0 }
+details figcaption strong { font-size: 13px }
+pre { padding: 14px; font: 13px/1.5 ui-monospace, Menlo, Consolas, monospace; white-space: pre-wrap }
+@media screen and (max-width: 860px) {
+  .charts { grid-template-columns: minmax(0, 1fr) }
+  .figures { grid-template-columns: repeat(3, 1fr); gap: 8px }
+  .figures div { padding: 8px 10px }
+}
+@media print {
+  body { padding: 0; background: none; zoom: .72 }
+  nav { display: none }
+  figure, tr, details, .verdict { break-inside: avoid }
+  h2, h3 { break-after: avoid }
+  .table { overflow: visible }
+  ::details-content { content-visibility: visible }
+}
+`,
+};

@@ -1,0 +1,190 @@
+import type { Markup } from '../../../lib/escape/markup.ts';
+import { errorsByCount } from '../formats/tables.ts';
+import type { Period, RunPeriod, RunReport, StepReport } from '../report.ts';
+import { formatMs, formatRate, formatRunTime } from '../text/format.ts';
+import { boxes, chart, line, type Mark, sparkline, type Tip, xOf, yOf } from './chart.ts';
+import { average, type Column, columnsOf, perSecond, type Span } from './columns.ts';
+import { countLabel, highest, linearScale, logScale, msLabel, type Scale, timeScale } from './scales.ts';
+import type { Color } from './style.ts';
+
+/** What all charts over time share, so that they line up. */
+export interface TimeAxis {
+  readonly endMs: number;
+  readonly marks: readonly Mark[];
+  /** Small charts have fewer columns, and show no values under the pointer. */
+  readonly isSmall?: boolean;
+}
+
+function columnsOn<Part extends Span>(axis: TimeAxis, periods: readonly Part[]): readonly Column<Part>[] {
+  return columnsOf(periods, axis.endMs / (axis.isSmall === true ? 100 : 720));
+}
+
+/** A narrower column is hard to point at. */
+const tipColumns = 150;
+
+interface Series<Part extends Span> {
+  readonly name: string;
+  readonly color: Color;
+  readonly value: (column: Column<Part>) => number | null;
+  /** Leaves the series out if it is always 0. */
+  readonly isOptional?: boolean;
+}
+
+interface Lines<Part extends Span> {
+  readonly title: string;
+  readonly note?: string;
+  readonly unit: 'count' | 'ms';
+  readonly series: readonly Series<Part>[];
+}
+
+function lineChart<Part extends Span>(axis: TimeAxis, periods: readonly Part[], lines: Lines<Part>): Markup {
+  const columns = columnsOn(axis, periods);
+  const valuesOf = ({ value }: Series<Part>): readonly number[] => columns.flatMap((column) => value(column) ?? []);
+  const series = lines.series.filter((each) => each.isOptional !== true || highest(valuesOf(each)) > 0);
+  const values = series.flatMap(valuesOf);
+  const x = timeScale(axis.endMs);
+  const y = lines.unit === 'ms' ? responseScale(values) : linearScale(highest(values), countLabel);
+  const pointsOf = ({ value }: Series<Part>): Parameters<typeof line>[0] =>
+    columns.map((column) => ({ ...column, value: value(column) }));
+  return chart({
+    ...{ ...lines, ...axis, x, y, legend: series },
+    // The first series is the most important one, so it is drawn on top.
+    shapes: series.toReversed().map((each) => line(pointsOf(each), x, y, each.color)),
+    tips: axis.isSmall === true ? [] : tipsOf(columnsOf(periods, axis.endMs / tipColumns), series, lines.unit),
+  });
+}
+
+/** On a linear axis, one slow response would flatten all other lines. */
+function responseScale(values: readonly number[]): Scale {
+  const most = highest(values);
+  const least = values.reduce((low, value) => Math.min(low, value), most);
+  return most > least * 20 ? logScale(least, most) : linearScale(most, msLabel);
+}
+
+function tipsOf<Part extends Span>(
+  columns: readonly Column<Part>[],
+  series: readonly Series<Part>[],
+  unit: 'count' | 'ms',
+): readonly Tip[] {
+  const format = unit === 'ms' ? formatMs : (rate: number) => (rate > 0 && rate < 0.1 ? '<0.1' : formatRate(rate));
+  return columns.flatMap((column) => {
+    const values = series.flatMap(({ name, value }) => [value(column) ?? []].flat().map((v) => `${name} ${format(v)}`));
+    const isHighest = unit === 'ms' && column.parts.length > 1;
+    const text = `${formatRunTime(column.fromMs)} to ${formatRunTime(column.toMs)}: ${isHighest ? 'at most ' : ''}${values.join(', ')}`;
+    return values.length === 0 ? [] : [{ from: column.fromMs, to: column.toMs, text }];
+  });
+}
+
+export function requestChart(axis: TimeAxis, periods: readonly Period[]): Markup {
+  return lineChart(axis, periods, {
+    title: 'Requests per second',
+    unit: 'count',
+    series: [
+      { name: 'all', color: 'blue', value: (column) => perSecond(column, ({ requests }) => requests) },
+      { name: 'failed', color: 'red', value: (column) => perSecond(column, ({ failed }) => failed), isOptional: true },
+    ],
+  });
+}
+
+export function iterationChart(axis: TimeAxis, periods: readonly RunPeriod[]): Markup {
+  return lineChart(axis, periods, {
+    title: 'Iterations per second',
+    unit: 'count',
+    series: [
+      { name: 'started', color: 'green', value: (column) => perSecond(column, ({ started }) => started) },
+      { name: 'dropped', color: 'red', value: (column) => perSecond(column, (part) => part.dropped), isOptional: true },
+    ],
+  });
+}
+
+export function inFlightChart(axis: TimeAxis, periods: readonly RunPeriod[]): Markup {
+  return lineChart(axis, periods, {
+    title: 'In flight',
+    unit: 'count',
+    series: [
+      { name: 'waiting requests', color: 'orange', value: (column) => average(column, ({ waiting }) => waiting) },
+      { name: 'iterations', color: 'green', value: (column) => average(column, ({ inFlight }) => inFlight) },
+    ],
+  });
+}
+
+/** Draws the only figures over time that the report of an older node has. */
+export function olderRateChart(axis: TimeAxis, { firedPerSecond, endedPerSecond }: RunReport): Markup {
+  const seconds = Array.from({ length: Math.max(firedPerSecond.length, endedPerSecond.length) }, (_, second) => ({
+    ...{ fromMs: second * 1_000, toMs: (second + 1) * 1_000 },
+    ...{ fired: firedPerSecond[second] ?? 0, ended: endedPerSecond[second] ?? 0 },
+  }));
+  return lineChart(axis, seconds, {
+    title: 'Iterations per second',
+    note: 'This result has no response times over time, because an older version of tutti measured it.',
+    unit: 'count',
+    series: [
+      { name: 'started', color: 'green', value: (column) => perSecond(column, ({ fired }) => fired) },
+      { name: 'ended', color: 'blue', value: (column) => perSecond(column, ({ ended }) => ended) },
+    ],
+  });
+}
+
+type Percentile = 'p50' | 'p95' | 'p99' | 'max';
+
+/** Percentiles cannot be averaged, so a column of several periods shows the highest. */
+function percentileOf({ parts }: Column<Period>, percentile: Percentile): number | null {
+  const measured = parts.filter(({ response }) => response.count > 0);
+  return measured.length === 0 ? null : highest(measured.map(({ response }) => response[percentile]));
+}
+
+const percentileColors = { p50: 'blue', p95: 'orange', p99: 'purple', max: 'grey' } as const;
+
+export function responseChart(axis: TimeAxis, periods: readonly Period[]): Markup {
+  return lineChart(axis, periods, {
+    title: 'Response time',
+    unit: 'ms',
+    series: (Object.keys(percentileColors) as Percentile[]).map((name) => ({
+      name,
+      color: percentileColors[name],
+      value: (column) => percentileOf(column, name),
+    })),
+  });
+}
+
+/** Draws p95 over time for a row of a table, from 0 to its own highest value. */
+export function responseSparkline({ endMs }: TimeAxis, periods: readonly Period[]): Markup {
+  const points = columnsOf(periods, endMs / 32).map((column) => ({ ...column, value: percentileOf(column, 'p95') }));
+  const y = linearScale(highest(points.map(({ value }) => value ?? 0)), msLabel);
+  return sparkline(line(points, timeScale(endMs), y, percentileColors.p95));
+}
+
+const causeColors: readonly Color[] = ['red', 'orange', 'purple', 'blue', 'green'];
+
+/** Stacks the errors by cause. If there are more causes than colours, the rarest ones are drawn as one. */
+export function errorChart(axis: TimeAxis, periods: readonly Period[], errors: StepReport['errors']): Markup {
+  const causes = errorsByCount(errors).map(([cause]) => cause);
+  const others = causes.slice(causeColors.length);
+  const series: readonly Series<Period>[] = [
+    ...causes.slice(0, causeColors.length).map((name, index) => ({ name, color: causeColors[index]!, of: [name] })),
+    ...(others.length === 0 ? [] : [{ name: 'other causes', color: 'grey' as const, of: others }]),
+  ].map(({ name, color, of }) => ({
+    name,
+    color,
+    value: (column) =>
+      perSecond(column, (part) => of.reduce((sum, cause) => sum + (part.errors[cause] ?? 0), 0)) || null,
+  }));
+  const columns = columnsOn(axis, periods);
+  const stacked = (column: Column<Period>, count: number): number =>
+    series.slice(0, count).reduce((sum, { value }) => sum + (value(column) ?? 0), 0);
+  const x = timeScale(axis.endMs);
+  const y = linearScale(highest(columns.map((column) => stacked(column, series.length))), countLabel);
+  const shapes = series.map(({ color, value }, index) =>
+    boxes(
+      columns
+        .filter((column) => value(column) !== null)
+        .map((column) => ({
+          ...{ left: xOf(x, column.fromMs), right: xOf(x, column.toMs) },
+          ...{ bottom: yOf(y, stacked(column, index)), top: yOf(y, stacked(column, index + 1)) },
+        })),
+      color,
+    ),
+  );
+  const tips = tipsOf(columnsOf(periods, axis.endMs / tipColumns), series, 'count');
+  return chart({ title: 'Errors per second', ...axis, x, y, shapes, legend: series, tips });
+}

@@ -1,0 +1,103 @@
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { systemClock } from '../../lib/clock.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import { ReportRenderer } from '../../load/render/report-renderer.ts';
+import {
+  contentTypes,
+  type DerivedFormat,
+  derivedFormats,
+  type ShownPlan,
+} from '../../load/results/formats/formats.ts';
+import type { RunReport } from '../../load/results/report.ts';
+import { shared } from './answers.ts';
+import { authorizing } from './routes.ts';
+import type { TokenGuard } from './token-guard.ts';
+
+/** Where the routes of reports get the current or last run from. */
+export interface ReportSource {
+  /** Rejects with RUN_NOT_FOUND if there has been no run. */
+  report(): Promise<RunReport>;
+  /** The plan as it was submitted, with its secrets. Null if there has been no run. */
+  plan(): { readonly runId: string; readonly text: string } | null;
+}
+
+interface Download {
+  readonly runId: string;
+  readonly bytes: Buffer;
+}
+
+/**
+ * Adds `GET /plan` and the downloads `GET /result.html`, `.csv`, `.xml` and `.md`. Only a request with the token, if one
+ * is set, gets the plan, and nobody gets its secrets.
+ */
+export function reportRoutes(server: FastifyInstance, source: ReportSource, guard: TokenGuard): void {
+  const renderer = new ReportRenderer({ clock: systemClock });
+  server.addHook('onClose', () => renderer.close());
+  const authorize = authorizing(guard);
+
+  server.get('/plan', { onRequest: authorize }, async (_request, reply) => {
+    const plan = source.plan();
+    if (plan === null) throw new TuttiError('RUN_NOT_FOUND', 'there has been no run yet');
+    void reply.header('cache-control', 'no-store');
+    return { run_id: plan.runId, plan: await renderer.maskPlan(plan.text) };
+  });
+
+  const planOf = async (runId: string): Promise<ShownPlan> => {
+    const plan = source.plan();
+    // The report comes from the leader, whose replica may be ahead of this one.
+    if (plan?.runId !== runId) return { missing: 'the node that made this report had the plan of another run' };
+    return { masked: await renderer.maskPlan(plan.text) };
+  };
+  const download = (format: DerivedFormat, showsPlan: boolean): (() => Promise<Download>) =>
+    shared(
+      oneAtATime(async () => {
+        const report = await source.report();
+        const plan = showsPlan ? await planOf(report.run.id) : withoutToken;
+        return { runId: report.run.id, bytes: await renderer.render(format, report, plan) };
+      }),
+      systemClock,
+    );
+
+  for (const format of derivedFormats) {
+    const forAnyone = download(format, false);
+    const withPlan = format === 'html' ? download(format, true) : forAnyone;
+    const trusted = new WeakSet<FastifyRequest>();
+    // A wrong token is refused and counted as on any other route, or this one would be a way to try tokens quickly.
+    const onRequest = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
+      if (format !== 'html' || (guard.needsToken && request.headers.authorization === undefined)) return;
+      await authorize(request, reply);
+      if (!reply.sent) trusted.add(request);
+    };
+    server.get(`/result.${format}`, { onRequest }, async (request, reply) => {
+      const { runId, bytes } = await (trusted.has(request) ? withPlan() : forAnyone());
+      const name = `tutti-${runId.replace(/[^\w-]/g, '_')}.${format}`;
+      return reply
+        .type(contentTypes[format])
+        .header('content-disposition', `attachment; filename="${name}"`)
+        .header('x-content-type-options', 'nosniff')
+        .header('cache-control', 'no-store')
+        .send(bytes);
+    });
+  }
+}
+
+const withoutToken: ShownPlan = { missing: 'this report was requested without the API token' };
+
+/**
+ * Lets all calls that arrive during a computation share the next one. `shared` alone would start one four times a second,
+ * and a queue would build up in front of the thread.
+ */
+function oneAtATime<Answer>(compute: () => Promise<Answer>): () => Promise<Answer> {
+  let free: Promise<unknown> = Promise.resolve();
+  let next: Promise<Answer> | null = null;
+  return () => {
+    if (next === null) {
+      next = free.then(() => {
+        next = null;
+        return compute();
+      });
+      free = next.catch(() => undefined);
+    }
+    return next;
+  };
+}
