@@ -43,7 +43,10 @@ function lostAlert(view: LiveView | null, { forMs, why, hasTriedOthers }: NonNul
     return { title: 'Lost the connection to tutti run', detail: `It may have ended: see its terminal. ${age}` };
   }
   const search = hasTriedOthers ? 'No other node answers; the page keeps trying all.' : 'Looking for another node.';
-  return { title: `Lost the connection to node ${view.nodeId}`, detail: `${search} ${age} (Reason: ${why}.)` };
+  return {
+    title: `Lost the connection to node ${view.nodeId}`,
+    detail: `${why.replace('it', 'It')}. ${search} ${age}`,
+  };
 }
 
 /** Stays in view when the page scrolls. */

@@ -4,12 +4,14 @@ import uPlot from 'uplot';
 
 const heightPx = 190;
 
-export interface ChartProps {
+export type ChartOptions = Omit<uPlot.Options, 'width' | 'height'>;
+
+interface ChartProps {
   readonly title: string;
   /** Beside the title: the unit, or the time that the legend shows. */
   readonly note: string;
   /** Read once. To change them, give the chart another key. */
-  readonly options: Omit<uPlot.Options, 'width' | 'height'>;
+  readonly options: ChartOptions;
   readonly data: uPlot.AlignedData;
   /** Called with the index of the point under the cursor, or with null when the cursor leaves. */
   readonly onCursor: (index: number | null) => void;

@@ -1,6 +1,6 @@
 import uPlot from 'uplot';
-import type { RunEvent, RunPeriod } from '../../load/results/report.ts';
-import { eventNames, eventTone } from './series.ts';
+import { binStartMs, type RunEvent, type RunPeriod } from '../../load/results/report.ts';
+import { binTicks, eventNames, eventTone, shortMs } from './series.ts';
 
 /** What the charts draw on their canvas besides lines, and their colours and axes. */
 
@@ -15,10 +15,21 @@ export function axis(own: uPlot.Axis): uPlot.Axis {
     stroke: () => color('muted'),
     grid: { stroke: () => color('grid'), width: 1 },
     ticks: { show: false },
-    gap: 6,
+    gap: 8,
     ...own,
   };
 }
+
+export const labelled =
+  (format: (value: number) => string): uPlot.Axis.DynamicValues =>
+  (_plot, values) =>
+    values.map(format);
+
+/** An axis of response times whose values are bins. */
+export const binAxis: uPlot.Axis = {
+  splits: (_plot, _axis, from, to) => binTicks(from, to, 6),
+  values: labelled((bin) => shortMs(binStartMs(bin))),
+};
 
 /** Draws a dashed line for each event. Events that are close to each other share a label above the chart. */
 export function drawEvents(plot: uPlot, events: readonly RunEvent[]): void {
@@ -48,7 +59,9 @@ export function drawEvents(plot: uPlot, events: readonly RunEvent[]): void {
       if (leftOf(last.x, last.names) + widthOf(last.names) + 8 * scale <= leftOf(label.x, label.names)) break;
       labels.pop();
       label.x = last.x;
-      label.names = new Set([...last.names, ...label.names]);
+      // Bad news comes first, since a long label names only its first event.
+      const isWorse = label.tone === 'bad' && last.tone !== 'bad';
+      label.names = new Set(isWorse ? [...label.names, ...last.names] : [...last.names, ...label.names]);
       if (last.tone === 'bad') label.tone = last.tone;
     }
     labels.push(label);

@@ -4,9 +4,6 @@ import { type Bins, binStartMs, type Period, type RunEvent } from '../../load/re
 
 export const perSecond = (count: number, { fromMs, toMs }: Period): number => (count * 1_000) / (toMs - fromMs);
 
-/** A value of a period. Null if nothing was measured. */
-export type Measure<Of extends Period> = (period: Of) => number | null;
-
 /** Returns a point in the middle of each period, and one without a period in each gap, so that lines break there. */
 export function pointsOf<Of extends Period>(timeline: readonly Of[]): readonly { x: number; period: Of | null }[] {
   return timeline.flatMap((period, index) => {
@@ -16,15 +13,20 @@ export function pointsOf<Of extends Period>(timeline: readonly Of[]): readonly {
   });
 }
 
-/** Returns the bins from the shortest to the longest time with some room, and at least a factor of 16. */
-export function binRange(histograms: readonly Bins[]): [from: number, to: number] {
-  const filled = histograms.filter(({ counts }) => counts.length > 0);
-  if (filled.length === 0) return [40, 68];
-  const from = filled.reduce((least, { first }) => Math.min(least, first), Infinity);
-  const to = filled.reduce((most, { first, counts }) => Math.max(most, first + counts.length), 0);
-  const room = Math.max(1, Math.ceil((16 - (to - from)) / 2));
+/** Returns the place of a time on the logarithmic scale of the bins. */
+export const binOf = (ms: number): number => 4 * Math.log2(Math.max(1, ms * 1_000));
+
+/** Returns a range of bins that holds these with some room, and spans at least a factor of 16. */
+export function binRange(bins: readonly number[]): [from: number, to: number] {
+  if (bins.length === 0) return [binOf(1), binOf(100)];
+  const [from, to] = [Math.min(...bins), Math.max(...bins)];
+  const room = Math.max(1, (16 - (to - from)) / 2);
   return [from - room, to + room];
 }
+
+/** Returns where the bins of a histogram begin and end. An empty one has no edges. */
+export const edgesOf = ({ first, counts }: Bins): number[] =>
+  counts.length === 0 ? [] : [first, first + counts.length];
 
 /** Returns the places of round times on a scale of bins, at most `most` of them if possible. */
 export function binTicks(from: number, to: number, most: number): number[] {

@@ -35,13 +35,11 @@ const maxFragmentLength = 1_000_000;
 
 /** Returns the fragment without its `#`. If the draft is too large, leaves its files behind, and then its plan. */
 export function writeHandover(token: string | null, from: string, draft: Draft): string {
-  const write = (kept: Draft, leftBehind: readonly string[]): string =>
-    new URLSearchParams([
-      ...(token === null ? [] : [['token', token]]),
-      ['from', from],
-      ['draft', JSON.stringify(kept)],
-      ...leftBehind.map((name) => ['left', name]),
-    ]).toString();
+  const write = (kept: Draft, leftBehind: readonly string[]): string => {
+    const fields = new URLSearchParams({ ...(token !== null && { token }), from, draft: JSON.stringify(kept) });
+    for (const name of leftBehind) fields.append('left', name);
+    return fields.toString();
+  };
   const names = draft.files.map(({ name }) => name);
   const fitting = [write(draft, []), write({ ...draft, files: [] }, names)].find(
     ({ length }) => length <= maxFragmentLength,

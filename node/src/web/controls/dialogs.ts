@@ -1,7 +1,8 @@
 import { type ComponentChild, type ComponentChildren, h, type TargetedEvent } from 'preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { formatDurationMs } from '../../load/plan/units.ts';
 import type { LiveRun } from '../../load/results/progress.ts';
-import { formatCount, formatRunTime } from '../../load/results/text/format.ts';
+import { formatCount } from '../../load/results/text/format.ts';
 import { type Change, jsonChange } from '../connection/post.ts';
 import type { Controls } from './controls.ts';
 import { loadChangeOf } from './input.ts';
@@ -31,6 +32,7 @@ function Dialog({ title, action, isDangerous, onSubmit, onCancel, children }: Di
     event.preventDefault();
     if (isSending) return;
     setSending(true);
+    setProblem(null);
     void onSubmit()
       .then(setProblem)
       .finally(() => setSending(false));
@@ -154,7 +156,7 @@ export function LoadDialog(props: RunDialogProps): ComponentChild {
     }),
     h(Field, {
       label: 'Duration',
-      hint: `Now ${formatRunTime(load.durationMs)}, counted from the start of the run. For example 90s, 10m or 2h.`,
+      hint: `Now ${formatDurationMs(load.durationMs)}, counted from the start of the run.`,
       value: draft.duration,
       onChange: (value) => edit({ duration: value }),
     }),

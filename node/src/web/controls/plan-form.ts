@@ -110,6 +110,7 @@ function usePlan(controls: Controls): Plan {
   const send = async (path: string, headers: Record<string, string>, mayAsk: boolean): Promise<Outcome> => {
     clearTimeout(typingTimer.current);
     const request = ++requests.current;
+    if (mayAsk) setOutcome(null);
     const answer = await controls.post({ path, headers, body: planBody(text, draft.files) }, { mayAsk });
     // The answer about an older text would mark the wrong lines.
     if (request === requests.current) setOutcome(answer);

@@ -1,5 +1,5 @@
 import { type ComponentChild, Fragment, h } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { isStoppable, type LiveRun, type LiveView, type RunProgress } from '../../load/results/progress.ts';
 import { formatCounted, formatRate, formatRunTime } from '../../load/results/text/format.ts';
 import { Charts } from '../charts/charts.ts';
@@ -62,11 +62,16 @@ function Heading({ run, controls }: RunViewProps): ComponentChild {
   const canChange = progress.state === 'running';
   const canStop = isStoppable(progress) && progress.state !== 'draining';
   const closeLoad = (): void => controls.edit({ form: null, amount: '', duration: '' });
+  useEffect(() => {
+    // Otherwise the next run would open with the form of this one.
+    if (hasEnded && controls.draft.form === 'load') closeLoad();
+  }, [hasEnded]);
   const facts = [
     loadText(run),
     hasEnded && formatRunTime(report.run.durationMs),
     progress.standbyPerSecond !== undefined && `standby load of ${formatRate(progress.standbyPerSecond)}/s`,
-    report.run.startedAt !== null && `started ${new Date(report.run.startedAt).toLocaleString()}`,
+    report.run.startedAt !== null &&
+      `started ${new Date(report.run.startedAt).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' })}`,
     progress.tenant !== null && `tenant ${progress.tenant}`,
     progress.runId,
   ];

@@ -144,7 +144,7 @@ function wholeFigures({ totals, books }: RunReport): readonly Figure[] {
     {
       name: 'Failed',
       value: formatShare(totals.failedRequests, totals.requests),
-      below: formatCounted(totals.failedRequests, 'request'),
+      below: `${formatCount(totals.failedRequests)} of ${formatCount(totals.requests)}`,
       isBad: totals.failedRequests > 0,
     },
   ];

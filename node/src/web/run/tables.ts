@@ -101,7 +101,11 @@ function requestsTable(title: string, name: string, rows: readonly Requests[], {
     })),
   ];
   const figures = progress.recent ? [...recent, ...whole.map((column) => ({ ...column, group: 'Whole run' }))] : whole;
-  return h(Table<Requests>, { title, rows, columns: [{ name, isText: true, cell: (row) => row.name }, ...figures] });
+  return h(Table<Requests>, {
+    title,
+    rows,
+    columns: [{ name, isText: true, cell: (row) => h('div', { class: 'name' }, row.name) }, ...figures],
+  });
 }
 
 export function Steps({ run }: { readonly run: LiveRun }): ComponentChild {
@@ -134,17 +138,17 @@ export function Errors({ run: { report, progress } }: { readonly run: LiveRun })
     .flatMap((step) => (step.assertions.failures ?? []).map((failure) => ({ ...failure, step: step.name })))
     .sort((one, other) => other.failed - one.failed)
     .slice(0, 3)
-    .map(({ step, expected, example }) => `${step}: expected ${expected}; for example, ${example}`);
-  const meaning = ([cause]: Row): ComponentChildren => [
-    errorMeanings[cause],
-    (cause === 'assertion_failed' ? assertions : [errorReasons?.[cause]]).map((it) => it && h('small', null, it)),
-  ];
+    .map(({ step, expected, example }) => `${step}: ${expected}; found ${example}`);
+  const described = ([cause]: Row): ComponentChildren => {
+    const details = cause === 'assertion_failed' ? assertions : [errorReasons?.[cause]];
+    const lines = details.map((detail) => detail && h('small', null, detail));
+    return h('div', { class: 'name' }, cause, h('span', { class: 'muted' }, `: ${errorMeanings[cause]}`), lines);
+  };
   const { recent } = progress;
   const columns: Column<Row>[] = [
-    { name: 'Cause', isText: true, cell: ([cause]) => cause },
+    { name: 'Cause', isText: true, cell: described },
     ...(recent ? [{ name: 'Last seconds', cell: ([cause]: Row) => formatCount(recent.errors[cause] ?? 0) }] : []),
     { name: 'Whole run', cell: ([, count]) => formatCount(count) },
-    { name: 'Meaning', isText: true, cell: meaning },
   ];
   return h(Table<Row>, { title: 'Errors by cause', rows, columns });
 }
@@ -174,8 +178,9 @@ export function Nodes({ view }: { readonly view: LiveView }): ComponentChild {
     if (!member?.connected) return h('span', { class: 'status bad' }, member ? 'not connected' : 'no member');
     return h('span', { class: 'status good' }, id === view.leaderId ? 'leader' : 'connected');
   };
-  const part = ({ sessions }: NodeRow): ComponentChildren => [
-    sessions.at(-1)?.state ?? '–',
+  const part = ({ member, sessions }: NodeRow): ComponentChildren => [
+    // A node counts as running until the end of the run, because it may come back with its measurements.
+    sessions.at(-1)?.state === 'running' && !member?.connected ? 'missing' : (sessions.at(-1)?.state ?? '–'),
     sessions.map(
       ({ lost }) =>
         lost && h('small', null, `not measured from ${formatRunTime(lost.fromMs)} to ${formatRunTime(lost.toMs)}`),

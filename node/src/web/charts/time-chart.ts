@@ -1,0 +1,112 @@
+import { type ComponentChild, h } from 'preact';
+import { useMemo, useRef, useState } from 'preact/hooks';
+import uPlot from 'uplot';
+import type { RunEvent, RunPeriod } from '../../load/results/report.ts';
+import { formatCounted, formatMs } from '../../load/results/text/format.ts';
+import { Chart, type ChartOptions } from './chart.ts';
+import { axis, binAxis, color, drawEvents, drawHeatMap, labelled } from './drawing.ts';
+import { binOf, binRange, clockTime, edgesOf, pointsOf, shortCount } from './series.ts';
+
+/** The part of the run that the charts show. */
+export interface Span {
+  readonly timeline: readonly RunPeriod[];
+  readonly events: readonly RunEvent[];
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export interface Line {
+  readonly name: string;
+  /** The name of a colour in page.css. */
+  readonly color: string;
+  /** Returns null if nothing was measured. */
+  readonly measure: (period: RunPeriod) => number | null;
+  readonly format: (value: number) => string;
+  readonly isFilled?: boolean;
+}
+
+interface TimeChartProps {
+  readonly title: string;
+  readonly unit: string;
+  /** Times have a logarithmic scale, so that one outage does not flatten the rest of the run. */
+  readonly kind: 'counts' | 'times' | 'heatMap';
+  readonly span: Span;
+  readonly lines: readonly Line[];
+}
+
+const clockSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 86_400, 604_800];
+
+/** A chart over the run time, with its events. The legend shows the period under the cursor, or the latest one. */
+export function TimeChart(props: TimeChartProps): ComponentChild {
+  const { title, unit, kind, span, lines } = props;
+  const [cursor, onCursor] = useState<number | null>(null);
+  const latest = useRef(span);
+  latest.current = span;
+  const points = useMemo(() => pointsOf(span.timeline), [span]);
+  const data = useMemo((): uPlot.AlignedData => {
+    const placed = (value: number | null): number | null => (kind === 'times' && value !== null ? binOf(value) : value);
+    const series = lines.map(({ measure }) => points.map(({ period }) => period && placed(measure(period))));
+    return [points.map(({ x }) => x), ...(kind === 'heatMap' ? [points.map(() => 0)] : series)];
+  }, [points]);
+  const period = points.at(cursor ?? -1)?.period ?? null;
+  const keys = lines.map(({ name, color: tint, measure, format }) => {
+    const value = period && measure(period);
+    return h('span', { class: `key ${tint}` }, name, ' ', h('b', null, value === null ? '–' : format(value)));
+  });
+  const when = period === null ? '' : ` · ${clockTime(period.fromMs)} to ${clockTime(period.toMs)}`;
+  const options = optionsOf(props, () => latest.current);
+  return h(
+    Chart,
+    { key: lines.map(({ name }) => name).join(), title, note: unit + when, options, data, onCursor },
+    kind === 'heatMap' ? heatMapLegend(period?.response) : keys,
+  );
+}
+
+function heatMapLegend(response: RunPeriod['response'] | undefined): ComponentChild {
+  const text = response?.count
+    ? `${formatCounted(response.count, 'response')}, ${formatMs(response.min)} to ${formatMs(response.max)}`
+    : 'No responses';
+  return [h('span', null, text), h('span', { class: 'shades' }, 'few', h('i', null), 'many')];
+}
+
+function optionsOf({ kind, lines }: TimeChartProps, span: () => Span): ChartOptions {
+  const series = lines.map((line): uPlot.Series => ({
+    stroke: () => color(line.color),
+    ...(line.isFilled && { fill: () => `${color(line.color)}1c` }),
+    width: 1.75,
+    points: { show: false, size: 4, fill: () => color(line.color), filter: lonePoints },
+  }));
+  const ranges: Record<typeof kind, uPlot.Range.Function> = {
+    counts: (_plot, _min, max) => uPlot.rangeNum(0, max > 0 ? max : 1, 0.1, true),
+    times: (_plot, min, max) => binRange([min, max].filter(Number.isFinite)),
+    heatMap: () => binRange(span().timeline.flatMap(({ histogram }) => edgesOf(histogram))),
+  };
+  const clock = labelled((seconds) => clockTime(seconds * 1_000));
+  return {
+    padding: [22, 20, 0, 0],
+    cursor: { sync: { key: 'time' } },
+    series: [{}, ...(kind === 'heatMap' ? [{ paths: () => null, points: { show: false } }] : series)],
+    scales: {
+      x: { time: false, range: () => [span().fromMs / 1_000, span().toMs / 1_000] },
+      y: { range: ranges[kind] },
+    },
+    axes: [
+      axis({ size: 26, space: 64, incrs: clockSteps, grid: { show: false }, values: clock }),
+      axis({ size: 56, space: 28, ...(kind === 'counts' ? { values: labelled(shortCount) } : binAxis) }),
+    ],
+    hooks: {
+      draw: [
+        (plot) => {
+          if (kind === 'heatMap') drawHeatMap(plot, span().timeline);
+          drawEvents(plot, span().events);
+        },
+      ],
+    },
+  };
+}
+
+/** A value between two gaps has no line, so it gets a dot. */
+function lonePoints({ data }: uPlot, series: number): number[] {
+  const values = [...data[series]!];
+  return [...values.keys()].filter((at) => values[at] != null && values[at - 1] == null && values[at + 1] == null);
+}
