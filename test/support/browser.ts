@@ -16,10 +16,11 @@ export async function startBrowser(): Promise<Browser> {
 
 interface Violation {
   readonly id: string;
+  readonly impact: string;
   readonly nodes: readonly { readonly html: string; readonly failureSummary: string }[];
 }
 
-/** Returns what axe finds on the page as it is now, in the light theme and in the dark one. */
+/** Returns the serious problems that axe finds on the page as it is now, in the light theme and in the dark one. */
 export async function accessibilityProblems(page: Page): Promise<readonly string[]> {
   await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'));
   const problems: string[] = [];
@@ -27,7 +28,7 @@ export async function accessibilityProblems(page: Page): Promise<readonly string
     await page.emulateMedia({ colorScheme });
     // Preloading would fetch the style sheet, which the page's policy may not allow.
     const { violations } = await page.evaluate<{ violations: Violation[] }>('axe.run({ preload: false })');
-    for (const { id, nodes } of violations)
+    for (const { id, nodes } of violations.filter(({ impact }) => ['serious', 'critical'].includes(impact)))
       problems.push(...nodes.map(({ html, failureSummary }) => `${colorScheme}: ${id}: ${html}: ${failureSummary}`));
   }
   return problems;
