@@ -103,6 +103,7 @@ async function demo(): Promise<void> {
   for (const member of members) startNode(member);
   const formed = await patiently('the nodes to form a cluster', formedCluster);
   console.log(`   ${leaders.seen(formed) ?? ''}; all three are members`);
+  console.log(`   Watch the run in a browser: http://${members[0]!.api}/ (every node serves this page)`);
 
   console.log(`3. Run: ${planFile}, submitted to node a; every node gets it through the replicated log`);
   const text = readFileSync(planFile, 'utf8');
@@ -217,6 +218,7 @@ async function keepRunning(killed: string): Promise<void> {
   console.log(`\n--keep: ${killed} was started again. The shop and the three nodes keep running.`);
   for (const { id, api } of members)
     console.log(`  node ${id}: http://${api}   (try: curl -s http://${api}/health/cluster)`);
+  console.log('  Open any of these addresses in a browser to see the result, or to start another run.');
   console.log(`  In this directory, ${process.cwd()}:`);
   console.log(
     `  again:  npx tutti submit ${planFile} --wait --node ${members.map(({ api }) => `http://${api}`).join(',')}`,
