@@ -44,8 +44,10 @@ export async function freeNodes(...ids: readonly string[]): Promise<string> {
 export async function freePortRange(count: number): Promise<number> {
   for (let tries = 0; tries < PORTS; tries += 1) {
     const first = takePort();
-    const range = Array.from({ length: count }, (_, index) => first + index);
-    if ((await Promise.all(range.map(isFree))).every(Boolean)) return first;
+    // Taking each port keeps later calls from handing it out again.
+    const range = [first, ...Array.from({ length: count - 1 }, takePort)];
+    const isInARow = range.at(-1) === first + count - 1;
+    if (isInARow && (await Promise.all(range.map(isFree))).every(Boolean)) return first;
   }
   throw new Error(`no ${count} free ports in a row from ${firstPort} on`);
 }

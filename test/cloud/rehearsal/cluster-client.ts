@@ -2,6 +2,7 @@ import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import type { RunProgress } from '../../../node/src/cluster/coordinator/run-service.ts';
 import type { RunReport } from '../../../node/src/load/results/report.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
+import { earliestEndMs, leaderAmong } from '../../support/rehearsed-run.ts';
 import type { Machines } from './machines.ts';
 import { run } from './run-command.ts';
 
@@ -31,31 +32,41 @@ export class ClusterClient {
       const nodes = await this.all();
       const leaders = new Set(nodes.map(({ health }) => health.leader_id));
       const agree = nodes.every(({ health }) => health.cluster_formed && health.peers === count);
-      const leader = nodes.find(({ health }) => health.state === 'leader');
+      const leader = leaderAmong(nodes);
       const vote = leader?.health.members.every(({ role }) => role === 'voter') === true;
       if (nodes.length === count && agree && leaders.size === 1 && leader !== undefined && vote) return leader;
       throw new Error(JSON.stringify(nodes.map(({ health }) => health)));
     });
   }
 
+  leader(timeoutMs: number): Promise<Node> {
+    return this.#waitFor('a leader', timeoutMs, async () => leaderAmong(await this.all()) ?? false);
+  }
+
   newLeader(than: string, timeoutMs: number): Promise<string> {
     return this.#waitFor(`a leader that is not ${than}`, timeoutMs, async () => {
-      const leader = (await this.all()).find(({ health }) => health.state === 'leader')?.health.node_id;
+      const leader = leaderAmong(await this.all())?.health.node_id;
       return leader !== undefined && leader !== than && leader;
     });
   }
 
   /**
-   * Resolves with null once the run of a plan has sent load for this long, or with the reason if it has ended before.
+   * Waits until the run of a plan has sent load for this long. Resolves with the earliest `performance.now()` at which
+   * it can end, or with the reason if it has already ended.
    */
-  async running(plan: string, elapsedMs: number, timeoutMs: number): Promise<string | null> {
-    const { over } = await this.#waitFor(`the run of ${plan} to start`, timeoutMs, async () => {
-      const { planName, state, reason, elapsedMs: soFarMs } = await this.ask<RunProgress>('/run');
+  running(
+    plan: string,
+    elapsedMs: number,
+    timeoutMs: number,
+  ): Promise<{ readonly endMs: number } | { readonly over: string }> {
+    return this.#waitFor(`the run of ${plan} to start`, timeoutMs, async () => {
+      const askedAtMs = performance.now();
+      const progress = await this.ask<RunProgress>('/run');
+      const { planName, state, reason } = progress;
       if (planName !== plan) return false;
       if (state === 'aborted' || state === 'finished') return { over: `${state}: ${reason ?? ''}` };
-      return state === 'running' && soFarMs >= elapsedMs && { over: null };
+      return state === 'running' && progress.elapsedMs >= elapsedMs && { endMs: earliestEndMs(progress, askedAtMs) };
     });
-    return over;
   }
 
   async report(): Promise<RunReport> {

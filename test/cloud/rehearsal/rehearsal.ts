@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunReport } from '../../../node/src/load/results/report.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
+import { assertLosses } from '../../support/rehearsed-run.ts';
 import { Stack, type Step } from '../engine/stack.ts';
 import { outputsSchema } from '../../../infra/src/outputs.ts';
 import { operateCluster } from './operate-cluster.ts';
@@ -76,11 +77,14 @@ async function firstTest(
 ): Promise<void> {
   const made = google(await stack.up());
   say(`pulumi up: created ${made.length} resources, including ${world.machines.names.length} machines`);
-  const { machine, health } = await nodes.formed(regions.length, formingTimeoutMs);
-  say(`cluster: formed; the leader is ${health.node_id}, on ${machine}`);
-  const name = await startRun(world, stack, nodes, say);
+  const formed = await nodes.formed(regions.length, formingTimeoutMs);
+  say(`cluster: formed; the leader is ${formed.health.node_id}, on ${formed.machine}`);
+  const { name, endMs } = await startRun(world, stack, nodes, say);
+  // The leader may have changed since the cluster formed.
+  const { machine, health } = await nodes.leader(formingTimeoutMs);
   say(`run: started the plan from the bucket; now simulating a power failure of ${machine}`);
   await world.machines.get(machine).powerOff();
+  const isInTime = performance.now() < endMs;
   const next = await nodes.newLeader(health.node_id, formingTimeoutMs);
   await world.machines.get(machine).start();
   await nodes.formed(regions.length, formingTimeoutMs);
@@ -88,11 +92,7 @@ async function firstTest(
   const report = await resultOf(world, stack, name, signal);
   await checkFirewall(world, say);
   checkReport(report, say);
-  assert.deepEqual(
-    report.nodes.filter((node) => node.lost !== null).map(({ node }) => node),
-    [health.node_id],
-    'only the load of the failed machine may be lost',
-  );
+  assertLosses(report, [{ node: health.node_id, isCertain: isInTime }]);
   const seen = await world.seenByTarget();
   assert.deepEqual(
     Object.keys(seen).filter((address) => !address.startsWith('203.0.113.')),
@@ -103,15 +103,21 @@ async function firstTest(
 }
 
 /**
- * Waits for the run and returns the name of its plan. If this machine is too busy to prepare the run in time, the plan
- * is uploaded again, as a user would do.
+ * Waits for the run, and returns the name of its plan and the earliest time of its end. If this machine is too busy to
+ * prepare the run in time, the plan is uploaded again, as a user would do.
  */
-async function startRun(world: SimulatedCloud, stack: Stack, nodes: ClusterClient, say: Report): Promise<string> {
+async function startRun(
+  world: SimulatedCloud,
+  stack: Stack,
+  nodes: ClusterClient,
+  say: Report,
+): Promise<{ readonly name: string; readonly endMs: number }> {
   for (let attempt = 1; ; attempt += 1) {
     const name = attempt === 1 ? 'first' : `first-${attempt}`;
     if (attempt > 1) await upload(world, stack, plan(name, firstSecs));
-    const over = await nodes.running(name, loadBeforeFailureMs, runTimeoutMs);
-    if (over === null) return name;
+    const run = await nodes.running(name, loadBeforeFailureMs, runTimeoutMs);
+    if ('endMs' in run) return { name, endMs: run.endMs };
+    const { over } = run;
     if (attempt === runAttempts) throw new Error(`the run of ${name} ended too early: ${over}`);
     say(`run: ${name} ended too early (${over}), probably because this machine is busy; uploading the plan again`);
   }

@@ -19,6 +19,8 @@ export interface Engine {
   readonly isOurs: boolean;
   /** Runs the docker command and returns its standard output. Rejects with its error output. */
   readonly docker: (...args: readonly string[]) => Promise<string>;
+  /** Resolves with all that a container has written, once it has stopped. */
+  readonly logUntilStopped: (id: string) => Promise<string>;
   /** The variables by which a program uses this engine. */
   readonly environment: Readonly<Record<string, string>>;
   close(): Promise<void>;
@@ -31,7 +33,13 @@ export async function openEngine(): Promise<Engine> {
   if ((await findProgram('docker')) === null) throw new Unavailable(install('the docker command was not found'));
   const present = client({});
   if (await answers(present))
-    return { isOurs: false, docker: present, environment: {}, close: () => Promise.resolve() };
+    return {
+      isOurs: false,
+      docker: present,
+      logUntilStopped: logReader({}),
+      environment: {},
+      close: () => Promise.resolve(),
+    };
   if ((await findProgram('dockerd')) === null) throw new Unavailable(install('no Docker engine answers here'));
   if (process.getuid?.() !== 0) {
     throw new Unavailable('no Docker engine answers here, and only root can start one: start it, or become root');
@@ -74,13 +82,24 @@ async function startEngine(): Promise<Engine> {
     await close();
     throw new Unavailable(`a Docker engine cannot run here: ${(error as Error).message}`, { cause: error });
   }
-  return { isOurs: true, docker, environment, close };
+  return { isOurs: true, docker, logUntilStopped: logReader(environment), environment, close };
+}
+
+function runDocker(
+  environment: Readonly<Record<string, string>>,
+  args: readonly string[],
+): Promise<{ readonly stdout: string; readonly stderr: string }> {
+  return promisify(execFile)('docker', args, { env: { ...process.env, ...environment }, maxBuffer: maxOutputBytes });
 }
 
 function client(environment: Readonly<Record<string, string>>): Engine['docker'] {
-  return async (...args) => {
-    const options = { env: { ...process.env, ...environment }, maxBuffer: maxOutputBytes };
-    return (await promisify(execFile)('docker', args, options)).stdout;
+  return async (...args) => (await runDocker(environment, args)).stdout;
+}
+
+function logReader(environment: Readonly<Record<string, string>>): Engine['logUntilStopped'] {
+  return async (id) => {
+    const { stdout, stderr } = await runDocker(environment, ['logs', '--follow', id]);
+    return stdout + stderr;
   };
 }
 

@@ -1,4 +1,5 @@
 import { strict as assert } from 'node:assert';
+import type { Loss } from '../rehearsed-run.ts';
 import type { ComposeProject } from './compose-project.ts';
 import type { NodesInContainers } from './nodes-in-containers.ts';
 
@@ -11,14 +12,16 @@ export async function killTwo(nodes: NodesInContainers, timeoutMs: number, say: 
   await timed('three nodes form the cluster again', say, () => nodes.formed(3, timeoutMs));
 }
 
-/** Has every node restarted, one after the other. */
-export async function restartRolling(project: ComposeProject, nodes: NodesInContainers, say: Say): Promise<void> {
-  const before = new Map((await nodes.containers()).map(({ id, startedAtMs }) => [id, startedAtMs]));
-  await timed('every node was restarted during the run', say, () =>
-    project.run('exec', '-T', 'api-server', 'tutti', 'restart', '--rolling', '--wait'),
-  );
-  const kept = (await nodes.containers()).filter(({ id, startedAtMs }) => before.get(id) === startedAtMs);
-  assert.deepEqual(kept, [], 'some containers were not restarted');
+/** Has every node restarted, one after the other. Returns the losses of which the nodes have warned. */
+export function restartRolling(project: ComposeProject, nodes: NodesInContainers, say: Say): Promise<readonly Loss[]> {
+  return nodes.lossesDuring(async () => {
+    const before = new Map((await nodes.containers()).map(({ id, startedAtMs }) => [id, startedAtMs]));
+    await timed('every node was restarted during the run', say, () =>
+      project.run('exec', '-T', 'api-server', 'tutti', 'restart', '--rolling', '--wait'),
+    );
+    const kept = (await nodes.containers()).filter(({ id, startedAtMs }) => before.get(id) === startedAtMs);
+    assert.deepEqual(kept, [], 'some containers were not restarted');
+  });
 }
 
 /** Says what was reached, and how long that took. */

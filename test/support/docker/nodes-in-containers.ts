@@ -3,10 +3,13 @@ import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import type { RunProgress } from '../../../node/src/cluster/coordinator/run-service.ts';
 import type { RunReport } from '../../../node/src/load/results/report.ts';
+import { earliestEndMs, leaderAmong, type Loss } from '../rehearsed-run.ts';
 import type { Container } from './compose-project.ts';
 import type { Engine } from './engine.ts';
 
 const askTimeoutMs = 3_000;
+/** A busy cluster may be between two leaders, or too slow to answer, at any moment. */
+const leaderTimeoutMs = 120_000;
 
 interface Node {
   readonly container: Container;
@@ -49,7 +52,7 @@ export class NodesInContainers {
   /** Waits for another leader than this one, and returns its id. */
   async ledByAnother(than: string, timeoutMs: number): Promise<string> {
     return this.#waitFor(`a leader that is not ${than}`, timeoutMs, async () => {
-      const leader = (await this.#nodes()).find(({ health }) => health.state === 'leader')?.health.node_id;
+      const leader = leaderAmong(await this.#nodes())?.health.node_id;
       return leader !== undefined && leader !== than && leader;
     });
   }
@@ -63,45 +66,71 @@ export class NodesInContainers {
 
   /** Kills the containers of the leader and of one other node. */
   async killTwo(): Promise<readonly string[]> {
-    const { id: leader } = await this.#leader();
-    const nodes = (await this.#nodes()).toSorted((a) => (a.health.node_id === leader ? -1 : 1)).slice(0, 2);
+    const nodes = await this.#waitFor('a leader and another node', leaderTimeoutMs, async () => {
+      const all = await this.#nodes();
+      const leader = leaderAmong(all);
+      const other = all.find((node) => node !== leader);
+      return leader !== undefined && other !== undefined && [leader, other];
+    });
     await this.#engine.docker('kill', ...nodes.map(({ container }) => container.id));
     return nodes.map(({ health }) => health.node_id);
   }
 
   /** Stops the leader's container with `docker stop`, and checks that it ended in order within its grace period. */
-  async stopLeader(): Promise<{ readonly id: string; readonly container: Container; readonly tookMs: number }> {
+  async stopLeader(): Promise<{
+    readonly id: string;
+    readonly container: Container;
+    readonly tookMs: number;
+    readonly losses: readonly Loss[];
+  }> {
     const { id, container } = await this.#leader();
     const startedMs = performance.now();
     await this.#engine.docker('stop', container.id);
     const tookMs = Math.round(performance.now() - startedMs);
     const stopped = (await this.containers()).find((one) => one.id === container.id);
-    assert.equal(
-      stopped?.exitCode,
-      0,
-      `${id} did not end in order:\n${await this.#engine.docker('logs', container.id)}`,
+    const log = await this.#engine.logUntilStopped(container.id);
+    assert.equal(stopped?.exitCode, 0, `${id} did not end in order:\n${log}`);
+    return { id, container, tookMs, losses: announcedLosses(id, log) };
+  }
+
+  /** Runs `restart`, which has to stop every container, and returns the losses of which the nodes have warned. */
+  async lossesDuring(restart: () => Promise<unknown>): Promise<readonly Loss[]> {
+    const nodes = await this.#waitFor('all nodes to answer', leaderTimeoutMs, async () => {
+      const containers = await this.containers();
+      const answering = await healthOf(containers);
+      return answering.length === containers.length && answering;
+    });
+    // The log disappears with its container, so reading has to start before the restart. A log that is
+    // already gone excuses no loss.
+    const losses = nodes.map(async ({ container, health }) =>
+      announcedLosses(health.node_id, await this.#engine.logUntilStopped(container.id).catch(() => '')),
     );
-    return { id, container, tookMs };
+    const [ofNodes] = await Promise.all([Promise.all(losses), restart()]);
+    return ofNodes.flat();
   }
 
   async start({ id }: Container): Promise<void> {
     await this.#engine.docker('start', id);
   }
 
-  /** Waits until the run has sent load for this long. */
-  async running(elapsedMs: number, timeoutMs: number): Promise<void> {
-    await this.#waitFor('the run to be on', timeoutMs, async () => {
-      const run = await this.#ask<RunProgress>('/run');
-      assert.notEqual(run.state, 'aborted', run.reason ?? '');
-      return run.state === 'running' && run.elapsedMs >= elapsedMs;
+  /** Waits until the run has sent load for this long. Returns the earliest `performance.now()` at which it can end. */
+  async running(elapsedMs: number, timeoutMs: number): Promise<number> {
+    const { run, endMs } = await this.#waitFor('the run to send load', timeoutMs, async () => {
+      const askedAtMs = performance.now();
+      const seen = await this.#ask<RunProgress>('/run');
+      const isDue = seen.state === 'aborted' || seen.elapsedMs >= elapsedMs;
+      return isDue && { run: seen, endMs: earliestEndMs(seen, askedAtMs) };
     });
+    assert.notEqual(run.state, 'aborted', run.reason ?? '');
+    return endMs;
   }
 
-  async finished(timeoutMs: number): Promise<RunReport> {
-    await this.#waitFor('the run to end', timeoutMs, async () =>
-      ['finished', 'aborted'].includes((await this.#ask<RunProgress>('/run')).state),
-    );
-    return this.#ask<RunReport>('/result');
+  /** Waits for the final report. One node may have it before another, so the report itself has to say so. */
+  finished(timeoutMs: number): Promise<RunReport> {
+    return this.#waitFor('the run to end', timeoutMs, async () => {
+      const report = await this.#ask<RunReport>('/result');
+      return ['finished', 'aborted'].includes(report.run.state) && report;
+    });
   }
 
   /** Checks from inside that each container has only the rights that the image and docker-compose.yml intend. */
@@ -117,10 +146,11 @@ export class NodesInContainers {
     return waitFor(what, timeoutMs, ask, () => (this.#signal.aborted ? 'was interrupted' : null));
   }
 
-  async #leader(): Promise<{ readonly id: string; readonly container: Container }> {
-    const leader = (await this.#nodes()).find(({ health }) => health.state === 'leader');
-    assert.ok(leader !== undefined, 'no node leads');
-    return { id: leader.health.node_id, container: leader.container };
+  #leader(): Promise<{ readonly id: string; readonly container: Container }> {
+    return this.#waitFor('a leader', leaderTimeoutMs, async () => {
+      const leader = leaderAmong(await this.#nodes());
+      return leader !== undefined && { id: leader.health.node_id, container: leader.container };
+    });
   }
 
   async #nodes(): Promise<readonly Node[]> {
@@ -131,6 +161,11 @@ export class NodesInContainers {
     const running = (await this.containers()).filter(({ isRunning }) => isRunning);
     return Promise.any(running.map((container) => ask<Body>(container, path)));
   }
+}
+
+/** A node that is stopped waits only so long for the cluster to count its last measurements, and then warns. */
+function announcedLosses(node: string, log: string): readonly Loss[] {
+  return log.includes('shutting down before the cluster has counted') ? [{ node, isCertain: false }] : [];
 }
 
 /** Leaves out nodes that do not answer. */

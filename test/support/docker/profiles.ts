@@ -19,6 +19,9 @@ export interface Profile {
   readonly healsItself: boolean;
 }
 
+/** A busy cluster may have no leader for longer than the command waits by default. */
+const submit = ['tutti', 'submit', '/app/examples/compose.yaml', '--patience', '120'];
+
 const inServices =
   (...services: readonly string[]): Profile['nodes'] =>
   (project) =>
@@ -29,7 +32,7 @@ export const profiles = {
     name: 'static',
     nodes: inServices('node-a', 'node-b', 'node-c'),
     whereService: 'where-static',
-    putPlan: (project) => project.run('exec', '-T', 'node-a', 'tutti', 'submit', '/app/examples/compose.yaml'),
+    putPlan: (project) => project.run('exec', '-T', 'node-a', ...submit),
     scale: null,
     hasFaults: true,
     healsItself: false,
@@ -63,7 +66,7 @@ export const profiles = {
     name: 'heal',
     nodes: (project) => project.nodesOfApiServer(),
     whereService: 'where-heal',
-    putPlan: (project) => project.run('exec', '-T', 'api-server', 'tutti', 'submit', '/app/examples/compose.yaml'),
+    putPlan: (project) => project.run('exec', '-T', 'api-server', ...submit),
     scale: (project, count) => project.run('exec', '-T', 'api-server', 'tutti', 'scale', String(count)),
     hasFaults: false,
     healsItself: true,

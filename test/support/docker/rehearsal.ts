@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { freePortRange } from '../ports.ts';
+import { assertLosses, type Loss } from '../rehearsed-run.ts';
 import { findDockerCompose } from './compose-program.ts';
 import { ComposeProject, type Container } from './compose-project.ts';
 import { type Engine, openEngine } from './engine.ts';
@@ -15,17 +16,22 @@ import { type BaseImages, standInImages } from './stand-ins.ts';
 
 type Say = (line: string) => void;
 
-const runTimeoutMs = 120_000;
+const runTimeoutMs = 180_000;
 /** Far longer than forming takes, even on a busy machine. */
-const formingTimeoutMs = 90_000;
+const formingTimeoutMs = 180_000;
 /** The leader is killed after this much load, which is longer than the horizon. */
 const loadBeforeKillMs = 4_000;
-/** Prometheus asks every five seconds. */
-const scrapeTimeoutMs = 30_000;
+/** Prometheus asks every five seconds, and a busy node may miss several turns. */
+const scrapeTimeoutMs = 120_000;
 /** What the Dockerfile may add to its base image. */
 const maxImageBytes = 60e6;
 const image = 'tutti-rehearsal';
-const portsNeeded = 10;
+const servicePorts = 10;
+/** The api-server publishes one port for each of its nodes. */
+const healPorts = 10;
+const nodeServices = ['tutti', 'node-a', 'node-b', 'node-c', 'gcs-a', 'gcs-b', 'gcs-c', 'api-server'];
+/** On a busy machine, nodes and their generators start more slowly than the defaults allow. */
+const slowStart = { environment: { CLUSTER_CONFIG_TIMEOUT_SECS: '120' }, healthcheck: { timeout: '30s', retries: 30 } };
 
 /**
  * Runs one profile of docker-compose.yml and its target on a real engine, from `up` to `down`. Rejects if anything is
@@ -87,8 +93,11 @@ async function bringUp(project: ComposeProject, nodes: NodesInContainers, profil
   ]);
   const startedAtMs = Math.max(...(await nodes.containers()).map((container) => container.startedAtMs));
   say(`up: cluster formed ${formedAtMs - startedAtMs} ms after the last container started; ${leader} leads`);
-  const where = await project.run('logs', '--no-color', '--no-log-prefix', profile.whereService);
-  assert.match(where, /^ +Result:/m, `${profile.whereService} does not print where the result is`);
+  // `up --detach` does not wait for this container's output.
+  const where = await waitFor(`${profile.whereService} to print where the result is`, formingTimeoutMs, async () => {
+    const text = await project.run('logs', '--no-color', '--no-log-prefix', profile.whereService);
+    return /^ +Result:/m.test(text) && text;
+  });
   say(where.replace(/^/gm, '  ').trimEnd());
   await nodes.areLockedUp();
   say('rights: not root, root file system read-only, signals through an init');
@@ -115,16 +124,21 @@ async function checkPrometheus(project: ComposeProject, say: Say): Promise<void>
     const [members] = await query('max(tutti_cluster_members)');
     return up?.value[1] === '3' && members?.value[1] === '3';
   });
-  const rates = await query('tutti:requests:rate1m');
-  assert.equal(rates.length, 2, `expected a rate for each of two steps: ${JSON.stringify(rates)}`);
+  // A rate needs two scrapes and an evaluation of the rules.
+  await waitFor('a rate for each of two steps', scrapeTimeoutMs, async () => {
+    const rates = await query('tutti:requests:rate1m');
+    assert.equal(rates.length, 2, JSON.stringify(rates));
+  });
   say('prometheus: reaches three nodes and has one rate for each step');
 }
 
 async function runPlan(project: ComposeProject, nodes: NodesInContainers, profile: Profile, say: Say): Promise<void> {
   await profile.putPlan(project);
-  await nodes.running(loadBeforeKillMs, runTimeoutMs);
-  const killed = profile.hasFaults ? [await strikeLeaders(project, nodes, profile, say)] : [];
-  if (profile.healsItself) await restartRolling(project, nodes, say);
+  const endMs = await nodes.running(loadBeforeKillMs, runTimeoutMs);
+  const losses = [
+    ...(profile.hasFaults ? await strikeLeaders(project, nodes, profile, endMs, say) : []),
+    ...(profile.healsItself ? await restartRolling(project, nodes, say) : []),
+  ];
   const report = await nodes.finished(runTimeoutMs);
   const { planned, answered, failed, notFired, lost, balanced } = report.books;
   say(
@@ -132,22 +146,20 @@ async function runPlan(project: ComposeProject, nodes: NodesInContainers, profil
   );
   assert.ok(balanced, `some iterations are not accounted for: ${JSON.stringify(report.books)}`);
   assert.equal(report.run.ended, 'completed');
-  assert.deepEqual(
-    report.nodes.filter((node) => node.lost !== null).map(({ node }) => node),
-    killed,
-    'only the killed node may lose anything',
-  );
+  assertLosses(report, losses);
 }
 
-/** Kills the leader and stops the next one, and takes both back. Returns the id of the killed one. */
+/** Kills the leader and stops the next one, and takes both back. The load lasts at least until `endMs`. */
 async function strikeLeaders(
   project: ComposeProject,
   nodes: NodesInContainers,
   profile: Profile,
+  endMs: number,
   say: Say,
-): Promise<string> {
+): Promise<readonly Loss[]> {
   const killed = await nodes.killLeader();
-  say(`run: sent SIGKILL to the container of ${killed.id}, the leader`);
+  const isInTime = performance.now() < endMs;
+  say(`run: sent SIGKILL to the container of ${killed.id}, the leader${isInTime ? '' : ', possibly after the load'}`);
   const next = await nodes.ledByAnother(killed.id, formingTimeoutMs);
   await restartKilled(project, nodes, profile, killed.container);
   await nodes.formed(3, formingTimeoutMs);
@@ -157,7 +169,7 @@ async function strikeLeaders(
   await nodes.start(stopped.container);
   await nodes.formed(3, formingTimeoutMs);
   say(`run: stopped ${stopped.id}, the new leader, in ${stopped.tookMs} ms; ${third} took over`);
-  return killed.id;
+  return [{ node: killed.id, isCertain: isInTime }, ...stopped.losses];
 }
 
 /**
@@ -198,11 +210,15 @@ async function openProject(
   },
 ): Promise<ComposeProject> {
   const { profile, images, directory, signal } = options;
-  const first = await freePortRange(portsNeeded);
-  // Containers of our own engine have no network access, so builds use this machine's network.
+  const first = await freePortRange(servicePorts + healPorts);
+  const services = {
+    ...Object.fromEntries(nodeServices.map((service) => [service, slowStart])),
+    // Containers of our own engine have no network access, so builds use this machine's network.
+    ...(engine.isOurs && { target: { build: { network: 'host' } } }),
+  };
   const override = join(directory, 'override.json');
-  writeFileSync(override, JSON.stringify({ services: { target: { build: { network: 'host' } } } }));
-  const files = ['docker-compose.yml', ...(engine.isOurs ? [override] : [])].flatMap((file) => ['--file', file]);
+  writeFileSync(override, JSON.stringify({ services }));
+  const files = ['docker-compose.yml', override].flatMap((file) => ['--file', file]);
   return new ComposeProject(engine, {
     command: [...command, ...files, '--profile', profile, '--profile', 'target'],
     name: `tutti-rehearsal-${process.pid}`,
@@ -219,8 +235,8 @@ async function openProject(
       NODE_B_PORT: String(first + 4),
       NODE_C_PORT: String(first + 5),
       API_SERVER_PORT: String(first + 6),
-      HEAL_FIRST_PORT: String(first + portsNeeded),
-      TUTTI_PORTS: `${first + 3}-${first + portsNeeded - 1}`,
+      HEAL_FIRST_PORT: String(first + servicePorts),
+      TUTTI_PORTS: `${first + 3}-${first + servicePorts - 1}`,
       ...images,
     },
   });
