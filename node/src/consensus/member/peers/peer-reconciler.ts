@@ -28,7 +28,7 @@ export class PeerReconciler {
   /** The peers added to the transport, with the latest address from the log or from the unknown peer itself. */
   readonly #added = new Map<NodeId, string>();
   readonly #connected = new Map<NodeId, PeerIdentity>();
-  readonly #contacts: Addresses;
+  #contacts: Addresses;
   /** New addresses that the log gave for members while they were connected. */
   readonly #nextAddresses = new Map<NodeId, string>();
   /** Unknown peers being dialled, with the function that cancels the timeout. */
@@ -73,6 +73,11 @@ export class PeerReconciler {
   /** Call this when an operator or discovery has a new address for a node. */
   move(id: NodeId, address: string): void {
     if (this.#membership === null || !memberIds(this.#membership).includes(id)) this.#movedAddresses.set(id, address);
+    else if (id !== this.#self && this.#expected[id] === undefined) {
+      // The log has no address of a founder, so this may be the first one that this node learns.
+      this.#contacts = { ...this.#contacts, [id]: address };
+      this.#follow(this.#membership);
+    }
     this.#transport.movePeer(id, address);
   }
 
