@@ -72,18 +72,17 @@ export class ConsulCluster {
   /**
    * Waits until each of these nodes reports a cluster of exactly them, all connected. Returns the id of the cluster.
    */
-  async formed(ids: readonly string[] = this.ids): Promise<string> {
-    const clusters = await Promise.all(
-      ids.map((id) =>
-        this.nodes.until(`${id} to be in a cluster of ${ids.join(', ')}`, async () => {
-          const { cluster_formed: isFormed, cluster_id: cluster, members } = await this.health(id);
-          const bound = members.filter((member) => member.bound && member.connected).map((member) => member.id);
-          return isFormed && bound.sort().join() === [...ids].sort().join() && cluster !== null && cluster;
-        }),
-      ),
-    );
-    if (new Set(clusters).size !== 1) throw new Error(`several clusters: ${clusters.join(', ')}`);
-    return clusters[0]!;
+  formed(ids: readonly string[] = this.ids): Promise<string> {
+    const clusterOf = async (id: string): Promise<string | null> => {
+      const { cluster_formed: isFormed, cluster_id: cluster, members } = await this.health(id);
+      const bound = members.filter((member) => member.bound && member.connected).map((member) => member.id);
+      return isFormed && bound.sort().join() === [...ids].sort().join() ? cluster : null;
+    };
+    return this.nodes.until(`${ids.join(', ')} to be in one cluster of their own`, async () => {
+      // A founder shows its own id until it learns that another founder has won (ADR 40).
+      const clusters = await Promise.all(ids.map(clusterOf));
+      return new Set(clusters).size === 1 && (clusters[0] ?? false);
+    });
   }
 
   /** Waits until all of these nodes name one of themselves as the leader. */
