@@ -1,6 +1,6 @@
 import { flushCompileCache } from 'node:module';
 import { parseArgs } from 'node:util';
-import type { Log } from 'tutti/consensus';
+import type { Log, StorageKind } from 'tutti/consensus';
 import { TuttiError, openMember } from 'tutti/consensus';
 import type { Answer } from './commands.ts';
 import { createExecute } from './leader.ts';
@@ -9,8 +9,10 @@ import { KeyValueStore } from './store.ts';
 
 const usage =
   'node examples/key-value/server.ts --id a --nodes a=127.0.0.1:7101,b=127.0.0.1:7102,c=127.0.0.1:7103 ' +
-  '--http 127.0.0.1:8101 --data DIRECTORY [--transport grpc|tcp] [--join 127.0.0.1:7104]';
+  '--http 127.0.0.1:8101 --data DIRECTORY [--transport grpc|tcp] [--join 127.0.0.1:7104] ' +
+  '[--storage wal|lmdb|level|postgres] [--postgres-url URL]';
 
+const storageKinds: readonly StorageKind[] = ['wal', 'lmdb', 'level', 'postgres'];
 const loopbackHosts = ['127.0.0.1', 'localhost', '[::1]'];
 
 interface Settings {
@@ -21,18 +23,34 @@ interface Settings {
   readonly transport: 'grpc' | 'tcp';
   /** This node's own address, if it waits until the others add it. */
   readonly join?: string;
+  readonly storage: StorageKind;
+  readonly postgresUrl?: string;
 }
 
 function readSettings(): Settings {
   const text = { type: 'string' } as const;
   const options = { id: text, nodes: text, http: text, data: text, transport: text, join: text };
-  const { id, nodes, http, data, transport = 'grpc', join } = parseArgs({ options }).values;
+  const { values } = parseArgs({ options: { ...options, storage: text, 'postgres-url': text } });
+  const { id, nodes, http, data, transport = 'grpc', join } = values;
   if (id === undefined || nodes === undefined || http === undefined || data === undefined) {
     throw new TypeError('--id, --nodes, --http and --data are required');
   }
   if (transport !== 'grpc' && transport !== 'tcp')
     throw new TypeError(`--transport: "${transport}" is not grpc or tcp`);
-  return { id, nodes, dataDirectory: data, http: readHttp(http), transport, ...(join !== undefined && { join }) };
+  return {
+    ...{ id, nodes, dataDirectory: data, http: readHttp(http), transport },
+    ...readStorage(values.storage ?? 'wal', values['postgres-url']),
+    ...(join !== undefined && { join }),
+  };
+}
+
+function readStorage(name: string, postgresUrl: string | undefined): Pick<Settings, 'storage' | 'postgresUrl'> {
+  const storage = storageKinds.find((kind) => kind === name);
+  if (storage === undefined) throw new TypeError(`--storage: "${name}" is not one of ${storageKinds.join(', ')}`);
+  if ((storage === 'postgres') !== (postgresUrl !== undefined)) {
+    throw new TypeError('--storage postgres and --postgres-url: give both or neither');
+  }
+  return { storage, ...(postgresUrl !== undefined && { postgresUrl }) };
 }
 
 function readHttp(address: string): Settings['http'] {

@@ -25,6 +25,7 @@ export interface Status {
   readonly term: number;
   readonly leaderId: string | null;
   readonly appliedIndex: number;
+  readonly snapshotIndex: number;
   readonly membership: { readonly unmet: number } | null;
 }
 
