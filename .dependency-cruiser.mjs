@@ -46,7 +46,9 @@ export default {
     ),
     only('consensus/storage', 'consensus/raft/', 'lib/'),
     only('consensus/transport', 'consensus/raft/', 'lib/'),
-    only('consensus', 'lib/'),
+    { ...only('consensus', 'lib/'), from: { path: `${ours}consensus/`, pathNot: `${ours}consensus/discovery/` } },
+    // Discovery shares its clients with the plan sources and the api-server, which know nothing of consensus.
+    only('consensus/discovery', 'consensus/', 'integrations/consul/', 'integrations/api-server/', 'lib/'),
     only('load/plan', 'lib/'),
     only('load/results', 'load/plan/', 'lib/'),
     only('load/generator/schedule', 'load/plan/plan', 'load/plan/limits', 'load/plan/describe-load', 'lib/'),

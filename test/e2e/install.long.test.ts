@@ -117,12 +117,25 @@ async function expectToWork(program: string, nodeVersion: string): Promise<void>
 /** Checks, compiles and runs the program of docs/consensus.md with each compiler, as a user would. */
 async function expectLibraryToWork(project: string, nodeVersion: string): Promise<void> {
   copyFileSync(join(repository, 'examples/key-value/five-minutes.ts'), join(project, 'counter.ts'));
-  const options = ['--strict', '--module', 'nodenext', '--target', 'es2022', '--outDir', 'built', 'counter.ts'];
+  copyFileSync(join(import.meta.dirname, 'support/embedding-program.ts'), join(project, 'embedding.ts'));
+  const options = [
+    '--strict',
+    '--module',
+    'nodenext',
+    '--target',
+    'es2022',
+    '--outDir',
+    'built',
+    'counter.ts',
+    'embedding.ts',
+  ];
   for (const compiler of ['typescript', 'typescript-native']) {
     await run(process.execPath, [join(repository, 'node_modules', compiler, 'bin/tsc'), ...options], { cwd: project });
   }
   const ports = String(await freePortRange(3));
   expect(await run('node', ['built/counter.js', ports], { cwd: project, nodeVersion })).toContain('makes 42');
+  const printed = await run('node', ['built/embedding.js', ports], { cwd: project, nodeVersion });
+  expect(JSON.parse(printed)).toEqual({ total: 1, reason: 'notStarted', isRetryable: true });
 }
 
 describe('installed from its tarball', () => {

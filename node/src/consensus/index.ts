@@ -14,10 +14,19 @@ export type { ConsensusStats, Durations } from './member/observation/stats.ts';
 export { createAdminApi } from './admin/api.ts';
 export type { AdminApi, AdminApiOptions, FastifyLike } from './admin/api.ts';
 export type { AdminCommand } from './admin/endpoints.ts';
+export { createDiscovery } from './discovery/create-discovery.ts';
+export type { Discovery, Registration } from './discovery/discovery.ts';
+export type {
+  ApiServerDiscoveryOptions,
+  ConsulDiscoveryOptions,
+  DiscoveryOptions,
+  DnsDiscoveryOptions,
+  StaticDiscoveryOptions,
+} from './discovery/options.ts';
 export { isFatal, isNoLeaderError, isNoQuorumError, isNotLeaderError, isRetryable } from './errors.ts';
 export { openConsensus } from './member/open-consensus.ts';
 export { openMember } from './member/open-member.ts';
-export type { MemberOptions } from './member/open-member.ts';
+export type { DiscoveryMemberOptions, MemberOptions } from './member/open-member.ts';
 export { inspectMember, recoverMember } from './member/recovery/recover-member.ts';
 export type { RecoverMemberOptions, Survivor } from './member/recovery/recover-member.ts';
 export { knownLeader } from './member/leadership/known-leader.ts';

@@ -13,6 +13,8 @@ type Library = typeof import('tutti/consensus');
 type ResultForm<Result> = import('tutti/consensus').ResultForm<Result>;
 type Options = import('tutti/consensus').MemberOptions<string>;
 declare const defaultSessionLimits: Library['defaultSessionLimits'];
+declare const createDiscovery: Library['createDiscovery'];
+declare const secret: string;
 declare const knownLeader: Library['knownLeader'];
 declare const openMember: Library['openMember'];
 declare const recoverMember: Library['recoverMember'];
@@ -64,6 +66,8 @@ async function complaintsAbout(page: string): Promise<string> {
 }
 
 it('the code of the guide and the reference of the consensus compiles', async () => {
-  const pages = ['docs/consensus.md', 'docs/consensus-reference.md'].map((page) => readFile(join(root, page), 'utf8'));
+  const pages = ['docs/consensus.md', 'docs/consensus-reference.md', 'docs/consensus-discovery.md'].map((page) =>
+    readFile(join(root, page), 'utf8'),
+  );
   expect(await complaintsAbout((await Promise.all(pages)).join('\n'))).toBe('');
 });

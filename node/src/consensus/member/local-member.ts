@@ -194,7 +194,8 @@ export class LocalMember<Result> implements Consensus<Result> {
 
   async #release(): Promise<void> {
     const { options, transport } = this.#context;
-    const { clock, log, store } = options;
+    const { clock, log, store, onClose } = options;
+    const left = onClose === undefined ? null : closeInTime('discovery', onClose(), clock, log);
     await closeInTime('the transport', transport.close(), clock, log);
     const { snapshots } = this.#components;
     const saved = snapshots?.close() ?? Promise.resolve();
@@ -203,6 +204,7 @@ export class LocalMember<Result> implements Consensus<Result> {
     // owner's.
     const closing = saved.catch(() => undefined).then(() => store.close());
     await closeInTime('the log store', closing, clock, log);
+    if (left !== null) await left;
   }
 
   #fail(thrown: unknown): void {

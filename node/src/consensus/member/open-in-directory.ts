@@ -65,7 +65,8 @@ export async function openInDirectory<Result>({
   return member;
 }
 
-function ownAddress({ listed, selfIndex }: DirectoryMemberOptions<unknown>['network']): string {
+/** Returns the host:port where the others reach this member. */
+export function ownAddress({ listed, selfIndex }: DirectoryMemberOptions<unknown>['network']): string {
   const { host, port } = typeof selfIndex === 'number' ? listed[selfIndex]! : selfIndex;
   return formatAddress(host, port);
 }

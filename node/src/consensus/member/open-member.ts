@@ -2,19 +2,23 @@ import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import { silentLog } from '../../lib/log.ts';
 import type { Log } from '../../lib/log.ts';
+import { nodeIdProblem } from '../../lib/names.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
 import { isPostgresUrl } from '../../lib/net/postgres-url.ts';
+import type { Discovery } from '../discovery/discovery.ts';
 import type { LeaseOptions, RaftLimits } from '../raft/core.ts';
 import { timingProfiles } from '../raft/types.ts';
 import type { NodeId, Timings } from '../raft/types.ts';
 import { openStorage } from '../storage/open-stores.ts';
 import { isLocalStorageKind, type StorageKind } from '../storage/storage-kinds.ts';
-import { parseClusterNodes } from '../transport/addresses.ts';
+import { DEFAULT_CLUSTER_PORT, parseClusterNodes } from '../transport/addresses.ts';
 import { insecureBindProblem } from '../transport/bind-security.ts';
+import { isWildcard } from '../transport/find-self.ts';
 import type { TlsIdentity, TlsSource } from '../transport/options.ts';
 import type { ListedPeer } from '../transport/transport.ts';
 import type { Consensus, StateMachine } from './consensus.ts';
-import { openInDirectory } from './open-in-directory.ts';
+import { openByDiscovery } from './open-by-discovery.ts';
+import { type DirectoryMemberOptions, openInDirectory } from './open-in-directory.ts';
 import { defaultRaftLimits } from './options.ts';
 import type { ConsensusOptions } from './options.ts';
 import type { SnapshotPolicy } from './snapshots/policy.ts';
@@ -100,21 +104,40 @@ export interface MemberOptions<Result> {
   readonly log?: Log;
 }
 
+/** The options of a member that finds the others through discovery, instead of a list of founders. */
+export interface DiscoveryMemberOptions<Result> extends Omit<MemberOptions<Result>, 'nodes' | 'join'> {
+  /** The leader admits every node that is found here and passes the handshake, and gives it a vote. */
+  readonly discovery: Discovery;
+  /** The host:port where the others reach this node. */
+  readonly address: string;
+  /**
+   * The id of the member that founds the cluster if no discovered node belongs to one. Use the same on every member.
+   * Without it, this member only joins.
+   */
+  readonly founder?: NodeId;
+  /** Ends the founder's wait for the discovered nodes; `openMember` then rejects with SHUTTING_DOWN. */
+  readonly signal?: AbortSignal;
+}
+
+type AnyMemberOptions<Result> = MemberOptions<Result> | DiscoveryMemberOptions<Result>;
+
 /**
  * Opens a member with everything it needs: data directory, write-ahead log, connections to the other members, the
  * system clock. Subscribe in the turn in which this resolves, as with `openConsensus`. Closing the member releases its
  * data directory. Fails with SETTINGS_INVALID, DATA_DIR_UNUSABLE, LOG_DAMAGED, SNAPSHOT_DAMAGED, APPLY_FAILED or
- * ADDRESS_IN_USE, and then leaves nothing open.
+ * ADDRESS_IN_USE, and then leaves nothing open. With `discovery`, a founder without a log first waits until it knows
+ * whether a cluster exists.
  */
-export async function openMember<Result>(options: MemberOptions<Result>): Promise<Consensus<Result>> {
+export async function openMember<Result>(options: AnyMemberOptions<Result>): Promise<Consensus<Result>> {
   const { id, stateMachine, timings = timingProfiles.lan, limits = defaultRaftLimits, log = silentLog } = options;
   const { removeDeadAfterMs, reloads, snapshots } = options;
-  const { founders, ...network } = readNetwork(options);
+  checkStorage(options);
+  const { founders, ...network } = hasDiscovery(options) ? readOwnAddress(options) : readNetwork(options);
   const ids = { nodeId: id, fallbackNodeId: id };
   const { storage = 'wal', postgresUrl = '' } = options;
   const directory = await openStorage(options.dataDirectory, ids, storage, postgresUrl);
   try {
-    return await openInDirectory<Result>({
+    const member: DirectoryMemberOptions<Result> = {
       directory,
       self: {
         session: randomUUID(),
@@ -126,19 +149,26 @@ export async function openMember<Result>(options: MemberOptions<Result>): Promis
       network: { ...network, security: { secret: options.secret ?? null, tls: tlsSourceOf(options.tls) } },
       listedSize: founders.length,
       listedIds: founders.flatMap(({ id: listedId }) => listedId ?? []),
-      joins: options.join !== undefined,
+      joins: !hasDiscovery(options) && options.join !== undefined,
       lease: options.lease ?? null,
       apiToken: () => options.apiToken ?? null,
       ...{ stateMachine, timings, limits, log },
       ...(removeDeadAfterMs !== undefined && { removeDeadAfterMs }),
       ...(reloads !== undefined && { reloads }),
       ...(snapshots !== undefined && { snapshots }),
-    });
+    };
+    return await (hasDiscovery(options) ? openByDiscovery(member, options) : openInDirectory(member));
   } finally {
     // Takes effect once the log has closed: when the member closes, or now if opening it failed.
     directory.close();
   }
 }
+
+function hasDiscovery<Result>(options: AnyMemberOptions<Result>): options is DiscoveryMemberOptions<Result> {
+  return (options as Partial<DiscoveryMemberOptions<Result>>).discovery !== undefined;
+}
+
+type SharedOptions = Omit<MemberOptions<unknown>, 'stateMachine' | 'nodes' | 'join'>;
 
 interface Network {
   readonly founders: readonly ListedPeer[];
@@ -151,8 +181,7 @@ interface Network {
 }
 
 function readNetwork(options: Omit<MemberOptions<unknown>, 'stateMachine'>): Network {
-  const { id, nodes, dataDirectory } = options;
-  if (dataDirectory === '') throw invalid('dataDirectory is empty: set it to a directory that only this member uses');
+  const { id, nodes } = options;
   const founders = parseClusterNodes(nodes, 'nodes');
   const nameless = founders.find((peer) => peer.id === null);
   if (nameless !== undefined) {
@@ -164,21 +193,49 @@ function readNetwork(options: Omit<MemberOptions<unknown>, 'stateMachine'>): Net
       `nodes: ${learner.id} is marked as a learner, but every founder votes; open it with join, and admit it with addNode`,
     );
   }
-  const { storage = 'wal', postgresUrl = '' } = options;
+  const joins = options.join !== undefined;
+  const selfIndex = joins ? parseClusterNodes(`${id}=${options.join}`, 'join')[0]! : indexOf(id, founders);
+  const own = typeof selfIndex === 'number' ? founders[selfIndex]! : selfIndex;
+  const listed = joins ? founders.filter((peer) => peer.id !== id) : founders;
+  return { founders, listed, selfIndex, bind: readBind(own, options) };
+}
+
+/** With discovery, the list has only this member: one node founds the cluster, and the log names the others. */
+function readOwnAddress(options: Omit<DiscoveryMemberOptions<unknown>, 'stateMachine'>): Network {
+  const { id, founder = id, discovery } = options;
+  // Programs without types may pass anything.
+  const { nodes, join, address: ownAddress = '' } = options as Partial<MemberOptions<unknown> & { address: string }>;
+  if (nodes !== undefined || join !== undefined) throw invalid('discovery replaces nodes and join: leave them out');
+  if (typeof (discovery as Partial<Discovery> | null)?.watch !== 'function') {
+    throw invalid('discovery has no method watch: pass the result of `await createDiscovery(...)`');
+  }
+  for (const [option, value] of Object.entries({ id, founder })) {
+    const problem = nodeIdProblem(value);
+    if (problem !== null) throw invalid(`${option}: ${problem}`);
+  }
+  const address = parseAddress(ownAddress, DEFAULT_CLUSTER_PORT);
+  if (typeof address === 'string') throw invalid(`address: ${address}; set it to the host:port of this member`);
+  if (isWildcard(address.host))
+    throw invalid(`address: others cannot reach ${address.host}; to listen there, set bind`);
+  const listed = [{ id, ...address }];
+  return { founders: listed, listed, selfIndex: 0, bind: readBind(address, options) };
+}
+
+function readBind(own: Network['bind'], options: SharedOptions): Network['bind'] {
+  const bind = options.bind === undefined ? own : parseAddress(options.bind, own.port);
+  if (typeof bind === 'string') throw invalid(`bind: ${bind}`);
+  refuseInsecureBind(bind.host, options);
+  return { host: bind.host, port: bind.port };
+}
+
+function checkStorage({ dataDirectory, storage = 'wal', postgresUrl = '' }: SharedOptions): void {
+  if (dataDirectory === '') throw invalid('dataDirectory is empty: set it to a directory that only this member uses');
   if (storage !== 'postgres' && !isLocalStorageKind(storage)) {
     throw invalid(`storage is "${String(storage)}", but must be wal, lmdb, level or postgres`);
   }
   if (storage === 'postgres' && !isPostgresUrl(postgresUrl)) {
     throw invalid('postgresUrl must be postgres://user:password@host:port/database');
   }
-  const joins = options.join !== undefined;
-  const selfIndex = joins ? parseClusterNodes(`${id}=${options.join}`, 'join')[0]! : indexOf(id, founders);
-  const own = typeof selfIndex === 'number' ? founders[selfIndex]! : selfIndex;
-  const bind = options.bind === undefined ? own : parseAddress(options.bind, own.port);
-  if (typeof bind === 'string') throw invalid(`bind: ${bind}`);
-  refuseInsecureBind(bind.host, options);
-  const listed = joins ? founders.filter((peer) => peer.id !== id) : founders;
-  return { founders, listed, selfIndex, bind: { host: bind.host, port: bind.port } };
 }
 
 function indexOf(id: NodeId, listed: readonly ListedPeer[]): number {
@@ -194,7 +251,7 @@ function tlsSourceOf(tls: TlsIdentity | TlsSource | undefined): TlsSource | null
 }
 
 /** Applies the same rule as `tutti node`, with a message that names these options. */
-function refuseInsecureBind(bindHost: string, options: Omit<MemberOptions<unknown>, 'stateMachine'>): void {
+function refuseInsecureBind(bindHost: string, options: SharedOptions): void {
   // Usually an unset variable; treating it as "no secret" would open the port by mistake.
   if (options.secret === '') throw invalid('the secret is empty');
   const hasSecret = options.secret !== undefined;

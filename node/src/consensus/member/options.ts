@@ -82,6 +82,8 @@ export interface ConsensusOptions<Result> {
    * that takes a name for them. Returns a function that ends the reports.
    */
   readonly reloads?: (onReloaded: (what: string) => void) => () => void;
+  /** Called once when the member ends, also after a fatal error. `close` waits for it. */
+  readonly onClose?: () => Promise<void>;
   readonly clock: Clock;
   /** Returns a uniformly distributed number in [0, 1). */
   readonly random: () => number;

@@ -1,9 +1,8 @@
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { ClusterState } from '../../cluster/state/state.ts';
+import type { MembershipPolicy, PolicyEvents } from '../../consensus/discovery/membership/membership-reconciler.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
-import type { MemberChange } from '../../consensus/raft/core.ts';
 import type { Close } from '../close-all.ts';
-import type { Situation } from './admissions.ts';
 import type { Founding, Identify, LocatedNode } from './founding.ts';
 
 /** How a node that does not know its cluster yet finds it: through Consul, or by a list of members that may change. */
@@ -62,21 +61,6 @@ export interface FoundCluster {
   readonly founding: Founding;
   /** Whether the node joins the cluster instead of founding it. */
   readonly joins: boolean;
-}
-
-export interface PolicyEvents {
-  /** Called when nodes may have appeared or disappeared. */
-  readonly onAddresses: () => void;
-  /** Called when the policy may decide differently than before. */
-  readonly onDecision: () => void;
-}
-
-export interface MembershipPolicy {
-  /** Returns the membership changes that the leader should make, in the order in which to try them. */
-  decide(situation: Situation): readonly MemberChange[];
-  /** Called about once a second with the nodes that answer but are not connected to this one. */
-  onLocated(nodes: readonly LocatedNode[]): void;
-  close(): void;
 }
 
 export interface Departure {

@@ -1,7 +1,7 @@
 import { deferred } from '../../lib/deferred.ts';
 import type { PeerIdentity } from '../../consensus/transport/transport.ts';
 import type { NodeContext } from '../node-context.ts';
-import { locateNodes } from './address-prober.ts';
+import { locateNodes } from '../../consensus/discovery/membership/address-prober.ts';
 import type { DiscoveryMethod, FoundCluster } from './discovery-method.ts';
 import { readFounding, writeFounding } from './founding-file.ts';
 import type { Founding, Identify, LocatedNode } from './founding.ts';

@@ -1,26 +1,9 @@
 import { z } from 'zod';
+import type { LocatedNode } from '../../consensus/discovery/membership/address-prober.ts';
 import { nodeIdPattern } from '../../lib/names.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
 
-/** What a node says about itself when another one asks at its address. */
-export interface NodeInfo {
-  readonly nodeId: string;
-  readonly incarnation: string;
-  /** New with each start of its process. */
-  readonly session: string;
-  /** The founded cluster that the node's log belongs to, or null. */
-  readonly clusterId: string | null;
-  /** A learner has no vote and founds no cluster. */
-  readonly isLearner: boolean;
-}
-
-/** A node that answered at this host:port. */
-export interface LocatedNode extends NodeInfo {
-  readonly address: string;
-}
-
-/** Asks which node is at host:port. Resolves with null if none answers. */
-export type Identify = (address: string) => Promise<NodeInfo | null>;
+export type { Identify, LocatedNode, NodeInfo } from '../../consensus/discovery/membership/address-prober.ts';
 
 export interface Founder {
   readonly id: string;

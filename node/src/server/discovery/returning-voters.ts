@@ -1,8 +1,8 @@
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import { systemClock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
-import { type Situation, wantedAdmissions } from './admissions.ts';
-import { MembershipReconciler } from './membership-reconciler.ts';
+import { type Situation, wantedAdmissions } from '../../consensus/discovery/membership/admissions.ts';
+import { MembershipReconciler } from '../../consensus/discovery/membership/membership-reconciler.ts';
 
 /**
  * Gives a vote back to each member that had one until its disk was given up by `tutti recover`, once it has returned

@@ -3,7 +3,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
-import type { Consensus, ConsensusEvent, MemberOptions } from '../../../../node/src/consensus/index.ts';
+import type {
+  Consensus,
+  ConsensusEvent,
+  DiscoveryMemberOptions,
+  MemberOptions,
+} from '../../../../node/src/consensus/index.ts';
 import { openMember } from '../../../../node/src/consensus/index.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { eventually } from './eventually.ts';
@@ -49,6 +54,20 @@ export async function open(
     ...{ id, nodes: list, transport, dataDirectory: dataOf(id), stateMachine: ledger, secret: 'between friends' },
     ...{ ...options, ...(at !== undefined && { join: at }) },
   });
+  return track(id, consensus, ledger);
+}
+
+/** Opens a member that finds the others through discovery. `a` is the founder. */
+export async function discover(
+  id: string,
+  options: Pick<DiscoveryMemberOptions<number>, 'address' | 'discovery' | 'log' | 'signal' | 'storage' | 'bind'>,
+): Promise<Node> {
+  const ledger = new Ledger();
+  const own = { id, dataDirectory: dataOf(id), stateMachine: ledger, secret: 'between friends', founder: 'a' };
+  return track(id, await openMember<number>({ ...own, ...options }), ledger);
+}
+
+function track(id: string, consensus: Consensus<number>, ledger: Ledger): Node {
   const events: ConsensusEvent[] = [];
   consensus.subscribe((event) => events.push(event));
   const node = { id, consensus, ledger, events };

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, it, vi } from 'vitest';
-import { Registrar } from '../../../../node/src/server/discovery/consul/registrar.ts';
+import { Registrar } from '../../../../node/src/consensus/discovery/consul/registrar.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
 import { availableOrSkip } from '../../../support/available.ts';
 import { ConsulAgent } from '../../../support/consul/agent.ts';
@@ -41,7 +41,7 @@ it(
       consul: { ...{ token: null, ca: null, cert: null, key: null, serverName: null, verify: true }, url: agent.url },
       node: {
         ...{ serviceName: name, cluster: 'c', nodeId: 'a "node"', incarnation: '0123456789', region: 'north' },
-        ...{ host: '10.0.0.1', port: 7000, apiAddress, apiScheme: 'https' },
+        ...{ host: '10.0.0.1', port: 7000, apiAddress, healthUrl: `https://${apiAddress}/health/cluster` },
       },
       ...{ clock, random: () => 0 },
       log: { ...silentLog, warn: (_fields, message) => void warned.push(message) },

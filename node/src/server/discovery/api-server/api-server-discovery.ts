@@ -1,6 +1,9 @@
 import type { HostsState } from '../../../cluster/state/state.ts';
+import { apiServerDiscovery } from '../../../consensus/discovery/api-server.ts';
+import { otherAddresses, survey } from '../../../consensus/discovery/membership/survey.ts';
+import { NodeList } from '../../../consensus/discovery/node-list.ts';
+import type { MembershipPolicy, PolicyEvents } from '../../../consensus/discovery/membership/membership-reconciler.ts';
 import type { Consensus } from '../../../consensus/member/consensus.ts';
-import { addressKey, DEFAULT_CLUSTER_PORT } from '../../../consensus/transport/addresses.ts';
 import { ApiServerClient } from '../../../integrations/api-server/client.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
@@ -8,27 +11,19 @@ import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import type { Close } from '../../close-all.ts';
 import type { NodeContext } from '../../node-context.ts';
-import { locateNodes } from '../address-prober.ts';
-import type { Situation } from '../admissions.ts';
+import type { Situation } from '../../../consensus/discovery/membership/admissions.ts';
 import { DepartedMember } from '../departed-member.ts';
-import type {
-  ClusterSearch,
-  Departure,
-  DiscoveredMember,
-  DiscoveryMethod,
-  FoundCluster,
-  MembershipPolicy,
-  PolicyEvents,
-} from '../discovery-method.ts';
+import type { ClusterSearch, Departure, DiscoveredMember, DiscoveryMethod, FoundCluster } from '../discovery-method.ts';
 import type { Founding, LocatedNode } from '../founding.ts';
 import { type HostAndPort, reachableAddress } from '../own-address.ts';
 import { unlessStopped } from '../unless-stopped.ts';
-import { HostList } from './host-list.ts';
 import { HostsController } from './hosts-controller.ts';
 import { changesByHosts } from './hosts-policy.ts';
 import { askToJoin, canAskToJoin } from './join-request.ts';
 
 const retryMs = 500;
+/** After this time without an answer, the list no longer shows that a host is gone. */
+const freshMs = 5_000;
 
 /** Where the api-server is, and where other machines reach this node's cluster port. */
 export interface ApiServerEndpoints {
@@ -57,7 +52,7 @@ export class ApiServerDiscovery implements DiscoveryMethod {
   readonly namesFounders = false;
   readonly #node: NodeContext;
   readonly #client: ApiServerClient;
-  readonly #hosts: HostList;
+  readonly #hosts: NodeList;
   readonly #self: LocatedNode;
   #onChange: () => void = () => undefined;
   #onDecision: () => void = () => undefined;
@@ -67,10 +62,9 @@ export class ApiServerDiscovery implements DiscoveryMethod {
     this.#node = node;
     this.#self = self;
     this.#client = new ApiServerClient(baseUrl, node.token);
-    this.#hosts = new HostList({
-      ...{ client: this.#client, clock: systemClock, random: Math.random, log: node.hooks.log },
-      onChange: () => this.#onChange(),
-    });
+    const { log } = node.hooks;
+    const discovery = apiServerDiscovery({ client: this.#client, clock: systemClock, random: Math.random, log });
+    this.#hosts = new NodeList({ discovery, clock: systemClock, log, onChange: () => this.#onChange() });
   }
 
   readonly addresses = (): readonly string[] => this.#hosts.current() ?? [];
@@ -98,7 +92,7 @@ export class ApiServerDiscovery implements DiscoveryMethod {
     this.#onDecision = on.onDecision;
     return {
       decide: (situation: Situation) =>
-        changesByHosts(situation, { hosts: this.#hosts.fresh(), restarting: this.#restarting() }),
+        changesByHosts(situation, { hosts: this.#hosts.fresh(freshMs), restarting: this.#restarting() }),
       onLocated: () => undefined,
       close: () => undefined,
     };
@@ -115,7 +109,7 @@ export class ApiServerDiscovery implements DiscoveryMethod {
       ...{ consensus, runtime, state, client: this.#client, clock: systemClock, log: this.#node.hooks.log },
       ownAddress: this.#self.address,
       session: this.#self.session,
-      hosts: () => this.#hosts.fresh(),
+      hosts: () => this.#hosts.fresh(freshMs),
       onRecorded: () => this.#onDecision(),
       // The process ends in an orderly way, with a code that its host answers by starting it again.
       restart: () => void process.kill(process.pid, 'SIGABRT'),
@@ -130,25 +124,18 @@ export class ApiServerDiscovery implements DiscoveryMethod {
   /** Resolves once this node may found a cluster, or knows one. A node with a new disk never founds a second cluster. */
   async #decide({ identify, onWaiting, signal }: ClusterSearch): Promise<Founding> {
     for (;;) {
-      const others = this.#others();
-      const located = others === null ? [] : await locateNodes(others, identify);
-      const member = located.find(({ clusterId }) => clusterId !== null);
-      if (member !== undefined) {
+      const hosts = this.#hosts.current();
+      const { member, silent } = await survey(this.#self, hosts ?? [], identify);
+      if (member !== null) {
         return { founders: [{ id: member.nodeId, address: member.address }], clusterId: member.clusterId };
       }
-      const silent = others?.filter((host) => !located.some(({ address }) => address === host)) ?? [];
-      if (others === null) onWaiting(this.#hosts.problem() ?? 'asking the api-server which hosts there are');
+      if (hosts === null) onWaiting(this.#hosts.problem() ?? 'asking the api-server which hosts there are');
       else if (!this.#node.settings.bootstrapHost) {
         onWaiting('no host belongs to a cluster yet; the one with BOOTSTRAP_HOST=true founds it');
       } else if (silent.length > 0) onWaiting(`waiting for ${silent.join(', ')}, which may know of a cluster`);
       else return { founders: [{ id: this.#self.nodeId, address: this.#self.address }], clusterId: null };
       await unlessStopped(pause(retryMs), signal);
     }
-  }
-
-  #others(): readonly string[] | null {
-    const own = keyOf(this.#self.address);
-    return this.#hosts.current()?.filter((host) => keyOf(host) !== own) ?? null;
   }
 
   /**
@@ -160,7 +147,8 @@ export class ApiServerDiscovery implements DiscoveryMethod {
     const options = { tls: security.tls, token };
     const hasEnded = (): boolean => ended.aborted;
     while (!hasEnded()) {
-      for (const host of this.#others()?.filter((address) => canAskToJoin(address, options)) ?? []) {
+      const others = otherAddresses(this.#self.address, this.#hosts.current() ?? []);
+      for (const host of others.filter((address) => canAskToJoin(address, options))) {
         const why = await askToJoin(host, this.#self, options).then(
           () => null,
           (thrown: unknown) => TuttiError.from(thrown).message,
@@ -175,9 +163,4 @@ export class ApiServerDiscovery implements DiscoveryMethod {
 
 function pause(ms: number): Promise<void> {
   return new Promise((resolve) => void systemClock.at(systemClock.nowMs() + ms, resolve));
-}
-
-function keyOf(address: string): string {
-  const parsed = parseAddress(address, DEFAULT_CLUSTER_PORT);
-  return typeof parsed === 'string' ? address : addressKey(parsed.host, parsed.port);
 }

@@ -1,7 +1,7 @@
 import type { HostsState } from '../../../cluster/state/state.ts';
 import type { MemberChange } from '../../../consensus/raft/core.ts';
 import type { PeerStatus } from '../../../consensus/transport/transport.ts';
-import { changeable, type Situation, wantedAdmissions } from '../admissions.ts';
+import { changeable, type Situation, wantedAdmissions } from '../../../consensus/discovery/membership/admissions.ts';
 
 /** A lost member whose host is gone for good is removed after this time, which is longer than a lost connection. */
 export const hostGoneAfterMs = 3_000;

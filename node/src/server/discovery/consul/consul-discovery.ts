@@ -1,3 +1,8 @@
+import { consulDiscovery } from '../../../consensus/discovery/consul/consul-discovery.ts';
+import { announcedRole } from '../../../consensus/discovery/discovered-cluster.ts';
+import type { Discovery, Registration } from '../../../consensus/discovery/discovery.ts';
+import { NodeList } from '../../../consensus/discovery/node-list.ts';
+import type { MembershipPolicy, PolicyEvents } from '../../../consensus/discovery/membership/membership-reconciler.ts';
 import type { Consensus } from '../../../consensus/member/consensus.ts';
 import type { ConsulAddress } from '../../../integrations/consul/http.ts';
 import { systemClock } from '../../../lib/clock.ts';
@@ -6,15 +11,8 @@ import type { Settings } from '../../../settings/schema.ts';
 import { consulAddress } from '../../clients/consul-address.ts';
 import { apiScheme } from '../../api/https.ts';
 import type { NodeContext } from '../../node-context.ts';
-import { wantedAdmissions } from '../admissions.ts';
-import type {
-  ClusterSearch,
-  Departure,
-  DiscoveryMethod,
-  FoundCluster,
-  MembershipPolicy,
-  PolicyEvents,
-} from '../discovery-method.ts';
+import { wantedAdmissions } from '../../../consensus/discovery/membership/admissions.ts';
+import type { ClusterSearch, Departure, DiscoveryMethod, FoundCluster } from '../discovery-method.ts';
 import type { Founding, LocatedNode } from '../founding.ts';
 import { type HostAndPort, reachableAddress } from '../own-address.ts';
 import { unlessStopped } from '../unless-stopped.ts';
@@ -22,17 +20,13 @@ import { FoundersElection } from './founders-election.ts';
 import { FoundingRecord } from './founding-record.ts';
 import { LeaveOnStop } from './leave.ts';
 import { claimName, releaseName } from './name-claim.ts';
-import { Registrar } from './registrar.ts';
-import { type ConsulNames, consulNames } from './registration.ts';
-import { watchAddresses, type WatchedAddresses } from './watch-addresses.ts';
+import { type ConsulNames, consulNames } from './names.ts';
 
 const claimAgainAfterMs = 1_000;
 /** A leader usually admits a node sooner. After this time, a warning tells the operator what to do. */
 const admissionTakesMs = 30_000;
 /** A stopping node waits no longer than this for Consul. */
 const releaseTimeoutMs = 2_000;
-/** A leader starts its work without its tag if Consul has not accepted the tag by then. */
-const tagTimeoutMs = 2_000;
 
 /** Consul, and where other machines reach this node's cluster port. */
 export interface ConsulEndpoints {
@@ -66,10 +60,12 @@ export class ConsulDiscovery implements DiscoveryMethod {
   readonly isRegistered = true;
   readonly #options: ConsulDiscoveryOptions;
   readonly #names: ConsulNames;
-  readonly #registrar: Registrar;
+  readonly #discovery: Discovery;
   readonly #expectedNodes: number;
   #founderCount: number;
-  #addresses: WatchedAddresses | null = null;
+  #addresses: NodeList | null = null;
+  /** Null while this node is not registered. */
+  #role: Registration['role'] | null = null;
   #onAddresses: () => void = () => undefined;
   #hasName = false;
 
@@ -82,35 +78,25 @@ export class ConsulDiscovery implements DiscoveryMethod {
     this.#expectedNodes = settings.expectNodes ?? (settings.minPeers ?? 0) + 1;
     this.#founderCount = this.#expectedNodes;
     const { serviceName, cluster } = this.#names;
-    const { nodeId, incarnation } = self;
-    this.#registrar = new Registrar({
-      ...{ consul, log: hooks.log, clock: systemClock, random: Math.random },
-      node: {
-        nodeId,
-        incarnation,
-        ...options.address,
-        region: settings.region,
-        apiAddress,
-        apiScheme: apiScheme(settings),
-        serviceName,
-        cluster,
-      },
-    });
+    const healthUrl = `${apiScheme(settings)}://${apiAddress}/health/cluster`;
+    const dns = settings.consulDns;
+    this.#discovery = consulDiscovery({ consul, dns, serviceName, cluster, healthUrl, log: hooks.log });
   }
 
   readonly addresses = (): readonly string[] => this.#addresses?.current() ?? [];
 
   readonly founderCount = (): number => this.#founderCount;
 
-  readonly announced = (): Promise<void> => this.#registrar.known(tagTimeoutMs);
+  readonly announced = (): Promise<void> => this.#register();
 
   async findCluster(search: ClusterSearch): Promise<FoundCluster> {
-    const { node, consul } = this.#options;
+    const { node } = this.#options;
     const { known, self } = search;
     await this.#claimName(search);
-    this.#registrar.set('forming');
-    this.#addresses = watchAddresses({
-      ...{ settings: node.settings, consul, names: this.#names, log: node.hooks.log },
+    this.#role = 'forming';
+    void this.#register();
+    this.#addresses = new NodeList({
+      ...{ discovery: this.#discovery, clock: systemClock, log: node.hooks.log },
       onChange: () => this.#onAddresses(),
     });
     const founding = known ?? (await this.#electFounders(search));
@@ -128,8 +114,10 @@ export class ConsulDiscovery implements DiscoveryMethod {
     const key = this.#names.foundingKey;
     const record = new FoundingRecord({ consensus, consul, key, founding, log: node.hooks.log });
     const tagRole = (): void => {
-      const { membership, role } = consensus.status();
-      this.#registrar.set(membership === null ? 'forming' : role === 'leader' ? 'leader' : 'follower');
+      const role = announcedRole(consensus);
+      if (this.#role === null || role === this.#role) return;
+      this.#role = role;
+      void this.#register();
     };
     const unsubscribe = consensus.subscribe(({ kind }) => {
       tagRole();
@@ -155,7 +143,8 @@ export class ConsulDiscovery implements DiscoveryMethod {
   /** Removes this node from Consul. Never rejects. */
   async close(): Promise<void> {
     this.#addresses?.close();
-    await this.#registrar.close();
+    this.#role = null;
+    await this.#discovery.unregister(this.#options.self.nodeId);
     if (!this.#hasName) return;
     this.#hasName = false;
     const { consul, node, self } = this.#options;
@@ -163,6 +152,18 @@ export class ConsulDiscovery implements DiscoveryMethod {
     await releaseName({ consul, key, self }, releaseTimeoutMs).catch((thrown: unknown) => {
       // The next process with this name finds that nobody answers for the claim and takes it over.
       node.hooks.log.debug({ key, why: TuttiError.from(thrown).message }, 'could not release the name of this node');
+    });
+  }
+
+  /** Resolves once Consul has the current role, or after a short time. Never rejects. */
+  async #register(): Promise<void> {
+    if (this.#role === null) return;
+    const { node, self, apiAddress } = this.#options;
+    const { nodeId, incarnation, address } = self;
+    const registration = { nodeId, incarnation, address, apiAddress, role: this.#role, region: node.settings.region };
+    await this.#discovery.register(registration).catch((thrown: unknown) => {
+      // The discovery keeps trying, and warns if Consul refuses.
+      node.hooks.log.debug({ why: TuttiError.from(thrown).message }, 'not registered with Consul yet');
     });
   }
 

@@ -3,7 +3,13 @@ import type { MemberChange } from '../../../consensus/raft/core.ts';
 import { mayBeVoter } from '../../../consensus/raft/state/membership.ts';
 import { majority } from '../../../consensus/raft/state/quorum.ts';
 import type { Membership } from '../../../consensus/raft/types.ts';
-import { certainAfterMs, changeable, isVoteDue, type Situation, wantedAdmissions } from '../admissions.ts';
+import {
+  certainAfterMs,
+  changeable,
+  isVoteDue,
+  type Situation,
+  wantedAdmissions,
+} from '../../../consensus/discovery/membership/admissions.ts';
 
 /**
  * While the list names a new voter whose machine may still be starting, the others keep their votes, but only for this

@@ -1,16 +1,10 @@
+import type { MembershipPolicy, PolicyEvents } from '../../../consensus/discovery/membership/membership-reconciler.ts';
 import type { Consensus } from '../../../consensus/member/consensus.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import type { NodeContext } from '../../node-context.ts';
-import { locateNodes } from '../address-prober.ts';
+import { locateNodes } from '../../../consensus/discovery/membership/address-prober.ts';
 import { DepartedMember } from '../departed-member.ts';
-import type {
-  ClusterSearch,
-  Departure,
-  DiscoveryMethod,
-  FoundCluster,
-  MembershipPolicy,
-  PolicyEvents,
-} from '../discovery-method.ts';
+import type { ClusterSearch, Departure, DiscoveryMethod, FoundCluster } from '../discovery-method.ts';
 import type { Founder, Founding } from '../founding.ts';
 import { unlessStopped } from '../unless-stopped.ts';
 import { type JoinDecision, decideJoin } from './join-decision.ts';

@@ -2,7 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { LocatedNode } from '../../../../../node/src/server/discovery/founding.ts';
 import type { ListedMember } from '../../../../../node/src/server/discovery/list/member-list.ts';
-import { certainAfterMs, type Situation, voteDueAfterMs } from '../../../../../node/src/server/discovery/admissions.ts';
+import {
+  certainAfterMs,
+  type Situation,
+  voteDueAfterMs,
+} from '../../../../../node/src/consensus/discovery/membership/admissions.ts';
 import {
   comingAfterMs,
   comingVoters,

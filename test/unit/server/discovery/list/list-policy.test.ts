@@ -7,7 +7,7 @@ import { ListPolicy, type ListPolicyOptions } from '../../../../../node/src/serv
 import {
   MembershipReconciler,
   type MembershipReconcilerOptions,
-} from '../../../../../node/src/server/discovery/membership-reconciler.ts';
+} from '../../../../../node/src/consensus/discovery/membership/membership-reconciler.ts';
 import { nextMembership } from '../../../../../node/src/consensus/raft/membership/next-membership.ts';
 import type { MemberChange } from '../../../../../node/src/consensus/raft/core.ts';
 import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { registrationOf } from '../../../../../node/src/server/discovery/consul/registration.ts';
-import { Registrar } from '../../../../../node/src/server/discovery/consul/registrar.ts';
+import { registrationOf } from '../../../../../node/src/consensus/discovery/consul/registration.ts';
+import { Registrar } from '../../../../../node/src/consensus/discovery/consul/registrar.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { type ReceivedRequest, FakeConsul } from '../../../integrations/consul/fake-consul.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
@@ -10,7 +10,7 @@ const register = '/v1/agent/service/register';
 const own = 'svc-c-a-01234567';
 const node = {
   ...{ serviceName: 'svc', cluster: 'c', nodeId: 'a', incarnation: '0123456789', region: 'north' },
-  ...{ host: '10.0.0.1', port: 7000, apiAddress: '10.0.0.1:8080', apiScheme: 'http' as const },
+  ...{ host: '10.0.0.1', port: 7000, apiAddress: '10.0.0.1:8080', healthUrl: 'http://10.0.0.1:8080/health/cluster' },
 };
 
 /** Returns the answer of Consul's agent for a service. */
@@ -61,7 +61,7 @@ describe('the registration of a node with Consul', () => {
 
   it('has a health check that speaks the protocol of the API', () => {
     expect(registrationOf(node, 'leader').check).toMatchObject({ http: 'http://10.0.0.1:8080/health/cluster' });
-    const secure = registrationOf({ ...node, apiScheme: 'https' }, 'leader').check;
+    const secure = registrationOf({ ...node, healthUrl: 'https://10.0.0.1:8080/health/cluster' }, 'leader').check;
     expect(secure).toMatchObject({ http: 'https://10.0.0.1:8080/health/cluster', tlsskipverify: true });
   });
 
@@ -82,7 +82,13 @@ describe('the registration of a node with Consul', () => {
     await question(1);
     const known = registrar.known(2_000);
     clock.advance(2_000);
-    await known;
+    expect(await known).toBe(false);
+  });
+
+  it('has Consul connect to the port of a member without a health URL', () => {
+    const { check } = registrationOf({ ...node, healthUrl: null }, 'leader');
+    expect(check).toMatchObject({ tcp: '10.0.0.1:7000' });
+    expect(check).not.toHaveProperty('http');
   });
 
   it.each([

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { RefusalLogThrottle } from '../../../../node/src/server/discovery/refusal-log-throttle.ts';
+import { RefusalLogThrottle } from '../../../../../node/src/consensus/discovery/membership/refusal-log-throttle.ts';
 
 const promotion = '"d" becomes a voter';
 const behind = { code: 'NOT_CAUGHT_UP', message: 'd lacks the log' } as const;

@@ -1,4 +1,4 @@
-import type { ErrorCode } from '../../lib/errors.ts';
+import type { ErrorCode } from '../../../lib/errors.ts';
 
 /** These refusals are normal unless they persist, because the change is soon tried again. */
 const transientCodes: readonly ErrorCode[] = [

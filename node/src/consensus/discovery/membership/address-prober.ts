@@ -1,8 +1,27 @@
-import type { Clock } from '../../lib/clock.ts';
-import type { Identify, LocatedNode } from './founding.ts';
+import type { Clock } from '../../../lib/clock.ts';
 
 /** Nodes that did not answer do not announce when they are ready, so they are asked again this often. */
 const probeEveryMs = 1_000;
+
+/** What a node says about itself when another one asks at its address. */
+export interface NodeInfo {
+  readonly nodeId: string;
+  readonly incarnation: string;
+  /** New with each start of its process. */
+  readonly session: string;
+  /** The founded cluster that the node's log belongs to, or null. */
+  readonly clusterId: string | null;
+  /** A learner has no vote and founds no cluster. */
+  readonly isLearner: boolean;
+}
+
+/** A node that answered at this host:port. */
+export interface LocatedNode extends NodeInfo {
+  readonly address: string;
+}
+
+/** Asks which node is at host:port. Resolves with null if none answers. */
+export type Identify = (address: string) => Promise<NodeInfo | null>;
 
 export interface AddressProberOptions {
   readonly addresses: () => readonly string[];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { ConsensusStatus } from '../../../../node/src/consensus/member/consensus.ts';
-import type { LocatedNode } from '../../../../node/src/server/discovery/founding.ts';
+import type { ConsensusStatus } from '../../../../../node/src/consensus/member/consensus.ts';
+import type { LocatedNode } from '../../../../../node/src/server/discovery/founding.ts';
 import {
   Admissions,
   learnerGoneAfterMs,
@@ -8,15 +8,15 @@ import {
   certainAfterMs,
   type Situation,
   voteDueAfterMs,
-} from '../../../../node/src/server/discovery/admissions.ts';
-import { TuttiError, type ErrorCode } from '../../../../node/src/lib/errors.ts';
-import { silentLog } from '../../../../node/src/lib/log.ts';
-import { nextMembership } from '../../../../node/src/consensus/raft/membership/next-membership.ts';
-import type { MemberChange } from '../../../../node/src/consensus/raft/core.ts';
-import { initialMembership } from '../../../../node/src/consensus/raft/state/membership.ts';
-import type { Membership } from '../../../../node/src/consensus/raft/types.ts';
-import type { PeerStatus } from '../../../../node/src/consensus/transport/transport.ts';
-import { ManualTime } from '../../consensus/member/manual-time.ts';
+} from '../../../../../node/src/consensus/discovery/membership/admissions.ts';
+import { TuttiError, type ErrorCode } from '../../../../../node/src/lib/errors.ts';
+import { silentLog } from '../../../../../node/src/lib/log.ts';
+import { nextMembership } from '../../../../../node/src/consensus/raft/membership/next-membership.ts';
+import type { MemberChange } from '../../../../../node/src/consensus/raft/core.ts';
+import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
+import type { Membership } from '../../../../../node/src/consensus/raft/types.ts';
+import type { PeerStatus } from '../../../../../node/src/consensus/transport/transport.ts';
+import { ManualTime } from '../../member/manual-time.ts';
 
 const founded = (more: Partial<Membership> = {}): Membership => ({
   ...initialMembership({

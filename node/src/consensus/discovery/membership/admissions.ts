@@ -1,12 +1,12 @@
-import type { Consensus, ConsensusStatus } from '../../consensus/member/consensus.ts';
-import type { LocatedNode } from './founding.ts';
-import type { Clock } from '../../lib/clock.ts';
-import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
-import type { Log } from '../../lib/log.ts';
-import type { MemberChange } from '../../consensus/raft/core.ts';
-import { boundIncarnation, memberIds } from '../../consensus/raft/state/membership.ts';
-import type { Membership } from '../../consensus/raft/types.ts';
-import type { PeerIdentity, PeerStatus } from '../../consensus/transport/transport.ts';
+import type { Consensus, ConsensusStatus } from '../../member/consensus.ts';
+import type { Clock } from '../../../lib/clock.ts';
+import { type ErrorCode, TuttiError } from '../../../lib/errors.ts';
+import type { Log } from '../../../lib/log.ts';
+import type { MemberChange } from '../../raft/core.ts';
+import { boundIncarnation, memberIds } from '../../raft/state/membership.ts';
+import type { Membership } from '../../raft/types.ts';
+import type { PeerIdentity, PeerStatus } from '../../transport/transport.ts';
+import type { LocatedNode } from './address-prober.ts';
 import { PresenceTimer } from './presence-timer.ts';
 import { RefusalLogThrottle } from './refusal-log-throttle.ts';
 

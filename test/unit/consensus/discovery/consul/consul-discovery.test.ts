@@ -1,9 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { consulDiscovery } from '../../../../../node/src/consensus/discovery/consul/consul-discovery.ts';
+import { NodeList } from '../../../../../node/src/consensus/discovery/node-list.ts';
+import { systemClock } from '../../../../../node/src/lib/clock.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
-import {
-  watchAddresses,
-  type WatchedAddresses,
-} from '../../../../../node/src/server/discovery/consul/watch-addresses.ts';
 import { FakeConsul } from '../../../integrations/consul/fake-consul.ts';
 import { dnsAnswer, FakeDns, recordsOf } from '../../../integrations/consul/fake-dns.ts';
 
@@ -16,7 +15,7 @@ const entry = (address: unknown, port = 7000): object => ({
 describe('the addresses of the other nodes', () => {
   let consul: FakeConsul;
   let dns: FakeDns;
-  let watched: WatchedAddresses | null = null;
+  let watched: NodeList | null = null;
   let warned: string[];
   let answers: number;
 
@@ -31,17 +30,22 @@ describe('the addresses of the other nodes', () => {
 
   /** Resolves with the addresses after this number of answers. */
   const watch = async (consulDns: FakeDns['address'] | null, count: number): Promise<readonly string[]> => {
-    watched = watchAddresses({
-      ...{ settings: { consulDns }, consul: consul.address, names: { serviceName: 'svc', tag: 'cluster-c' } },
-      onChange: () => (answers += 1),
-      log: { ...silentLog, warn: (_fields, message) => void warned.push(message) },
+    const log = { ...silentLog, warn: (_fields: object, message: string) => void warned.push(message) };
+    const discovery = consulDiscovery({
+      ...{ dns: consulDns, consul: consul.address, serviceName: 'svc', cluster: 'c', healthUrl: null, log },
       lookup: (host, _options, callback) =>
         host === 'known'
           ? callback(null, '10.0.0.3', 4)
           : callback(Object.assign(new Error(), { code: 'ENOTFOUND' }), '', 4),
     });
+    const counting: typeof discovery.watch = (onNodes, onFailure) =>
+      discovery.watch((addresses) => {
+        answers += 1;
+        onNodes(addresses);
+      }, onFailure);
+    watched = new NodeList({ discovery: { watch: counting }, onChange: () => undefined, clock: systemClock, log });
     await vi.waitFor(() => expect(answers).toBeGreaterThanOrEqual(count), patience);
-    return watched.current();
+    return watched.current()!;
   };
 
   it('do not suffer from bad entries beside them, each of which is logged once', async () => {

@@ -9,7 +9,8 @@ import { type Backoff, backoffMs, sharedServiceBackoff } from '../../../lib/back
 import type { Clock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
-import { healthCheckUrl, type Registrant, registrationOf, type RoleTag, serviceId } from './registration.ts';
+import { formatAddress } from '../../transport/addresses.ts';
+import { type Registrant, registrationOf, type RoleTag, serviceId } from './registration.ts';
 
 /**
  * If the agent has lost its data, or removed this node while it was frozen, the node is registered again within this
@@ -60,15 +61,15 @@ export class Registrar {
     this.#begin();
   }
 
-  /** Resolves once the agent knows the node's current role, or after `withinMs`. */
-  known(withinMs: number): Promise<void> {
-    if (this.#isKnown() || this.#isClosed) return Promise.resolve();
+  /** Resolves with true once the agent knows the node's current role, or with false after `withinMs`. */
+  known(withinMs: number): Promise<boolean> {
+    if (this.#isKnown() || this.#isClosed) return Promise.resolve(this.#isKnown());
     const { clock } = this.#options;
     return new Promise((resolve) => {
       const end = (): void => {
         cancel();
         this.#waiting.delete(end);
-        resolve();
+        resolve(this.#isKnown());
       };
       const cancel = clock.at(clock.nowMs() + withinMs, end);
       this.#waiting.add(end);
@@ -163,7 +164,7 @@ export class Registrar {
       log.warn(
         { id: this.#id },
         `Consul's health check of this node is failing, so other nodes cannot find it: ${failure}. Consul's agent must be able to reach ` +
-          `${healthCheckUrl(node)} (CLUSTER_HEALTH_ADDR)`,
+          (node.healthUrl === null ? formatAddress(node.host, node.port) : `${node.healthUrl} (CLUSTER_HEALTH_ADDR)`),
       );
     }
     this.#isCheckFailing = failure !== null;

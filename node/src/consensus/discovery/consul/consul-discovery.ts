@@ -1,0 +1,151 @@
+import { isIP, type LookupFunction } from 'node:net';
+import { type DnsServer, instancesByDns } from '../../../integrations/consul/dns.ts';
+import { type ConsulAddress, shown } from '../../../integrations/consul/http.ts';
+import { healthyInstances, type Instance } from '../../../integrations/consul/services.ts';
+import { watchConsul } from '../../../integrations/consul/watch.ts';
+import { sharedServiceBackoff } from '../../../lib/backoff.ts';
+import { systemClock } from '../../../lib/clock.ts';
+import { TuttiError } from '../../../lib/errors.ts';
+import type { Log } from '../../../lib/log.ts';
+import { parseAddress } from '../../../lib/net/parse-address.ts';
+import { sharedLookup } from '../../../lib/net/shared-lookup.ts';
+import { startPolling } from '../../../lib/polling.ts';
+import type { NodeId } from '../../raft/types.ts';
+import { DEFAULT_CLUSTER_PORT, formatAddress } from '../../transport/addresses.ts';
+import type { Discovery, Registration } from '../discovery.ts';
+import { Registrar } from './registrar.ts';
+import { clusterTag } from './registration.ts';
+
+/** DNS does not announce changes. */
+const dnsIntervalMs = 1_000;
+/** Consul answers within milliseconds if it need not wait for a change. */
+const httpTimeoutMs = 5_000;
+/** Short, because the leader of tutti's nodes waits for its tag before it starts its work. */
+const registerTimeoutMs = 2_000;
+
+export interface ConsulSource {
+  readonly consul: ConsulAddress;
+  /** Consul's DNS server, if the nodes are to be looked up there. */
+  readonly dns: DnsServer | null;
+  readonly serviceName: string;
+  readonly cluster: string;
+  /** The URL that Consul checks. Null: it connects to the cluster's port. */
+  readonly healthUrl: string | null;
+  readonly log: Log;
+  /** How the system resolves host names. */
+  readonly lookup?: LookupFunction;
+}
+
+/**
+ * Registers nodes with Consul, and lists the healthy instances of their service. A node stays registered even if Consul
+ * loses its data. An instance that cannot be reached because of its address is logged once. Fails with CONSUL_FAILED.
+ */
+export function consulDiscovery(source: ConsulSource): Discovery {
+  const { consul, dns, serviceName, cluster, log, lookup = sharedLookup } = source;
+  const timing = { clock: systemClock, random: Math.random };
+  const service = { name: serviceName, tag: clusterTag(cluster) };
+  const registrars = new Map<NodeId, Registrar>();
+  const readInstances = instanceReader(source, service);
+  const isUsable = addressReporter(log, lookup);
+  const addressesOf = (instances: readonly Instance[]): readonly string[] =>
+    [...new Set(instances.filter(isUsable).map(({ host, port }) => formatAddress(host, port)))].sort();
+  return {
+    async register(node) {
+      const registrar = registrars.get(node.nodeId) ?? createRegistrar(source, node);
+      registrars.set(node.nodeId, registrar);
+      registrar.set(node.role);
+      if (await registrar.known(registerTimeoutMs)) return;
+      const why = `the registration was not confirmed within ${registerTimeoutMs / 1000} s`;
+      throw new TuttiError('CONSUL_FAILED', `Consul at ${shown(consul.url)}: ${why}`);
+    },
+    async unregister(nodeId) {
+      const registrar = registrars.get(nodeId);
+      registrars.delete(nodeId);
+      await registrar?.close();
+    },
+    getNodes: async () => addressesOf(await readInstances(new AbortController().signal)),
+    watch(onNodes, onFailure) {
+      const onValue = (instances: readonly Instance[]): void => onNodes(addressesOf(instances));
+      if (dns === null) {
+        return watchConsul<readonly Instance[]>({
+          ask: (asked) => healthyInstances(consul, service, asked),
+          ...{ fromIndex: 0, onValue, onFailure, ...timing },
+        });
+      }
+      return startPolling({
+        request: readInstances,
+        onAnswer: (instances) => {
+          onValue(instances);
+          return dnsIntervalMs;
+        },
+        ...{ onFailure, backoff: sharedServiceBackoff, ...timing },
+      });
+    },
+  };
+}
+
+function createRegistrar(
+  { consul, serviceName, cluster, healthUrl, log }: ConsulSource,
+  node: Registration,
+): Registrar {
+  const { nodeId, incarnation, region, apiAddress } = node;
+  const address = parseAddress(node.address, DEFAULT_CLUSTER_PORT);
+  if (typeof address === 'string') throw new TuttiError('SETTINGS_INVALID', `address: ${address}`);
+  return new Registrar({
+    node: { nodeId, incarnation, region, apiAddress, serviceName, cluster, healthUrl, ...address },
+    ...{ consul, log, clock: systemClock, random: Math.random },
+  });
+}
+
+/**
+ * Returns a function that asks the DNS server, if there is one. If that does not answer, the function logs it once and
+ * asks the HTTP API, which every node needs anyway in order to register.
+ */
+function instanceReader(
+  { consul, dns, log }: ConsulSource,
+  service: { readonly name: string; readonly tag: string },
+): (signal: AbortSignal) => Promise<readonly Instance[]> {
+  let logged = '';
+  return async (signal) => {
+    if (dns !== null) {
+      try {
+        const instances = await instancesByDns(dns, service, signal);
+        logged = '';
+        return instances;
+      } catch (thrown) {
+        const { code, message } = TuttiError.from(thrown);
+        if (!signal.aborted && message !== logged) log.warn({ code }, `${message}; asking Consul's HTTP API instead`);
+        logged = message;
+      }
+    }
+    const blocking = { index: 0, wait: '0s' };
+    return (await healthyInstances(consul, service, { blocking, timeoutMs: httpTimeoutMs, signal })).value;
+  };
+}
+
+/**
+ * Returns a function that says whether an instance has a valid address. If it has none, or a host name that the system
+ * does not know, the function logs that once.
+ */
+function addressReporter(log: Log, lookup: LookupFunction): (instance: Instance) => boolean {
+  const seen = new Set<string>();
+  return ({ host, port }) => {
+    const address = formatAddress(host, port);
+    const parsed = parseAddress(address, port);
+    if (seen.has(address)) return typeof parsed !== 'string';
+    seen.add(address);
+    const warn = (why: string): void =>
+      log.warn(
+        { address },
+        `Consul lists a node of this cluster at "${address}", but ${why}. Set CLUSTER_SELF_ADDR on that node to an address ` +
+          'that the other nodes can reach, or deregister it if it is not a node',
+      );
+    if (typeof parsed === 'string') warn(`that is not an address: ${parsed}`);
+    else if (isIP(host) === 0) {
+      lookup(host, {}, (error) => {
+        if (error?.code === 'ENOTFOUND') warn('this machine does not know that host name');
+      });
+    }
+    return typeof parsed !== 'string';
+  };
+}

@@ -1,0 +1,85 @@
+import type { Consensus } from '../../member/consensus.ts';
+import type { Clock } from '../../../lib/clock.ts';
+import type { Log } from '../../../lib/log.ts';
+import type { MemberChange } from '../../raft/core.ts';
+import { AddressProber, type Identify, type LocatedNode } from './address-prober.ts';
+import { Admissions, type Situation } from './admissions.ts';
+
+export interface PolicyEvents {
+  /** Called when nodes may have appeared or disappeared. */
+  readonly onAddresses: () => void;
+  /** Called when the policy may decide differently than before. */
+  readonly onDecision: () => void;
+}
+
+export interface MembershipPolicy {
+  /** Returns the membership changes that the leader should make, in the order in which to try them. */
+  decide(situation: Situation): readonly MemberChange[];
+  /** Called about once a second with the nodes that answer but are not connected to this one. */
+  onLocated(nodes: readonly LocatedNode[]): void;
+  close(): void;
+}
+
+export interface MembershipReconcilerOptions {
+  readonly consensus: Pick<Consensus<unknown>, 'status' | 'peers' | 'subscribe' | 'changeMembers' | 'movePeer'>;
+  readonly addresses: () => readonly string[];
+  /** host:port where other nodes reach this one. */
+  readonly ownAddress: string;
+  readonly isLearner: boolean;
+  readonly identify: Identify;
+  readonly createPolicy: (on: PolicyEvents) => MembershipPolicy;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/**
+ * Finds the new addresses of members that have moved and, while this node leads, changes the membership as the policy
+ * decides.
+ */
+export class MembershipReconciler {
+  readonly #options: MembershipReconcilerOptions;
+  readonly #policy: MembershipPolicy;
+  readonly #admissions: Admissions;
+  readonly #prober: AddressProber;
+  readonly #unsubscribe: () => void;
+
+  constructor(options: MembershipReconcilerOptions) {
+    this.#options = options;
+    const { addresses, clock, consensus, createPolicy, identify, isLearner, log } = options;
+    this.#policy = createPolicy({
+      onAddresses: () => this.#prober.probe(),
+      onDecision: () => this.#admissions.act(),
+    });
+    this.#admissions = new Admissions({
+      ...{ consensus, isLearner, clock, log },
+      decide: (situation) => this.#policy.decide(situation),
+    });
+    this.#prober = new AddressProber({
+      ...{ addresses, clock, identify },
+      explained: () => this.#explained(),
+      onLocated: (nodes) => this.#located(nodes),
+    });
+    this.#unsubscribe = consensus.subscribe(({ kind }) => {
+      if (kind === 'peerUp' || kind === 'leadershipGained' || kind === 'raft') this.#admissions.act();
+      if (kind === 'peerDown') this.#prober.probe();
+    });
+  }
+
+  close(): void {
+    this.#unsubscribe();
+    this.#policy.close();
+    this.#prober.close();
+  }
+
+  #explained(): ReadonlySet<string> {
+    const { consensus, ownAddress } = this.#options;
+    const connected = consensus.peers().filter(({ state }) => state === 'connected');
+    return new Set([ownAddress, ...connected.map(({ address }) => address)]);
+  }
+
+  #located(nodes: readonly LocatedNode[]): void {
+    for (const { nodeId, address } of nodes) this.#options.consensus.movePeer(nodeId, address);
+    this.#policy.onLocated(nodes);
+    this.#admissions.found(nodes);
+  }
+}

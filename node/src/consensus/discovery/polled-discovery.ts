@@ -1,0 +1,33 @@
+import type { Backoff } from '../../lib/backoff.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { startPolling } from '../../lib/polling.ts';
+import type { Discovery } from './discovery.ts';
+
+const backoff: Backoff = { firstMs: 500, maxMs: 5_000 };
+
+export interface PollTiming {
+  readonly clock: Clock;
+  /** Returns a number in [0, 1). */
+  readonly random: () => number;
+}
+
+/** Returns the discovery for a list that another system keeps, and that announces no changes. Nodes do not register. */
+export function polledDiscovery(
+  read: (signal?: AbortSignal) => Promise<readonly string[]>,
+  { intervalMs, clock, random }: PollTiming & { readonly intervalMs: number },
+): Discovery {
+  return {
+    register: () => Promise.resolve(),
+    unregister: () => Promise.resolve(),
+    getNodes: () => read(),
+    watch: (onNodes, onFailure) =>
+      startPolling({
+        request: read,
+        onAnswer: (addresses) => {
+          onNodes(addresses);
+          return intervalMs;
+        },
+        ...{ onFailure, backoff, clock, random },
+      }),
+  };
+}
