@@ -6,9 +6,9 @@ import { Argument, type Command, type Option } from 'commander';
  */
 const scripts = {
   bash: `_tutti() {
-  local answer line current=\${COMP_WORDS[COMP_CWORD]}
-  [[ $current == = ]] && current=
-  answer=$("\${1/#\\~/$HOME}" complete --current="$current" -- "\${COMP_WORDS[@]:1:COMP_CWORD-1}" 2>/dev/null)
+  local answer line current=\${COMP_WORDS[COMP_CWORD]} words=("\${COMP_WORDS[@]:1:COMP_CWORD-1}")
+  if [[ $current == = ]]; then current= words+=(=); fi
+  answer=$("\${1/#\\~/$HOME}" complete --current="$current" -- "\${words[@]}" 2>/dev/null)
   COMPREPLY=()
   if [[ $answer == files ]]; then
     compopt -o default 2>/dev/null
@@ -77,22 +77,22 @@ interface Candidate {
 }
 
 /** Returns what can follow the words and starts with `current`, or 'files' if the shell should offer file names. */
-export function complete(program: Command, words: readonly string[], current: string): readonly Candidate[] | 'files' {
+function complete(program: Command, words: readonly string[], current: string): readonly Candidate[] | 'files' {
   const found = candidatesAfter(program, words, current);
   return found === 'files' ? found : found.filter(({ word }) => word.startsWith(current));
 }
 
-function candidatesAfter(program: Command, given: readonly string[], current: string): readonly Candidate[] | 'files' {
-  // Bash splits --out=file into three words.
-  const words = given.filter((word) => word !== '=');
+function candidatesAfter(program: Command, words: readonly string[], current: string): readonly Candidate[] | 'files' {
   const help = program.createHelp();
   let command = program;
   for (const word of words) command = command.commands.find((each) => each.name() === word) ?? command;
   const options = help.visibleOptions(command);
 
   const joined = /^(--[^=]+)=/.exec(current);
-  const option = options.find(({ long }) => long === (joined?.[1] ?? words.at(-1)));
-  if (option !== undefined && (option.required || joined !== null)) {
+  // Bash splits --out=file into three words.
+  const assigned = joined?.[1] ?? (words.at(-1) === '=' ? words.at(-2)?.split('=')[0] : undefined);
+  const option = options.find(({ long }) => long === (assigned ?? words.at(-1)));
+  if (option !== undefined && (option.required || assigned !== undefined)) {
     return takesFile(option) ? 'files' : plain(valuesOf(option).map((value) => `${joined?.[0] ?? ''}${value}`));
   }
 
