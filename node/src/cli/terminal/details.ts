@@ -48,7 +48,7 @@ export function details(progress: RunProgress, live: LiveRun | null, { width, he
 /** Keeps the heading and the first rows, and says how many are left out. */
 function shortened(rows: readonly Row[], room: number): readonly Row[] {
   if (rows.length <= room) return rows;
-  if (room < 4) return [];
+  if (room < 3) return [];
   return [...rows.slice(0, room - 1), [span(`  and ${formatCount(rows.length - room + 1)} more`, 'dim')]];
 }
 
@@ -98,34 +98,33 @@ function errors({ recent, failedRequests }: RunProgress, live: LiveRun | null): 
 
 const maxRegionWidth = 16;
 
-function nodes(progress: RunProgress, live: LiveRun | null, width: number): Section {
-  const all = live?.report.nodes ?? [];
-  const sharing = progress.nodes.filter(({ inStripes }) => inStripes).map(({ node }) => node);
-  // A node that has come back has a second entry.
-  const isBack = (name: string): boolean => all.some(({ node, state }) => node === name && state !== 'lost');
-  const lost = [...new Set(all.map(({ node }) => node).filter((node) => !isBack(node)))];
-  const names = sharing.filter((node) => !lost.includes(node));
-  const { state, nodesFiring } = progress;
-  const count = nodesFiring === names.length ? `${nodesFiring}` : `${nodesFiring} of ${names.length}`;
+function nodes({ state, nodes, nodesFiring }: RunProgress, live: LiveRun | null, width: number): Section {
+  const sharing = nodes.filter(({ inStripes }) => inStripes).map(({ node }) => node);
+  // The report calls a node lost only when the run has ended, because its measurements may still arrive. A node that has
+  // come back has a second entry.
+  const out = new Set(nodes.map(({ node }) => node).filter((node) => !sharing.includes(node)));
+  const isRunning = state === 'running';
+  const count = nodesFiring === sharing.length ? `${nodesFiring}` : `${nodesFiring} of ${sharing.length}`;
   const brief = [
     ...label('nodes'),
-    ...(lost.length === 0 ? [] : [span(`${lost.join(', ')} LOST; `, 'red')]),
-    span(`${state === 'running' ? `${count} sending load: ` : ''}${names.join(', ')}`),
+    ...(isRunning && out.size > 0 ? [span(`${[...out].join(', ')} NOT SENDING; `, 'red')] : []),
+    span(`${isRunning ? `${count} sending load: ` : ''}${sharing.join(', ')}`),
   ];
+  const all = live?.report.nodes ?? [];
   if (all.length < 2) return { brief, full: [] };
-  const cells = ({ node, region, books, countedMs, state }: NodeReport): readonly string[] => [
-    `  ${node}`,
-    clip(region, maxRegionWidth),
-    formatCount(books.fired),
-    formatCount(books.failed),
-    formatRunTime(countedMs),
-    state === 'lost' ? 'LOST' : state,
+  const isOut = (each: NodeReport): boolean =>
+    each.state === 'lost' ||
+    (each.state === 'running' && (out.has(each.node) || all.findLast(({ node }) => node === each.node) !== each));
+  const cells = (each: NodeReport): readonly string[] => [
+    `  ${each.node}`,
+    clip(each.region, maxRegionWidth),
+    formatCount(each.books.fired),
+    formatCount(each.books.failed),
+    formatRunTime(each.countedMs),
+    isOut(each) ? 'NOT SENDING' : each.state,
   ];
   const head = ['nodes', 'region', 'started', 'failed', 'measured', 'state'];
-  return {
-    brief,
-    full: table([head, ...all.map(cells)], width, (at) => (all[at]!.state === 'lost' ? 'red' : undefined)),
-  };
+  return { brief, full: table([head, ...all.map(cells)], width, (at) => (isOut(all[at]!) ? 'red' : undefined)) };
 }
 
 const maxReasonsShown = 3;

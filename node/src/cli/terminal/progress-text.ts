@@ -66,7 +66,8 @@ function nowText(progress: RunProgress): string | null {
   return `now: ${[
     `${formatRate(perSecond(recent.started, recent))} iterations/s`,
     ...(dropped > 0 ? [`${formatCount(dropped)} dropped`] : []),
-    `${formatCount(recent.inFlight)} in flight`,
+    // A draining run names a newer count.
+    ...(progress.state === 'draining' ? [] : [`${formatCount(recent.inFlight)} in flight`]),
     `${formatCount(recent.waiting)} waiting`,
     failedText(recent),
     ...(response.count === 0 ? [] : [`p50 ${formatMs(response.p50)}`, `p99 ${formatMs(response.p99)}`]),

@@ -75,12 +75,12 @@ describe('the view', () => {
     expect(view({ progress: { ...draining, iterations } })).toContain('waiting for the last measurements of b');
   });
 
-  it('names a lost node, unless it has come back', () => {
-    const { nodes } = liveRun(progress()).report;
-    const lost = { ...nodes[1]!, state: 'lost' } as const;
-    const withNodes = (...all: typeof nodes): string => view({ live: liveRun(progress(), { nodes: all }) }, 59, 17);
-    expect(withNodes(nodes[0]!, lost)).toContain('b LOST');
-    expect(withNodes(nodes[0]!, lost, nodes[1]!)).not.toContain('LOST');
+  it('names a node that has dropped out, unless it has come back', () => {
+    const [a, b] = progress().nodes;
+    const gone = progress({ nodesFiring: 1, nodes: [a!, { ...b!, inStripes: false }] });
+    expect(view({ progress: gone })).toContain('b NOT SENDING; 1 sending load: a');
+    expect(view({ progress: gone, live: liveRun(gone) }, 159, 47)).toMatch(/^ {2}a .* running\n {2}b .* NOT SENDING$/m);
+    expect(view({ progress: progress({ nodes: [...gone.nodes, b!] }) })).toContain('nodes   2 sending load: a, b');
   });
 
   it('says when its figures are out of date', () => {
