@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Locator, Page } from 'playwright-core';
+import type { Download, Locator, Page } from 'playwright-core';
 import { expect, it, type TestContext } from 'vitest';
 import type { LiveView } from '../../node/src/load/results/progress.ts';
 import type { RunPeriod, RunReport } from '../../node/src/load/results/report.ts';
@@ -87,6 +87,20 @@ async function confirm(page: Page, action: string): Promise<void> {
     if (refusals.length > 0) throw new Error(refusals.join());
     return (await dialog.count()) === 0;
   });
+}
+
+/** Returns the text of a download. Tries again if the page says that it failed, as it does without a leader. */
+async function download(page: Page, format: string): Promise<string> {
+  const files: Download[] = [];
+  page.once('download', (file) => files.push(file));
+  await press(button(page, format));
+  const file = await waitFor(`the download of ${format}`, 2 * browserTimeoutMs, async () => {
+    const refusals = await alert(page, 'The download failed').allTextContents();
+    if (refusals.length === 0) return files[0] ?? false;
+    await press(button(page, format));
+    throw new Error(refusals.join());
+  });
+  return readFileSync(await file.path(), 'utf8');
 }
 
 async function dropFiles(page: Page, files: Readonly<Record<string, string>>): Promise<void> {
@@ -204,9 +218,9 @@ it(
     await confirm(page, 'Stop the run');
     await cluster.runReaches('finished');
     await button(page, 'New run').waitFor();
-    const downloading = page.waitForEvent('download');
-    await press(page.getByRole('link', { name: 'JSON' }));
-    const report = JSON.parse(readFileSync(await (await downloading).path(), 'utf8')) as RunReport;
+    const report = JSON.parse(await download(page, 'JSON')) as RunReport;
+    // Only a request with the token gets the plan.
+    expect(await download(page, 'HTML')).toContain('dataFile');
     expect(report.run.ended).toBe('stopped');
     expect(await events.getByRole('listitem').count()).toBe(report.events!.length);
     const verdict = await region(page, 'Verdict').textContent();
@@ -322,6 +336,10 @@ it(
       await rate.getByText(period).waitFor();
       expect(await rate.textContent()).toContain('Requests 100');
     }
+    await region(page, 'Errors')
+      .locator('.u-over')
+      .hover({ position: { x: 5, y: 20 } });
+    await rate.getByText('0:00 to 1:00').waitFor();
     await press(button(page, 'Last minute'));
     await waitFor('the gap to leave the chart', browserTimeoutMs, async () => (await bandsAt(page, 0.45)) === 2);
     expect(faults).toEqual([]);

@@ -4,7 +4,7 @@ import { isStoppable, type LiveView } from '../load/results/progress.ts';
 import { Alerts, alertsOf, Notices } from './alerts.ts';
 import { type Connection, follow } from './connection/follow.ts';
 import { type Draft, emptyDraft, type Handover } from './connection/handover.ts';
-import { type AskForToken, post } from './connection/post.ts';
+import { type AskForToken, post } from './connection/requests.ts';
 import { moveTo, saveDraft } from './connection/session.ts';
 import type { Controls } from './controls/controls.ts';
 import { TokenDialog, type TokenQuestion } from './controls/dialogs.ts';

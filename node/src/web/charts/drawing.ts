@@ -85,16 +85,18 @@ export function drawHeatMap(plot: uPlot, timeline: readonly RunPeriod[]): void {
   ctx.rect(bbox.left, bbox.top, bbox.width, bbox.height);
   ctx.clip();
   ctx.fillStyle = color('blue');
-  for (const { fromMs, toMs, histogram } of timeline) {
-    const left = at(fromMs / 1_000, 'x');
-    const width = Math.max(1, at(toMs / 1_000, 'x') - left);
-    const most = Math.max(...histogram.counts);
-    histogram.counts.forEach((count, index) => {
-      if (count === 0) return;
-      const top = at(histogram.first + index + 1, 'y');
+  // Periods that begin in the same pixel are added up, because they would darken each other.
+  for (const [left, periods] of Map.groupBy(timeline, ({ fromMs }) => at(fromMs / 1_000, 'x'))) {
+    const width = Math.max(1, at(periods.at(-1)!.toMs / 1_000, 'x') - left);
+    const cells = new Map<number, number>();
+    for (const { first, counts } of periods.map(({ histogram }) => histogram))
+      counts.forEach((count, index) => cells.set(first + index, count + (cells.get(first + index) ?? 0)));
+    const most = Math.max(...cells.values());
+    for (const [bin, count] of cells) {
+      if (count === 0) continue;
       ctx.globalAlpha = 0.08 + 0.92 * Math.sqrt(count / most);
-      ctx.fillRect(left, top, width, at(histogram.first + index, 'y') - top);
-    });
+      ctx.fillRect(left, at(bin + 1, 'y'), width, at(bin, 'y') - at(bin + 1, 'y'));
+    }
   }
   ctx.restore();
 }

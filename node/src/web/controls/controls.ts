@@ -1,5 +1,5 @@
 import type { Draft } from '../connection/handover.ts';
-import type { Change, Outcome } from '../connection/post.ts';
+import type { Change, Outcome } from '../connection/requests.ts';
 
 /** What the forms need from the page. */
 export interface Controls {

@@ -3,7 +3,7 @@ import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { formatDurationMs } from '../../load/plan/units.ts';
 import type { LiveRun } from '../../load/results/progress.ts';
 import { formatCount } from '../../load/results/text/format.ts';
-import { type Change, jsonChange } from '../connection/post.ts';
+import { type Change, jsonChange } from '../connection/requests.ts';
 import type { Controls } from './controls.ts';
 import { loadChangeOf } from './input.ts';
 

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { formatBytes, formatCounted } from '../../load/results/text/format.ts';
 import type { Draft } from '../connection/handover.ts';
-import type { Outcome } from '../connection/post.ts';
+import type { Outcome } from '../connection/requests.ts';
 import type { Controls } from './controls.ts';
 import { Editor, goTo } from './editor.ts';
 import { type Problem, problemsOf } from './input.ts';

@@ -6,6 +6,7 @@ import { Charts } from '../charts/charts.ts';
 import { clockTime } from '../charts/series.ts';
 import type { Controls } from '../controls/controls.ts';
 import { LoadDialog, StopDialog } from '../controls/dialogs.ts';
+import { Downloads } from './downloads.ts';
 import { Events, Figures, Verdict } from './summary.ts';
 import { Errors, Nodes, Regions, Steps } from './tables.ts';
 
@@ -20,14 +21,6 @@ const ranges = [
   ['Last 10 minutes', 600_000],
   ['Last minute', 60_000],
 ] as const;
-
-const downloads = {
-  HTML: '/result.html',
-  JSON: '/result',
-  CSV: '/result.csv',
-  Markdown: '/result.md',
-  JUnit: '/result.xml',
-};
 
 /** A run in progress, or its result. */
 export function RunView(props: RunViewProps): ComponentChild {
@@ -75,9 +68,6 @@ function Heading({ run, controls }: RunViewProps): ComponentChild {
     progress.tenant !== null && `tenant ${progress.tenant}`,
     progress.runId,
   ];
-  const links = Object.entries(downloads).map(([name, href]) =>
-    h('a', { href, download: `${progress.runId}.${href.split('.')[1] ?? 'json'}` }, name),
-  );
   const state = report.run.ended === 'stopped' ? 'stopped' : progress.state;
   return h(
     'div',
@@ -92,8 +82,7 @@ function Heading({ run, controls }: RunViewProps): ComponentChild {
     h(
       'div',
       { class: 'actions' },
-      hasEnded &&
-        h('div', { class: 'downloads', role: 'group', 'aria-label': 'Download' }, h('span', null, 'Download'), links),
+      hasEnded && h(Downloads, { runId: progress.runId }),
       canChange && h('button', { onClick: () => controls.edit({ form: 'load' }) }, 'Change load'),
       canStop && h('button', { class: 'stop', onClick: () => setStopping(true) }, 'Stop'),
       hasEnded && h('button', { class: 'primary', onClick: () => controls.edit({ form: 'plan' }) }, 'New run'),

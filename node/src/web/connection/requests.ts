@@ -39,22 +39,39 @@ export async function post(change: Change, needsToken: boolean, askForToken: Ask
 }
 
 async function send({ path, body, headers }: Change, token: string | null): Promise<Outcome | 'unauthorized'> {
-  // A header cannot hold other characters, so this cannot be the token.
-  if (token !== null && /[^ -\u00ff]/.test(token)) return 'unauthorized';
   try {
-    const response = await fetch(path, {
-      method: 'POST',
-      body,
-      headers: { ...headers, ...(token !== null && { authorization: `Bearer ${token}` }) },
-      signal: AbortSignal.timeout(answerTimeoutMs),
-    });
+    const response = await request(path, token, { method: 'POST', body, headers: { ...headers } });
     if (response.status === 401) return 'unauthorized';
-    if (response.ok) return { kind: 'done' };
-    const answer = (await response.json().catch(() => ({}))) as { error?: { code: string; message: string } };
-    const { code, message } = answer.error ?? { code: '', message: `the node answered with status ${response.status}` };
-    return { kind: 'failed', code, message: visibleLines(message) };
+    return response.ok ? { kind: 'done' } : { kind: 'failed', ...(await errorOf(response)) };
   } catch {
     const message = 'The node did not answer, so the request may or may not have arrived. It is safe to try again.';
     return { kind: 'failed', code: '', message };
   }
+}
+
+/**
+ * Resolves with a file of the page's node, or with why there is none. Sends the token if the page has one, because the
+ * HTML report then includes the plan, but never asks for it.
+ */
+export async function download(path: string): Promise<Blob | string> {
+  try {
+    let response = await request(path, savedToken());
+    if (response.status === 401) response = await request(path, null);
+    return response.ok ? await response.blob() : (await errorOf(response)).message;
+  } catch {
+    return 'the node did not answer';
+  }
+}
+
+function request(path: string, token: string | null, options: RequestInit = {}): Promise<Response> {
+  const headers = new Headers(options.headers);
+  // A header cannot hold other characters. Such a token is wrong, so the node may as well refuse a request without it.
+  if (token !== null && /^[ -\u00ff]+$/.test(token)) headers.set('authorization', `Bearer ${token}`);
+  return fetch(path, { ...options, headers, signal: AbortSignal.timeout(answerTimeoutMs) });
+}
+
+async function errorOf(response: Response): Promise<{ code: string; message: string }> {
+  const answer = (await response.json().catch(() => ({}))) as { error?: { code: string; message: string } };
+  const { code, message } = answer.error ?? { code: '', message: `the node answered with status ${response.status}` };
+  return { code, message: visibleLines(message) };
 }

@@ -1,0 +1,33 @@
+import { type ComponentChild, h } from 'preact';
+import { useState } from 'preact/hooks';
+import { download } from '../connection/requests.ts';
+
+const formats = { HTML: 'html', JSON: 'json', CSV: 'csv', Markdown: 'md', JUnit: 'xml' };
+/** The browser may still be reading the file while the user chooses where to save it. */
+const keepFileMs = 600_000;
+
+/** Buttons instead of links, because a link can neither send the token nor say why it failed. */
+export function Downloads({ runId }: { readonly runId: string }): ComponentChild {
+  const [pending, setPending] = useState<string | null>(null);
+  const [problem, setProblem] = useState<string | null>(null);
+  const save = async (extension: string): Promise<void> => {
+    setPending(extension);
+    setProblem(null);
+    const file = await download(extension === 'json' ? '/result' : `/result.${extension}`);
+    setPending(null);
+    if (typeof file === 'string') return setProblem(file);
+    const href = URL.createObjectURL(file);
+    Object.assign(document.createElement('a'), { href, download: `tutti-${runId}.${extension}` }).click();
+    setTimeout(() => URL.revokeObjectURL(href), keepFileMs);
+  };
+  const buttons = Object.entries(formats).map(([name, extension]) =>
+    h('button', { class: 'quiet', 'aria-disabled': pending === extension, onClick: () => void save(extension) }, name),
+  );
+  return h(
+    'div',
+    { class: 'downloads', role: 'group', 'aria-label': 'Download' },
+    h('span', null, 'Download'),
+    buttons,
+    problem !== null && h('span', { class: 'bad', role: 'alert' }, `The download failed: ${problem}.`),
+  );
+}
