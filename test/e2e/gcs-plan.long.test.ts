@@ -93,6 +93,17 @@ describe('CLUSTER_CONFIG_SOURCE=gcs, with a real fake-gcs-server', { timeout }, 
     const reports = await results(2);
     expect(reports.map(({ run }) => run.submission)).toEqual(each);
     expect(reports[1]).toEqual(await cluster.report());
+    const page = await cluster.until('the HTML report of the second run', async () => {
+      const pages = await gcs!.results('html');
+      return pages.find((each) => each.includes(reports[1]!.run.id)) ?? false;
+    });
+    expect(page).toContain('/hit/${iteration}');
+    const out = ['result', '--node', node, '--out', 'gs://results/latest.txt'];
+    for (let times = 0; times < 2; times++)
+      expect(await tutti(out, { GCS_API_ENDPOINT: gcs!.endpoint })).toMatchObject({ code: 0 });
+    expect((await gcs!.results('txt')).map((each) => (JSON.parse(each) as RunReport).run.id)).toEqual([
+      reports[1]!.run.id,
+    ]);
   });
 
   it('a new leader goes on with the run of a killed one, and starts no other', async () => {

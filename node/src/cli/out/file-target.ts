@@ -65,6 +65,9 @@ async function check(name: string, isDevice: boolean): Promise<void> {
   if (found === null) await rm(await realpath(name));
 }
 
+/** A writable file may be in a read-only directory, belong to another user, or be mounted into a container. */
+const notReplaceable = new Set<string | undefined>(['EACCES', 'EPERM', 'EBUSY', 'EROFS', 'ENOTSUP', 'ENOSYS']);
+
 async function write(name: string, text: string): Promise<void> {
   const found = await statOrNull(name);
   if (found !== null && !found.isFile()) return appendFile(name, text);
@@ -72,8 +75,7 @@ async function write(name: string, text: string): Promise<void> {
   try {
     await replace(file, text, found);
   } catch (error) {
-    // A file can be writable but not replaceable: in a read-only directory, or mounted into a container.
-    if (found === null || !['EACCES', 'EPERM', 'EBUSY', 'EROFS'].includes(codeOf(error) ?? '')) throw error;
+    if (found === null || !notReplaceable.has(codeOf(error))) throw error;
     await overwrite(file, Buffer.from(text), found.size);
   }
 }
@@ -92,7 +94,10 @@ async function replace(file: string, text: string, old: Stats | null): Promise<v
   const temporary = join(await realpath(dirname(file)), `.tutti-${randomBytes(6).toString('hex')}.tmp`);
   const handle = await open(temporary, 'wx');
   try {
-    if (old !== null) await handle.chmod(old.mode & 0o777);
+    if (old !== null) {
+      await handle.chown(old.uid, old.gid);
+      await handle.chmod(old.mode & 0o777);
+    }
     await handle.writeFile(text);
     await handle.sync();
     await rename(temporary, file);

@@ -100,9 +100,12 @@ function notRendered(why: string, cause?: unknown): TuttiError {
 }
 
 /** About a millisecond of work. */
-const sliceLength = 100_000;
+const sliceLength = 30_000;
 /** The lists that make a report large. Each of their elements is small, or consists of such lists. */
-const longLists: ReadonlySet<string> = new Set(['scenarios', 'regions', 'steps', 'timeline', 'nodes']);
+const longLists: ReadonlySet<string> = new Set([
+  ...['scenarios', 'regions', 'steps', 'nodes'],
+  ...['timeline', 'events', 'firedPerSecond', 'endedPerSecond'],
+]);
 
 /** Returns the report as indented JSON, in memory of its own. Lets other work run between the slices. */
 export async function jsonInSlices(report: RunReport): Promise<Buffer> {
@@ -141,9 +144,10 @@ function* piecesOf(value: object, newLine: string): Generator<string> {
       yield json(part, `${newLine}  `);
       continue;
     }
-    for (const [position, element] of (part as readonly object[]).entries()) {
+    for (const [position, element] of (part as readonly (object | number)[]).entries()) {
       yield `${position === 0 ? '[' : ','}${newLine}    `;
-      yield* piecesOf(element, `${newLine}    `);
+      if (typeof element === 'number') yield JSON.stringify(element);
+      else yield* piecesOf(element, `${newLine}    `);
     }
     yield `${newLine}  ]`;
   }

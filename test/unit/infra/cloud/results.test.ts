@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { result } from '../../../../infra/src/cloud/commands/result.ts';
 import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
 import { buildReport } from '../../../../node/src/load/results/build-report.ts';
+import { derivedFormats } from '../../../../node/src/load/results/formats/formats.ts';
 import type { RunReport } from '../../../../node/src/load/results/report.ts';
 import { fakeContext, FakeStorage } from '../../../support/cloud/fake-context.ts';
 import { input } from '../../load/results/sample.ts';
@@ -64,6 +65,21 @@ describe('result', () => {
       'gs://my-results/2026-11-22T010000Z-run-b.json',
     ]);
     await expect(result.run(context, [], { ...options, run: 'run-c' })).rejects.toThrow('no result of run-c');
+  });
+
+  it('takes the other formats in the bucket for no results, and writes several formats itself', async () => {
+    put('2026-11-22T010000Z-run-b.json', 'x#2');
+    for (const format of derivedFormats) storage.put('my-results', `2026-11-22T010000Z-run-b.${format}`, 'a report');
+    const { context, results } = fakeContext({ storage });
+    await result.run(context, [], { ...options, list: true });
+    expect(results[0]!.lines).toEqual(['gs://my-results/2026-11-22T010000Z-run-b.json']);
+    const out = ['r.html', 'r.xml'].map((name) => join(folder, name));
+    vi.spyOn(console, 'error').mockReturnValue();
+    await result.run(context, [], { ...options, out });
+    expect(out.map((file) => readFileSync(file, 'utf8'))).toEqual([
+      expect.stringContaining('the results bucket has it only in 2026-11-22T010000Z-run-b.html'),
+      expect.stringContaining('<failure '),
+    ]);
   });
 
   it('waits for the result of the current plan, not for any result', async () => {

@@ -10,8 +10,8 @@ describe('the JSON of a report, made in slices,', () => {
     expect(String(await jsonInSlices(make()))).toBe(`${JSON.stringify(make(), null, 2)}\n`);
   });
 
-  it('lets other work run at least once for every 200 KB', async () => {
-    const report = { ...largestReport(), firedPerSecond: [], endedPerSecond: [] };
+  it('lets other work run at least once for every 50 KB', async () => {
+    const report = largestReport();
     let turns = 0;
     let next = setImmediate(function count() {
       turns += 1;
@@ -19,7 +19,7 @@ describe('the JSON of a report, made in slices,', () => {
     });
     const { length } = await jsonInSlices(report);
     clearImmediate(next);
-    expect(turns).toBeGreaterThan(length / 200_000);
+    expect(turns).toBeGreaterThan(length / 50_000);
   });
 });
 

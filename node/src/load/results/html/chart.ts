@@ -42,9 +42,16 @@ export interface Chart {
   readonly marks: readonly Mark[];
   readonly tips?: readonly Tip[];
   readonly isSmall?: boolean;
+  /** The time after this is shaded, because rates fall there without any fault of the target. */
+  readonly loadEndMs?: number;
 }
 
-export function chart({ title, note, x, y, shapes, legend = [], marks, tips = [], isSmall }: Chart): Markup {
+const maxLabelsOnPhone = 6;
+
+export function chart({ title, note, x, y, shapes, legend = [], marks, tips = [], isSmall, loadEndMs }: Chart): Markup {
+  const loadEnd = loadEndMs === undefined ? size : xOf(x, loadEndMs);
+  const afterLoad =
+    loadEnd === size ? null : markup`<rect x="${loadEnd}" width="${size - loadEnd}" height="${size}" opacity=".12"/>`;
   const keys = legend.map(
     ({ name, color }) => markup`<span><b ${painted(color)} aria-hidden="true">■</b> ${name}</span> `,
   );
@@ -53,16 +60,16 @@ export function chart({ title, note, x, y, shapes, legend = [], marks, tips = []
     return markup`<line x2="100%" y1="${at}" y2="${at}" stroke="currentColor" opacity=".18"/><text x="-6" y="${at}" dy="4" text-anchor="end">${label}</text>`;
   });
   const columns = x.ticks.map(
-    ({ value, label }) =>
-      markup`<text x="${percent(x.at(value))}" y="100%" dy="17" text-anchor="middle">${label}</text>`,
+    ({ value, label }, index) =>
+      markup`<text${x.ticks.length > maxLabelsOnPhone && index % 2 === 1 ? markup` class="minor"` : null} x="${percent(x.at(value))}" y="100%" dy="17" text-anchor="middle">${label}</text>`,
   );
   const areas = tips.map(
     ({ from, to, text }) =>
       markup`<rect x="${xOf(x, from)}" width="${xOf(x, to) - xOf(x, from)}" height="${size}"><title>${text}</title></rect>`,
   );
-  return markup`<figure><figcaption><strong>${title}</strong> ${keys}</figcaption>
+  return markup`<figure><figcaption><strong>${title}</strong> <span>${keys}</span></figcaption>
 <div class="plot"><svg role="img" aria-label="${title}" width="100%" height="${isSmall === true ? 110 : 190}" overflow="visible" font-size="11" fill="currentColor">${rows}${columns}
-${stretched(markup`${shapes}<g class="tips" fill-opacity="0">${areas}</g>`)}${marksOf(marks, x)}</svg></div>
+${stretched(markup`${afterLoad}${shapes}<g class="tips" fill-opacity="0">${areas}</g>`)}${marksOf(marks, x)}</svg></div>
 ${note === undefined ? null : markup`<p class="note">${note}</p>`}</figure>\n`;
 }
 
@@ -77,7 +84,8 @@ const stretched = (shapes: MarkupPart): Markup =>
 /** Labels that are closer than this share of the width would overlap on a phone. */
 const minLabelDistance = 0.02;
 const labelWidthPerCharacter = 0.022;
-const maxTipsOfMark = 3;
+/** A run may have a thousand events, whose lines would cover the chart. */
+const maxShownOfGroup = 4;
 
 function marksOf(marks: readonly Mark[], x: Scale): readonly Markup[] {
   const groups: Mark[][] = [];
@@ -91,11 +99,12 @@ function marksOf(marks: readonly Mark[], x: Scale): readonly Markup[] {
   return groups.map((group) => {
     const [first] = group as [Mark];
     const last = group.at(-1)!;
-    const lines = [...new Set([first, last].map(({ value }) => percent(x.at(value))))].map(
+    const drawn = group.length > maxShownOfGroup ? [first, last] : group;
+    const lines = [...new Set(drawn.map(({ value }) => percent(x.at(value))))].map(
       (at) => markup`<line x1="${at}" x2="${at}" y1="-3" y2="100%" stroke="currentColor" stroke-dasharray="3 3"/>`,
     );
     const label = group.length === 1 ? first.label : `${first.label}–${last.label}`;
-    const tips = group.slice(0, maxTipsOfMark).map(({ tip }) => tip);
+    const tips = group.slice(0, maxShownOfGroup).map(({ tip }) => tip);
     return markup`<g class="mark"><title>${tips.join('; ')}</title>${lines}<text x="${percent(x.at(first.value))}" y="-7" text-anchor="middle">${label}</text></g>`;
   });
 }

@@ -56,7 +56,8 @@ function partsOf(report: RunReport, plan: ShownPlan): Readonly<Record<string, Ma
   const { run, timeline, endedPerSecond } = report;
   const story = storyOf(report);
   const measuredMs = timeline?.at(-1)?.toMs ?? endedPerSecond.length * 1_000;
-  const axis = { endMs: Math.max(1_000, run.durationMs, measuredMs), marks: storyMarks(story) };
+  const endMs = Math.max(1_000, run.durationMs, measuredMs);
+  const axis = { endMs, loadEndMs: run.ended === null ? endMs : run.durationMs, marks: storyMarks(story) };
   return {
     Thresholds: sections.thresholds(report),
     Charts: sections.charts(report, axis),

@@ -78,6 +78,12 @@ export function charts(report: RunReport, axis: TimeAxis): Markup | null {
   const { timeline, totals, firedPerSecond } = report;
   if (timeline === undefined) return firedPerSecond.length === 0 ? null : olderRateChart(axis, report);
   if (timeline.length === 0) return null;
+  const hints = [
+    ...(axis.marks.length > 0 ? ['The numbered lines mark the events in the story of the run.'] : []),
+    ...(axis.loadEndMs < axis.endMs
+      ? ['In the shaded time, the load had ended and the last iterations finished.']
+      : []),
+  ];
   const hasResponses = totals.response.count > 0;
   return markup`<div class="charts">${[
     requestChart(axis, timeline),
@@ -87,7 +93,7 @@ export function charts(report: RunReport, axis: TimeAxis): Markup | null {
     iterationChart(axis, timeline),
     inFlightChart(axis, timeline),
     totals.histogram === undefined ? null : histogramChart(totals.histogram, totals.response),
-  ]}</div>\n${note(axis.marks.length === 0 ? null : 'The numbered lines mark the events in the story of the run.')}`;
+  ]}</div>\n${note(hints.length === 0 ? null : hints.join(' '))}`;
 }
 
 export function story(moments: readonly Moment[]): Markup | null {

@@ -54,22 +54,25 @@ dt, footer, .note { color: var(--soft); font-size: 13px }
 .charts > :last-child:nth-child(odd) { grid-column: 1 / -1 }
 figure { padding: 12px 14px }
 figcaption { display: flex; flex-wrap: wrap; gap: 0 12px; align-items: baseline; font-size: 13px }
+figcaption span span { margin-right: 6px; white-space: nowrap }
 figcaption strong { margin-right: auto; font-size: 15px }
 .plot { padding: 24px 14px 22px 42px; color: var(--soft) }
 svg { display: block; overflow: visible; print-color-adjust: exact }
 .tips rect:hover { fill-opacity: .15 }
 .mark line { opacity: .7; pointer-events: none }
 .mark text { fill: var(--text); font-weight: 600 }
-.table { overflow-x: auto }
+/* The shadow at the right edge shows that there is more to scroll to. */
+.table { overflow-x: auto; background: linear-gradient(to left, var(--card) 50%, transparent) right / 40px 100% no-repeat local,
+  linear-gradient(to left, #8888, transparent) right / 16px 100% no-repeat, var(--card) }
 .table + .table, .note + .table, details { margin-top: 12px }
 table { width: 100%; border-collapse: collapse; font-size: 14px; font-variant-numeric: tabular-nums }
-th, td { padding: 7px 12px; text-align: left; vertical-align: top; overflow-wrap: normal }
-th { color: var(--soft); font-size: 13px; font-weight: 600; white-space: nowrap }
+th, td { padding: 7px 12px; text-align: left; vertical-align: top; white-space: nowrap }
+th { color: var(--soft); font-size: 13px; font-weight: 600 }
 td { border-top: 1px solid var(--line) }
 td svg { margin-top: 2px }
 td.bad, .total td { font-weight: 600 }
-.long { min-width: 180px; overflow-wrap: anywhere }
-.n { width: 1%; text-align: right; white-space: nowrap }
+.long { min-width: 170px; white-space: normal }
+.n { width: 1%; text-align: right }
 summary { padding: 9px 14px; cursor: pointer; font-weight: 600 }
 details .charts { gap: 0 }
 details figure { padding-top: 0; border: 0 }
@@ -80,12 +83,13 @@ pre { padding: 14px; font: 13px/1.5 ui-monospace, Menlo, Consolas, monospace; wh
   .figures { grid-template-columns: repeat(3, 1fr); gap: 8px }
   .figures div { padding: 8px 10px }
 }
+@media screen and (max-width: 520px) { .minor { display: none } }
 @media print {
   body { padding: 0; background: none; zoom: .72 }
   nav { display: none }
   figure, tr, details, .verdict { break-inside: avoid }
   h2, h3 { break-after: avoid }
-  .table { overflow: visible }
+  .table { overflow: visible; background: none }
   ::details-content { content-visibility: visible }
 }
 `,

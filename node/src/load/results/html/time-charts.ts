@@ -10,6 +10,8 @@ import type { Color } from './style.ts';
 /** What all charts over time share, so that they line up. */
 export interface TimeAxis {
   readonly endMs: number;
+  /** No iterations start after this. */
+  readonly loadEndMs: number;
   readonly marks: readonly Mark[];
   /** Small charts have fewer columns, and show no values under the pointer. */
   readonly isSmall?: boolean;
@@ -87,7 +89,8 @@ export function requestChart(axis: TimeAxis, periods: readonly Period[]): Markup
 }
 
 export function iterationChart(axis: TimeAxis, periods: readonly RunPeriod[]): Markup {
-  return lineChart(axis, periods, {
+  const duringLoad = periods.filter(({ fromMs }) => fromMs < axis.loadEndMs);
+  return lineChart(axis, duringLoad, {
     title: 'Iterations per second',
     unit: 'count',
     series: [

@@ -1,0 +1,116 @@
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { renderAs } from '../../node/src/load/results/formats/render.ts';
+import type { RunReport } from '../../node/src/load/results/report.ts';
+import { availableOrSkip } from '../support/available.ts';
+import { accessibilityProblems, browserTimeoutMs, startBrowser } from '../support/browser.ts';
+import { findDebianProgram } from '../support/find-program.ts';
+import { eventfulReport, reports } from '../unit/load/results/formats/reports.ts';
+import { closeServers, start } from '../unit/server/api/api-server.ts';
+import { fakeBackend } from '../unit/server/api/fake-backend.ts';
+import { planFile } from './support/plan-file.ts';
+import { run, tutti } from './support/tutti.ts';
+
+let directory: string;
+const at = (name: string): string => join(directory, name);
+const read = (name: string): string => readFileSync(at(name), 'utf8');
+beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'tutti-reports-'))));
+afterEach(async () => {
+  await closeServers();
+  rmSync(directory, { recursive: true });
+});
+
+async function serve(listener: RequestListener): Promise<string> {
+  const server = createServer(listener);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Answers like a node of the first release, which has `/result` but no `/plan`. */
+const olderNode = (): Promise<string> =>
+  serve(({ url }, response) => {
+    const notFound = { error: { code: 'NOT_FOUND', message: `no such route: GET ${url ?? ''}`, retryable: false } };
+    if (url === '/result') response.end(JSON.stringify(reports['older node']()));
+    else response.writeHead(404).end(JSON.stringify(notFound));
+  });
+
+it('tutti run writes every format at once, and none has a secret of the plan', async (context) => {
+  const xmllint = await availableOrSkip(context, () => findDebianProgram('xmllint', 'libxml2-utils'));
+  const plan = `version: "1.0"
+metadata: { name: "<b>shop</b> \\uffff" }
+config: { baseUrl: "${await serve((_request, response) => response.end())}", duration: 2s }
+load: { model: rps, target: 5 }
+scenarios: [{ name: s, steps: [{ request: { method: POST, path: "/?key=hunter2", body: hunter2 } }] }]
+thresholds: [{ metric: requests, expect: count > 1000 }]
+`;
+  const names = ['r.json', 'r.html', 'r.csv', 'r.xml', 'r.md'];
+  const flags = ['--generators', '1', '--metrics-addr', 'none', ...names.flatMap((name) => ['--out', at(name)])];
+  expect(await tutti(['run', planFile(directory, plan), ...flags])).toMatchObject({ code: 99 });
+  const report = JSON.parse(read('r.json')) as RunReport;
+  for (const format of ['csv', 'xml', 'md'] as const) expect(read(`r.${format}`)).toBe(renderAs(format, report));
+  expect(read('r.html')).toContain('/?key=***');
+  for (const name of names) expect(read(name)).not.toContain('hunter2');
+  const failed = await run(xmllint, ['--xpath', 'count(//testsuite[@name="thresholds"]//failure)', at('r.xml')]);
+  expect([failed.code, failed.stdout.trim()]).toEqual([0, '1']);
+});
+
+it('tutti result includes the plan if it has the token, and says why otherwise', async () => {
+  const plan = { runId: 'r-1', text: 'config: { baseUrl: https://internal.example }' };
+  const api = await start(
+    fakeBackend({ runs: { report: () => Promise.resolve(eventfulReport()) }, plan }),
+    'the-right-token',
+  );
+  const node = `http://127.0.0.1:${api.address.port}`;
+  const page = async (from: string, environment = {}): Promise<string> => {
+    const ended = await tutti(['result', '--node', from, '--patience', '120', '--out', at('r.html')], environment);
+    expect(ended).toMatchObject({ code: 0 });
+    return read('r.html');
+  };
+  expect(await page(node, { API_AUTH_TOKEN: 'the-right-token' })).toContain('internal.example');
+  expect(await page(node)).toContain('The plan is not included: the cluster shows it only with its API token');
+  expect(await page(await olderNode())).toContain('The plan is not included: the node runs an older version');
+});
+
+it('a report that does not fit leaves the earlier one whole, and the others are written', async () => {
+  const earlier = renderAs('html', reports.aborted());
+  writeFileSync(at('r.html'), earlier);
+  const args = [
+    'result',
+    '--node',
+    await olderNode(),
+    ...['r.html', 'new.html', 'r.csv'].flatMap((name) => ['--out', at(name)]),
+  ];
+  // Files may have 16 blocks, of 512 or 1024 bytes depending on the shell: more than the CSV, and less than the HTML.
+  const ended = await run('sh', ['-c', 'ulimit -f 16 && exec node/bin/tutti "$@"', 'sh', ...args]);
+  expect(ended.code).toBe(1);
+  expect(ended.stdout).toContain('DEGRADED');
+  for (const name of ['r.html', 'new.html']) expect(ended.stderr).toContain(`--out: cannot write ${at(name)}: `);
+  expect(readdirSync(directory).sort()).toEqual(['r.csv', 'r.html']);
+  expect(read('r.html')).toBe(earlier);
+});
+
+it('the HTML report fits a phone and a wide screen, loads nothing, and has no problems for axe', async (context) => {
+  const browser = await availableOrSkip(context, startBrowser);
+  onTestFinished(() => browser.close());
+  writeFileSync(at('r.html'), renderAs('html', eventfulReport(), { masked: `description: ${'x'.repeat(500)}\n` }));
+  const url = pathToFileURL(at('r.html')).href;
+  const page = await browser.newPage();
+  page.setDefaultTimeout(browserTimeoutMs);
+  const requested: string[] = [];
+  page.on('request', (request) => requested.push(request.url()));
+  await page.goto(url);
+  for (const width of [390, 1280, 1920]) {
+    await page.setViewportSize({ width, height: 800 });
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+    expect((await page.getByRole('img', { name: 'Heat map' }).boundingBox())?.width).toBeGreaterThan(250);
+  }
+  expect(await accessibilityProblems(page)).toEqual([]);
+  expect(requested).toEqual([url]);
+});
