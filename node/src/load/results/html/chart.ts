@@ -53,7 +53,8 @@ export function chart({ title, note, x, y, shapes, legend = [], marks, tips = []
   const afterLoad =
     loadEnd === size ? null : markup`<rect x="${loadEnd}" width="${size - loadEnd}" height="${size}" opacity=".12"/>`;
   const keys = legend.map(
-    ({ name, color }) => markup`<span><b ${painted(color)} aria-hidden="true">■</b> ${name}</span> `,
+    ({ name, color }) =>
+      markup`<span><svg ${painted(color)} aria-hidden="true" width="9" height="9"><rect width="9" height="9" fill="currentColor"/></svg> ${name}</span> `,
   );
   const rows = y.ticks.map(({ value, label }) => {
     const at = percent(1 - y.at(value));
@@ -67,9 +68,10 @@ export function chart({ title, note, x, y, shapes, legend = [], marks, tips = []
     ({ from, to, text }) =>
       markup`<rect x="${xOf(x, from)}" width="${xOf(x, to) - xOf(x, from)}" height="${size}"><title>${text}</title></rect>`,
   );
+  // The line breaks make room for the labels where the style sheet is blocked, as it is by Jenkins.
   return markup`<figure><figcaption><strong>${title}</strong> <span>${keys}</span></figcaption>
-<div class="plot"><svg role="img" aria-label="${title}" width="100%" height="${isSmall === true ? 110 : 190}" overflow="visible" font-size="11" fill="currentColor">${rows}${columns}
-${stretched(markup`${afterLoad}${shapes}<g class="tips" fill-opacity="0">${areas}</g>`)}${marksOf(marks, x)}</svg></div>
+<div class="plot"><br><svg role="img" aria-label="${title}" width="100%" height="${isSmall === true ? 110 : 190}" overflow="visible" font-size="11" fill="currentColor">${rows}${columns}
+${stretched(markup`${afterLoad}${shapes}<g class="tips" fill-opacity="0">${areas}</g>`)}${marksOf(marks, x)}</svg><br><br></div>
 ${note === undefined ? null : markup`<p class="note">${note}</p>`}</figure>\n`;
 }
 

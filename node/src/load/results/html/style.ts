@@ -58,6 +58,8 @@ figcaption span span { margin-right: 6px; white-space: nowrap }
 figcaption strong { margin-right: auto; font-size: 15px }
 .plot { padding: 24px 14px 22px 42px; color: var(--soft) }
 svg { display: block; overflow: visible; print-color-adjust: exact }
+.plot br { display: none }
+figcaption svg { display: inline }
 .tips rect:hover { fill-opacity: .15 }
 .mark line { opacity: .7; pointer-events: none }
 .mark text { fill: var(--text); font-weight: 600 }
