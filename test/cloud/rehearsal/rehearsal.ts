@@ -190,6 +190,9 @@ async function operateByScripts(world: SimulatedCloud, stack: Stack, say: Report
   await operateCluster(world, outputsSchema.parse(await stack.outputs()), { plan: file, say });
 }
 
+/** The other objects in the results bucket are the same results in other formats. */
+const isJson = (object: string): boolean => object.endsWith('.json');
+
 async function destroyStack(world: SimulatedCloud, stack: Stack, say: Report): Promise<void> {
   const { results } = (await stack.outputs()) as { readonly results: string };
   await stack.destroy();
@@ -198,7 +201,7 @@ async function destroyStack(world: SimulatedCloud, stack: Stack, say: Report): P
     .map(({ id }) => id);
   assert.deepEqual(left, [results.replace('gs://', '')], 'only the results bucket may be left');
   assert.deepEqual(world.machines.names, []);
-  const kept = await world.store.list(left[0]!);
+  const kept = (await world.store.list(left[0]!)).filter(isJson);
   say(`pulumi destroy: only the results bucket is left, with ${kept.length} results: ${kept.join(', ')}`);
 }
 
@@ -210,7 +213,7 @@ async function resultOf(world: SimulatedCloud, stack: Stack, name: string, signa
     `the result of ${name} in ${results}`,
     runTimeoutMs,
     async () => {
-      const objects = await world.store.list(bucket);
+      const objects = (await world.store.list(bucket)).filter(isJson);
       const texts = await Promise.all(objects.map((object) => world.store.read(bucket, object)));
       return texts.map((text) => JSON.parse(text) as RunReport).find(({ run }) => run.planName === name) ?? false;
     },
