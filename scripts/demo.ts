@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util';
 import type { ClusterHealth } from '../node/src/server/api/health.ts';
 import { ClusterClient } from '../node/src/cli/client.ts';
 import { checkOutputFiles, fail, printReport } from '../node/src/cli/output.ts';
+import type { LiveView } from '../node/src/load/results/progress.ts';
 import { progressLine } from '../node/src/cli/progress.ts';
 import type { RunProgress } from '../node/src/cluster/coordinator/run-service.ts';
 import { exitCodes } from '../node/src/lib/exit-codes.ts';
@@ -24,7 +25,7 @@ Starts a small shop and three tutti nodes on 127.0.0.1, runs examples/checkout.y
 leader with SIGKILL half-way, and prints the merged result. Stops everything that it started, also on Ctrl-C.
 
   --keep   leave the shop and the nodes running, and print how to reach and stop them
-  --out    the file for the result as JSON (default: demo-result.json)
+  --out    the file for the result: .json, .html, .csv, .xml or .md (default: demo-result.json)
 `;
 const options = readOptions();
 if (options.help) {
@@ -159,7 +160,8 @@ async function followAndKillLeader(): Promise<Kill> {
   const last = await waitFor('the run to end', patienceMs, async () => {
     const progress = await client.get<RunProgress>('/run');
     if (progress.state === 'aborted') return progress;
-    line.show(progress);
+    const live = line.drawsCharts ? (await client.get<LiveView>('/live')).run : null;
+    line.show(progress, () => live);
     const health = await client.get<ClusterHealth>('/health/cluster');
     tellLeader(health);
     const isDue = seen.kill === null && progress.elapsedMs >= progress.durationMs / 2;

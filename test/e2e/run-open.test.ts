@@ -90,6 +90,8 @@ scenarios: [{ name: two, steps: [{ request: { method: GET, path: /a } }, { reque
     const { scenarios } = (await (await fetch(`${origin}/result`)).json()) as RunReport;
     for (const { requests, timeline } of scenarios[0]!.steps)
       expect(timeline!.reduce((sum, period) => sum + period.requests, 0)).toBe(requests);
+    const download = await fetch(`${origin}/result.html`, { headers: { authorization: `Bearer ${token}` } });
+    expect(await download.text()).toContain('path: /b');
     command.signalGroup('SIGINT');
     // A busy machine may keep the generator from its schedule.
     expect([0, 120]).toContain(await command.closed);

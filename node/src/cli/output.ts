@@ -48,9 +48,9 @@ export function printJson(value: object, isIndented = false): void {
   console.log(visibleJson(JSON.stringify(value, null, isIndented ? 2 : undefined)));
 }
 
-/** Returns whether to use colour: only on a terminal, and only if NO_COLOR is not set (no-color.org). */
+/** Returns whether to use colour: only on a terminal that has it, and only if NO_COLOR is not set (no-color.org). */
 export function wantsColor(stream: NodeJS.WriteStream): boolean {
-  return stream.isTTY && (process.env.NO_COLOR ?? '') === '';
+  return stream.isTTY && (process.env.NO_COLOR ?? '') === '' && process.env.TERM !== 'dumb';
 }
 
 const outHelp =

@@ -36,7 +36,7 @@ export const gcsSettings = {
     'GCS_RESULTS_BUCKET',
     bucketName.nullable().default(null),
     'none',
-    'A bucket where the leader stores the result of each run as a JSON object. Works with every CLUSTER_CONFIG_SOURCE.',
+    'A bucket where the leader stores the result of each run as JSON, HTML, CSV, JUnit and Markdown. Works with every CLUSTER_CONFIG_SOURCE.',
   ),
   gcsApiEndpoint: setting(
     'GCS_API_ENDPOINT',

@@ -12,7 +12,7 @@ import { eventsOf } from './events.ts';
 import { currentTerms } from './reducer/load-change.ts';
 import { neverBegan, plannedArrivals, plannedEndMs } from './reducer/settle.ts';
 import { isOver } from './reducer/transitions.ts';
-import { assignedNow, byAgent, isReady } from './by-agent.ts';
+import { assignedNow, byAgent, everAssigned, isReady } from './by-agent.ts';
 import { standbyOf } from './standby.ts';
 import { agentKey, type AgentProgress, type AgentRef, type LostSpan, type Run } from './state.ts';
 
@@ -46,6 +46,7 @@ export function reportInput(run: Run, isConnected: IsConnected = everyone): Repo
     settled: isOver(phase),
     neverBegan: neverBegan(run),
     nodesFiring: phase.name === 'running' ? firingAgents(run, isConnected).length : null,
+    outOfContact: outOfContact(run, isConnected),
     planned: plannedArrivals(run),
     users: plan.load.model === 'concurrent' ? meanUsers(plan, run.tables, durationMs) : null,
     ...(stoppedBy !== undefined && { stoppedBy }),
@@ -66,6 +67,13 @@ export function reportInput(run: Run, isConnected: IsConnected = everyone): Repo
 /** Returns what the page and the terminal draw. The parameters are those of `runProgress`. */
 export function liveRun(run: Run, elapsedMs: number, isConnected: IsConnected): LiveRun {
   return buildLiveRun(reportInput(run, isConnected), runProgress(run, elapsedMs, isConnected), currentTerms(run));
+}
+
+function outOfContact(run: Run, isConnected: IsConnected): NonNullable<ReportInput['outOfContact']> {
+  if (isOver(run.phase)) return [];
+  return run.agents
+    .filter(({ agent, final }) => !final && !isConnected(agentKey(agent)) && everAssigned(run).has(agentKey(agent)))
+    .map(({ agent, lastInterval }) => ({ node: agent.node, sinceMs: (lastInterval + 1) * 1_000 }));
 }
 
 /** Returns how many seconds have been reported by every agent that sends load and can still report. */

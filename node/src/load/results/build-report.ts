@@ -26,7 +26,7 @@ import { samplesOf, type MeasuredRegion } from './thresholds/windows.ts';
 import { binsOf, coarsen } from './timeline/log-histogram.ts';
 import { withTimelines } from './timeline/periods.ts';
 import type { Timeline } from './timeline/timeline.ts';
-import { verdictOf, lateAboveMs } from './verdict.ts';
+import { verdictOf, lateAboveMs, type OutOfContact } from './verdict.ts';
 
 /** The input for a report. Standalone runs and clusters provide the same values, so that both get the same report. */
 export interface ReportInput {
@@ -50,6 +50,8 @@ export interface ReportInput {
   readonly neverBegan: boolean;
   /** The number of connected nodes that send load. Null if no run is in progress, or if the number is unknown. */
   readonly nodesFiring: number | null;
+  /** Only the end of the run settles what these nodes have lost, but the verdict so far must not call that valid. */
+  readonly outOfContact?: readonly OutOfContact[];
   /**
    * The number of arrivals planned up to the end or the stop, computed from the schedule. If the run never started,
    * this covers the whole plan. Null for closed models.

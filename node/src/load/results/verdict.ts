@@ -19,11 +19,18 @@ const maxLateShare = 0.01;
  */
 const maxMissingShare = 0.001;
 
+/** A node that has had a share of the load of a run in progress, and whose measurements have stopped arriving. */
+export interface OutOfContact {
+  readonly node: string;
+  readonly sinceMs: number;
+}
+
 export interface VerdictInput {
   readonly run: RunReport['run'];
   readonly settled: boolean;
   readonly neverBegan: boolean;
   readonly nodesFiring: number | null;
+  readonly outOfContact?: readonly OutOfContact[];
   readonly books: IterationReport;
   readonly late: { readonly requests: number; readonly of: number };
   /** Requests that failed because the generating machine lacked a resource. */
@@ -72,10 +79,13 @@ function limitedReasons({ books, late, localErrors }: VerdictInput): readonly st
   return reasons;
 }
 
-function missingReasons({ run, settled, nodesFiring, books, nodes, withoutMajority }: VerdictInput): readonly string[] {
+function missingReasons(judged: VerdictInput): readonly string[] {
+  const { run, settled, nodesFiring, outOfContact = [], books, nodes, withoutMajority } = judged;
   const reasons: string[] = [];
   if (run.state === 'aborted') reasons.push(`the run was aborted: ${abortReason(run)}`);
   if (nodesFiring === 0) reasons.push('no node is sending load: all nodes that should are disconnected');
+  for (const { node, sinceMs } of nodesFiring === 0 ? [] : outOfContact)
+    reasons.push(`contact with node ${node} was lost: its measurements end at ${inSeconds(sinceMs)}`);
   reasons.push(...majorityReasons(run, withoutMajority));
   const why = `because ${withoutMajority.length > 0 ? 'there was no majority, or because ' : ''}a node was out of contact or joined late`;
   for (const { node, state, lost, inFlight } of nodes) {

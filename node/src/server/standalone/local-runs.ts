@@ -106,6 +106,11 @@ export class LocalRuns implements RunService {
     return this.#last?.controls.live() ?? null;
   }
 
+  /** Returns the plan of the current or last run, with its secrets. */
+  plan(): { readonly runId: string; readonly text: string } | null {
+    return this.#last && { runId: this.#runId(), text: this.#last.plan.text };
+  }
+
   #runId(): string {
     return this.#last!.controls.id;
   }

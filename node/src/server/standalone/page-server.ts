@@ -5,6 +5,7 @@ import type { Log } from '../../lib/log.ts';
 import { ownHostNames } from '../../lib/net/host-header.ts';
 import { standaloneNode } from '../../load/run/standalone-result.ts';
 import { startHttpServer, type HttpServer } from '../api/http-server.ts';
+import { reportRoutes } from '../api/report-routes.ts';
 import { runRoutes } from '../api/routes.ts';
 import { TokenGuard } from '../api/token-guard.ts';
 import { pageRoutes } from '../page/routes.ts';
@@ -32,6 +33,7 @@ export async function startPageServer(runs: LocalRuns, log: Log): Promise<PageSe
   const listen = (port: number): Promise<HttpServer> =>
     startHttpServer({ host, port, ownNames: ownHostNames([host]), log }, '--open', (server) => {
       runRoutes(server, { backend, guard, log, cluster: () => cluster });
+      reportRoutes(server, runs, guard);
       pageRoutes(server);
     });
   const server = await listen(usualPort).catch((thrown: unknown) => {

@@ -57,6 +57,15 @@ describe('the timeline of a replicated run', () => {
   });
 });
 
+it('the verdict so far is degraded from the moment when a node is lost, not only at the end', () => {
+  const { run } = withLateNode();
+  expect(liveRun(run, 3_200, () => true).report.verdict.kind).toBe('running');
+  expect(liveRun(run, 3_200, (key) => key !== 'b/s1').report.verdict).toEqual({
+    kind: 'degraded',
+    reasons: [expect.stringMatching(/^contact with node b was lost: its measurements end at 2/)],
+  });
+});
+
 describe('the events of a replicated run', () => {
   it('tell of elections, nodes, changes of the load, a lost majority and the stop, in the order of time', () => {
     const script = Script.running();

@@ -179,7 +179,8 @@ describe('the progress of a replicated run', () => {
     const reasons = (): readonly string[] => buildReport(reportInput(script.run, () => false)).verdict.reasons;
     expect(reasons()).toEqual([expect.stringContaining('no node is sending load')]);
     script.drain();
-    expect(reasons()).toEqual([]);
+    // No load is due any more, but the last measurements still are.
+    expect(reasons()).toEqual(agents.map(({ node }) => expect.stringContaining(`contact with node ${node}`) as string));
   });
 
   it('shows before the start which nodes have acknowledged, without figures', () => {
