@@ -18,6 +18,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RunReport } from '../../node/src/load/results/report.ts';
 import { withoutSettings } from '../../scripts/lib/processes.ts';
 import { memoryFolder } from '../support/memory-folder.ts';
+import { fetchPage } from '../support/page-files.ts';
 import { freePortRange } from '../support/ports.ts';
 import { TestCluster } from './support/cluster.ts';
 
@@ -92,7 +93,7 @@ afterAll(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** Checks `tutti run`, and three nodes that run a plan together. */
+/** Checks `tutti run`, and three nodes that run a plan together and serve the live page. */
 async function expectToWork(program: string, nodeVersion: string): Promise<void> {
   const out = join(directory, 'result.json');
   await run(program, ['run', plan, '--metrics-addr', 'none', '--quiet', '--out', out], { nodeVersion });
@@ -109,6 +110,7 @@ async function expectToWork(program: string, nodeVersion: string): Promise<void>
     const report = JSON.parse(await run(program, ['result', '--json', '--node', node], { nodeVersion })) as RunReport;
     expect(report.books).toMatchObject({ planned: 20, balanced: true });
     expect(report.nodes).toHaveLength(3);
+    expect([...(await fetchPage(node)).keys()]).toContain('/page/web/app.js');
   } finally {
     await cluster.stop();
   }
