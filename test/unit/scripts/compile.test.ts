@@ -8,9 +8,10 @@ let clone: string;
 const main = (): string => join(clone, 'node/dist/cli/main.js');
 beforeEach(() => {
   clone = mkdtempSync(join(tmpdir(), 'tutti-compile-'));
-  for (const folder of ['node/dist/cli', 'node_modules/typescript-native/bin'])
+  for (const folder of ['node/dist/cli', 'node/src/web', 'node_modules/typescript-native/bin'])
     mkdirSync(join(clone, folder), { recursive: true });
   writeFileSync(join(clone, 'node_modules/typescript-native/bin/tsc'), "require('fs').writeFileSync('compiled', '')");
+  for (const file of ['page.css', 'icon.svg']) writeFileSync(join(clone, 'node/src/web', file), '');
 });
 afterEach(() => rmSync(clone, { recursive: true }));
 
@@ -29,6 +30,7 @@ it('npx does not compile a clone again', () => {
 
 it.each(['exec', 'ci', 'pack'])('npm %s compiles a clone that is not compiled', (command) => {
   expect(compiles(command)).toBe(true);
+  expect(existsSync(join(clone, 'node/dist/web/page.css'))).toBe(true);
 });
 
 it('npm pack compiles a clone again', () => {
