@@ -160,6 +160,11 @@ export const errorCodes = {
     retryable: true,
     fatal: false,
   },
+  DNS_FAILED: {
+    meaning: 'the name of a DNS discovery could not be looked up; the message says why',
+    retryable: true,
+    fatal: false,
+  },
   API_SERVER_FAILED: {
     meaning: 'the api-server did not answer, or not as expected; the message says why',
     retryable: true,

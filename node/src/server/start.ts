@@ -22,7 +22,7 @@ import { openGceList, readGceEndpoints } from './discovery/list/gce-list.ts';
 import { ListDiscovery, staticList } from './discovery/list/list-discovery.ts';
 import { ListPolicy } from './discovery/list/list-policy.ts';
 import { fixedList, type MemberList, membersOf } from './discovery/list/member-list.ts';
-import { MembershipReconciler } from './discovery/membership-reconciler.ts';
+import { MembershipReconciler } from '../consensus/discovery/membership/membership-reconciler.ts';
 import type { HostAndPort } from './discovery/own-address.ts';
 import { createPreJoinListener } from './discovery/pre-join-listener.ts';
 import { promoteReturningVoters } from './discovery/returning-voters.ts';

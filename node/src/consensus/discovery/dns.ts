@@ -11,7 +11,7 @@ const resolverLimits = { timeout: 2_000, tries: 2 };
 
 /**
  * Lists the records of a DNS name. A name without records is an empty list, and a name server that does not answer is
- * PEER_UNREACHABLE. Throws SETTINGS_INVALID.
+ * DNS_FAILED. Throws SETTINGS_INVALID.
  */
 export function dnsDiscovery(options: DnsDiscoveryOptions & PollTiming): Discovery {
   const { name, intervalMs = defaultIntervalMs, clock, random } = options;
@@ -27,7 +27,7 @@ export function dnsDiscovery(options: DnsDiscoveryOptions & PollTiming): Discove
     } catch (thrown) {
       const why = (thrown as NodeJS.ErrnoException).code ?? TuttiError.from(thrown).message;
       const message = `DNS gave no answer for ${name} (${why}); check the name servers`;
-      throw new TuttiError('PEER_UNREACHABLE', message, { cause: thrown });
+      throw new TuttiError('DNS_FAILED', message, { cause: thrown });
     } finally {
       signal?.removeEventListener('abort', cancel);
     }

@@ -64,7 +64,7 @@ describe('discovery by DNS', () => {
     ];
     await expect.poll(last, patience).toEqual(['127.0.0.5:7005']);
     dns.isFailing = true;
-    await expect.poll(last, patience).toBe('PEER_UNREACHABLE');
+    await expect.poll(last, patience).toBe('DNS_FAILED');
     await expect(discovery.getNodes()).rejects.toThrow(/DNS gave no answer for kv\.test/);
     dns.isFailing = false;
     await expect.poll(last, patience).toEqual(['127.0.0.5:7005']);

@@ -1,1 +1,0 @@
-export { MembershipReconciler } from '../../consensus/discovery/membership/membership-reconciler.ts';
