@@ -36,13 +36,12 @@ export function drawEvents(plot: uPlot, events: readonly RunEvent[]): void {
   const { ctx, bbox } = plot;
   const scale = uPlot.pxRatio;
   const labels: { x: number; tone: string; names: Set<string> }[] = [];
-  const textOf = (names: Set<string>): string => {
-    const [name, ...others] = names;
-    return others.length > 1 ? `${name!} and more` : [name, ...others.map((other) => other.toLowerCase())].join(', ');
-  };
-  const widthOf = (names: Set<string>): number => ctx.measureText(textOf(names)).width;
+  const shortText = ([name, ...others]: Set<string>): string => name! + (others.length > 0 ? ` +${others.length}` : '');
   // A label begins at its line, unless it would leave the canvas.
-  const leftOf = (x: number, names: Set<string>): number => Math.min(x - scale, ctx.canvas.width - widthOf(names));
+  const leftOf = (x: number, text: string): number =>
+    Math.min(x - scale, ctx.canvas.width - ctx.measureText(text).width);
+  const fitsBefore = (x: number, text: string, next: (typeof labels)[number] | undefined): boolean =>
+    x + ctx.measureText(text).width + 8 * scale <= (next ? leftOf(next.x, shortText(next.names)) : ctx.canvas.width);
   ctx.save();
   Object.assign(ctx, { font: font(scale), textAlign: 'left', textBaseline: 'bottom', lineWidth: scale });
   ctx.setLineDash([3 * scale, 3 * scale]);
@@ -56,20 +55,22 @@ export function drawEvents(plot: uPlot, events: readonly RunEvent[]): void {
     ctx.lineTo(x + 0.5, bbox.top + bbox.height);
     ctx.stroke();
     for (let last = labels.at(-1); last !== undefined; last = labels.at(-1)) {
-      if (leftOf(last.x, last.names) + widthOf(last.names) + 8 * scale <= leftOf(label.x, label.names)) break;
+      if (fitsBefore(last.x, shortText(last.names), label)) break;
       labels.pop();
       label.x = last.x;
-      // Bad news comes first, since a long label names only its first event.
+      // Bad news comes first, since a short label names only its first event.
       const isWorse = label.tone === 'bad' && last.tone !== 'bad';
       label.names = new Set(isWorse ? [...label.names, ...last.names] : [...last.names, ...label.names]);
       if (last.tone === 'bad') label.tone = last.tone;
     }
     labels.push(label);
   }
-  for (const { x, tone, names } of labels) {
+  labels.forEach(({ x, tone, names }, index) => {
+    const longText = [...names].map((name, at) => (at === 0 ? name : name.toLowerCase())).join(', ');
+    const text = fitsBefore(x, longText, labels[index + 1]) ? longText : shortText(names);
     ctx.fillStyle = color(tone);
-    ctx.fillText(textOf(names), leftOf(x, names), bbox.top - 5 * scale);
-  }
+    ctx.fillText(text, leftOf(x, text), bbox.top - 5 * scale);
+  });
   ctx.restore();
 }
 

@@ -1,5 +1,5 @@
 import { type ComponentChild, h, type TargetedEvent } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { formatBytes, formatCounted } from '../../load/results/text/format.ts';
 import type { Draft } from '../connection/handover.ts';
@@ -116,7 +116,8 @@ function usePlan(controls: Controls): Plan {
     if (request === requests.current) setOutcome(answer);
     return answer;
   };
-  useEffect(() => {
+  // The timer is set before the next click, which must be able to cancel it.
+  useLayoutEffect(() => {
     if (draft.planText !== null || draft.files.length > 0)
       typingTimer.current = window.setTimeout(() => void send('/validate', {}, false), typingPauseMs);
     return () => clearTimeout(typingTimer.current);
