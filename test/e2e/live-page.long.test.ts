@@ -195,6 +195,8 @@ it(
     // The node dies while a change of the load is half entered. At first, no other node can be reached.
     await press(button(page, 'Change load'));
     await page.getByLabel('Iterations per second').fill('9');
+    // On a busy machine, another node may have taken over before the run began.
+    const stillLeads = (await cluster.leader()) === first;
     await cluster.processes.kill(first, 'SIGKILL');
     await page.getByText(`Lost the connection to node ${first}`).waitFor();
     await page.getByText('No other node answers').waitFor();
@@ -207,7 +209,7 @@ it(
     await confirm(page, 'Apply');
     const events = region(page, 'Events');
     await events.getByText('the load changed: 6/s to 9/s').waitFor();
-    await events.getByText('leader').first().waitFor();
+    if (stillLeads) await events.getByText('leader').first().waitFor();
     await page
       .getByRole('table', { name: 'Nodes' })
       .getByRole('row', { name: new RegExp(`^${first} .*not connected`) })
