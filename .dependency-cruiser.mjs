@@ -60,6 +60,7 @@ export default {
     only('cluster', 'consensus/', 'load/', 'lib/'),
     only('integrations', 'lib/'),
     only('settings', 'lib/'),
+    only('web', 'load/results/', 'load/plan/', 'lib/'),
     only('server', 'cluster/', 'consensus/', 'integrations/', 'load/', 'settings/', 'lib/'),
     {
       name: 'google-libraries-are-loaded-on-demand',

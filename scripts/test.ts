@@ -23,6 +23,7 @@ const checks: readonly (readonly [name: string, ...command: string[]])[] = [
   ['lint', bin('oxlint'), '--max-warnings=0', '--report-unused-disable-directives'],
   ['import rules', bin('depcruise'), '--config', '.dependency-cruiser.mjs', '--output-type=err', 'node/src', 'infra'],
   ['types', 'node_modules/typescript-native/bin/tsc', '--noEmit', '-p', 'tsconfig.json'],
+  ['types of the page', 'node_modules/typescript-native/bin/tsc', '-p', 'node/src/web'],
 ];
 
 const tally = { passed: 0, failed: 0, skipped: 0 };
