@@ -26,6 +26,7 @@ const maxMs = 300;
 /** The same code handles every step, so a few are enough. Hundreds would block the main thread for 90 ms at a time. */
 const maxSteps = 10;
 const samples = 200;
+const ownLoad = { load: { model: 'rps', ratePerSecond: 1 }, durationMs: intervals * 1_000 } as const;
 const oneEachTurn = { run: <Result>(work: () => Result): Promise<Result> => nextTurn().then(work) };
 
 /**
@@ -38,7 +39,12 @@ const oneEachTurn = { run: <Result>(work: () => Result): Promise<Result> => next
 export async function warmUpIntervals(given: Plan, clock: Clock): Promise<number> {
   const { scenarios, ...rest } = withoutData(given);
   const [first] = scenarios;
-  const plan = { ...rest, scenarios: first === undefined ? [] : [{ ...first, steps: first.steps.slice(0, maxSteps) }] };
+  // A run whose load has changed has a load and a duration that cannot be submitted.
+  const plan = {
+    ...rest,
+    ...ownLoad,
+    scenarios: first === undefined ? [] : [{ ...first, steps: first.steps.slice(0, maxSteps) }],
+  };
   const replica = createReplica();
   const endMs = clock.nowMs() + maxMs;
   for (const command of untilStarted(plan)) await replica.commit(command);

@@ -4,6 +4,7 @@ import type { Clock } from '../../../node/src/lib/clock.ts';
 import { parsePlan } from '../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import { warmUpIntervals } from '../../../node/src/cluster/warm-up.ts';
+import { Script } from './state/reducer/script.ts';
 
 /** Returns a clock that advances by this much whenever it is read. */
 function advancingClock(stepMs: number): Clock {
@@ -33,6 +34,15 @@ describe('warmUpIntervals', () => {
     ['a closed load model with many steps', closed],
   ])('counts ten intervals for %s', async (_name, text) => {
     expect(await warmUpIntervals(planOf(text), advancingClock(0))).toBe(10);
+  });
+
+  it('takes the plan of a run whose load has changed, as a node that joins it does', async () => {
+    const script = Script.running();
+    script.extend(2_000.25);
+    const terms = { ratePerSecond: 15, workers: null, durationMs: 1_000 };
+    script.do({ kind: 'changeLoad', runId: 'run-1', submissionId: 'x', source: null, planHash: 'y', terms });
+    expect(script.run.plan).toMatchObject({ durationMs: 2_000.25, load: { changes: [{}] } });
+    expect(await warmUpIntervals(script.run.plan, advancingClock(0))).toBe(10);
   });
 
   it('ends after 300 ms at the latest', async () => {
