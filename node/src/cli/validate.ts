@@ -6,7 +6,7 @@ import { formatCount, formatCounted, formatRunTime } from '../load/results/text/
 import { sparkline } from '../load/results/text/layout.ts';
 import { printJson, printLine } from './output.ts';
 import { loadPlan } from './plan-file.ts';
-import { meanThinkMs, planWarnings } from './plan-warnings.ts';
+import { meanThinkMs, planWarnings } from '../load/check/warnings/plan-warnings.ts';
 
 const plotWidth = 60;
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ShopRequest } from '../../../examples/shop/http.ts';
-import { planWarnings } from '../../../node/src/cli/plan-warnings.ts';
+import { planWarnings } from '../../../node/src/load/check/warnings/plan-warnings.ts';
 import { loadPlan } from '../../../node/src/cli/plan-file.ts';
 import { valueAt } from '../../../node/src/load/generator/schedule/curve.ts';
 import { example, planOf } from '../../unit/load/plan/a-plan.ts';

@@ -1,5 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
 import type { CheckPlan } from '../../load/check/check-plan.ts';
+import { planWarnings } from '../../load/check/warnings/plan-warnings.ts';
 import { isStoppable } from '../../load/results/progress.ts';
 import type { RunReport } from '../../load/results/report.ts';
 import type { LeaderCall, LeaderCalls } from './leader-calls.ts';
@@ -65,7 +66,7 @@ export function createRunService(options: RunServiceOptions): RunService {
       });
     },
     async validate({ planText, fileName, files }) {
-      await checkPlan(planText, fileName, files);
+      return planWarnings(await checkPlan(planText, fileName, files));
     },
     async changeLoad(request, signal) {
       await calls.call(adjust, { ...request, submissionId: `load:${newRunId()}` }, signal).catch((thrown: unknown) => {

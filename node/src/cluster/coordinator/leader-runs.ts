@@ -99,7 +99,7 @@ export function adjustLoadAsLeader(
     if (submissions.some((each) => each.submissionId === submissionId)) return { runId };
     if (run?.id !== runId || !takesNewLoad(run))
       throw new TuttiError('RUN_NOT_FOUND', `${runId} is not in progress, or is about to end`);
-    const terms = changedTerms(currentTerms(run), change);
+    const terms = changedTerms(currentTerms(run), change, run.horizonMs);
     const submission = { submissionId, source: null, planHash: planHash(JSON.stringify(terms)) };
     return { runId: runIdOrThrow(await context.propose({ kind: 'changeLoad', runId, ...submission, terms })) };
   });

@@ -49,8 +49,12 @@ export interface RunService {
     },
     signal?: AbortSignal,
   ): Promise<Submitted>;
-  /** Checks a plan as `submit` does, without running it. Rejects with PLAN_INVALID. */
-  validate(plan: { readonly planText: string; readonly files?: PlanFiles; readonly fileName?: string }): Promise<void>;
+  /** Checks a plan as `submit` does, without running it, and resolves with its warnings. Rejects with PLAN_INVALID. */
+  validate(plan: {
+    readonly planText: string;
+    readonly files?: PlanFiles;
+    readonly fileName?: string;
+  }): Promise<readonly string[]>;
   /**
    * Changes the load of the run from its horizon on. The request may be repeated. Rejects with RUN_NOT_FOUND if this run
    * is not in progress or is about to end, and with PLAN_INVALID if it cannot have this load.

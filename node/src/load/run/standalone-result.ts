@@ -77,8 +77,7 @@ export class StandaloneResult {
   /** Adds a stripe table with the new load. Throws PLAN_INVALID if the run cannot have it. */
   changeLoad(change: LoadChange, fromMs: number): void {
     const plan = this.#plan;
-    const wanted = changedTerms(this.terms, change);
-    const terms = { ...wanted, durationMs: Math.max(wanted.durationMs, fromMs) };
+    const terms = changedTerms(this.terms, change, fromMs);
     const text = describeChange(this.terms, terms);
     if (text === null) return;
     if (plan.load.model === 'concurrent' && plan.scenarios.some(({ data }) => data?.strategy === 'unique'))

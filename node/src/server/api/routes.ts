@@ -125,8 +125,8 @@ export function runRoutes(
 
   server.post('/validate', { onRequest: [authorize, requirePlan] }, async (request) => {
     const name = fileNameOf(request);
-    await backend.runs.validate({ ...(await submittedPlan(request, name.fileName)), ...name });
-    return { status: 'valid' };
+    const warnings = await backend.runs.validate({ ...(await submittedPlan(request, name.fileName)), ...name });
+    return { status: 'valid', warnings };
   });
 
   server.post('/load', { onRequest: authorize }, async (request, reply) => {

@@ -2,6 +2,7 @@ import type { RunService, StopRequest, Submitted } from '../../cluster/coordinat
 import { TuttiError } from '../../lib/errors.ts';
 import type { CheckPlan } from '../../load/check/check-plan.ts';
 import { planHash } from '../../load/check/plan-hash.ts';
+import { planWarnings } from '../../load/check/warnings/plan-warnings.ts';
 import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
@@ -76,8 +77,8 @@ export class LocalRuns implements RunService {
     return { runId: this.#runId(), created: true, missing: [] };
   }
 
-  async validate({ planText, fileName, files }: Parameters<RunService['validate']>[0]): Promise<void> {
-    await this.#options.checkPlan(planText, fileName, files);
+  async validate({ planText, fileName, files }: Parameters<RunService['validate']>[0]): Promise<readonly string[]> {
+    return planWarnings(await this.#options.checkPlan(planText, fileName, files));
   }
 
   changeLoad({ runId, change }: Parameters<RunService['changeLoad']>[0]): Promise<void> {

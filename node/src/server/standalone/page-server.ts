@@ -6,7 +6,7 @@ import { ownHostNames } from '../../lib/net/host-header.ts';
 import { standaloneNode } from '../../load/run/standalone-result.ts';
 import { startHttpServer, type HttpServer } from '../api/http-server.ts';
 import { reportRoutes } from '../api/report-routes.ts';
-import { runRoutes } from '../api/routes.ts';
+import { authorizing, runRoutes } from '../api/routes.ts';
 import { TokenGuard } from '../api/token-guard.ts';
 import { pageRoutes } from '../page/routes.ts';
 import type { LocalRuns } from './local-runs.ts';
@@ -34,6 +34,12 @@ export async function startPageServer(runs: LocalRuns, log: Log): Promise<PageSe
     startHttpServer({ host, port, ownNames: ownHostNames([host]), log }, '--open', (server) => {
       runRoutes(server, { backend, guard, log, cluster: () => cluster });
       reportRoutes(server, runs, guard);
+      // The token is known only to the owner of the plan here, so the editor may have it with its secrets.
+      server.get('/plan/text', { onRequest: authorizing(guard) }, (_request, reply) => {
+        const plan = runs.plan();
+        if (plan === null) throw new TuttiError('RUN_NOT_FOUND', 'there has been no run yet');
+        return reply.header('cache-control', 'no-store').send({ run_id: plan.runId, plan: plan.text });
+      });
       pageRoutes(server);
     });
   const server = await listen(usualPort).catch((thrown: unknown) => {

@@ -14,9 +14,13 @@ const ramp = {
 const users = { ratePerSecond: null, workers: 5, durationMs: 60_000 };
 
 it('a new rate replaces a curve, and a new duration keeps it', () => {
-  expect(changedTerms(ramp, { ratePerSecond: 7.5 })).toEqual({ ratePerSecond: 7.5, workers: 200, durationMs: 60_000 });
-  expect(changedTerms(ramp, { durationMs: 90_000 })).toEqual({ ...ramp, durationMs: 90_000 });
-  expect(changedTerms(users, { users: 9 })).toEqual({ ...users, workers: 9 });
+  expect(changedTerms(ramp, { ratePerSecond: 7.5 }, 0)).toEqual({
+    ratePerSecond: 7.5,
+    workers: 200,
+    durationMs: 60_000,
+  });
+  expect(changedTerms(ramp, { durationMs: 90_000 }, 0)).toEqual({ ...ramp, durationMs: 90_000 });
+  expect(changedTerms(users, { users: 9 }, 0)).toEqual({ ...users, workers: 9 });
 });
 
 it.each([
@@ -25,7 +29,8 @@ it.each([
   [users, { users: 2.5 }, 'whole number'],
   [users, { users: 10_001 }, 'from 1 to 10000'],
   [ramp, { ratePerSecond: 0 }, 'from 0.001 to 10000000'],
+  [ramp, { durationMs: 30_000 }, 'counts from the start of the run, so it must be more than 38 s'],
   [ramp, { durationMs: -1 }, 'the duration'],
 ])('refuses a load that a plan could not have (%#)', (terms, change, why) => {
-  expect(() => changedTerms(terms, change)).toThrow(why);
+  expect(() => changedTerms(terms, change, 37_200)).toThrow(why);
 });

@@ -62,13 +62,14 @@ describe('POST /load', () => {
 it('POST /validate needs the token, and names the problems of a plan at their lines', async () => {
   const validate = async (plan: { planText: string; fileName?: string }) => {
     await checkPlanHere(plan.planText, plan.fileName);
+    return ['too few workers'];
   };
   const server = await start(fakeBackend({ runs: { validate } }), 'secret');
   const headers = { ...yaml, authorization: 'Bearer secret' };
   expect((await call(server, 'POST', '/validate', yaml, planText)).status).toBe(401);
   expect(await call(server, 'POST', '/validate', headers, planText)).toEqual({
     status: 200,
-    body: '{"status":"valid"}',
+    body: '{"status":"valid","warnings":["too few workers"]}',
   });
   const refused = await call(
     server,

@@ -20,9 +20,14 @@ export interface LoadChange {
 
 /**
  * Returns the terms after the change. A rate or a number of users replaces a curve. Throws PLAN_INVALID if a plan could
- * not have these terms, or if the load model would change.
+ * not have these terms, if the load model would change, or if the run would end before `fromMs`, the run time at which
+ * the change takes effect.
  */
-export function changedTerms(terms: LoadTerms, { ratePerSecond, users, durationMs }: LoadChange): LoadTerms {
+export function changedTerms(
+  terms: LoadTerms,
+  { ratePerSecond, users, durationMs }: LoadChange,
+  fromMs: number,
+): LoadTerms {
   const isOpen = terms.ratePerSecond !== null;
   if (isOpen && users !== undefined) throw invalid('this run has a rate (model rps), not a number of users');
   if (!isOpen && ratePerSecond !== undefined) throw invalid('this run has users (model concurrent), not a rate');
@@ -30,6 +35,12 @@ export function changedTerms(terms: LoadTerms, { ratePerSecond, users, durationM
   checkRange('the rate per second', ratePerSecond, planLimits.ratePerSecondMin, planLimits.ratePerSecond);
   checkRange('the number of users', users, 1, planLimits.workers);
   checkRange('the duration in milliseconds', durationMs, 1, planLimits.durationMs);
+  if (durationMs !== undefined && durationMs < fromMs + 1) {
+    const reached = inSeconds(Math.ceil(fromMs / 1_000) * 1_000);
+    throw invalid(
+      `the duration counts from the start of the run, so it must be more than ${reached}; to end the run, stop it`,
+    );
+  }
   const keepsCurve = ratePerSecond === undefined && users === undefined;
   return {
     ratePerSecond: ratePerSecond ?? terms.ratePerSecond,
@@ -44,6 +55,8 @@ function checkRange(what: string, value: number | undefined, min: number, max: n
     throw invalid(`${what} must be from ${min} to ${max}, not ${value}`);
 }
 
+const inSeconds = (ms: number): string => `${Math.round(ms) / 1_000} s`;
+
 const invalid = (why: string): TuttiError => new TuttiError('PLAN_INVALID', `the load cannot change: ${why}`);
 
 /** Returns a sentence such as "the load changed: 50/s to 80/s", or null if the terms are the same. */
@@ -53,7 +66,7 @@ export function describeChange(from: LoadTerms, to: LoadTerms): string | null {
     isRate && !isSameRate(from, to) ? [`${describeAmount(from)}/s to ${describeAmount(to)}/s`] : [],
     isRate && from.workers !== to.workers ? [`workers ${from.workers ?? 'derived'} to ${to.workers ?? 'derived'}`] : [],
     !isRate && !isSameUsers(from, to) ? [`workers ${describeAmount(from)} to ${describeAmount(to)}`] : [],
-    from.durationMs === to.durationMs ? [] : [`duration ${from.durationMs / 1000} s to ${to.durationMs / 1000} s`],
+    from.durationMs === to.durationMs ? [] : [`duration ${inSeconds(from.durationMs)} to ${inSeconds(to.durationMs)}`],
   ].flat();
   return parts.length === 0 ? null : `the load changed: ${parts.join(', ')}`;
 }

@@ -1,5 +1,5 @@
-import type { Plan, Step } from '../load/plan/plan.ts';
-import { builtinVariables } from '../load/plan/template.ts';
+import type { Plan, Step } from '../../plan/plan.ts';
+import { builtinVariables } from '../../plan/template.ts';
 
 /** Lists requests that are valid, but are not sent as people expect who come from other tools. */
 export function requestWarnings({ headers, scenarios, tables }: Plan): readonly string[] {

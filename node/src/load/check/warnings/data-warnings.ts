@@ -1,6 +1,6 @@
-import { arrivalsBefore } from '../load/generator/schedule/arrivals.ts';
-import type { Plan, Scenario } from '../load/plan/plan.ts';
-import { formatCount, formatCounted } from '../load/results/text/format.ts';
+import { arrivalsBefore } from '../../generator/schedule/arrivals.ts';
+import type { Plan, Scenario } from '../../plan/plan.ts';
+import { formatCount, formatCounted } from '../../results/text/format.ts';
 
 /** Names the data files whose rows are used only once and will not suffice. */
 export function dataWarnings(plan: Plan): string[] {

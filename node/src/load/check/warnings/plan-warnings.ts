@@ -1,8 +1,8 @@
-import { inFlightLimit } from '../load/generator/schedule/arrivals.ts';
-import { planLimits } from '../load/plan/limits.ts';
-import type { Plan, Scenario } from '../load/plan/plan.ts';
-import { formatDurationMs } from '../load/plan/units.ts';
-import { formatCount, formatCounted } from '../load/results/text/format.ts';
+import { inFlightLimit } from '../../generator/schedule/arrivals.ts';
+import { planLimits } from '../../plan/limits.ts';
+import type { Plan, Scenario } from '../../plan/plan.ts';
+import { formatDurationMs } from '../../plan/units.ts';
+import { formatCount, formatCounted } from '../../results/text/format.ts';
 import { dataWarnings } from './data-warnings.ts';
 import { requestWarnings } from './request-warnings.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { requestWarnings } from '../../../node/src/cli/request-warnings.ts';
-import { minimal, planOf } from '../load/plan/a-plan.ts';
+import { requestWarnings } from '../../../../node/src/load/check/warnings/request-warnings.ts';
+import { minimal, planOf } from '../plan/a-plan.ts';
 
 const warningsOf = (request: string, config = ''): readonly string[] =>
   requestWarnings(

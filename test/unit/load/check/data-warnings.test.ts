@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { dataWarnings } from '../../../node/src/cli/data-warnings.ts';
-import type { DataStrategy, Plan } from '../../../node/src/load/plan/plan.ts';
-import { aPlan, aStep } from '../load/generator/fixtures.ts';
+import { dataWarnings } from '../../../../node/src/load/check/warnings/data-warnings.ts';
+import type { DataStrategy, Plan } from '../../../../node/src/load/plan/plan.ts';
+import { aPlan, aStep } from '../generator/fixtures.ts';
 
 const warnings = (rowCount: number, strategy: DataStrategy, plan: Partial<Plan> = {}, cacheMs?: number): number => {
   const step = aStep(cacheMs === undefined ? {} : { cacheMs });
