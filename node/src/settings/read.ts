@@ -104,6 +104,9 @@ export function checkNodeSettings(read: Settings, environment: Environment): rea
   problems.push(...timingProblems(read), ...consulProblems(read, environment), ...gcsProblems(read, environment));
   if (read.storage === 'postgres' && read.postgresUrl === null)
     problems.push('CLUSTER_POSTGRES_URL: required when CLUSTER_STORAGE is postgres');
+  // With the default storage, a node whose state is on that server would start as a new one.
+  if (read.postgresUrl !== null && read.storage === 'wal' && (environment.CLUSTER_STORAGE ?? '') === '')
+    problems.push('CLUSTER_POSTGRES_URL: needs CLUSTER_STORAGE=postgres; set that, or leave it out');
   const tls = [read.tlsCertFile, read.tlsKeyFile, read.tlsCaFile];
   if (tls.some((file) => file !== null) && tls.includes(null)) {
     problems.push('CLUSTER_TLS_CERT_FILE, CLUSTER_TLS_KEY_FILE, CLUSTER_TLS_CA_FILE: set all three or none');

@@ -22,8 +22,8 @@ beforeEach(async () => {
 afterEach(() => rm(dataDir, { recursive: true }));
 
 /** Runs the program, which must exit by itself once its members are closed. */
-async function outputOf(program: string): Promise<string> {
-  const args = [sourceCondition, program, `${await freePortRange(3)}`];
+async function outputOf(program: string, ...more: readonly string[]): Promise<string> {
+  const args = [sourceCondition, program, `${await freePortRange(3)}`, ...more];
   return (await run(process.execPath, args, { env: { TMPDIR: dataDir } })).stdout;
 }
 
@@ -36,6 +36,15 @@ describe('the pages on the consensus', () => {
     const shown = /```\n("add 5".*?)```/s.exec(page)![1]!;
     const withoutIndex = (text: string): string => text.replace(/entry \d+/g, 'entry N');
     expect(withoutIndex(stdout)).toBe(withoutIndex(shown));
+  });
+
+  it('show own-store.ts as it is, which keeps its state from one run to the next', async () => {
+    const page = await readFile(join(root, 'docs/storage.md'), 'utf8');
+    const program = join(root, 'examples/key-value/own-store.ts');
+    expect(/```ts\n(.*?)```/s.exec(page)?.[1]).toBe(await readFile(program, 'utf8'));
+    const file = join(dataDir, 'counter.sqlite');
+    expect(await outputOf(program, file)).toBe('this is run 1\n');
+    expect(await outputOf(program, file)).toBe('this is run 2\n');
   });
 
   it('name only error codes that exist for the results of a proposal', async () => {

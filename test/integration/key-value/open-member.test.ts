@@ -127,6 +127,9 @@ describe('openMember', () => {
       [{ secret: '' }, 'the secret is empty'],
       // As from `join(undefined ?? '')`: it would be the process's working directory.
       [{ dataDirectory: '' }, 'dataDirectory is empty'],
+      [{ dataDirectory: undefined as never }, 'dataDirectory is missing'],
+      [{ postgresUrl: 'postgres://tutti@127.0.0.1/tutti' }, "postgresUrl needs storage: 'postgres'"],
+      [{ storage: new Map() as never }, 'storage lacks batch, range'],
     ];
     for (const [options, text] of cases) {
       const { code, message } = await refusal(options);

@@ -11,7 +11,12 @@ const check = (environment: Record<string, string>): readonly string[] => {
 it('PostgreSQL needs the address of a database, which is not used without it', () => {
   const url = 'postgres://tutti:secret@db.example:5432/tutti?sslmode=verify-full';
   expect(check({ CLUSTER_STORAGE: 'postgres', CLUSTER_POSTGRES_URL: url })).toEqual([]);
-  expect(check({ CLUSTER_POSTGRES_URL: url })).toEqual([expect.stringContaining('unless CLUSTER_STORAGE is postgres')]);
+  expect(() => check({ CLUSTER_POSTGRES_URL: url })).toThrow('needs CLUSTER_STORAGE=postgres');
+  expect(check({ CLUSTER_STORAGE: 'wal', CLUSTER_POSTGRES_URL: url })).toEqual([
+    expect.stringContaining('unless CLUSTER_STORAGE is postgres'),
+  ]);
+  const withUrl = { ...node, CLUSTER_POSTGRES_URL: url };
+  expect(checkNodeSettings(readSettings(withUrl, { storage: 'postgres' }), withUrl)).toEqual([]);
   expect(() => check({ CLUSTER_STORAGE: 'postgres' })).toThrow('CLUSTER_POSTGRES_URL: required');
 });
 

@@ -261,7 +261,7 @@ export class MemberComponents<Result> {
       onStepped: (effects) => {
         this.monitor.stepped(effects);
         const removal = effects.events.find(({ kind }) => kind === 'removed');
-        if (removal?.kind === 'removed') onFailed(removedError(removal.index));
+        if (removal?.kind === 'removed') onFailed(removedError(removal.index, this.#context.options.store.howToEmpty));
       },
       onSendSnapshots: (to) => this.snapshots?.send(to),
       onRead: (outcome) => this.reads.onOutcome(outcome),

@@ -4,13 +4,14 @@ import { silentLog } from '../../lib/log.ts';
 import type { Log } from '../../lib/log.ts';
 import { nodeIdProblem } from '../../lib/names.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
-import { isPostgresUrl } from '../../lib/net/postgres-url.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import type { LeaseOptions, RaftLimits } from '../raft/core.ts';
 import { timingProfiles } from '../raft/types.ts';
 import type { NodeId, Timings } from '../raft/types.ts';
+import { checkStorage } from '../storage/check-storage.ts';
+import type { KeyValueStore } from '../storage/key-value/key-value-store.ts';
 import { openStorage } from '../storage/open-stores.ts';
-import { isLocalStorageKind, type StorageKind } from '../storage/storage-kinds.ts';
+import type { StorageKind } from '../storage/storage-kinds.ts';
 import { DEFAULT_CLUSTER_PORT, parseClusterNodes } from '../transport/addresses.ts';
 import { insecureBindProblem } from '../transport/bind-security.ts';
 import { isWildcard } from '../transport/find-self.ts';
@@ -44,15 +45,17 @@ export interface MemberOptions<Result> {
   readonly removeDeadAfterMs?: number;
   /**
    * Created on the first start. It holds this member's votes and acknowledgements, so a member that loses it has to be
-   * removed and added again.
+   * removed and added again. Optional with PostgreSQL or a store of your own: it then only gets a file that says where
+   * the state is, so that a start with other storage is refused.
    */
-  readonly dataDirectory: string;
+  readonly dataDirectory?: string;
   /**
    * Where the log and the snapshots are kept: in files of tutti's own (`wal`, the default), in a database in the data
    * directory (`lmdb` or `level`), or on a server (`postgres`). You install the package of the database: `lmdb`,
-   * `classic-level` or `pg`. Each member may have another.
+   * `classic-level` or `pg`. It may also be a store of your own, which only this member uses. Each member may have
+   * another.
    */
-  readonly storage?: StorageKind;
+  readonly storage?: StorageKind | KeyValueStore;
   /** For `storage: 'postgres'`: postgres://user:password@host:port/database. */
   readonly postgresUrl?: string;
   readonly stateMachine: StateMachine<Result>;
@@ -135,7 +138,7 @@ export async function openMember<Result>(options: AnyMemberOptions<Result>): Pro
   const { founders, ...network } = hasDiscovery(options) ? readOwnAddress(options) : readNetwork(options);
   const ids = { nodeId: id, fallbackNodeId: id };
   const { storage = 'wal', postgresUrl = '' } = options;
-  const directory = await openStorage(options.dataDirectory, ids, storage, postgresUrl);
+  const directory = await openStorage(options.dataDirectory ?? null, ids, storage, postgresUrl);
   try {
     const member: DirectoryMemberOptions<Result> = {
       directory,
@@ -226,16 +229,6 @@ function readBind(own: Network['bind'], options: SharedOptions): Network['bind']
   if (typeof bind === 'string') throw invalid(`bind: ${bind}`);
   refuseInsecureBind(bind.host, options);
   return { host: bind.host, port: bind.port };
-}
-
-function checkStorage({ dataDirectory, storage = 'wal', postgresUrl = '' }: SharedOptions): void {
-  if (dataDirectory === '') throw invalid('dataDirectory is empty: set it to a directory that only this member uses');
-  if (storage !== 'postgres' && !isLocalStorageKind(storage)) {
-    throw invalid(`storage is "${String(storage)}", but must be wal, lmdb, level or postgres`);
-  }
-  if (storage === 'postgres' && !isPostgresUrl(postgresUrl)) {
-    throw invalid('postgresUrl must be postgres://user:password@host:port/database');
-  }
 }
 
 function indexOf(id: NodeId, listed: readonly ListedPeer[]): number {

@@ -8,6 +8,8 @@ import type { Entry, HardState, LogPosition, PersistBatch } from '../raft/types.
 export interface LogStore {
   /** Where an operator finds the log. Messages name this location. */
   readonly location: string;
+  /** Tells an operator how to delete the state of this node, if emptying its data directory does not do that. */
+  readonly howToEmpty?: string;
   /**
    * Recovers everything durable. Fails with LOG_DAMAGED (naming file, offset and remedy) if the log is damaged before
    * its tail, and with DATA_DIR_UNUSABLE if the directory cannot be used or is in use by another process.

@@ -1,22 +1,40 @@
+import { invariant } from '../../lib/invariant.ts';
 import type { Log } from '../../lib/log.ts';
 import { type DataDirectory, type NodeIdOptions, openDataDirectory } from './data-dir/data-dir.ts';
-import { openPostgresDirectory } from './data-dir/postgres-directory.ts';
+import { openExternalStorage } from './data-dir/external-storage.ts';
 import { createKeyValueSnapshotStore } from './key-value/key-value-disk.ts';
 import { createKeyValueLog } from './key-value/key-value-log.ts';
+import { asDatabase, type KeyValueStore } from './key-value/key-value-store.ts';
+import { createPostgresStore, howToDeleteRows } from './key-value/postgres.ts';
 import type { LogStore } from './log-store.ts';
 import type { StorageKind } from './storage-kinds.ts';
 import type { SnapshotStore } from './snapshot-store.ts';
 import { createFileSnapshotStore } from './snapshot/file-snapshot-store.ts';
 import { createWalStore } from './wal/wal-store.ts';
 
-/** Opens the data directory of a node, or what PostgreSQL has instead. Rejects as `openDataDirectory` does. */
+/**
+ * Opens the data directory of a node, or what PostgreSQL or a store of the program has instead; with these, `path` may be
+ * null. Rejects as `openDataDirectory` does.
+ */
 export function openStorage(
-  path: string,
+  path: string | null,
   ids: NodeIdOptions,
-  storage: StorageKind,
+  storage: StorageKind | KeyValueStore,
   postgresUrl: string,
 ): Promise<DataDirectory> {
-  if (storage === 'postgres') return openPostgresDirectory(path, ids, postgresUrl);
+  if (typeof storage === 'object') {
+    const database = asDatabase(storage);
+    const howToEmpty = (): string => `delete all keys in ${database.location}`;
+    return openExternalStorage(path, ids, { kind: 'own', databaseOf: () => database, howToEmpty });
+  }
+  if (storage === 'postgres') {
+    return openExternalStorage(path, ids, {
+      kind: storage,
+      databaseOf: (nodeId) => createPostgresStore({ url: postgresUrl, nodeId }),
+      howToEmpty: howToDeleteRows,
+    });
+  }
+  invariant(path !== null, 'local storage has a data directory');
   return openDataDirectory(path, ids, { storage });
 }
 

@@ -1,5 +1,5 @@
 import { createLevelStore } from './key-value/level.ts';
-import type { KeyValueStore } from './key-value/key-value-store.ts';
+import type { Database } from './key-value/key-value-store.ts';
 import { createLmdbStore } from './key-value/lmdb.ts';
 
 /**
@@ -8,10 +8,12 @@ import { createLmdbStore } from './key-value/lmdb.ts';
  */
 export type StorageKind = LocalStorageKind | 'postgres';
 export type LocalStorageKind = 'wal' | DatabaseKind;
+/** Storage outside the data directory. `own` is a key-value store that the program passes. */
+export type ExternalStorageKind = 'postgres' | 'own';
 export type DatabaseKind = 'lmdb' | 'level';
 
 /** Creates the store of each database in an existing directory. */
-export const databases: Readonly<Record<DatabaseKind, (directory: string) => KeyValueStore>> = {
+export const databases: Readonly<Record<DatabaseKind, (directory: string) => Database>> = {
   lmdb: createLmdbStore,
   level: createLevelStore,
 };

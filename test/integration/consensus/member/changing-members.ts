@@ -14,7 +14,10 @@ export async function listOf(ids: readonly string[]): Promise<string> {
 export async function checkLosses(kinds: Readonly<Record<string, StorageKind>>, postgresUrl?: string): Promise<void> {
   const list = await listOf(Object.keys(kinds));
   const start = (id: string): Promise<Node> =>
-    open(id, list, 'grpc', undefined, { storage: kinds[id]!, ...(postgresUrl !== undefined && { postgresUrl }) });
+    open(id, list, 'grpc', undefined, {
+      storage: kinds[id]!,
+      ...(kinds[id] === 'postgres' && postgresUrl !== undefined && { postgresUrl }),
+    });
   await Promise.all(Object.keys(kinds).map(start));
   const written: string[] = [];
   for (const lost of ['ab', 'cd', 'ea', 'bc']) {

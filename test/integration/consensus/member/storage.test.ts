@@ -1,6 +1,12 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { inspectMember, recoverMember, type StorageKind } from '../../../../node/src/consensus/index.ts';
+import {
+  inspectMember,
+  type KeyValueStore,
+  recoverMember,
+  type StorageKind,
+} from '../../../../node/src/consensus/index.ts';
+import { MemoryKeyValueStore } from '../../../unit/consensus/storage/key-value/memory-key-value-store.ts';
 import { databaseKinds } from '../storage/key-value/databases.ts';
 import { checkLosses, listOf } from './changing-members.ts';
 import { eventually } from './eventually.ts';
@@ -53,4 +59,33 @@ describe.each(databaseKinds)('a member with %s', (storage) => {
 it('storage that does not exist is refused', async () => {
   const storage = 'bolt' as StorageKind;
   await expect(open('a', await listOf(['a']), 'grpc', undefined, { storage })).rejects.toThrow(/storage is "bolt"/);
+});
+
+describe('a member with a store of its own', () => {
+  function fiveMethods(): KeyValueStore {
+    const store = new MemoryKeyValueStore();
+    return {
+      get: (key) => store.get(key),
+      set: (key, value) => store.set(key, value),
+      delete: (key) => store.delete(key),
+      batch: (changes) => store.batch(changes),
+      range: (from, to) => store.range(from, to),
+    };
+  }
+
+  it('needs five methods for its log and its snapshots, and is refused with any other storage', async () => {
+    const [list, storage] = [await listOf(['a']), fiveMethods()];
+    const first = await open('a', list, 'grpc', undefined, { storage });
+    await write('one');
+    await asLeader((consensus) => consensus.snapshot());
+    await write('two');
+    await stop(first);
+
+    await expect(open('a', list, 'grpc')).rejects.toThrow('pass that store as `storage`');
+    await expect(open('a', list, 'grpc', undefined, { storage: fiveMethods() })).rejects.toThrow('has nothing of node');
+    await open('a', list, 'grpc', undefined, { storage });
+    const { consensus, ledger } = await leader();
+    expect(consensus.status().snapshotIndex).toBeGreaterThan(0);
+    expect([...new Set(ledger.applied)]).toEqual(['one', 'two']);
+  });
 });

@@ -181,9 +181,9 @@ function unknown({ index }: PendingChange, why: string, reason: ErrorReason | nu
 }
 
 /** Returns the error that ends this node after the entry at `index` has removed it. */
-export function removedError(index: number): TuttiError {
+export function removedError(index: number, howToEmpty = 'empty its data directory'): TuttiError {
   return new TuttiError(
     'REMOVED',
-    `this node was removed from its cluster by entry ${index} of the log: to bring it back, empty its data directory, add it again and start it (with \`join\` in a program of your own)`,
+    `this node was removed from its cluster by entry ${index} of the log: to bring it back, ${howToEmpty}, add it again and start it (with \`join\` in a program of your own)`,
   );
 }

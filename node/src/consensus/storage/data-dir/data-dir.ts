@@ -7,23 +7,25 @@ import { errnoOf, logDamaged, dataDirUnusable, lostDiskRemedy } from '../disk/di
 import { HeldLock } from './held-lock.ts';
 import { IDENTITY_FILE, MAX_NODE_ID_BYTES, readIdentity, writeIdentity, type Identity } from './identity.ts';
 import { acquireLock } from './lock-file.ts';
+import { readMarker, type StorageMarker } from './storage-marker.ts';
 import type { LogStore } from '../log-store.ts';
 import { nodeDisk } from '../disk/node-disk.ts';
 import { ensureKeyValueLog } from '../key-value/key-value-log.ts';
-import type { KeyValueStore } from '../key-value/key-value-store.ts';
-import { databases, type LocalStorageKind, type StorageKind } from '../storage-kinds.ts';
+import type { Database } from '../key-value/key-value-store.ts';
+import { howToDeleteRows } from '../key-value/postgres.ts';
+import { databases, type ExternalStorageKind, type LocalStorageKind } from '../storage-kinds.ts';
 import { ensureLog } from '../wal/wal-store.ts';
 
 export interface DataDirectory {
   readonly nodeId: NodeId;
   readonly incarnation: Incarnation;
-  readonly storage: StorageKind;
+  readonly storage: LocalStorageKind | ExternalStorageKind;
   /** For `createWalStore`. Exists if `storage` is `wal`. */
   readonly walDirectory: string;
   /** For `createFileSnapshotStore`. Exists if `storage` is `wal`. */
   readonly snapshotDirectory: string;
   /** Keeps the log and the snapshots if `storage` names a database; otherwise, null. */
-  readonly database: KeyValueStore | null;
+  readonly database: Database | null;
   /**
    * Deletes the log and snapshots of a node that is no longer a member. The next start has the same id and a new
    * incarnation. Close the log first. Fails with DATA_DIR_UNUSABLE.
@@ -73,6 +75,8 @@ export async function openDataDirectory(
   const snapshotDirectory = join(directory, SNAPSHOTS);
   // Check the id and the storage first, so that a refused start leaves nothing behind.
   const before = isKnown(directory) ? await readIdentity(nodeDisk, directory) : null;
+  const marker = before?.logCreated === true ? null : readMarker(directory);
+  if (marker !== null) throw storedElsewhere(wanted ?? 'wal', marker);
   resolveNodeId(ids, directory, before);
   const storage = resolveStorage(wanted, directory, before);
   await makeDirectory(directory);
@@ -173,13 +177,32 @@ function resolveStorage(
 }
 
 /** Reports that the directory holds the state of a node in other storage than the wanted one. */
-export function storageMismatch(wanted: StorageKind, directory: string, found: StorageKind): TuttiError {
+export function storageMismatch(
+  wanted: DataDirectory['storage'],
+  directory: string,
+  found: LocalStorageKind,
+): TuttiError {
   return new TuttiError(
     'SETTINGS_INVALID',
-    `CLUSTER_STORAGE is ${wanted}, but ${directory} holds the state of this node in ${found}: set it to ${found}. To ` +
+    `${describeWanted(wanted)}, but ${directory} holds the state of this node in ${found}: set it to ${found}. To ` +
       `change it, replace this node as if its disk were lost: ${lostDiskRemedy}`,
   );
 }
+
+function storedElsewhere(wanted: LocalStorageKind, { path, nodeId, storage, location }: StorageMarker): TuttiError {
+  const [remedy, howToEmpty] =
+    storage === 'postgres'
+      ? ['set it to postgres, with the URL of that database', howToDeleteRows(nodeId)]
+      : ['pass that store as `storage`', 'delete all keys in that store'];
+  return new TuttiError(
+    'SETTINGS_INVALID',
+    `${describeWanted(wanted)}, but ${path} says that the state of node "${nodeId}" is in ${location}: ${remedy}. To ` +
+      `change it, ${howToEmpty} and replace this node as if its disk were lost: ${lostDiskRemedy}`,
+  );
+}
+
+const describeWanted = (wanted: DataDirectory['storage']): string =>
+  wanted === 'own' ? '`storage` is a store of your own' : `CLUSTER_STORAGE (\`storage\` in a program) is ${wanted}`;
 
 async function newIdentity(directory: string, nodeId: NodeId, storage: LocalStorageKind): Promise<Identity> {
   // With 128 random bits, no two data directories ever get the same incarnation.

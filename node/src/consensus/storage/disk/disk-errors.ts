@@ -23,10 +23,11 @@ const meanings: Record<string, string> = {
  * empty theirs.
  */
 export const lostDiskRemedy =
-  'as long as the other nodes form a majority, empty this data directory, and no other, and start this node. With ' +
+  'as long as the other nodes form a majority, empty this data directory, and no other, and start this node. If its ' +
+  'state is in PostgreSQL or a store of your own, delete that too (docs/storage.md, "Empty a node"). With ' +
   'DISCOVERY_MODE=consul, gce or api-server, they admit it as a new member within seconds. In a program of your own, ' +
   'call removeNode and addNode, open the node with `join`, even if it founded the cluster, and call promote. With a ' +
-  'static list, the others continue without it (docs/operation.md, "A lost disk")';
+  'static list, use `tutti cluster remove` and `tutti cluster add` (docs/operation.md, "A lost disk")';
 
 /** Returns the name of the errno, or null if the thrown value has none. */
 export function errnoOf(thrown: unknown): string | null {

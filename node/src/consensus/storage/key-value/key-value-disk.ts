@@ -1,6 +1,6 @@
 import { invariant } from '../../../lib/invariant.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
-import type { KeyValueChange, KeyValueStore } from './key-value-store.ts';
+import { asDatabase, type Database, type KeyValueChange, type KeyValueStore } from './key-value-store.ts';
 import { createFileSnapshotStore } from '../snapshot/file-snapshot-store.ts';
 import type { SnapshotStore } from '../snapshot-store.ts';
 
@@ -21,14 +21,15 @@ interface StoredFile {
  * same format there as in a directory, the same checks, and the same rules for what is kept.
  */
 export function createKeyValueSnapshotStore(store: KeyValueStore): SnapshotStore {
-  return createFileSnapshotStore({ directory: store.location, disk: new KeyValueDisk(store) });
+  const database = asDatabase(store);
+  return createFileSnapshotStore({ directory: database.location, disk: new KeyValueDisk(database) });
 }
 
 /** The part of a disk that snapshots need: files that are written once, from start to end. */
 export class KeyValueDisk implements Disk {
-  readonly #store: KeyValueStore;
+  readonly #store: Database;
 
-  constructor(store: KeyValueStore) {
+  constructor(store: Database) {
     this.#store = store;
   }
 
@@ -77,14 +78,14 @@ export class KeyValueDisk implements Disk {
 
 /** Is written from its start to its end, and read after a sync. */
 class KeyValueFile implements DiskFile {
-  readonly #store: KeyValueStore;
+  readonly #store: Database;
   readonly #key: string;
   readonly #id: string;
   #bytes: number;
   /** What follows the last whole piece. */
   #rest: Buffer = Buffer.alloc(0);
 
-  constructor(store: KeyValueStore, key: string, { id, bytes }: StoredFile) {
+  constructor(store: Database, key: string, { id, bytes }: StoredFile) {
     this.#store = store;
     this.#key = key;
     this.#id = id;

@@ -7,7 +7,7 @@ import type { LogStore, RecoveredLog } from '../log-store.ts';
 import { MAX_BATCH_BYTES, MAX_QUEUED_BYTES } from '../wal/layout.ts';
 import { batchBytes } from '../wal/records.ts';
 import { WriteQueue } from '../wal/write-queue.ts';
-import type { KeyValueChange, KeyValueStore } from './key-value-store.ts';
+import { asDatabase, type Database, type KeyValueChange, type KeyValueStore } from './key-value-store.ts';
 import {
   decodeEntry,
   decodeState,
@@ -44,7 +44,7 @@ export async function ensureKeyValueLog(options: KeyValueLogOptions): Promise<vo
 }
 
 /** Returns whose log is in this store, which is closed before and after. Fails like `LogStore.open`. */
-export async function readLogOwner(store: KeyValueStore): Promise<Pick<LogState, 'nodeId' | 'incarnation'> | null> {
+export async function readLogOwner(store: Database): Promise<Pick<LogState, 'nodeId' | 'incarnation'> | null> {
   try {
     await store.open();
     try {
@@ -70,7 +70,7 @@ const recordDamaged = (location: string, key: string, what: string): TuttiError 
   logDamaged(`${location}, key ${key}`, 0, what);
 
 class KeyValueLog implements LogStore {
-  readonly #options: KeyValueLogOptions;
+  readonly #options: Omit<KeyValueLogOptions, 'store'> & { readonly store: Database };
   readonly #queue = new WriteQueue();
   /** What is in the store; null unless the log is open. */
   #state: LogState | null = null;
@@ -78,7 +78,7 @@ class KeyValueLog implements LogStore {
   #failure: TuttiError | null = null;
 
   constructor(options: KeyValueLogOptions) {
-    this.#options = options;
+    this.#options = { ...options, store: asDatabase(options.store) };
   }
 
   get location(): string {

@@ -1,15 +1,15 @@
 import type { ClassicLevel } from 'classic-level';
 import { diskFullError } from '../disk/disk-errors.ts';
 import { nodeDisk } from '../disk/node-disk.ts';
-import type { KeyValueChange, KeyValuePair, KeyValueStore } from './key-value-store.ts';
+import type { Database, KeyValueChange, KeyValuePair } from './key-value-store.ts';
 import { loadClient } from './load-client.ts';
 
 /** Creates a store in LevelDB, an LSM tree, in an existing directory that belongs to this process alone. */
-export function createLevelStore(directory: string): KeyValueStore {
+export function createLevelStore(directory: string): Database {
   return new LevelStore(directory);
 }
 
-class LevelStore implements KeyValueStore {
+class LevelStore implements Database {
   readonly location: string;
   #database!: ClassicLevel<string, Uint8Array>;
 

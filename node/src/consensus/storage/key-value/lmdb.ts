@@ -2,18 +2,18 @@ import { getSystemErrorName } from 'node:util';
 import type { RootDatabase } from 'lmdb';
 import { diskFullError } from '../disk/disk-errors.ts';
 import { nodeDisk } from '../disk/node-disk.ts';
-import type { KeyValueChange, KeyValuePair, KeyValueStore } from './key-value-store.ts';
+import type { Database, KeyValueChange, KeyValuePair } from './key-value-store.ts';
 import { loadClient } from './load-client.ts';
 
 /** Creates a store in LMDB, a B+ tree, in an existing directory that belongs to this process alone. */
-export function createLmdbStore(directory: string): KeyValueStore {
+export function createLmdbStore(directory: string): Database {
   return new LmdbStore(directory);
 }
 
 /** A transaction also writes the pages above those that it changes. */
 const SPARE_BYTES = 64 * 1024;
 
-class LmdbStore implements KeyValueStore {
+class LmdbStore implements Database {
   readonly location: string;
   #database!: RootDatabase<Buffer, string>;
 

@@ -2,7 +2,7 @@ import type { Client, QueryConfig } from 'pg';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { diskFullError } from '../disk/disk-errors.ts';
-import type { KeyValueChange, KeyValuePair, KeyValueStore } from './key-value-store.ts';
+import type { Database, KeyValueChange, KeyValuePair } from './key-value-store.ts';
 import { loadClient } from './load-client.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
@@ -45,11 +45,16 @@ export interface PostgresOptions {
  * Creates a store in a table of PostgreSQL. One connection holds the lock of the node and makes all of its writes, so
  * whoever has lost the lock can no longer write.
  */
-export function createPostgresStore(options: PostgresOptions): KeyValueStore {
+export function createPostgresStore(options: PostgresOptions): Database {
   return new PostgresStore(options);
 }
 
-class PostgresStore implements KeyValueStore {
+/** Tells an operator how to delete the state of a node. */
+export function howToDeleteRows(nodeId: NodeId): string {
+  return `delete its rows in PostgreSQL (DELETE FROM tutti_storage WHERE node = '${nodeId.replaceAll("'", "''")}')`;
+}
+
+class PostgresStore implements Database {
   readonly location: string;
   readonly #options: PostgresOptions;
   #client!: Client;

@@ -5,20 +5,20 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { PersistBatch } from '../../../../../node/src/consensus/raft/types.ts';
 import { createKeyValueSnapshotStore } from '../../../../../node/src/consensus/storage/key-value/key-value-disk.ts';
 import { createKeyValueLog } from '../../../../../node/src/consensus/storage/key-value/key-value-log.ts';
-import type { KeyValueStore } from '../../../../../node/src/consensus/storage/key-value/key-value-store.ts';
+import type { Database } from '../../../../../node/src/consensus/storage/key-value/key-value-store.ts';
 import { metadataOf, save } from '../../../../unit/consensus/storage/snapshot/snapshot-rig.ts';
 import { batch, entry, modelOf, printLog } from '../../../../unit/consensus/storage/wal/log-model.ts';
 
 const identity = { nodeId: 'a', incarnation: 'c0ffee' };
 
-async function pairs(store: KeyValueStore, from: string, to: string): Promise<string[]> {
+async function pairs(store: Database, from: string, to: string): Promise<string[]> {
   const found: string[] = [];
   for await (const [key, value] of store.range(from, to)) found.push(`${key}=${Buffer.from(value).toString('latin1')}`);
   return found;
 }
 
 /** Stops the store before its write number `writes`, as if the process had died there. */
-function interrupted(store: KeyValueStore, writes: number): KeyValueStore {
+function interrupted(store: Database, writes: number): Database {
   let left = writes;
   const write = <Given extends unknown[]>(run: (...given: Given) => Promise<void>) => {
     return (...given: Given): Promise<void> => {
@@ -33,7 +33,7 @@ function interrupted(store: KeyValueStore, writes: number): KeyValueStore {
     range: (from, to) => store.range(from, to),
     set: write((key: string, value: Uint8Array) => store.set(key, value)),
     delete: write((key: string) => store.delete(key)),
-    batch: write((changes: Parameters<KeyValueStore['batch']>[0]) => store.batch(changes)),
+    batch: write((changes: Parameters<Database['batch']>[0]) => store.batch(changes)),
     close: () => store.close(),
   };
 }
@@ -49,7 +49,7 @@ const batches: readonly PersistBatch[] = [
 ];
 
 /** Checks what a member relies on, for a store that `databaseIn` returns again after a restart. */
-export function checkContract(name: string, databaseIn: (directory: string) => KeyValueStore): void {
+export function checkContract(name: string, databaseIn: (directory: string) => Database): void {
   describe(name, () => {
     let parent: string;
     beforeEach(() => void (parent = mkdtempSync(join(tmpdir(), 'tutti-contract-'))));

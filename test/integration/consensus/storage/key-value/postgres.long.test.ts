@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -9,6 +9,9 @@ import { PostgresServer } from '../../../../support/postgres/server.ts';
 import { batch, entry } from '../../../../unit/consensus/storage/wal/log-model.ts';
 import { checkKills } from '../killed-writer.ts';
 import { checkContract } from './contract.ts';
+
+/** No directory can be made here, even by root. */
+const nowhere = '/dev/null/data';
 
 let server: PostgresServer;
 beforeAll(async () => void (server = await PostgresServer.start()));
@@ -21,17 +24,16 @@ describe('a node whose state is on a server', () => {
   const open = (directory: string, id: string) =>
     openStorage(directory, { nodeId: id, fallbackNodeId: id }, 'postgres', server.url);
 
-  it('keeps nothing on its machine, and returns as the same member from another one', async () => {
-    const first = await open('/nowhere/one', 'returns');
-    const again = await open('/nowhere/two', 'returns');
+  it('needs no directory that it can write, and returns as the same member from another one', async () => {
+    const first = await open(`${nowhere}/one`, 'returns');
+    const again = await open(`${nowhere}/two`, 'returns');
     expect(again.incarnation).toBe(first.incarnation);
-    expect(existsSync('/nowhere')).toBe(false);
     await again.forget();
-    expect((await open('/nowhere/two', 'returns')).incarnation).not.toBe(first.incarnation);
+    expect((await open(`${nowhere}/two`, 'returns')).incarnation).not.toBe(first.incarnation);
   });
 
   it('belongs to one process at a time, and to the next one as soon as that has been killed', async () => {
-    await checkKills('/nowhere', 'postgres', server.url);
+    await checkKills(nowhere, 'postgres', server.url);
     const options = { url: server.url, nodeId: 'shared' };
     const first = createPostgresStore(options);
     await first.open();
@@ -50,6 +52,14 @@ describe('a node whose state is on a server', () => {
     const ids = { nodeId: 'other', fallbackNodeId: 'other' };
     (await openStorage(parent, ids, 'wal', '')).close();
     await expect(open(parent, 'other')).rejects.toMatchObject({ code: 'SETTINGS_INVALID' });
+    rmSync(parent, { recursive: true });
+  });
+
+  it('can forget its state, and then starts as a new member in the same directory', async () => {
+    const parent = mkdtempSync(join(tmpdir(), 'tutti-forget-'));
+    const first = await open(parent, 'forgets');
+    await first.forget();
+    expect((await open(parent, 'forgets')).incarnation).not.toBe(first.incarnation);
     rmSync(parent, { recursive: true });
   });
 
@@ -91,7 +101,7 @@ describe('a node whose state is on a server', () => {
   it('is refused by a server that does not sync', async () => {
     await server.kill();
     await server.run('fsync=off');
-    await expect(open('/nowhere', 'unsafe')).rejects.toMatchObject({
+    await expect(open(nowhere, 'unsafe')).rejects.toMatchObject({
       code: 'SETTINGS_INVALID',
       message: expect.stringMatching(/fsync turned off.*turn it on/) as string,
     });
