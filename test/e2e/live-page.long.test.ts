@@ -140,6 +140,8 @@ it(
     // A node that stalls on a busy machine must not move the page before the test does.
     let mayMove = false;
     await page.route(/icon\.svg\?/, (route) => (mayMove ? route.continue() : route.abort()));
+    const addresses: string[] = [];
+    page.on('framenavigated', (frame) => addresses.push(frame.url()));
     const first = await cluster.leader();
     await page.goto(`http://${cluster.member(first).api}/`);
 
@@ -205,6 +207,9 @@ it(
     mayMove = false;
     const others = cluster.members.filter(({ id }) => id !== first);
     expect(others.map(({ api }) => `http://${api}/`)).toContain(page.url());
+    expect(addresses.join()).toContain('#from=');
+    expect(addresses.join()).not.toMatch(new RegExp(`${token}|baseUrl`));
+    expect(await page.evaluate('window.name')).toBe('');
     expect(await page.getByLabel('Iterations per second').inputValue()).toBe('9');
     await confirm(page, 'Apply');
     const events = region(page, 'Events');

@@ -10,26 +10,37 @@ const draft: Draft = {
 };
 
 describe('the handover to another node', () => {
-  it('carries the token and the draft unchanged through a URL', () => {
-    const { hash } = new URL(`http://127.0.0.1/#${writeHandover('a+b/c=', 'n1', draft)}`);
-    expect(readHandover(hash.slice(1))).toEqual({ token: 'a+b/c=', from: 'n1', draft, leftBehind: [] });
+  it('carries the token and the draft unchanged', () => {
+    const luggage = writeHandover('a+b/c=', 'n1', draft);
+    expect(readHandover(luggage)).toEqual({ token: 'a+b/c=', from: 'n1', draft, leftBehind: [] });
     expect(readHandover(writeHandover(null, 'n1', draft)).token).toBeNull();
   });
 
-  it('names what is too large for a URL', () => {
-    const large = 'x'.repeat(1_000_000);
-    expect(readHandover(writeHandover('t', 'n1', { ...draft, files: [{ name: 'big', base64: large }] }))).toMatchObject(
-      { token: 't', draft: { planText: draft.planText, files: [] }, leftBehind: ['big'] },
-    );
-    expect(readHandover(writeHandover('t', 'n1', { ...draft, planText: large }))).toMatchObject({
-      draft: { planText: null },
-      leftBehind: ['the plan', 'users.csv'],
+  it('writes nothing that the user entered into the address', () => {
+    expect(writeHandover('secret', 'n1', draft).fragment).toBe('from=n1&with=token&with=plan&with=files');
+  });
+
+  it('names what is left behind if the browser resets the name of the window', () => {
+    expect(readHandover({ ...writeHandover('secret', 'n1', draft), windowName: '' })).toEqual({
+      token: null,
+      from: 'n1',
+      draft: null,
+      leftBehind: ['the API token', 'the plan', 'the data files'],
     });
+    expect(readHandover({ ...writeHandover(null, 'n1', emptyDraft), windowName: '' }).leftBehind).toEqual([]);
+  });
+
+  it('takes a token from the address, and the name of the window only after a move', () => {
+    const luggage = { ...writeHandover('old', 'n1', draft), fragment: 'token=printed' };
+    expect(readHandover(luggage)).toEqual({ token: 'printed', from: null, draft: null, leftBehind: [] });
   });
 
   it.each(['', '{', 'null', '[]', ...[{ form: 'x' }, { planText: 1 }, { files: [null] }].map(changed)])(
     'ignores the draft %s',
-    (json) => expect(readHandover(`draft=${encodeURIComponent(json)}`).draft).toBeNull(),
+    (json) => {
+      const windowName = `draft=${encodeURIComponent(json)}`;
+      expect(readHandover({ fragment: 'from=n1', windowName }).draft).toBeNull();
+    },
   );
 });
 

@@ -1,4 +1,4 @@
-/** What the page takes along when it moves to another node, and how that is written into the fragment of a URL. */
+/** What the page takes along when it moves to another node, and how that is written down for the journey. */
 
 /** What the user has entered and not yet sent. */
 export interface Draft {
@@ -26,35 +26,47 @@ export interface Handover {
   /** The node that stopped answering. Null if the page has not moved. */
   readonly from: string | null;
   readonly draft: Draft | null;
-  /** What was too large to take along: the names of files, or "the plan". */
+  /** What the browser did not let the page take along, such as "the plan". */
   readonly leftBehind: readonly string[];
 }
 
-/** Firefox refuses URLs of more than 1 MiB. */
-const maxFragmentLength = 1_000_000;
-
-/** Returns the fragment without its `#`. If the draft is too large, leaves its files behind, and then its plan. */
-export function writeHandover(token: string | null, from: string, draft: Draft): string {
-  const write = (kept: Draft, leftBehind: readonly string[]): string => {
-    const fields = new URLSearchParams({ ...(token !== null && { token }), from, draft: JSON.stringify(kept) });
-    for (const name of leftBehind) fields.append('left', name);
-    return fields.toString();
-  };
-  const names = draft.files.map(({ name }) => name);
-  const fitting = [write(draft, []), write({ ...draft, files: [] }, names)].find(
-    ({ length }) => length <= maxFragmentLength,
-  );
-  return fitting ?? write({ ...draft, files: [], planText: null }, ['the plan', ...names]);
+/** What survives a navigation to another origin. */
+export interface Luggage {
+  /** Of the address, without its `#`. Browsers keep it in their history, so the page writes no secret into it. */
+  readonly fragment: string;
+  /** The value of `window.name`. Some browsers reset it on the way. */
+  readonly windowName: string;
 }
 
-/** Reads a fragment without its `#`. Anybody can write a link, so what is malformed counts as absent. */
-export function readHandover(fragment: string): Handover {
-  const fields = new URLSearchParams(fragment);
+const parts = { token: 'the API token', plan: 'the plan', files: 'the data files', load: 'the change of the load' };
+
+/** The fragment only lists which parts there are, so that the next page can name them if they do not arrive. */
+export function writeHandover(token: string | null, from: string, draft: Draft): Luggage {
+  const has: Record<keyof typeof parts, boolean> = {
+    token: token !== null,
+    plan: draft.planText !== null,
+    files: draft.files.length > 0,
+    load: draft.amount !== '' || draft.duration !== '',
+  };
+  const listed = Object.entries(has).flatMap(([part, isThere]) => (isThere ? [['with', part]] : []));
   return {
-    token: fields.get('token'),
-    from: fields.get('from'),
-    draft: readDraft(fields.get('draft')),
-    leftBehind: fields.getAll('left'),
+    fragment: new URLSearchParams([['from', from], ...listed]).toString(),
+    windowName: new URLSearchParams({ ...(token !== null && { token }), draft: JSON.stringify(draft) }).toString(),
+  };
+}
+
+/** Also takes the `#token=` of `tutti run --open`. Anybody can write a link, so what is malformed counts as absent. */
+export function readHandover({ fragment, windowName }: Luggage): Handover {
+  const address = new URLSearchParams(fragment);
+  const from = address.get('from');
+  const carried = new URLSearchParams(from === null ? '' : windowName);
+  const draft = readDraft(carried.get('draft'));
+  const missing = draft === null ? address.getAll('with') : [];
+  return {
+    token: address.get('token') ?? carried.get('token'),
+    from,
+    draft,
+    leftBehind: Object.entries(parts).flatMap(([part, name]) => (missing.includes(part) ? [name] : [])),
   };
 }
 

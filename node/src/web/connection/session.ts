@@ -26,9 +26,10 @@ export const savedToken = (): string | null => load('token') || null;
 export const saveToken = (token: string | null): void => save('token', token ?? '');
 export const saveDraft = (draft: Draft): void => save('draft', JSON.stringify(draft));
 
-/** Takes what the address carries and removes it from there, so that nobody copies the token along with a link. */
+/** Takes what the address and the window's name carry, and clears both: links get copied, and other sites can read the name. */
 export function arrive(): Handover {
-  const handover = readHandover(location.hash.slice(1));
+  const handover = readHandover({ fragment: location.hash.slice(1), windowName: window.name });
+  window.name = '';
   if (location.hash !== '') history.replaceState(null, '', location.pathname);
   if (handover.token !== null) saveToken(handover.token);
   return { ...handover, draft: handover.draft ?? readDraft(load('draft')) };
@@ -36,5 +37,7 @@ export function arrive(): Handover {
 
 /** Opens the page of the node at `origin` in place of this one. */
 export function moveTo(origin: string, from: string, draft: Draft): void {
-  location.replace(`${origin}/#${writeHandover(savedToken(), from, draft)}`);
+  const { fragment, windowName } = writeHandover(savedToken(), from, draft);
+  window.name = windowName;
+  location.replace(`${origin}/#${fragment}`);
 }
