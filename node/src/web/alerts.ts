@@ -64,7 +64,10 @@ export function Alerts({ alerts }: { readonly alerts: readonly Alert[] }): Compo
 export function Notices({ arrival, view }: { readonly arrival: Handover; readonly view: LiveView }): ComponentChild {
   const [isDismissed, setDismissed] = useState(false);
   const { from, leftBehind } = arrival;
-  const left = leftBehind.length === 0 ? '' : ` This browser did not let it bring everything along, so enter again: ${leftBehind.join(', ')}.`;
+  const left =
+    leftBehind.length === 0
+      ? ''
+      : ` This browser did not let it bring everything along, so enter again: ${leftBehind.join(', ')}.`;
   return h(
     'div',
     { class: 'notices', role: 'status' },

@@ -6,6 +6,7 @@ import {
   clockTime,
   humpsMs,
   perSecond,
+  placeLabels,
   pointsOf,
   shortMs,
 } from '../../../node/src/web/charts/series.ts';
@@ -37,5 +38,29 @@ describe('the series of the charts', () => {
     expect(peaks([5, 40, 25, 60, 30, 35, 4])).toEqual([43]);
     expect(peaks([5, 200, 10, 0, 0, 1])).toEqual([41]);
     expect(peaks([])).toEqual([]);
+  });
+
+  it('find two high humps among low ones', () => {
+    const counts = [8, 9, 8, 0, 70, 200, 150, 0, 20, 40, 15, 0, 110, 120, 0, 10, 15, 20];
+    expect(humpsMs({ first: 40, counts }).map((ms) => Math.floor(binOf(ms)))).toEqual([45, 53]);
+    expect(humpsMs({ first: 40, counts: [9, 0, 8, 0, 9, 0, 7, 0, 9] })).toHaveLength(5);
+  });
+});
+
+describe('the labels of events', () => {
+  const mark = (x: number, tone = 'muted'): { x: number; width: number; tone: string } => ({ x, width: 80, tone });
+  const places = (...marks: ReturnType<typeof mark>[]): Record<number, number> =>
+    Object.fromEntries(placeLabels(marks, 500).map(({ x, left }) => [x, left]));
+
+  it('begin at their own line if there is room', () => {
+    expect(places(mark(100), mark(200, 'bad'))).toEqual({ 100: 100, 200: 200 });
+  });
+
+  it('leave bad news at its line in a crowd, and give way to the left or go', () => {
+    expect(places(mark(150), mark(185), mark(200, 'bad'), mark(300))).toEqual({ 150: 70, 200: 200, 300: 300 });
+  });
+
+  it('stay inside the chart', () => {
+    expect(places(mark(40), mark(60, 'bad'), mark(490))).toEqual({ 60: 60, 490: 410 });
   });
 });

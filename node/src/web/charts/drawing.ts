@@ -1,6 +1,6 @@
 import uPlot from 'uplot';
 import { binStartMs, type RunEvent, type RunPeriod } from '../../load/results/report.ts';
-import { binTicks, eventNames, eventTone, shortMs } from './series.ts';
+import { binTicks, eventNames, eventTone, placeLabels, shortMs } from './series.ts';
 
 /** What the charts draw on their canvas besides lines, and their colours and axes. */
 
@@ -31,46 +31,34 @@ export const binAxis: uPlot.Axis = {
   values: labelled((bin) => shortMs(binStartMs(bin))),
 };
 
-/** Draws a dashed line for each event. Events that are close to each other share a label above the chart. */
+/** Draws a dashed line for each event, and its name like a flag on that line if there is room. */
 export function drawEvents(plot: uPlot, events: readonly RunEvent[]): void {
   const { ctx, bbox } = plot;
   const scale = uPlot.pxRatio;
-  const labels: { x: number; tone: string; names: Set<string> }[] = [];
-  const shortText = ([name, ...others]: Set<string>): string => name! + (others.length > 0 ? ` +${others.length}` : '');
-  // A label begins at its line, unless it would leave the canvas.
-  const leftOf = (x: number, text: string): number =>
-    Math.min(x - scale, ctx.canvas.width - ctx.measureText(text).width);
-  const fitsBefore = (x: number, text: string, next: (typeof labels)[number] | undefined): boolean =>
-    x + ctx.measureText(text).width + 8 * scale <= (next ? leftOf(next.x, shortText(next.names)) : ctx.canvas.width);
-  ctx.save();
-  Object.assign(ctx, { font: font(scale), textAlign: 'left', textBaseline: 'bottom', lineWidth: scale });
-  ctx.setLineDash([3 * scale, 3 * scale]);
-  for (const event of events) {
-    const x = Math.round(plot.valToPos(event.atMs / 1_000, 'x', true));
-    if (x < bbox.left || x > bbox.left + bbox.width + 1) continue;
-    const label = { x, tone: eventTone(event), names: new Set<string>([eventNames[event.kind]]) };
-    ctx.strokeStyle = color(label.tone);
+  const line = (x: number, top: number, bottom: number, tone: string): void => {
+    ctx.strokeStyle = color(tone);
     ctx.beginPath();
-    ctx.moveTo(x + 0.5, bbox.top - 3 * scale);
-    ctx.lineTo(x + 0.5, bbox.top + bbox.height);
+    ctx.moveTo(x + 0.5, top);
+    ctx.lineTo(x + 0.5, bottom);
     ctx.stroke();
-    for (let last = labels.at(-1); last !== undefined; last = labels.at(-1)) {
-      if (fitsBefore(last.x, shortText(last.names), label)) break;
-      labels.pop();
-      label.x = last.x;
-      // Bad news comes first, since a short label names only its first event.
-      const isWorse = label.tone === 'bad' && last.tone !== 'bad';
-      label.names = new Set(isWorse ? [...label.names, ...last.names] : [...last.names, ...label.names]);
-      if (last.tone === 'bad') label.tone = last.tone;
-    }
-    labels.push(label);
-  }
-  labels.forEach(({ x, tone, names }, index) => {
-    const longText = [...names].map((name, at) => (at === 0 ? name : name.toLowerCase())).join(', ');
-    const text = fitsBefore(x, longText, labels[index + 1]) ? longText : shortText(names);
+  };
+  ctx.save();
+  Object.assign(ctx, { font: font(scale), textAlign: 'center', textBaseline: 'bottom', lineWidth: scale });
+  const marks = events
+    .map((event) => {
+      const text = eventNames[event.kind];
+      const x = Math.round(plot.valToPos(event.atMs / 1_000, 'x', true));
+      return { x, text, tone: eventTone(event), width: ctx.measureText(text).width + 8 * scale };
+    })
+    .filter(({ x }) => x >= bbox.left && x <= bbox.left + bbox.width + 1);
+  ctx.setLineDash([3 * scale, 3 * scale]);
+  for (const { x, tone } of marks) line(x, bbox.top, bbox.top + bbox.height, tone);
+  ctx.setLineDash([]);
+  for (const { x, left, width, text, tone } of placeLabels(marks, ctx.canvas.width)) {
+    line(x, bbox.top - 17 * scale, bbox.top, tone);
     ctx.fillStyle = color(tone);
-    ctx.fillText(text, leftOf(x, text), bbox.top - 5 * scale);
-  });
+    ctx.fillText(text, left + width / 2, bbox.top - 5 * scale);
+  }
   ctx.restore();
 }
 

@@ -61,7 +61,8 @@ export function clockTime(ms: number): string {
 
 /**
  * Returns the times around which responses cluster, the shortest first. Two clusters are separate if the counts between
- * them fall below a quarter of the lower peak, and each holds at least 3 % of the responses.
+ * them fall below a quarter of the lower peak, and each holds at least 3 % of the responses. Of more than three,
+ * only those count that reach a third of the highest peak.
  */
 export function humpsMs({ first, counts }: Bins): readonly number[] {
   const humps: { bin: number; peak: number; count: number }[] = [];
@@ -75,7 +76,9 @@ export function humpsMs({ first, counts }: Bins): readonly number[] {
     if (count > hump.peak) Object.assign(hump, { bin: first + index, peak: count });
   });
   const total = counts.reduce((sum, count) => sum + count, 0);
-  return humps.filter(({ count }) => count > 0 && count >= total * 0.03).map(({ bin }) => binStartMs(bin + 0.5));
+  const large = humps.filter(({ count }) => count > 0 && count >= total * 0.03);
+  const minPeak = large.length > 3 ? Math.max(...counts) / 3 : 0;
+  return large.filter(({ peak }) => peak >= minPeak).map(({ bin }) => binStartMs(bin + 0.5));
 }
 
 export const eventNames = {
@@ -90,3 +93,25 @@ export const eventNames = {
 /** The class of an event's colour in page.css. */
 export const eventTone = ({ kind }: RunEvent): string =>
   kind === 'nodeLost' || kind === 'noMajority' ? 'bad' : 'muted';
+
+/** The line of an event at `x`, and the `width` of its label, in pixels. */
+interface Mark {
+  readonly x: number;
+  readonly width: number;
+  readonly tone: string;
+}
+
+/**
+ * Returns the marks whose labels have room, each with the left edge of its label. A label begins at its own line, or else
+ * ends there. Bad news gets its place first.
+ */
+export function placeLabels<Of extends Mark>(marks: readonly Of[], chartWidth: number): (Of & { left: number })[] {
+  const placed: (Of & { left: number })[] = [];
+  for (const mark of marks.toSorted((one, other) => Number(other.tone === 'bad') - Number(one.tone === 'bad'))) {
+    const isFree = (from: number, to = from + mark.width): boolean =>
+      from >= 0 && to <= chartWidth && placed.every(({ left, width }) => to <= left || from >= left + width);
+    const left = [mark.x, mark.x - mark.width].find((from) => isFree(from));
+    if (left !== undefined) placed.push({ ...mark, left });
+  }
+  return placed;
+}

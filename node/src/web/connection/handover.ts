@@ -48,9 +48,10 @@ export function writeHandover(token: string | null, from: string, draft: Draft):
     files: draft.files.length > 0,
     load: draft.amount !== '' || draft.duration !== '',
   };
-  const listed = Object.entries(has).flatMap(([part, isThere]) => (isThere ? [['with', part]] : []));
+  const address = new URLSearchParams({ from });
+  for (const [part, isThere] of Object.entries(has)) if (isThere) address.append('with', part);
   return {
-    fragment: new URLSearchParams([['from', from], ...listed]).toString(),
+    fragment: address.toString(),
     windowName: new URLSearchParams({ ...(token !== null && { token }), draft: JSON.stringify(draft) }).toString(),
   };
 }
