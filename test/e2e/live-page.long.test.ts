@@ -37,7 +37,7 @@ async function openTab(context: TestContext): Promise<{ page: Page; faults: stri
   return { page, faults };
 }
 
-/** Starts a target that answers /missing with 404, and that can stop answering. */
+/** Starts a target that answers /missing with 404 and /hang never, and that can stop answering. */
 async function startTarget(
   context: TestContext,
 ): Promise<{ url: string; paths: Set<string>; stall: () => () => void }> {
@@ -45,6 +45,7 @@ async function startTarget(
   let answering = Promise.resolve();
   const server = createServer((request, response) => {
     paths.add(request.url!);
+    if (request.url === '/hang') return;
     void answering.then(() => response.writeHead(request.url === '/missing' ? 404 : 200).end());
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -248,15 +249,15 @@ it(
   },
 );
 
-/** Starts `tutti run --open` with a plan of one second, and returns the address that it prints. */
-async function runWithPage(context: TestContext): Promise<string> {
-  const directory = mkdtempSync(join(tmpdir(), 'tutti-page-'));
-  const { url } = await startTarget(context);
-  const plan = `version: '1.0'
+const shortPlan = (url: string): string => `version: '1.0'
 config: { baseUrl: '${url}', duration: 1s }
 load: { model: rps, target: 5 }
 scenarios: [{ name: one, steps: [{ request: { method: GET, path: / } }] }]
 `;
+
+/** Starts `tutti run --open`, and returns the address that it prints. */
+async function runWithPage(context: TestContext, plan: string): Promise<string> {
+  const directory = mkdtempSync(join(tmpdir(), 'tutti-page-'));
   writeFileSync(join(directory, 'plan.yaml'), plan);
   const flags = ['--open', '--metrics-addr', 'none'];
   const child = spawn('node/bin/tutti', ['run', join(directory, 'plan.yaml'), ...flags], {
@@ -305,10 +306,12 @@ it(
   { timeout },
   async (context) => {
     const { page, faults } = await openTab(context);
-    const address = await runWithPage(context);
+    const plan = shortPlan((await startTarget(context)).url);
+    const address = await runWithPage(context, plan);
     await page.goto(address);
     await press(button(page, 'New run'));
     expect(page.url()).toBe(address.split('#')[0]);
+    expect(await page.getByRole('textbox', { name: 'Plan' }).inputValue()).toBe(plan);
     await press(button(page, 'Check'));
     await page.getByText('The plan is valid.').waitFor();
     await dropFiles(page, { 'large.csv': 'x'.repeat(4_200_000) });
@@ -352,3 +355,55 @@ it(
     expect(faults).toEqual([]);
   },
 );
+
+const hangingPlan = (url: string): string => `version: '1.0'
+config: { baseUrl: '${url}', duration: 30m, timeout: 5m, workers: 5000 }
+load: { model: rps, target: 5 }
+scenarios:
+  - name: one
+    steps:
+      - { name: list, request: { method: GET, path: / } }
+      - { name: detail, request: { method: POST, path: /hang, body: '{"a": 1}' } }
+`;
+
+it('the page warns of a plan, a hanging step, a past duration and old figures', { timeout }, async (context) => {
+  const { page, faults } = await openTab(context);
+  const { url } = await startTarget(context);
+  const [address, printedToken] = (await runWithPage(context, shortPlan(url))).split('#token=');
+  await page.goto(address!);
+  await press(button(page, 'New run'));
+  await page.getByText('in the address that tutti run printed').waitFor();
+  await page.getByRole('dialog').getByRole('textbox').fill(printedToken!);
+  await page.keyboard.press('Enter');
+  const editor = page.getByRole('textbox', { name: 'Plan' });
+  await editor.fill(hangingPlan(url));
+  const warning = page.getByText(/^Warning: .*Content-Type/i);
+  await warning.waitFor();
+  await press(button(page, 'Start'));
+  await region(page, 'Verdict').waitFor();
+  await warning.waitFor();
+
+  await alert(page, 'A step gets no response').waitFor();
+  await page.getByRole('row', { name: /^detail .*no response/ }).waitFor();
+  expect(await accessibilityProblems(page)).toEqual([]);
+
+  await press(button(page, 'Change load'));
+  await page.getByLabel('Total duration').fill('1s');
+  await press(button(page, 'Apply'));
+  await page.getByRole('dialog').getByRole('alert').waitFor();
+  await page.getByLabel('Total duration').fill('40m');
+  await confirm(page, 'Apply');
+  await page.getByText(/^\d+:\d\d of 40:00/).waitFor();
+  expect(await page.locator('.heading p').textContent()).toMatch(/^5 iterations\/s/);
+
+  await page.route('**/live', (route) => route.abort());
+  await region(page, 'Figures').getByText('Out of date').waitFor();
+  await page.getByText('No figures after').waitFor();
+  expect(await accessibilityProblems(page)).toEqual([]);
+  await page.unroute('**/live');
+
+  await dropFiles(page, { 'next.yaml': '# the next plan' });
+  await page.getByText('A run is in progress.').waitFor();
+  expect(await editor.inputValue()).toBe('# the next plan');
+  expect(faults).toEqual([]);
+});

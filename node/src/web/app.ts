@@ -1,27 +1,30 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { isStoppable, type LiveView } from '../load/results/progress.ts';
-import { Alerts, alertsOf, Notices } from './alerts.ts';
-import { type Connection, follow } from './connection/follow.ts';
+import { Banner, Notices } from './alerts.ts';
+import { follow } from './connection/follow.ts';
 import { type Draft, emptyDraft, type Handover } from './connection/handover.ts';
-import { type AskForToken, post } from './connection/requests.ts';
+import { type AskForToken, call } from './connection/requests.ts';
 import { moveTo, saveDraft } from './connection/session.ts';
 import type { Controls } from './controls/controls.ts';
 import { TokenDialog, type TokenQuestion } from './controls/dialogs.ts';
 import { PlanForm } from './controls/plan-form.ts';
 import { RunView } from './run/run-view.ts';
 import { Nodes } from './run/tables.ts';
+import { alertOf, type Connection, isOutOfDate } from './status.ts';
 
 /** The whole page. */
 export function App({ arrival }: { readonly arrival: Handover }): ComponentChild {
   const [connection, setConnection] = useState<Connection>({ view: null, lost: null });
   const [draft, setDraft] = useState(arrival.draft ?? emptyDraft);
   const [question, setQuestion] = useState<TokenQuestion | null>(null);
+  const [notes, setNotes] = useState<{ runId: string; texts: readonly string[] } | null>(null);
   const latestDraft = useRef(draft);
   const [follower] = useState(() => follow(setConnection, (to, from) => moveTo(to, from, latestDraft.current)));
-  const { view, lost } = connection;
-  const alerts = alertsOf(connection);
-  const title = [alerts[0]?.title, view?.run?.progress.planName, 'tutti'].filter(Boolean).join(' · ');
+  const { view } = connection;
+  const isStale = isOutOfDate(connection);
+  const alert = alertOf(connection);
+  const title = [alert?.title, view?.run?.progress.planName, 'tutti'].filter(Boolean).join(' · ');
 
   useEffect(() => saveDraft(draft), [draft]);
   useEffect(() => void (document.title = title), [title]);
@@ -31,8 +34,9 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
   const controls: Controls = {
     draft,
     edit: (change: Partial<Draft>) => setDraft((latestDraft.current = { ...latestDraft.current, ...change })),
-    post: (change, { mayAsk } = { mayAsk: true }) =>
-      post(change, view?.needsToken ?? false, mayAsk ? askForToken : () => Promise.resolve(null)),
+    call: (request, { mayAsk } = { mayAsk: true }) =>
+      call(request, view?.needsToken ?? false, mayAsk ? askForToken : () => Promise.resolve(null)),
+    note: (runId, texts) => setNotes({ runId, texts }),
     refresh: follower.refresh,
   };
 
@@ -47,19 +51,31 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
     ),
     h(
       'main',
-      { class: lost === null ? '' : 'stale' },
-      h(Alerts, { alerts }),
-      view && h(Notices, { arrival, view }),
-      view && h(Content, { view, controls }),
+      { class: isStale ? 'stale' : '' },
+      h(Banner, { alert }),
+      view &&
+        h(Notices, {
+          arrival,
+          view,
+          notes: notes?.runId === view.run?.progress.runId ? (notes?.texts ?? []) : [],
+          onDismissNotes: () => setNotes(null),
+        }),
+      view && h(Content, { view, controls, isStale }),
     ),
-    question && h(TokenDialog, question),
+    question && h(TokenDialog, { ...question, isStandalone: view?.isStandalone ?? false }),
   );
 }
 
-function Content({ view, controls }: { readonly view: LiveView; readonly controls: Controls }): ComponentChild {
+interface ContentProps {
+  readonly view: LiveView;
+  readonly controls: Controls;
+  readonly isStale: boolean;
+}
+
+function Content({ view, controls, isStale }: ContentProps): ComponentChild {
   const { run } = view;
   if (run !== null && controls.draft.form !== 'plan')
-    return h(RunView, { key: run.progress.runId, view, run, controls });
+    return h(RunView, { key: run.progress.runId, view, run, controls, isStale });
   return h(
     Fragment,
     null,

@@ -1,17 +1,11 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import type { LiveView } from '../../load/results/progress.ts';
+import type { Connection } from '../status.ts';
 
 const pollMs = 1_000;
 const answerTimeoutMs = 4_000;
 /** One failed request may be a hiccup, which is no reason to leave the node. */
 const failuresBeforeMove = 2;
-
-export interface Connection {
-  /** The last answer, with control characters made visible. Null before the first one. */
-  readonly view: LiveView | null;
-  /** Null while the node answers. */
-  readonly lost: { readonly forMs: number; readonly why: string; readonly hasTriedOthers: boolean } | null;
-}
 
 export interface Follower {
   /** Asks at once, for instance after a change. */

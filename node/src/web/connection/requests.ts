@@ -4,28 +4,37 @@ import { savedToken, saveToken } from './session.ts';
 /** Longer than a node waits for a leader and for missing members. */
 const answerTimeoutMs = 60_000;
 
-export interface Change {
+export interface ApiRequest {
   readonly path: string;
-  readonly body: string | FormData;
+  /** With a body, the request is a POST. */
+  readonly body?: string | FormData;
   readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** The fields that the page reads from the answers of the API. Each route has only some of them. */
+interface Answer {
+  readonly run_id?: string;
+  readonly plan?: string;
+  readonly warnings?: readonly string[];
 }
 
 /** `cancelled`: the request needs the token, and the user gave none. */
 export type Outcome =
-  | { readonly kind: 'done' | 'cancelled' }
+  | { readonly kind: 'done'; readonly answer: Answer }
+  | { readonly kind: 'cancelled' }
   | { readonly kind: 'failed'; readonly code: string; readonly message: string };
 
 /** Resolves with the token that the user entered, or with null if they cancelled. */
 export type AskForToken = (wasRefused: boolean) => Promise<string | null>;
 
-export const jsonChange = (path: string, body: object): Change => ({
+export const jsonChange = (path: string, body: object): ApiRequest => ({
   path,
   body: JSON.stringify(body),
   headers: { 'content-type': 'application/json' },
 });
 
 /** Sends a request to the page's node. Asks for the token if the node needs one or refuses it. Never rejects. */
-export async function post(change: Change, needsToken: boolean, askForToken: AskForToken): Promise<Outcome> {
+export async function call(asked: ApiRequest, needsToken: boolean, askForToken: AskForToken): Promise<Outcome> {
   let token = savedToken();
   for (let mustAsk = needsToken && token === null; ; mustAsk = true) {
     if (mustAsk) {
@@ -33,16 +42,20 @@ export async function post(change: Change, needsToken: boolean, askForToken: Ask
       saveToken(token);
       if (token === null) return { kind: 'cancelled' };
     }
-    const outcome = await send(change, token);
+    const outcome = await send(asked, token);
     if (outcome !== 'unauthorized') return outcome;
   }
 }
 
-async function send({ path, body, headers }: Change, token: string | null): Promise<Outcome | 'unauthorized'> {
+async function send({ path, body, headers }: ApiRequest, token: string | null): Promise<Outcome | 'unauthorized'> {
   try {
-    const response = await request(path, token, { method: 'POST', body, headers: { ...headers } });
+    const response = await request(path, token, {
+      ...(body !== undefined && { method: 'POST', body }),
+      headers: { ...headers },
+    });
     if (response.status === 401) return 'unauthorized';
-    return response.ok ? { kind: 'done' } : { kind: 'failed', ...(await errorOf(response)) };
+    if (!response.ok) return { kind: 'failed', ...(await errorOf(response)) };
+    return { kind: 'done', answer: (await response.json()) as Answer };
   } catch {
     const message = 'The node did not answer, so the request may or may not have arrived. It is safe to try again.';
     return { kind: 'failed', code: '', message };

@@ -3,7 +3,7 @@ import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { formatDurationMs } from '../../load/plan/units.ts';
 import type { LiveRun } from '../../load/results/progress.ts';
 import { formatCount } from '../../load/results/text/format.ts';
-import { type Change, jsonChange } from '../connection/requests.ts';
+import { type ApiRequest, jsonChange } from '../connection/requests.ts';
 import type { Controls } from './controls.ts';
 import { loadChangeOf } from './input.ts';
 
@@ -81,8 +81,15 @@ export interface TokenQuestion {
   readonly answer: (token: string | null) => void;
 }
 
-export function TokenDialog({ wasRefused, answer }: TokenQuestion): ComponentChild {
+export function TokenDialog({
+  wasRefused,
+  answer,
+  isStandalone,
+}: TokenQuestion & { readonly isStandalone: boolean }): ComponentChild {
   const [token, setToken] = useState('');
+  const source = isStandalone
+    ? 'The part after #token= in the address that tutti run printed.'
+    : 'The value of API_AUTH_TOKEN on the nodes.';
   const onSubmit = (): Promise<null> => {
     answer(token.trim());
     return Promise.resolve(null);
@@ -93,7 +100,7 @@ export function TokenDialog({ wasRefused, answer }: TokenQuestion): ComponentChi
     wasRefused && h('p', { class: 'problem', role: 'alert' }, 'The node refused that token. Enter the current one.'),
     h(Field, {
       label: 'API token',
-      hint: 'The value of API_AUTH_TOKEN on the nodes. This tab keeps it until you close it.',
+      hint: `${source} This tab keeps it until you close it.`,
       value: token,
       onChange: setToken,
       attributes: { type: 'password', required: true },
@@ -107,8 +114,8 @@ interface RunDialogProps {
   readonly onClose: () => void;
 }
 
-async function apply(change: Change, { controls, onClose }: RunDialogProps): Promise<string | null> {
-  const outcome = await controls.post(change);
+async function apply(change: ApiRequest, { controls, onClose }: RunDialogProps): Promise<string | null> {
+  const outcome = await controls.call(change);
   if (outcome.kind === 'failed') return outcome.message;
   if (outcome.kind === 'done') {
     onClose();
@@ -140,6 +147,7 @@ export function LoadDialog(props: RunDialogProps): ComponentChild {
       ? change
       : apply(jsonChange('/load', { run_id: progress.runId, ...change }), props);
   };
+  const passedMs = Math.floor(progress.elapsedMs / 1_000) * 1_000;
   const amount = load.users === null ? String(Number(load.ratePerSecond?.toPrecision(6))) : formatCount(load.users);
   return h(
     Dialog,
@@ -155,8 +163,8 @@ export function LoadDialog(props: RunDialogProps): ComponentChild {
       attributes: { inputmode: 'decimal' },
     }),
     h(Field, {
-      label: 'Duration',
-      hint: `Now ${formatDurationMs(load.durationMs)}, counted from the start of the run.`,
+      label: 'Total duration, from the start of the run',
+      hint: `Now ${formatDurationMs(load.durationMs)}, of which ${formatDurationMs(passedMs)} have passed.`,
       value: draft.duration,
       onChange: (value) => edit({ duration: value }),
     }),

@@ -78,6 +78,9 @@ export function PlanForm({ controls, hasRun, isBusy }: PlanFormProps): Component
         ),
       ),
     ),
+    isBusy &&
+      !plan.isStarting &&
+      h('p', { class: 'notice' }, 'A run is in progress. The page keeps this plan while you watch or stop it.'),
     h(Files, { files: controls.draft.files, onChange: (files) => plan.edit({ files }) }),
     h(
       'div',
@@ -111,7 +114,7 @@ function usePlan(controls: Controls): Plan {
     clearTimeout(typingTimer.current);
     const request = ++requests.current;
     if (mayAsk) setOutcome(null);
-    const answer = await controls.post({ path, headers, body: planBody(text, draft.files) }, { mayAsk });
+    const answer = await controls.call({ path, headers, body: planBody(text, draft.files) }, { mayAsk });
     // The answer about an older text would mark the wrong lines.
     if (request === requests.current) setOutcome(answer);
     return answer;
@@ -132,7 +135,10 @@ function usePlan(controls: Controls): Plan {
     setStarting(true);
     const key = draft.key || crypto.getRandomValues(new Uint32Array(4)).join('-');
     controls.edit({ key });
-    if ((await send('/config', { 'idempotency-key': key }, true)).kind === 'done') {
+    const checked = await send('/validate', {}, true);
+    const started = checked.kind === 'done' ? await send('/config', { 'idempotency-key': key }, true) : checked;
+    if (started.kind === 'done') {
+      controls.note(started.answer.run_id ?? '', warningsOf(checked));
       await controls.refresh();
       controls.edit({ form: null, key: '' });
     }
@@ -152,7 +158,7 @@ function usePlan(controls: Controls): Plan {
 }
 
 /** Takes files that are dropped anywhere on the page, which the browser would open instead. Returns whether some hover. */
-function useDroppedFiles(onDrop: (files: readonly File[]) => void): boolean {
+export function useDroppedFiles(onDrop: (files: readonly File[]) => void): boolean {
   const [isDragging, setDragging] = useState(false);
   useEffect(() => {
     const listener = (event: DragEvent): void => {
@@ -168,6 +174,11 @@ function useDroppedFiles(onDrop: (files: readonly File[]) => void): boolean {
   return isDragging;
 }
 
+function warningsOf(outcome: Outcome | null): readonly string[] {
+  const warnings = outcome?.kind === 'done' ? (outcome.answer.warnings ?? []) : [];
+  return warnings.map((warning) => `Warning: ${visibleText(warning)}`);
+}
+
 interface FindingsProps {
   readonly outcome: Outcome | null;
   readonly problems: readonly Problem[];
@@ -175,6 +186,8 @@ interface FindingsProps {
 }
 
 function Findings({ outcome, problems, onPlace }: FindingsProps): ComponentChild {
+  const warnings = warningsOf(outcome);
+  const valid = `The plan is valid${warnings.length > 0 ? `, with ${formatCounted(warnings.length, 'warning')}` : ''}.`;
   const items = problems.map(({ place, text }) =>
     h(
       'li',
@@ -187,7 +200,8 @@ function Findings({ outcome, problems, onPlace }: FindingsProps): ComponentChild
   return h(
     'div',
     { id: 'findings', role: 'status' },
-    outcome?.kind === 'done' && h('p', { class: 'notice good' }, 'The plan is valid.'),
+    outcome?.kind === 'done' && h('p', { class: 'notice good' }, valid),
+    warnings.map((warning) => h('p', { class: 'notice warning' }, warning)),
     outcome?.kind === 'failed' &&
       h(
         'div',

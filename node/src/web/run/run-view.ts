@@ -1,11 +1,15 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { visibleText } from '../../lib/escape/terminal.ts';
 import { isStoppable, type LiveRun, type LiveView, type RunProgress } from '../../load/results/progress.ts';
 import { formatCounted, formatRate, formatRunTime } from '../../load/results/text/format.ts';
 import { Charts } from '../charts/charts.ts';
 import { clockTime } from '../charts/series.ts';
 import type { Controls } from '../controls/controls.ts';
 import { LoadDialog, StopDialog } from '../controls/dialogs.ts';
+import { withFiles } from '../controls/plan-files.ts';
+import { useDroppedFiles } from '../controls/plan-form.ts';
+import { loadText } from '../status.ts';
 import { Downloads } from './downloads.ts';
 import { Events, Figures, Verdict } from './summary.ts';
 import { Errors, Nodes, Regions, Steps } from './tables.ts';
@@ -14,6 +18,8 @@ interface RunViewProps {
   readonly view: LiveView;
   readonly run: LiveRun;
   readonly controls: Controls;
+  /** Whether the figures have stopped following the run. */
+  readonly isStale: boolean;
 }
 
 const ranges = [
@@ -24,9 +30,10 @@ const ranges = [
 
 /** A run in progress, or its result. */
 export function RunView(props: RunViewProps): ComponentChild {
-  const { view, run } = props;
+  const { view, run, isStale } = props;
   const { report } = run;
   const [lastMs, setLastMs] = useState(Infinity);
+  useDroppedFiles((files) => void openPlan(props, files));
   const hasFigures = report.verdict.kind !== 'aborted';
   const offered = ranges.filter(([, ms]) => ms === Infinity || ms < report.run.durationMs);
   const choices = offered.map(([name, ms]) =>
@@ -36,9 +43,9 @@ export function RunView(props: RunViewProps): ComponentChild {
     Fragment,
     null,
     h(Heading, props),
-    report.run.ended === null && h(Progress, run.progress),
+    report.run.ended === null && h(Progress, props),
     h(Verdict, { report }),
-    hasFigures && h(Figures, { run }),
+    hasFigures && h(Figures, { run, isStale }),
     choices.length > 1 && h('div', { class: 'ranges', role: 'group', 'aria-label': 'Time in the charts' }, choices),
     hasFigures && h(Charts, { report, lastMs }),
     hasFigures && h(Steps, { run }),
@@ -48,7 +55,26 @@ export function RunView(props: RunViewProps): ComponentChild {
   );
 }
 
-function Heading({ run, controls }: RunViewProps): ComponentChild {
+/** Opens the editor with these files added. With `tutti run --open`, it begins with the plan of the run shown. */
+async function openPlan({ view, run, controls }: RunViewProps, dropped: readonly File[]): Promise<void> {
+  const note = (text: string): void => controls.note(run.progress.runId, [text]);
+  const added = await withFiles(controls.draft, dropped).catch((error: unknown) =>
+    note(visibleText((error as Error).message)),
+  );
+  if (!added) return;
+  let { planText } = added;
+  if (planText === null && view.isStandalone) {
+    const outcome = await controls.call({ path: '/plan/text' });
+    if (outcome.kind === 'cancelled') return;
+    if (outcome.kind === 'failed') note(`The editor shows an example instead of your plan: ${outcome.message}`);
+    // A text area has no other line ends, and its offsets must be those of the text.
+    if (outcome.kind === 'done') planText = outcome.answer.plan?.replace(/\r\n?/g, '\n') ?? null;
+  }
+  controls.edit({ ...added, planText, form: 'plan', ...(dropped.length > 0 && { key: '' }) });
+}
+
+function Heading(props: RunViewProps): ComponentChild {
+  const { run, controls } = props;
   const { progress, report } = run;
   const [isStopping, setStopping] = useState(false);
   const hasEnded = report.run.ended !== null;
@@ -85,27 +111,22 @@ function Heading({ run, controls }: RunViewProps): ComponentChild {
       hasEnded && h(Downloads, { runId: progress.runId }),
       canChange && h('button', { onClick: () => controls.edit({ form: 'load' }) }, 'Change load'),
       canStop && h('button', { class: 'stop', onClick: () => setStopping(true) }, 'Stop'),
-      hasEnded && h('button', { class: 'primary', onClick: () => controls.edit({ form: 'plan' }) }, 'New run'),
+      hasEnded && h('button', { class: 'primary', onClick: () => void openPlan(props, []) }, 'New run'),
     ),
     canChange && controls.draft.form === 'load' && h(LoadDialog, { run, controls, onClose: closeLoad }),
     canStop && isStopping && h(StopDialog, { run, controls, onClose: () => setStopping(false) }),
   );
 }
 
-/** The report describes the load of the plan, which no longer holds after a change. */
-function loadText({ load, report }: LiveRun): string | undefined {
-  if (report.loadChanges.length === 0 || load.hasCurve) return report.run.load;
-  const rate = `${Number(load.ratePerSecond?.toPrecision(6))} iterations/s`;
-  return `changed to ${load.users === null ? rate : formatCounted(load.users, 'user')}`;
-}
-
-function Progress(progress: RunProgress): ComponentChild {
-  const { elapsedMs, durationMs } = progress;
+function Progress({ run: { progress }, isStale }: RunViewProps): ComponentChild {
+  // A node without a leader lets its clock run on, although nothing is sent or measured.
+  const elapsedMs = isStale ? (progress.recent?.toMs ?? 0) : progress.elapsedMs;
+  const clock = `${clockTime(elapsedMs)} of ${clockTime(progress.durationMs)}`;
   return h(
     'div',
     { class: 'progress' },
-    h('progress', { value: elapsedMs, max: durationMs, 'aria-label': 'Progress of the run' }),
-    h('span', null, waitingFor(progress) ?? `${clockTime(elapsedMs)} of ${clockTime(durationMs)}`),
+    h('progress', { value: elapsedMs, max: progress.durationMs, 'aria-label': 'Progress of the run' }),
+    h('span', null, isStale ? `No figures after ${clock}` : (waitingFor(progress) ?? clock)),
   );
 }
 

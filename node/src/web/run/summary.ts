@@ -58,14 +58,14 @@ export const timeOf = (response: Period['response'], name: 'p50' | 'p95' | 'p99'
   response.count === 0 ? '–' : formatMs(response[name]);
 
 /** During a run, the last seconds beside the whole run; otherwise the whole run. */
-export function Figures({ run: { progress, report } }: { readonly run: LiveRun }): ComponentChild {
-  const { recent } = progress;
+export function Figures({ run, isStale }: { readonly run: LiveRun; readonly isStale: boolean }): ComponentChild {
+  const { report } = run;
+  const { recent } = run.progress;
   const figures = recent === undefined ? wholeFigures(report) : recentFigures(recent, report);
-  const period = recent === undefined ? 'Whole run' : `Last ${Math.round((recent.toMs - recent.fromMs) / 1_000)} s`;
   return h(
     'section',
     { 'aria-label': 'Figures' },
-    h('h2', { class: 'caption' }, period),
+    h('h2', { class: 'caption' }, captionOf(recent, isStale)),
     h(
       'dl',
       { class: 'card figures' },
@@ -80,6 +80,12 @@ export function Figures({ run: { progress, report } }: { readonly run: LiveRun }
       ),
     ),
   );
+}
+
+function captionOf(recent: RecentFigures | undefined, isStale: boolean): string {
+  if (recent === undefined) return isStale ? 'Out of date' : 'Whole run';
+  if (isStale) return `Out of date: ${clockTime(recent.fromMs)} to ${clockTime(recent.toMs)}`;
+  return `Last ${Math.round((recent.toMs - recent.fromMs) / 1_000)} s`;
 }
 
 function recentFigures(recent: RecentFigures, { totals, books }: RunReport): readonly Figure[] {

@@ -5,6 +5,7 @@ import type { LiveRun, LiveView } from '../../load/results/progress.ts';
 import type { NodeReport, Percentiles, Period } from '../../load/results/report.ts';
 import { formatCount, formatRate, formatRunTime, formatShare } from '../../load/results/text/format.ts';
 import { errorMeanings } from '../../load/results/text/measurement-sections.ts';
+import { silentSteps } from '../../load/results/text/silent-steps.ts';
 import { perSecond } from '../charts/series.ts';
 import { originOf } from '../connection/follow.ts';
 import { timeOf } from './summary.ts';
@@ -75,20 +76,23 @@ interface Requests {
   readonly failed: number;
   readonly response: Percentiles;
   readonly recent: Period | null;
+  readonly isSilent?: boolean;
 }
 
 const failures = ({ failed, requests }: Pick<Period, 'failed' | 'requests'>): ComponentChildren =>
   failed === 0 ? '0' : h('span', { class: 'bad' }, `${formatCount(failed)} (${formatShare(failed, requests)})`);
 
 function requestsTable(title: string, name: string, rows: readonly Requests[], { progress }: LiveRun): ComponentChild {
-  const now = (heading: string, cell: (recent: Period) => ComponentChildren): Column<Requests> => ({
+  const now = (heading: string, cell: (recent: Period, row: Requests) => ComponentChildren): Column<Requests> => ({
     name: heading,
     group: 'Last seconds',
-    cell: ({ recent }) => (recent === null ? '–' : cell(recent)),
+    cell: (row) => (row.recent === null ? '–' : cell(row.recent, row)),
   });
   const recent = [
     now('Requests/s', (period) => formatRate(perSecond(period.requests, period))),
-    now('Waiting', ({ waiting }) => formatCount(waiting)),
+    now('Waiting', ({ waiting }, { isSilent }) =>
+      isSilent ? h('strong', { class: 'bad' }, `${formatCount(waiting)}, no response`) : formatCount(waiting),
+    ),
     now('Failed', failures),
     now('p99', ({ response }) => timeOf(response, 'p99')),
   ];
@@ -110,11 +114,13 @@ function requestsTable(title: string, name: string, rows: readonly Requests[], {
 
 export function Steps({ run }: { readonly run: LiveRun }): ComponentChild {
   const { scenarios } = run.report;
+  const silent = new Set(silentSteps(run).map(({ name }) => name));
   const rows = scenarios.flatMap((scenario, scenarioAt) =>
     scenario.steps.map((step, stepAt) => ({
       ...step,
       name: [scenarios.length > 1 && h('span', { class: 'muted' }, `${scenario.name} › `), step.name],
       recent: run.recentSteps[scenarioAt]?.[stepAt] ?? null,
+      isSilent: silent.has(scenarios.length > 1 ? `${scenario.name}: ${step.name}` : step.name),
     })),
   );
   return requestsTable('Steps', 'Step', rows, run);
