@@ -10,7 +10,7 @@ export function timingsOf({ timings, heartbeatMs, electionTimeoutMs }: Settings)
   if (timings === 'auto') return 'auto';
   if (timings !== 'custom') return timingProfiles[timings];
   // Settings that have `custom` without both values were refused earlier.
-  const custom = customTimings(heartbeatMs ?? 0, electionTimeoutMs ?? 0);
+  const custom = customTimings(heartbeatMs ?? 0, electionTimeoutMs?.from ?? 0, electionTimeoutMs?.to ?? undefined);
   const problem = timingsProblem(custom);
   if (problem === null) return custom;
   throw new TuttiError('SETTINGS_INVALID', `CLUSTER_HEARTBEAT_MS, CLUSTER_ELECTION_TIMEOUT_MS: ${problem}`);

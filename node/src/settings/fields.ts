@@ -38,6 +38,16 @@ export const wholeNumber = (min: number, max: number): z.ZodType<number, string>
       `must be a whole number from ${min} to ${max}`,
     )
     .transform(Number);
+/** One whole number, or two as in `300-500`. */
+export const wholeRange = (min: number, max: number): z.ZodType<{ from: number; to: number | null }, string> =>
+  z.string().transform((value, context) => {
+    const [, first, second] = /^(\d+)(?:-(\d+))?$/.exec(value) ?? [];
+    const [from, to] = [Number(first), second === undefined ? null : Number(second)];
+    if (from >= min && from <= max && (to === null || (to > from && to <= max))) return { from, to };
+    const message = `must be a whole number from ${min} to ${max}, or a range of two such as 300-500, the smaller first`;
+    context.addIssue({ code: 'custom', message });
+    return z.NEVER;
+  });
 export const oneOf = <const Values extends readonly string[]>(values: Values): z.ZodType<Values[number], string> =>
   z.string().transform((value, context) => {
     if (values.includes(value)) return value;

@@ -16,6 +16,7 @@ import {
   type Setting,
   text,
   wholeNumber,
+  wholeRange,
 } from './fields.ts';
 import { isPostgresUrl } from '../lib/net/postgres-url.ts';
 import { credentialsSettings } from './credentials.ts';
@@ -155,9 +156,9 @@ export const settings = {
   ),
   electionTimeoutMs: setting(
     'CLUSTER_ELECTION_TIMEOUT_MS',
-    wholeNumber(30, 60_000).nullable().default(null),
+    wholeRange(30, 60_000).nullable().default(null),
     'none',
-    'The shortest election timeout; the longest is twice as long. It must be at least two heartbeat intervals. For CLUSTER_TIMINGS=custom, which requires it.',
+    'The shortest and the longest election timeout, as in 300-500. With one number, the longest is twice as long. The shortest must be at least two heartbeat intervals. For CLUSTER_TIMINGS=custom, which requires it.',
   ),
   electionPriority: setting(
     'CLUSTER_ELECTION_PRIORITY',
