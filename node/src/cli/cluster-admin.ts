@@ -8,6 +8,15 @@ import { printJson, printLine } from './output.ts';
 const patienceSeconds = 90;
 const answerTimeoutMs = 75_000;
 
+const addHelp = `
+The node becomes a voter once it has caught up with the log. If that takes over 30 s, it stays a learner until you
+repeat this command or run \`tutti cluster remove\`.
+
+With a static list (CLUSTER_NODES), this brings back a voter of that list: remove it, start it with an empty data
+directory, and add it. Such a cluster grows only by learners: append ID=HOST:PORT/learner to the list of every node,
+and restart them one at a time. With discovery, the leader adds nodes by itself.
+`;
+
 interface Changed {
   readonly message: string;
 }
@@ -38,11 +47,9 @@ export function addClusterAdminCommand(program: Command): void {
   command('snapshot', 'Have the leader take a snapshot, and shorten its log.').action((options: ClusterOptions) =>
     change('/snapshot', {}, options),
   );
-  command('add <node> <address>', 'Add a node that waits to join, at the host:port where the members reach it.')
-    .addHelpText('after', '\nThe node becomes a voter once it has caught up with the log.\n')
-    .action((id: string, address: string, options: ClusterOptions) =>
-      change('/nodes/add', { node_id: id, address }, options),
-    );
+  command('add <node> <address>', 'Add a running node, at the host:port where the members reach it.')
+    .addHelpText('after', addHelp)
+    .action(add);
   command('remove <node>', 'Remove a node for good.').action((id: string, options: ClusterOptions) =>
     change('/nodes/remove', { node_id: id }, options),
   );
@@ -52,10 +59,22 @@ async function nodes(options: ClusterOptions): Promise<void> {
   const answer = await clientOf(options).get<Nodes>('/admin/nodes');
   if (options.json) return printJson(answer, true);
   for (const { id, address, port, role, status, metadata } of answer.nodes) {
-    const where = address === null ? 'answered this command' : `${address}:${port}`;
+    const where = address === null ? 'address unknown' : `${address}:${port}`;
     printLine(`${id}  ${metadata.is_voter ? role : 'learner'}, ${status}  ${where}`);
   }
   if (!answer.has_quorum) printLine('too few voters are connected to this node for a majority');
+}
+
+async function add(id: string, address: string, options: ClusterOptions): Promise<void> {
+  try {
+    await change('/nodes/add', { node_id: id, address }, options);
+  } catch (error) {
+    if (!(error instanceof TuttiError) || error.code !== 'NOT_CAUGHT_UP') throw error;
+    const remedy =
+      `\`tutti cluster remove ${id}\` does that. A static list admits a new node only as a learner: ` +
+      'see `tutti cluster add --help`';
+    throw new TuttiError(error.code, `${error.message}; ${remedy}`, { cause: error });
+  }
 }
 
 /** Names the leader, so that a request that is sent twice cannot depose its successor. */
