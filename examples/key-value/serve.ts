@@ -19,10 +19,14 @@ export interface Service {
  * the member cannot continue. If the port cannot be opened, closes the member and rejects with the error.
  */
 export async function serve({ consensus, store, execute, http, onStopFailed }: Service): Promise<{ port: number }> {
+  let finishRequests = (): Promise<void> => Promise.resolve();
   consensus.subscribe((event) => {
+    if (event.kind !== 'fatal') return;
     // The error has been logged. This process may be unable to keep its promises to the other members, so it must not
     // continue.
-    if (event.kind === 'fatal') process.exit(1);
+    if (TuttiError.from(event.error).code !== 'REMOVED') process.exit(1);
+    // The request that removed this member may be waiting for its answer.
+    void finishRequests().finally(() => process.exit(1));
   });
   const views = new Map<string, () => object>([
     ['/status', () => consensus.status()],
@@ -34,6 +38,7 @@ export async function serve({ consensus, store, execute, http, onStopFailed }: S
     await consensus.close();
     throw error;
   });
+  finishRequests = () => httpServer.close();
   stopOnSignal(async () => {
     // In this order, so that current requests are answered by a member that still takes part.
     await httpServer.close();

@@ -89,6 +89,12 @@ describe('the admin API', () => {
       expect(await ask('/raft/apply')).toMatchObject({ status: 405 });
     }));
 
+  it('lists the member that answers with its address', () =>
+    served({}, async (ask) => {
+      const own = { id: 'a', address: '127.0.0.1', port: expect.any(Number) as number };
+      expect((await ask('/consensus/nodes')).body).toMatchObject({ nodes: [own] });
+    }));
+
   it('gives Prometheus its text format, and others JSON', () =>
     served({}, async (ask) => {
       expect((await ask('/consensus/metrics')).body).toMatchObject({ cluster_size: 1, is_leader: 1 });
@@ -111,6 +117,13 @@ describe('the admin API', () => {
         ['/consensus/nodes/add', { node_id: 'd' }],
         ['/consensus/nodes/add', { node_id: 'd', address: '10.0.0.4', port: 'hunter2' }],
         ['/consensus/leadership/transfer', {}],
+        ['/consensus/leadership/transfer', { target_node_id: 'a', hunter2: 1 }],
+        ['/consensus/leadership/stepdown', { nodeId: 'hunter2' }],
+        ['/consensus/leadership/stepdown', '"hunter2"'],
+        ['/consensus/snapshot', { node_id: 'hunter2' }],
+        ['/consensus/nodes/add', { node_id: 'd', address: '127.0.0.1', Port: 1 }],
+        ['/consensus/nodes/remove', { node_id: 'd', hunter2: 1 }],
+        ['/consensus/apply', { type: 'set', data: 'hunter2' }],
       ] as const;
       for (const [path, body] of bad) {
         const reply = await ask(path, post(body));
@@ -130,6 +143,12 @@ describe('the admin API', () => {
         const reply = await ask(path, post({ type: 'get' }));
         expect(reply).toMatchObject({ status: 400, body: { error: 'only "set" is known' } });
       }
+    });
+    await served({ query: () => Promise.resolve().then(refuse) }, async (ask) => {
+      expect(await ask('/consensus/read', post({}))).toMatchObject({
+        status: 400,
+        body: { error: 'only "set" is known' },
+      });
     });
     await served({ query: () => 1n }, async (ask) => {
       expect(await ask('/consensus/read', post({}))).toMatchObject({ status: 500, body: { code: 'INTERNAL' } });

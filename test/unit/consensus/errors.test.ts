@@ -8,10 +8,13 @@ import {
   isNoQuorumError,
   isNotLeaderError,
   isRetryable,
+  knownLeader,
   openDataDirectory,
   Sessions,
+  systemClock,
   type TuttiError,
 } from '../../../node/src/consensus/index.ts';
+import { LeaderClient } from '../../../node/src/consensus/admin/leader-client.ts';
 import { errorReasons } from '../../../node/src/lib/error-reasons.ts';
 import { logDamaged } from '../../../node/src/consensus/storage/disk/disk-errors.ts';
 import { MemoryCluster, type MemoryMember } from './member/memory-cluster.ts';
@@ -46,7 +49,14 @@ describe('the reason of an error', () => {
 
     const unknown = cluster.outcome(leader.consensus.propose(Buffer.from('y')));
     for (const { id } of others) cluster.isolate(id);
-    expect(await unknown).toMatchObject({ code: 'OUTCOME_UNKNOWN', reason: 'staleTerm', isRetryable: false });
+    expect(await unknown).toMatchObject({ code: 'OUTCOME_UNKNOWN', reason: 'noQuorum', isRetryable: false });
+  });
+
+  it('is noQuorum for a change of the members whose leader loses its majority', async () => {
+    const { cluster, leader, others } = await threeMembers();
+    for (const { id } of others) cluster.isolate(id);
+    const error = await cluster.outcome(leader.consensus.addNode('d', 'd:7000'));
+    expect(error).toMatchObject({ code: 'OUTCOME_UNKNOWN', reason: 'noQuorum' });
   });
 
   it('is noLeader during an election', async () => {
@@ -131,4 +141,22 @@ describe('the reason of an error', () => {
     for (const is of [isNotLeaderError, isNoLeaderError, isNoQuorumError, isRetryable, isFatal])
       expect(is(foreign)).toBe(false);
   });
+});
+
+it('a timeout is named in whole milliseconds', async () => {
+  const { cluster, others } = await threeMembers();
+  const { id, consensus } = others[0]!;
+  cluster.isolate(id);
+  await cluster.time.until('the loss', () => consensus.status().leaderId === null);
+  await expect(knownLeader(consensus, 4.996)).rejects.toThrow('within 5 ms');
+});
+
+it.each(['leader', 'follower'])('a %s that removes itself through the admin API reports success', async (role) => {
+  const { cluster, leader, others } = await threeMembers();
+  const members = role === 'leader' ? [leader, ...others] : [...others, leader];
+  const [client] = members.map(({ consensus }) => new LeaderClient(consensus, systemClock));
+  const { id } = members[0]!;
+  const answers: unknown[] = [];
+  await cluster.outcome(client!.perform({ kind: 'remove', id }).then((done) => answers.push(done)));
+  expect(answers).toEqual([{ message: `"${id}" is no longer a member`, node_id: id }]);
 });

@@ -55,9 +55,12 @@ export async function carryOut(member: Consensus<unknown>, action: AdminAction, 
         throw new TuttiError('CHANGE_IMPOSSIBLE', message, { reason: 'nodeNotFound' });
       }
       await inTime(clock, (signal) => removeServer(member, action.id, { clock, signal }));
-      return { message: `"${action.id}" is no longer a member`, node_id: action.id };
+      return removed(action.id);
   }
 }
+
+/** The answer to a removal that was made. */
+export const removed = (id: NodeId): Done => ({ message: `"${id}" is no longer a member`, node_id: id });
 
 /** Aborts the signal after `changeTimeoutMs`, so that a change that is not possible yet is given up. */
 async function inTime(clock: Clock, change: (signal: AbortSignal) => Promise<void>): Promise<void> {
@@ -73,6 +76,6 @@ async function inTime(clock: Clock, change: (signal: AbortSignal) => Promise<voi
 /** A node that does not catch up in time stays a learner, although its promotion changed nothing. */
 function stillLearner(id: NodeId, thrown: unknown): unknown {
   if (!(thrown instanceof TuttiError) || thrown.code !== 'NOT_CAUGHT_UP') return thrown;
-  const message = `"${id}" was added as a learner and has no vote yet: ${thrown.message}; repeat the request once it runs`;
+  const message = `"${id}" was added as a learner and has no vote yet: ${thrown.message}. Repeat the request once it runs, or remove it (/nodes/remove)`;
   return new TuttiError(thrown.code, message, { cause: thrown });
 }

@@ -102,7 +102,7 @@ function backendOf(service: ConsensusService<unknown>, { encode = asJson, query 
     ...{ member, clock: systemClock, unixMs: Date.now, leader: new LeaderClient(member, systemClock) },
     async apply(body) {
       const command = commandOf(body);
-      return service.apply(refusing(() => encode(command)));
+      return service.apply(await refusing(() => encode(command)));
     },
     async read(asked) {
       if (query === undefined) {
@@ -117,9 +117,9 @@ function backendOf(service: ConsensusService<unknown>, { encode = asJson, query 
 const asJson = (command: AdminCommand): Uint8Array => Buffer.from(JSON.stringify(command));
 
 /** Calls a function of the program, whose errors are about the request. */
-function refusing<Value>(call: () => Value): Value {
+async function refusing<Value>(call: () => Value): Promise<Value> {
   try {
-    return call();
+    return await call();
   } catch (thrown) {
     if (thrown instanceof TuttiError) throw thrown;
     throw new BadAdminRequest(thrown instanceof Error ? thrown.message : String(thrown));

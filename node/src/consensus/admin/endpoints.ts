@@ -61,17 +61,27 @@ export const endpoints: Readonly<Record<`${'GET' | 'POST'} /${string}`, Endpoint
     ok(/text\/plain|openmetrics/.test(accept) ? prometheusText(metrics(view)) : metrics(view)),
   'GET /leader': (view) => ok(leaderView(view)),
   'GET /nodes': (view) => ok(nodesView(view)),
-  'POST /leadership/transfer': async ({ leader }, { body }) =>
-    ok(await leader.perform({ kind: 'transfer', to: textField(body, 'target_node_id') })),
+  'POST /leadership/transfer': async ({ leader }, { body }) => {
+    allowFields(body, 'target_node_id');
+    return ok(await leader.perform({ kind: 'transfer', to: textField(body, 'target_node_id') }));
+  },
   'POST /leadership/stepdown': async ({ leader }, { body }) => {
+    allowFields(body, 'node_id');
     const from = fieldsOf(body).node_id === undefined ? null : textField(body, 'node_id');
     return ok(await leader.perform({ kind: 'stepDown', from }));
   },
-  'POST /snapshot': async ({ leader }) => ok(await leader.perform({ kind: 'snapshot' })),
-  'POST /nodes/add': async ({ leader }, { body }) =>
-    ok(await leader.perform({ kind: 'add', id: textField(body, 'node_id'), address: addressOf(body) })),
-  'POST /nodes/remove': async ({ leader }, { body }) =>
-    ok(await leader.perform({ kind: 'remove', id: textField(body, 'node_id') })),
+  'POST /snapshot': async ({ leader }, { body }) => {
+    allowFields(body);
+    return ok(await leader.perform({ kind: 'snapshot' }));
+  },
+  'POST /nodes/add': async ({ leader }, { body }) => {
+    allowFields(body, 'node_id', 'address', 'port');
+    return ok(await leader.perform({ kind: 'add', id: textField(body, 'node_id'), address: addressOf(body) }));
+  },
+  'POST /nodes/remove': async ({ leader }, { body }) => {
+    allowFields(body, 'node_id');
+    return ok(await leader.perform({ kind: 'remove', id: textField(body, 'node_id') }));
+  },
   'POST /apply': async ({ apply }, { body }) =>
     ok({ message: 'the command was applied', result: (await apply(body)) ?? null }),
   'POST /read': async ({ read }, { body }) => ok({ result: (await read(body ?? null)) ?? null }),
@@ -79,6 +89,7 @@ export const endpoints: Readonly<Record<`${'GET' | 'POST'} /${string}`, Endpoint
 
 /** Throws BadAdminRequest if the body is not a command. */
 export function commandOf(body: unknown): AdminCommand {
+  allowFields(body, 'type', 'payload');
   return { type: textField(body, 'type'), payload: fieldsOf(body).payload ?? {} };
 }
 
@@ -94,6 +105,16 @@ function addressOf(body: unknown): string {
   if (typeof parsed === 'string') return formatAddress(address, port as number);
   if (parsed.port !== port) throw new BadAdminRequest('"address" and "port" name different ports');
   return formatAddress(parsed.host, parsed.port);
+}
+
+/** Refuses any other field, because a misspelt one would be ignored and the request would then mean something else. */
+function allowFields(body: unknown, ...names: readonly string[]): void {
+  if (body === undefined || body === null) return;
+  const isObject = typeof body === 'object' && !Array.isArray(body);
+  if (isObject && Object.keys(body).every((name) => names.includes(name))) return;
+  const allowed =
+    names.length === 0 ? 'no fields' : `no other fields than ${names.map((name) => `"${name}"`).join(', ')}`;
+  throw new BadAdminRequest(`the body must be a JSON object with ${allowed}`);
 }
 
 function textField(body: unknown, name: string): string {

@@ -4,7 +4,7 @@ import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
 import type { Consensus } from '../member/consensus.ts';
 import { knownLeader } from '../member/leadership/known-leader.ts';
 import type { NodeId } from '../raft/types.ts';
-import { type AdminAction, carryOut, type Done } from './actions.ts';
+import { type AdminAction, carryOut, type Done, removed } from './actions.ts';
 
 const method = 'consensus.admin';
 /** Several elections. Requests that arrive during one wait for the new leader. */
@@ -41,7 +41,28 @@ export class LeaderClient {
    * Resolves once the leader has carried out the action. Rejects with the leader's own error, with NO_LEADER if there is
    * no leader in time, and with OUTCOME_UNKNOWN if the leader did not answer.
    */
-  async perform(action: AdminAction): Promise<Done> {
+  perform(action: AdminAction): Promise<Done> {
+    const removesSelf = action.kind === 'remove' && action.id === this.#member.status().nodeId;
+    return removesSelf ? this.#removeSelf(action) : this.#askUntilAnswered(action);
+  }
+
+  /** The removal may end this member before the leader's answer arrives, and then says just as much. */
+  async #removeSelf(action: AdminAction & { readonly kind: 'remove' }): Promise<Done> {
+    const errors: Error[] = [];
+    const unsubscribe = this.#member.subscribe((event) => {
+      if (event.kind === 'fatal') errors.push(event.error);
+    });
+    try {
+      return await this.#askUntilAnswered(action);
+    } catch (thrown) {
+      if (errors.some((error) => TuttiError.from(error).code === 'REMOVED')) return removed(action.id);
+      throw thrown;
+    } finally {
+      unsubscribe();
+    }
+  }
+
+  async #askUntilAnswered(action: AdminAction): Promise<Done> {
     const clock = this.#clock;
     const deadlineMs = clock.nowMs() + electionWaitMs;
     for (;;) {

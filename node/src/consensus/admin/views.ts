@@ -29,7 +29,6 @@ export function nodesView(view: View): { readonly nodes: readonly object[] } & R
   };
 }
 
-/** `address` and `port` are null for this member itself, which only the others have to reach. */
 function nodeView({ member, clock, unixMs }: View, node: ClusterNode): object {
   const { nodeId, role, term } = member.status();
   const parsed = node.address === null ? null : parseAddress(node.address, DEFAULT_CLUSTER_PORT);

@@ -29,6 +29,8 @@ export interface StateMachine<Result> {
 export interface ConsensusStatus {
   readonly nodeId: NodeId;
   readonly incarnation: string;
+  /** The host:port where the others reach this member; missing if `openConsensus` was not given it. */
+  readonly address?: string;
   readonly role: Role;
   readonly term: number;
   readonly leaderId: NodeId | null;

@@ -13,7 +13,16 @@ import { ClientServices } from './raft-api/client-services.ts';
 import type { SnapshotPolicy } from './snapshots/policy.ts';
 import { warmUp } from './warm-up/warm-up.ts';
 
-type ProvidedHere = 'self' | 'store' | 'transport' | 'snapshots' | 'clock' | 'random' | 'defer' | 'proposedClusterId';
+type ProvidedHere =
+  | 'self'
+  | 'address'
+  | 'store'
+  | 'transport'
+  | 'snapshots'
+  | 'clock'
+  | 'random'
+  | 'defer'
+  | 'proposedClusterId';
 
 export interface DirectoryMemberOptions<Result> extends Omit<ConsensusOptions<Result>, ProvidedHere> {
   /**
@@ -53,6 +62,7 @@ export async function openInDirectory<Result>({
   const member = await openConsensus<Result>({
     ...options,
     self: { ...self, nodeId, incarnation },
+    address: ownAddress(network),
     store: stores.store,
     transport: (identity) =>
       createTransport({ ...network, self: identity, services: services.addTo, clock: systemClock, log }),

@@ -33,6 +33,8 @@ export interface Formats {
 
 export interface ConsensusOptions<Result> {
   readonly self: SelfDescription;
+  /** The host:port where the others reach this member, for `status()` and the admin API. */
+  readonly address?: string;
   /** How many members the operator's list has, including this one. */
   readonly listedSize: number;
   /**

@@ -2,6 +2,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { endpoints } from '../../consensus/admin/endpoints.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ApiBackend } from './backend.ts';
+import { sendRefusal } from './errors.ts';
 
 export const adminPrefix = '/admin';
 
@@ -17,7 +18,7 @@ export function adminRoutes(
     const changes = method === 'POST' && path !== '/read';
     server.route({
       ...{ method, url: adminPrefix + path },
-      ...(method === 'POST' && { onRequest: authorize }),
+      ...(method === 'POST' && { onRequest: [authorize, requireJson] }),
       async handler(request, reply) {
         const { accept = '' } = request.headers;
         const { status, body } = await endpoint(backend.admin(), { body: request.body, accept });
@@ -27,4 +28,13 @@ export function adminRoutes(
       },
     });
   }
+}
+
+/** Refuses the content types that a web page can send with a form. A request without a body needs none. */
+async function requireJson({ headers }: FastifyRequest, reply: FastifyReply): Promise<void> {
+  const type = (headers['content-type'] ?? '').split(';')[0]!.trim().toLowerCase();
+  const hasBody = headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
+  if (type === 'application/json' || (type === '' && !hasBody)) return;
+  const message = `send the body with "Content-Type: application/json", as curl --json does (got '${type || 'none'}')`;
+  await sendRefusal(reply, { status: 415, message });
 }

@@ -52,6 +52,18 @@ describe('the admin API of a node', () => {
     expect([invalid.status, JSON.parse(invalid.body)]).toMatchObject([400, { error: { code: 'BAD_REQUEST' } }]);
   });
 
+  it('refuses the content types of forms, and says which one to send', async () => {
+    const admin = { leader: { perform: () => Promise.resolve({ message: 'done' }) } } as unknown as AdminBackend;
+    const server = await start(fakeBackend({ admin: () => admin }));
+    const path = '/admin/leadership/stepdown';
+    for (const type of ['application/x-www-form-urlencoded', 'text/plain', 'multipart/form-data; boundary=x', null]) {
+      const { status, body } = await call(server, 'POST', path, type === null ? {} : { 'content-type': type }, '{}');
+      expect([status, body]).toEqual([415, expect.stringContaining('Content-Type: application/json')]);
+    }
+    expect((await call(server, 'POST', path, json, '{}')).status).toBe(200);
+    expect((await call(server, 'POST', path)).status).toBe(200);
+  });
+
   it('shows the replicated state without the plan, which may contain passwords', () => {
     const secret = {
       planText: 'hunter2',

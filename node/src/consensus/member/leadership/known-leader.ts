@@ -27,7 +27,7 @@ export function knownLeader(
       reject(new TuttiError(code, message, { reason: reason ?? null }));
     };
     const cancel = clock.at(clock.nowMs() + timeoutMs, () => {
-      const message = `no leader could be reached within ${timeoutMs} ms; nothing was changed, try again`;
+      const message = `no leader could be reached within ${Math.round(timeoutMs)} ms; nothing was changed, try again`;
       const lacksMajority = consensus.status().problems.some(({ reason }) => reason.startsWith(noMajorityMessage));
       fail('NO_LEADER', message, lacksMajority ? 'noQuorum' : 'noLeader');
     });

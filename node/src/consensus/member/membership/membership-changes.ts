@@ -10,6 +10,7 @@ import type { Entry, NodeId } from '../../raft/types.ts';
 import { DEFAULT_CLUSTER_PORT } from '../../transport/addresses.ts';
 import { commitTimeoutMs, notLeader } from '../operations/proposals.ts';
 import { impossibleReason } from './impossible-change.ts';
+import { reasonOfLoss } from '../operations/proposals.ts';
 
 interface ChangeRequest {
   readonly changes: readonly MemberChange[];
@@ -133,7 +134,7 @@ export class MembershipChanges {
   leadershipLost(committedIndex: number, reason: string): void {
     const lost = this.#pending.filter(({ index, isJoint }) => isJoint || index > committedIndex);
     this.#pending = this.#pending.filter((one) => !lost.includes(one));
-    for (const one of lost) one.reject(unknown(one, `this node lost the leadership (${reason})`, 'staleTerm'));
+    for (const one of lost) one.reject(unknown(one, `this node lost the leadership (${reason})`, reasonOfLoss(reason)));
   }
 
   stop(reason: string): void {

@@ -107,7 +107,7 @@ export class RequestClient {
 }
 
 export function timedOut(to: NodeId, method: string, timeoutMs: number): TuttiError {
-  return new TuttiError('TIMEOUT', `"${to}" did not answer ${method} within ${timeoutMs} ms`);
+  return new TuttiError('TIMEOUT', `"${to}" did not answer ${method} within ${Math.round(timeoutMs)} ms`);
 }
 
 export function shuttingDown(): TuttiError {

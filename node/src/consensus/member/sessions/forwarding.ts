@@ -260,15 +260,16 @@ async function unlessReplaced<Answer>(
  * committed.
  */
 function noLeader(timeoutMs: number): TuttiError {
-  return new TuttiError('NO_LEADER', `no leader could be reached within ${timeoutMs} ms`);
+  return new TuttiError('NO_LEADER', `no leader could be reached within ${Math.round(timeoutMs)} ms`);
 }
 
 function stillQueued(timeoutMs: number): TuttiError {
   const rule = `this member forwards at most ${maxForwarded} commands at a time`;
-  return new TuttiError('BUSY', `${rule}, and this one was still queued after ${timeoutMs} ms`);
+  return new TuttiError('BUSY', `${rule}, and this one was still queued after ${Math.round(timeoutMs)} ms`);
 }
 
 function unknown(cause: TuttiError | null): TuttiError {
   const why = cause === null ? 'it is committed, but was not applied here in time' : cause.message;
-  return new TuttiError('OUTCOME_UNKNOWN', `the command takes effect once or never: ${why}`, { cause });
+  const reason = cause?.reason === 'noQuorum' ? cause.reason : null;
+  return new TuttiError('OUTCOME_UNKNOWN', `the command takes effect once or never: ${why}`, { cause, reason });
 }

@@ -208,5 +208,5 @@ async function inTurns<Result>(kept: Iterable<DecodedSession<Result>>): Promise<
 /** The session may have been opened without the client's knowledge. Nobody uses it, so it expires. */
 function notOpened(timeoutMs: number, cause: unknown): TuttiError {
   const why = cause instanceof Error ? `: ${cause.message}` : '';
-  return new TuttiError('TIMEOUT', `no session was opened within ${timeoutMs} ms${why}`, { cause });
+  return new TuttiError('TIMEOUT', `no session was opened within ${Math.round(timeoutMs)} ms${why}`, { cause });
 }
