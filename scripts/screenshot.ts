@@ -26,13 +26,16 @@ try {
   await cluster.until('the shop to answer', async () => (await fetch(`http://${shop}/health`)).ok);
   const page = await browser.newPage({ viewport: { width: 1280, height: 1000 }, locale: 'en-GB' });
   page.setDefaultTimeout(browserTimeoutMs);
-  const leader = await cluster.leader();
-  await page.goto(`http://${cluster.member(leader).api}/`);
   await cluster.submit(plan, 'screenshot');
 
+  // On a busy machine, the first leader may not last until the run.
+  await cluster.runReaches('running', 10_000);
+  const leader = await cluster.leader();
+  await page.goto(`http://${cluster.member(leader).api}/`);
   await cluster.runReaches('running', 18_000);
   await cluster.processes.kill(leader, 'SIGKILL');
   await page.getByText('so this page moved').waitFor();
+  await page.getByText('a new leader was elected').first().waitFor();
 
   const { runId } = await cluster.runReaches('running', 36_000);
   const change = JSON.stringify({ run_id: runId, rate: 90 });
