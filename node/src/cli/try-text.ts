@@ -6,7 +6,7 @@ import type { Colors } from '../load/results/text/layout.ts';
 import { errorMeanings } from '../load/results/text/measurement-sections.ts';
 import type { ReceivedResponse, SentRequest } from '../load/trial/recording-client.ts';
 import type { TriedStep } from '../load/trial/try-scenario.ts';
-import type { SecretMask } from '../load/mask/secret-mask.ts';
+import type { SecretMask } from '../load/results/secrets/secret-mask.ts';
 
 export type Mask = Pick<SecretMask, 'hasHidden' | 'header' | 'text' | 'value'>;
 

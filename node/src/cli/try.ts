@@ -37,7 +37,7 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const chosen = scenariosOf(plan, options.scenario);
   const { tryScenario } = await import('../load/trial/try-scenario.ts');
   const { describeStep } = await import('./try-text.ts');
-  const { noMask, SecretMask } = await import('../load/mask/secret-mask.ts');
+  const { noMask, SecretMask } = await import('../load/results/secrets/secret-mask.ts');
   const mask = options.showSecrets === true ? noMask : new SecretMask();
   for (const [name, value] of Object.entries(secrets)) mask.value(name, value);
   const colors = colorsFor(wantsColor(process.stdout));

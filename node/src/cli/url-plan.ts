@@ -3,6 +3,7 @@ import { TuttiError } from '../lib/errors.ts';
 import { pathProblem } from '../load/plan/addresses.ts';
 import { planLimits } from '../load/plan/limits.ts';
 import { clip, parseDurationMs } from '../load/plan/units.ts';
+import { ValueMask } from '../load/results/secrets/mask-values.ts';
 
 /** The load on a URL that is given instead of a plan. */
 export interface UrlOptions {
@@ -51,8 +52,8 @@ export function planForUrl(url: string, { rate, users, duration = defaultDuratio
   const problem = pathProblem(whole);
   if (problem !== null) throw new TuttiError('PLAN_INVALID', `URL: ${problem}`);
   const [, baseUrl = '', path = ''] = /^(https?:\/\/[^/?]*)(.*)$/is.exec(whole) ?? [];
-  // A query may contain secrets, and the names appear in reports and metrics.
-  const shownPath = path.split('?', 1)[0] || '/';
+  // The query and segments of the path may be secrets, and the names appear in reports and metrics.
+  const shownPath = new ValueMask().url(path.split('?', 1)[0] || '/');
   const name = (text: string): string => clip(text, planLimits.nameLength - 3);
   return JSON.stringify({
     version: '1.0',

@@ -32,6 +32,15 @@ it('the plan is named after the URL', () => {
   expect(planOf(planForUrl('http://shop.example/a?token=x', {})).metadata.name).toBe('http://shop.example/a');
 });
 
+it.each([
+  ['/hooks/aB3dE5fG7hJ9kL1mN3pQ5rS7/send', '/hooks/***/send'],
+  ['/cart;jsessionid=abc', '/cart;jsessionid=***'],
+])('the plan requests %s, and its names say %s', (path, shown) => {
+  const { metadata, scenarios } = planOf(planForUrl(`http://shop.example${path}`, {}));
+  expect(metadata.name).toBe(`http://shop.example${shown}`);
+  expect(scenarios[0]!.steps[0]).toMatchObject({ path, name: `GET ${shown}` });
+});
+
 it('a URL that no client could request is refused without a password', () => {
   expect(() => planForUrl('http://me:secret@shop.example', {})).toThrow(/^URL: contains a user name or password; send/);
 });

@@ -14,7 +14,7 @@ import {
 import { hideValue } from '../plan/hide-value.ts';
 import { readDocument } from '../plan/yaml/document.ts';
 import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
-import { hidden, isHarmlessHeader, namesCredential, ValueMask } from './mask-values.ts';
+import { hidden, isHarmlessHeader, namesCredential, ValueMask } from '../results/secrets/mask-values.ts';
 
 /** Only test data have more, and names do not repeat those. Each one takes a search through the whole plan. */
 const maxCredentials = 1_000;

@@ -1,5 +1,4 @@
 import type { Assertion, DataTable, Scenario } from '../plan/plan.ts';
-import { describeAssertion } from './describe-assertion.ts';
 import type { Histogram } from './histogram.ts';
 import {
   zeroCounts,
@@ -20,6 +19,7 @@ import type {
   ScenarioReport,
   StepReport,
 } from './report.ts';
+import { maskFailure } from './secrets/mask-assertion.ts';
 import { judgeThresholds } from './thresholds/judge.ts';
 import type { JudgedPlan, Sample } from './thresholds/sample.ts';
 import { samplesOf, type MeasuredRegion } from './thresholds/windows.ts';
@@ -231,8 +231,8 @@ function failureOf(
   [index, { count, example }]: readonly [number, FailedAssertion],
 ): AssertionFailure {
   const assertion = assertions[index];
-  const expected = assertion === undefined ? 'unknown' : describeAssertion(assertion);
-  return { number: index + 1, expected, failed: count, example };
+  const shown = assertion === undefined ? { expected: 'unknown', example } : maskFailure(assertion, example);
+  return { number: index + 1, expected: shown.expected, failed: count, example: shown.example };
 }
 
 const reasonsOf = ({ errorReasons }: StepMeasurements): Pick<StepReport, 'errorReasons'> =>

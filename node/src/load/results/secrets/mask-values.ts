@@ -1,13 +1,12 @@
-import { credentialHeader } from '../generator/scenario/redirect.ts';
-import { isSecretName, isVariableName, scanTemplate } from '../plan/template.ts';
-import { credentialField, SecretMask } from './secret-mask.ts';
+import { isSecretName, isVariableName, scanTemplate } from '../../plan/template.ts';
+import { credentialField, credentialHeader, SecretMask } from './secret-mask.ts';
 
 export const hidden = '***';
 
 /** Headers that say how to read a message, and nothing about who sends it. */
 const harmlessHeader =
   /^(?:accept(?:-(?:charset|encoding|language))?|content-(?:type|encoding|language)|cache-control|connection|user-agent)$/i;
-const authScheme = /^(?:Basic|Bearer|Digest|Negotiate|Token) +(?=\S)/i;
+export const authScheme = /^(?:Basic|Bearer|Digest|Negotiate|Token) +(?=\S)/i;
 const url = /\b[a-z][a-z\d+.-]{0,30}:\/\/[^\s"'<>]+/gi;
 const variable = /\$\{[\w.-]+\}/g;
 /** A text with the colon that makes it a key, if it is one; a variable; or a number. */
