@@ -22,6 +22,7 @@ const cases = [
   ['tutti clu|tra|--pat|', 'tutti cluster transfer --patience'],
   ['tutti completion z|', 'tutti completion zsh'],
   ['tutti node --insecure=f|', 'tutti node --insecure=false'],
+  ['tutti node --storage lm|--timings=w|', 'tutti node --storage lmdb --timings=wan'],
   ['tutti node --config-file=my|', 'tutti node --config-file=my-plan.yaml'],
   ['tutti status --node my|', 'tutti status --node my'],
   ['tutti preco|', 'tutti preco'],

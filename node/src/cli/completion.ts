@@ -1,4 +1,5 @@
 import { Argument, type Command, type Option } from 'commander';
+import { SettingOption } from './setting-flags.ts';
 
 /**
  * The scripts know no command or option. At each Tab they ask `tutti complete`, so a script that was saved long ago
@@ -109,7 +110,9 @@ function candidatesAfter(program: Command, words: readonly string[], current: st
 const takesFile = ({ flags }: Option): boolean => /\b(file|dir|directory|path)\b/.test(flags);
 
 /** Returns the choices of an option, also those in a placeholder such as `[true|false]`. */
-function valuesOf({ argChoices, flags }: Option): readonly string[] {
+function valuesOf(option: Option): readonly string[] {
+  if (option instanceof SettingOption) return option.values();
+  const { argChoices, flags } = option;
   return argChoices ?? /[<[](\w+(?:\|\w+)+)[>\]]/.exec(flags)?.[1]!.split('|') ?? [];
 }
 

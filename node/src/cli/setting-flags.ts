@@ -2,13 +2,27 @@ import { type Command, Option } from 'commander';
 import type { Flags } from '../settings/read.ts';
 import { type Setting, settings, type SettingName } from '../settings/schema.ts';
 
+/** The flag of a setting. Its schema checks the value later, together with those from the environment. */
+export class SettingOption extends Option {
+  readonly #schema: Setting['schema'];
+
+  constructor(flag: string, { env, isSwitch, schema, defaultText, help }: Setting) {
+    super(`--${flag} ${isSwitch ? '[true|false]' : '<value>'}`, `${help} [${env}, default: ${defaultText}]`);
+    this.#schema = schema;
+  }
+
+  /** Returns the values of a setting that has only a few. Its schema lists them when it refuses another one. */
+  values(): readonly string[] {
+    const message = this.#schema.safeParse('?').error?.issues[0]?.message ?? '';
+    return /^must be ([\w-]+(?: or [\w-]+)+)(?:, not |$)/.exec(message)?.[1]!.split(' or ') ?? [];
+  }
+}
+
 /** Adds the flags of these settings to a command. Settings without a flag, such as secrets, are left out. */
 export function addFlags(command: Command, names: readonly SettingName[]): void {
   for (const name of names) {
-    const { env, flag, isSwitch, defaultText, help }: Setting = settings[name];
-    if (flag === null) continue;
-    const value = isSwitch ? '[true|false]' : '<value>';
-    command.addOption(new Option(`--${flag} ${value}`, `${help} [${env}, default: ${defaultText}]`));
+    const setting: Setting = settings[name];
+    if (setting.flag !== null) command.addOption(new SettingOption(setting.flag, setting));
   }
 }
 
