@@ -100,3 +100,14 @@ it('an empty file, an earlier result and /dev/stdout take a result, and nothing 
   expect(text.startsWith('precious\n')).toBe(true);
   expect(JSON.parse(text.slice(text.indexOf('\n{')))).toEqual(report);
 });
+
+it.each([[[]], [['--json']]])('--out - with %j prints the JSON alone to standard output', async (flags) => {
+  const report = buildReport(input());
+  const server = createServer((_request, response) => response.end(JSON.stringify(report)));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const node = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const ended = await tutti(['result', '--node', node, '--out', '-', ...flags]).finally(() => server.close());
+  expect(JSON.parse(ended.stdout)).toEqual(report);
+  expect(ended.stderr.includes('VALID')).toBe(flags.length === 0);
+  expect(existsSync('-')).toBe(false);
+});

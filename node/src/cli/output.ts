@@ -54,7 +54,7 @@ export function wantsColor(stream: NodeJS.WriteStream): boolean {
 }
 
 const outHelp =
-  'write the result to this file or gs:// object: .html, .csv, .xml (JUnit), .md, or else JSON; may be repeated';
+  'write the result to this file or gs:// object: .html, .csv, .xml (JUnit), .md, or else JSON; - for JSON on standard output; may be repeated';
 
 /** Adds `--out`, which may be repeated. */
 export function addOutOption(command: Command, when = ''): Command {
@@ -64,6 +64,9 @@ export function addOutOption(command: Command, when = ''): Command {
   });
 }
 
+const standardOutput = '-';
+const filesOf = (out: readonly string[]): readonly string[] => out.filter((name) => name !== standardOutput);
+
 /** Most commands write no file, and start faster without this code. */
 const loadWriter = (): Promise<typeof Writer> => import('./out/write-reports.ts');
 
@@ -71,7 +74,8 @@ const loadWriter = (): Promise<typeof Writer> => import('./out/write-reports.ts'
  * Rejects with SETTINGS_INVALID if the result cannot be written to one of the files, or would replace anything but an
  * earlier result. Call this before any load is sent. It leaves no new file behind.
  */
-export async function checkOutputFiles(files: readonly string[] = []): Promise<void> {
+export async function checkOutputFiles(out: readonly string[] = []): Promise<void> {
+  const files = filesOf(out);
   if (files.length > 0) await (await loadWriter()).checkTargets(files);
 }
 
@@ -83,10 +87,16 @@ export interface ReportOptions {
 
 /**
  * Prints the report, then writes it to each file in the format that its name asks for. Rejects with OUTPUT_FAILED if any
- * cannot be written; the user has seen the report by then, and the other files are written.
+ * cannot be written; the user has seen the report by then, and the other files are written. With `--out -`, the JSON goes
+ * to stdout and the summary to stderr.
  */
 export async function printReport(report: RunReport, { json, out = [], plan }: ReportOptions): Promise<void> {
-  if (json) printJson(report, true);
-  else console.log(renderReport(report, { color: wantsColor(process.stdout), width: process.stdout.columns || 100 }));
-  if (out.length > 0) await (await loadWriter()).writeReports(report, { names: out, plan, say: printNote });
+  const isPiped = out.includes(standardOutput);
+  const summaryFor = (stream: NodeJS.WriteStream): string =>
+    renderReport(report, { color: wantsColor(stream), width: stream.columns || 100 });
+  if (json || isPiped) printJson(report, true);
+  else console.log(summaryFor(process.stdout));
+  if (isPiped && !json) console.error(summaryFor(process.stderr));
+  const names = filesOf(out);
+  if (names.length > 0) await (await loadWriter()).writeReports(report, { names, plan, say: printNote });
 }

@@ -43,6 +43,14 @@ describe('--out with files', () => {
     expect(read('r.html')).toContain('X-Key:***');
   });
 
+  it('takes .htm for HTML, and says when a name gets JSON without asking for it', async () => {
+    const said: string[] = [];
+    const names = [...['r.HTM', 'r.JSON', 'r.pdf'].map(at), '/dev/null'];
+    await writeReports(report, { names, plan: undefined, say: (line) => said.push(line) });
+    expect(read('r.HTM')).toBe(renderAs('html', report));
+    expect(said).toEqual(names.map((name) => `result written to ${name}${name.endsWith('pdf') ? ' as JSON' : ''}`));
+  });
+
   it('names everything that it would not or could not write, and changes nothing', async () => {
     writeFileSync(at('README.md'), '# Mine\n');
     mkdirSync(at('folder.html'));

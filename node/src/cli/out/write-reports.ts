@@ -36,7 +36,9 @@ export function writeReports(report: RunReport, { names, plan, say }: WriteOptio
   };
   return forEachTarget(names, 'OUTPUT_FAILED', async (target, name) => {
     await target.write(await textOf(target.format));
-    say(`result written to ${name}`);
+    // A name such as report.pdf promises another format.
+    const isSurprising = target.format === 'json' && !/\.json$|^\/dev\/(?!shm\/)/i.test(name);
+    say(`result written to ${name}${isSurprising ? ' as JSON' : ''}`);
   });
 }
 

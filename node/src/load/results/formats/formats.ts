@@ -19,5 +19,6 @@ export type ShownPlan = { readonly masked: string } | { readonly missing: string
 
 /** Returns the format that the extension of a name asks for. Any other name means JSON. */
 export function formatOfName(name: string): ReportFormat {
+  if (name.toLowerCase().endsWith('.htm')) return 'html';
   return derivedFormats.find((format) => name.toLowerCase().endsWith(`.${format}`)) ?? 'json';
 }
