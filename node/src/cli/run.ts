@@ -6,7 +6,7 @@ import { exitCodeOf } from '../load/results/verdict.ts';
 import type { RunControls } from '../load/run/standalone.ts';
 import type { LocalPlan } from '../server/standalone/local-runs.ts';
 import { readSettings } from '../settings/read.ts';
-import { addOutOption, checkOutputFiles, printReport } from './output.ts';
+import { addOutOption, checkOutputFiles, printNote, printReport } from './output.ts';
 import { loadPlanOrUrl } from './plan-file.ts';
 import { progressLine, type ProgressLine } from './progress.ts';
 import { addUrlOptions, type UrlOptions } from './url-plan.ts';
@@ -71,13 +71,19 @@ async function run(file: string, options: RunOptions): Promise<void> {
   const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
   /** Null between the runs of a page. */
   let line: ProgressLine | null = null;
+  let isWriting = false;
   const stop = new AbortController();
   onStopRequest({
     stop: () => {
-      line?.say('stopping: waiting for requests in flight (repeat to stop immediately)');
+      line?.say('stopping: waiting for requests in flight (repeat to stop immediately and discard the result)');
       stop.abort();
     },
-    giveUp: () => process.exit(exitCodes.stopped),
+    giveUp: () => {
+      line?.end();
+      if (line !== null) printNote('stopped immediately: the result is discarded, and no file is written');
+      else if (isWriting) printNote('stopped immediately: the remaining files of --out are not written');
+      process.exit(exitCodes.stopped);
+    },
   });
   const execute = async (
     { plan, text, files }: LocalPlan,
@@ -97,7 +103,8 @@ async function run(file: string, options: RunOptions): Promise<void> {
       shown.end();
       line = null;
     });
-    await printReport(report, { ...options, plan: { text } });
+    isWriting = true;
+    await printReport(report, { ...options, plan: { text } }).finally(() => (isWriting = false));
     process.exitCode = exitCodeOf(report);
   };
   if (options.open !== true) return execute(loaded, stop.signal);
