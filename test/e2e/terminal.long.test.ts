@@ -43,9 +43,12 @@ scenarios: [{ name: s, steps: [{ request: { method: GET, path: / } }] }]
 `;
 const stopAtFailure = 'thresholds: [{ metric: failedRequests, expect: count < 1, abortOnFail: true }]\n';
 
-/** Every part of the view, from top to bottom, after responses have arrived. */
+/** Every part of the view but the charts, from top to bottom, after responses have arrived. */
 const wholeView =
-  /^結果 shop · run-\w+ .*\nrunning [█░]+ .* of 5 min 0 s\n[^]*^now .*\/s[^]*^whole run .*\ds?m?s\n\nrequests ended per second +time +now +whole run\n[^]*^response time, p99[^]*^errors[^]*^nodes[^]*^verdict/m;
+  /^結果 shop · run-\w+ .*\nrunning [█░]+ .* of 5 min 0 s\n[^]*^now .*\/s[^]*^whole run .*\ds?m?s\n[^]*^errors[^]*^nodes[^]*^verdict/m;
+/** A busy machine may spoil the verdict, whose reasons then take the place of the charts. */
+const inCharts = ({ source }: RegExp): RegExp => new RegExp(`${source}|^verdict (?:DEGRADED|GENERATOR)`, 'm');
+const charts = inCharts(/^requests ended per second +time +now +whole run\n[^]*^response time, p99/);
 const answering = /^\d+ iterations? in flight/m;
 const partsOfView = /shop · run|░|ended per second|┤|^verdict|^now /m;
 /** A progress bar whose row has exactly this width. */
@@ -55,7 +58,7 @@ async function startRun(context: TestContext, terminal: Terminal): ReturnType<ty
   const target = await startTarget(context);
   writeFileSync(join(terminal.directory, 'plan.yaml'), planFor(target.port) + stopAtFailure);
   await terminal.press('tutti run plan.yaml --generators 1 --metrics-addr none; echo "exit $?"', 'Enter');
-  await terminal.shows(wholeView, answering);
+  await terminal.shows(wholeView, charts, answering);
   return target;
 }
 
@@ -72,12 +75,13 @@ describe('tutti run in tmux', () => {
       target.answerWith(null);
       await terminal.shows(
         wholeView,
+        charts,
         barOf(columns),
         /^NO RESPONSE FOR ([2-9]|\d\d+) s: \d+ in flight, \d+ requests waiting/m,
-        /┤.*×/,
+        inCharts(/┤.*×/),
       );
       target.answerWith(200);
-      await terminal.shows(wholeView, answering, /^ *[\d.]+s┤/m);
+      await terminal.shows(wholeView, charts, answering, inCharts(/^ *[\d.]+s┤/));
       // A failed request stops the run, which writes a log line while the view is drawn.
       target.answerWith(500);
       await terminal.shows(/^exit \d+/m);
@@ -87,7 +91,7 @@ describe('tutti run in tmux', () => {
       );
       expect(everything).not.toMatch(partsOfView);
       expect(everything).toMatch(
-        /\n\n(VALID|GENERATOR-LIMITED|DEGRADED).*\n( .*\n)*\nthresholds\n {2}FAILED .*\n1 OF 1 THRESHOLD FAILED.*\n( .*\n)?exit 99\n/,
+        /\n\n(VALID|GENERATOR-LIMITED|DEGRADED).*\n([ \d].*\n)*\nthresholds\n {2}FAILED .*\n1 OF 1 THRESHOLD FAILED.*\n( .*\n)?exit 99\n/,
       );
       expect(await terminal.isNormal()).toBe(true);
     },
@@ -103,7 +107,7 @@ describe('tutti run in tmux', () => {
       [60, 20],
     ] as const) {
       await terminal.resize(columns, rows);
-      const screen = await terminal.shows(wholeView, barOf(columns));
+      const screen = await terminal.shows(wholeView, charts, barOf(columns));
       expect(screen.match(/^running |^verdict /gm), screen).toEqual(['running ', 'verdict ']);
     }
     await terminal.press('C-c');
@@ -126,9 +130,9 @@ describe('tutti watch in tmux', () => {
     const { node, cluster } = await startCluster(context);
     await cluster.submit(planFor(target.port), 'watched');
     await terminal.press(`tutti watch --patience 100 --node ${node}`, 'Enter');
-    await terminal.shows(wholeView, answering);
+    await terminal.shows(wholeView, charts, answering);
     target.answerWith(null);
-    await terminal.shows(wholeView, /^NO RESPONSE FOR/m, /^nodes +1 sending load: a$/m);
+    await terminal.shows(wholeView, charts, /^NO RESPONSE FOR/m, /^nodes +1 sending load: a$/m);
     await terminal.press('C-z');
     expect(await terminal.shows(/Stopped/)).not.toMatch(partsOfView);
     await terminal.press('fg', 'Enter');

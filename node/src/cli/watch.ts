@@ -18,8 +18,6 @@ const pollIntervalMs = 500;
 const liveIntervalMs = 1_000;
 /** A node answers from its own replica, so only one that hangs takes longer. */
 const liveTimeoutMs = 2_000;
-/** Charts that are further behind the progress would mislead. */
-const maxLiveLagMs = 10_000;
 
 export function addWatchCommand(program: Command): void {
   const command = program.command('watch').description('Follow the current run of a cluster, then print its result.');
@@ -96,14 +94,10 @@ export async function followRun(
   let live: LiveRun | null = null;
   const background = Promise.all([
     announceLeaderChanges(client, (sentence) => line.say(sentence), ended.signal),
-    line.drawsCharts && pollLiveRun(client, runId, (newer) => (live = newer), ended.signal),
+    line.usesLive && pollLiveRun(client, runId, (newer) => (live = newer), ended.signal),
   ]);
   try {
-    await pollProgress(client, runId, (progress) =>
-      line.show(progress, () =>
-        live !== null && progress.elapsedMs - live.progress.elapsedMs <= maxLiveLagMs ? live : null,
-      ),
-    );
+    await pollProgress(client, runId, (progress) => line.show(progress, () => live));
     return await client.get<RunReport>('/result');
   } catch (thrown) {
     const error = TuttiError.from(thrown);

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { describeProgress, progressLine } from '../../../node/src/cli/progress.ts';
-import { noAnswers, progress, recent } from './terminal/sample.ts';
+import { liveRun, noAnswers, progress, recent, withSilentStep } from './terminal/sample.ts';
 
 function start(isTTY: boolean, environment: NodeJS.ProcessEnv = {}, options = {}) {
   const written: string[] = [];
@@ -46,6 +46,31 @@ describe('the plain line', () => {
     expect(written.map((text) => text.includes('| NO RESPONSE FOR 1 s |'))).toEqual([false, true, false]);
   });
 
+  it('appears at once when a threshold fails, the verdict turns bad or a step falls silent', () => {
+    const { line, written } = start(false);
+    const now = progress();
+    const failing = liveRun(now, {
+      thresholds: [{ text: 'p99 < 5ms', unit: 'ms', limit: 5, actual: 9, passed: false }],
+    });
+    const degraded = (reason: string) => liveRun(now, { verdict: { kind: 'degraded', reasons: [reason] } });
+    const lives = [
+      liveRun(now),
+      failing,
+      failing,
+      degraded('1 lost'),
+      degraded('2 lost'),
+      withSilentStep(liveRun(now)),
+    ];
+    for (const live of [...lives, liveRun(now)]) line.show(now, () => live);
+    expect(written.map((text) => text.replace(describeProgress(now), ''))).toEqual([
+      '\n',
+      ' | 1 OF 1 THRESHOLD FAILED SO FAR: p99 < 5ms\n',
+      ' | DEGRADED SO FAR: 1 lost\n',
+      ' | NO RESPONSE TO STEP buy: log in\n',
+      '\n',
+    ]);
+  });
+
   it.each([{ CI: 'true' }, { TERM: 'dumb' }])('replaces the view on a terminal with %j', (environment) => {
     const { line, written } = start(true, environment);
     line.show(progress());
@@ -61,6 +86,22 @@ describe('the view on a terminal', () => {
     expect(written).toHaveLength(1);
     stream.emit('resize');
     expect(written).toHaveLength(2);
+  });
+
+  it('takes all figures of a frame from the moment of its charts, and the state from the leader', () => {
+    const { line, written } = start(true);
+    const older = liveRun(progress({ recent: recent({ waiting: 80 }), requests: 1_111 }));
+    const newer = progress({ recent: recent({ toMs: 11_000, waiting: 99 }), requests: 2_222, nodesFiring: 1 });
+    line.show(newer, () => older);
+    expect(written[0]).toMatch(/80 requests waiting[^]*1,111[^]*per second[^]*1 of 2 sending load/);
+  });
+
+  it('leaves out charts that are far behind, instead of showing old figures', () => {
+    const { line, written } = start(true);
+    const older = liveRun(progress({ recent: recent({ waiting: 80 }) }));
+    line.show(progress({ recent: recent({ toMs: 16_000, waiting: 99 }) }), () => older);
+    expect(written[0]).toContain('99 requests waiting');
+    expect(written[0]).not.toContain('per second');
   });
 
   it('leaves the cursor visible after every write, so that even a killed process does', () => {

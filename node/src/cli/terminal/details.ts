@@ -1,7 +1,7 @@
 import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
 import type { NodeReport, RunReport } from '../../load/results/report.ts';
 import { formatCount, formatRate, formatRunTime, formatShare } from '../../load/results/text/format.ts';
-import { alignColumns } from '../../load/results/text/layout.ts';
+import { alignColumns, wrap } from '../../load/results/text/layout.ts';
 import { errorMeanings, errorsByCount } from '../../load/results/text/measurement-sections.ts';
 import { toneColors } from '../../load/results/text/render-report.ts';
 import { describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
@@ -9,33 +9,37 @@ import { verdictText } from '../../load/results/text/verdict-text.ts';
 import { clip } from '../../load/results/text/width.ts';
 import { compactMs } from './charts.ts';
 import { perSecond } from './progress-text.ts';
-import { type Row, span, type Style } from './rows.ts';
+import { type Row, rowWidth, span, type Style } from './rows.ts';
 import type { Size } from './screen.ts';
 
 /** A part of the view below the charts. The view shows as much of it as there is room for. */
 interface Section {
-  /** One row, or null if the section may be left out. */
-  readonly brief: Row | null;
+  /** The least that the section says. Empty if it may be left out. */
+  readonly brief: readonly Row[];
   /** A heading and its rows. Empty if there is no more to say. */
   readonly full: readonly Row[];
 }
 
-/** Draws errors, nodes, steps, events and the verdict so far: as tables where there is room, or else in a row each. */
+/** Draws errors, nodes, steps, events and the verdict so far: as tables where there is room, or else in brief. */
 export function details(progress: RunProgress, live: LiveRun | null, { width, height }: Size): readonly Row[] {
   const byImportance = {
     errors: errors(progress, live),
     nodes: nodes(progress, live, width),
-    ...(live !== null && { verdict: verdict(live.report), events: events(live.report), steps: steps(live, width) }),
+    ...(live !== null && {
+      verdict: verdict(live.report, width),
+      events: events(live.report),
+      steps: steps(live, width),
+    }),
   };
   const shown = new Map<Section | undefined, readonly Row[]>();
-  for (const section of Object.values(byImportance)) shown.set(section, section.brief === null ? [] : [section.brief]);
+  for (const section of Object.values(byImportance)) shown.set(section, section.brief);
   // An empty row sets the details off, unless it would displace one of them.
   const briefRows = [...shown.values()].flat().length;
   const gap: readonly Row[] = height > briefRows ? [[]] : [];
   let left = height - briefRows - gap.length;
   for (const section of Object.values(byImportance)) {
     const room = left + shown.get(section)!.length - 1;
-    const rows = section.brief === null ? shortened(section.full, room) : section.full;
+    const rows = section.brief.length === 0 ? shortened(section.full, room) : section.full;
     if (rows.length === 0 || rows.length > room) continue;
     shown.set(section, [...rows, []]);
     left = room - rows.length;
@@ -43,6 +47,11 @@ export function details(progress: RunProgress, live: LiveRun | null, { width, he
   const order = ['steps', 'errors', 'events', 'nodes', 'verdict'] as const;
   const rows = order.flatMap((name) => shown.get(byImportance[name]) ?? []);
   return [...gap, ...(rows.at(-1)?.length === 0 ? rows.slice(0, -1) : rows)];
+}
+
+/** Returns how many rows `details` needs to show errors, nodes and the verdict in brief. */
+export function leastDetailsHeight(progress: RunProgress, live: LiveRun | null, width: number): number {
+  return details(progress, live, { width, height: 0 }).length;
 }
 
 /** Keeps the heading and the first rows, and says how many are left out. */
@@ -72,7 +81,7 @@ function errors({ recent, failedRequests }: RunProgress, live: LiveRun | null): 
     .sort((one, other) => other.now - one.now);
   if (causes.length === 0) {
     const text = failedRequests === 0 ? span('none', 'dim') : span(`${formatCount(failedRequests)} in the whole run`);
-    return { brief: [...label('errors'), text], full: [] };
+    return { brief: [[...label('errors'), text]], full: [] };
   }
   const styleOf = (index: number): Style | undefined => (causes[index]!.now > 0 ? 'red' : undefined);
   const listed = (counts: Errors): string =>
@@ -84,7 +93,7 @@ function errors({ recent, failedRequests }: RunProgress, live: LiveRun | null): 
     listed(now) === '' ? span('none now') : span(`now ${listed(now)}`, 'red'),
     span(`; whole run ${live === null ? formatCount(failedRequests) : listed(live.report.totals.errors) || '-'}`),
   ];
-  if (live === null) return { brief, full: [] };
+  if (live === null) return { brief: [brief], full: [] };
   const cells = causes.map(({ cause, now, all }) => [`  ${cause}`, formatCount(now), formatCount(all)]);
   const meanings: Readonly<Record<string, string | undefined>> = {
     ...errorMeanings,
@@ -93,7 +102,7 @@ function errors({ recent, failedRequests }: RunProgress, live: LiveRun | null): 
   const full = table([['errors', 'now', 'whole run'], ...cells], Infinity, styleOf).map((row, index) =>
     index === 0 ? row : [...row, span(`  ${meanings[causes[index - 1]!.cause] ?? ''}`, 'dim')],
   );
-  return { brief, full };
+  return { brief: [brief], full };
 }
 
 const maxRegionWidth = 16;
@@ -108,10 +117,13 @@ function nodes({ state, nodes, nodesFiring }: RunProgress, live: LiveRun | null,
   const brief = [
     ...label('nodes'),
     ...(isRunning && out.size > 0 ? [span(`${[...out].join(', ')} NOT SENDING; `, 'red')] : []),
-    span(`${isRunning ? `${count} sending load: ` : ''}${sharing.join(', ')}`),
+    // After the load has ended, no node may have a share any more.
+    span(
+      isRunning ? `${count} sending load: ${sharing.join(', ')}` : (sharing.length > 0 ? sharing : [...out]).join(', '),
+    ),
   ];
   const all = live?.report.nodes ?? [];
-  if (all.length < 2) return { brief, full: [] };
+  if (all.length < 2) return { brief: [brief], full: [] };
   const isOut = (each: NodeReport): boolean =>
     each.state === 'lost' ||
     (each.state === 'running' && (out.has(each.node) || all.findLast(({ node }) => node === each.node) !== each));
@@ -124,12 +136,16 @@ function nodes({ state, nodes, nodesFiring }: RunProgress, live: LiveRun | null,
     isOut(each) ? 'NOT SENDING' : each.state,
   ];
   const head = ['nodes', 'region', 'started', 'failed', 'measured', 'state'];
-  return { brief, full: table([head, ...all.map(cells)], width, (at) => (isOut(all[at]!) ? 'red' : undefined)) };
+  return {
+    brief: [brief],
+    full: table([head, ...all.map(cells)], width, (at) => (isOut(all[at]!) ? 'red' : undefined)),
+  };
 }
 
 const maxReasonsShown = 3;
 
-function verdict(report: RunReport): Section {
+/** Its texts are wrapped, because the end of a reason names the cause. */
+function verdict(report: RunReport, width: number): Section {
   const { title, sentence, tone, reasons, failures } = verdictText(report);
   const style = toneColors[tone];
   const { thresholds = [] } = report;
@@ -137,20 +153,20 @@ function verdict(report: RunReport): Section {
     thresholds.map((each) => [`  ${outcomeOf(each)}`, describeActual(each)]),
     Infinity,
   );
-  const more = [
-    ...reasons.slice(0, maxReasonsShown).map((reason) => [span(`  - ${reason}`)]),
-    ...failures.map((failure) => [span(`  ${failure}`, 'red')]),
-    ...thresholds.map(({ passed, text }, at) => [
-      span(`${values[at]!}  ${text}`, passed === false ? 'red' : undefined),
-    ]),
-  ];
-  const why = reasons[0] === undefined ? sentence : `${title}: ${reasons[0]}`;
-  const brief =
-    failures.length === 0 ? [span(why, style)] : [span(`${title}; `, style), span(failures.join('; '), 'red')];
-  return {
-    brief: [...label('verdict'), ...brief],
-    full: more.length === 0 ? [] : [[...label('verdict'), span(sentence, style)], ...more],
-  };
+  const wrapped = (text: string, color?: Style): readonly Row[] =>
+    wrap(`  ${text}`, width, '    ').map((line) => [span(line, color)]);
+  const why = reasons.slice(0, maxReasonsShown).flatMap((reason) => wrapped(`- ${reason}`));
+  const failed = failures.flatMap((failure) => wrapped(failure, 'red'));
+  const judged = thresholds.map(({ passed, text }, at) => [
+    span(`${values[at]!}  ${text}`, passed === false ? 'red' : undefined),
+  ]);
+  const short = [...label('verdict'), span(title, style)];
+  const long = [...label('verdict'), span(sentence, style)];
+  const head = rowWidth(long) <= width ? long : short;
+  const inOneRow = [...label('verdict'), span(`${title}; `, style), span(failures.join('; '), 'red')];
+  const start = failures.length > 0 && rowWidth(inOneRow) <= width ? [inOneRow] : [head, ...failed];
+  const more = [...why, ...failed, ...judged];
+  return { brief: [...start, ...why], full: more.length === 0 ? [] : [head, ...more] };
 }
 
 const maxEventsShown = 4;
@@ -158,7 +174,7 @@ const maxEventsShown = 4;
 function events({ events = [] }: RunReport): Section {
   const latest = events.slice(-maxEventsShown).reverse();
   const rows = latest.map(({ atMs, text }) => [span(`  at ${formatRunTime(atMs)}: ${text}`)]);
-  return { brief: null, full: rows.length === 0 ? [] : [[span('latest events', 'bold')], ...rows] };
+  return { brief: [], full: rows.length === 0 ? [] : [[span('latest events', 'bold')], ...rows] };
 }
 
 /** Narrower tables show only the figures of now. */
@@ -172,7 +188,7 @@ function steps({ report, recentSteps }: LiveRun, width: number): Section {
       now: recentSteps[at]?.[index] ?? null,
     })),
   );
-  if (all.length < 2) return { brief: null, full: [] };
+  if (all.length < 2) return { brief: [], full: [] };
   const times = (response?: { count: number; p50: number; p99: number }): readonly string[] =>
     response === undefined || response.count === 0 ? ['-', '-'] : [compactMs(response.p50), compactMs(response.p99)];
   const isWide = width >= minWidthForWholeRun;
@@ -198,7 +214,7 @@ function steps({ report, recentSteps }: LiveRun, width: number): Section {
     ...(isWide ? ['   whole run', 'failed', 'p50', 'p99'] : []),
   ];
   return {
-    brief: null,
+    brief: [],
     full: table([head, ...cells], width, (at) => ((all[at]!.now?.failed ?? 0) > 0 ? 'red' : undefined)),
   };
 }

@@ -1,8 +1,11 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
-import type { RecentFigures, RunProgress } from '../../load/results/progress.ts';
+import type { LiveRun, RecentFigures, RunProgress } from '../../load/results/progress.ts';
 import type { Period } from '../../load/results/report.ts';
 import { formatCount, formatCounted, formatMs, formatRate, formatRunTime } from '../../load/results/text/format.ts';
 import { errorsByCount } from '../../load/results/text/measurement-sections.ts';
+import { silentSteps } from '../../load/results/text/silent-steps.ts';
+import { thresholdFailure } from '../../load/results/text/threshold-section.ts';
+import { verdictText } from '../../load/results/text/verdict-text.ts';
 
 /** The progress of a run in words, for the plain line and for the view. */
 
@@ -40,6 +43,35 @@ export function alarmText(progress: RunProgress): string | null {
   const { state, nodesFiring, recent } = progress;
   if (hasStarted(progress) && state === 'running' && nodesFiring === 0) return 'NO NODE IS SENDING LOAD';
   return recent !== undefined && recent.silentMs > 0 ? `NO RESPONSE FOR ${shortTime(recent.silentMs)}` : null;
+}
+
+/** Something that has gone wrong in the run so far. `what` stays the same while the figures in `text` change. */
+export interface Warning {
+  readonly what: string;
+  readonly text: string;
+}
+
+/** Returns what the plain line adds from the result so far: silent steps, failing thresholds and a bad verdict. */
+export function warningsOf(progress: RunProgress, live: LiveRun): readonly Warning[] {
+  const { report } = live;
+  const { title, tone, reasons } = verdictText(report);
+  const silent = alarmText(progress) === null ? silentSteps(live).map(({ name }) => name) : [];
+  const failing = (report.thresholds ?? []).filter(({ passed }) => passed === false).map(({ text }) => text);
+  const lasting = [
+    ...(silent.length > 0 ? [`NO RESPONSE TO ${silent.length > 1 ? 'STEPS' : 'STEP'} ${firstOf(silent.sort())}`] : []),
+    ...(failing.length > 0 ? [`${thresholdFailure(report)!}: ${firstOf(failing)}`] : []),
+  ];
+  return [
+    ...lasting.map((text) => ({ what: text, text })),
+    ...(tone === 'good' ? [] : [{ what: title, text: `${title}: ${firstOf(reasons)}` }]),
+  ];
+}
+
+const maxListed = 3;
+
+function firstOf(texts: readonly string[]): string {
+  const more = texts.length - maxListed;
+  return [...texts.slice(0, maxListed), ...(more > 0 ? [`and ${formatCount(more)} more`] : [])].join('; ');
 }
 
 const maxNodesNamed = 3;

@@ -3,9 +3,10 @@ import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
 import type { Percentiles } from '../../load/results/report.ts';
 import { formatCount, formatCounted, formatRate, formatShare } from '../../load/results/text/format.ts';
 import { colorsFor } from '../../load/results/text/layout.ts';
+import { silentSteps } from '../../load/results/text/silent-steps.ts';
 import { clip } from '../../load/results/text/width.ts';
 import { compactMs, histograms, timeCharts } from './charts.ts';
-import { details } from './details.ts';
+import { details, leastDetailsHeight } from './details.ts';
 import { alarmText, drainingText, hasStarted, perSecond, shortTime, timeText } from './progress-text.ts';
 import { paint, type Row, rowWidth, sideBySide, span, type Span } from './rows.ts';
 import type { Size } from './screen.ts';
@@ -33,9 +34,10 @@ export function renderView(given: ViewInput, size: Size, color: boolean): readon
   const { width, height } = size;
   const head = [title(input, width), progressBar(progress, width)];
   const gap = height >= roomyHeight ? [[]] : [];
-  const top = [...head, ...situation(input), ...gap, ...figures(input, width)];
+  const top = [...head, ...situation(input), ...silentStepRows(input, width), ...gap, ...figures(input, width)];
   const hasCharts = live !== null && width >= minChartsSize.width && height >= minChartsSize.height;
-  const upper = hasCharts ? [...top, [], ...charts(progress, live, size)] : top;
+  const room = height - top.length - leastDetailsHeight(progress, live, width);
+  const upper = hasCharts ? [...top, ...chartsWithin(room, progress, live, size)] : top;
   const rows = hasStarted(progress)
     ? [...upper, ...details(progress, live, { width, height: height - upper.length })]
     : [...head, ...(input.ageMs >= staleMs ? situation(input) : [])];
@@ -78,6 +80,19 @@ function situation({ progress, ageMs }: ViewInput): readonly Row[] {
   return [[span(`${inFlight} ${inFlight === '1' ? 'iteration' : 'iterations'} in flight${waiting}`), ...dropped]];
 }
 
+const maxSilentStepsShown = 2;
+
+/** Names the steps that get no response, unless the alarm says that none gets any. */
+function silentStepRows({ progress, live }: ViewInput, width: number): readonly Row[] {
+  const silent = live === null || alarmText(progress) !== null ? [] : silentSteps(live);
+  const shown = silent.length > maxSilentStepsShown ? silent.slice(0, maxSilentStepsShown - 1) : silent;
+  const more = silent.length - shown.length;
+  return [
+    ...shown.map(({ name, text }) => `${clip(name, width - text.length - 2)}: ${text}`),
+    ...(more > 0 ? [`and no response to ${formatCounted(more, 'more step')}`] : []),
+  ].map((text) => [span(text, 'red')]);
+}
+
 type Times = Partial<Record<keyof Percentiles, number | null>>;
 
 /** Compares the last seconds with the whole run. The columns have fixed widths, so that they stand still. */
@@ -116,13 +131,24 @@ function figures({ progress, live }: ViewInput, width: number): readonly Row[] {
   ];
 }
 
-/** The height of the charts depends on the terminal alone, so that they stand still when errors appear below them. */
+/**
+ * The height of the charts depends on the terminal, so that they stand still when errors appear below them. They shrink
+ * or disappear only if warnings and the verdict leave them less `room` than that.
+ */
+function chartsWithin(room: number, progress: RunProgress, live: LiveRun, { width, height }: Size): readonly Row[] {
+  const usualHeight = Math.min(maxChartHeight, Math.max(1, Math.floor((height - 9) / 4)));
+  for (let chartHeight = usualHeight; chartHeight > 0; chartHeight--) {
+    const rows = charts(progress, live, { width, height: chartHeight });
+    if (rows.length <= room) return rows.length < room ? [[], ...rows] : rows;
+  }
+  return [];
+}
+
 function charts({ recent, durationMs }: RunProgress, { report }: LiveRun, { width, height }: Size): readonly Row[] {
-  const chartHeight = Math.min(maxChartHeight, Math.max(1, Math.floor((height - 9) / 4)));
   const gap = width >= 79 ? 3 : 2;
   const rightWidth = Math.max(28, Math.floor(width * 0.38));
   const leftWidth = width - gap - rightWidth;
-  const left = timeCharts(report.timeline ?? [], durationMs, { width: leftWidth, height: chartHeight });
+  const left = timeCharts(report.timeline ?? [], durationMs, { width: leftWidth, height });
   const columns = [
     { title: 'now', bins: recent?.histogram },
     { title: 'whole run', bins: report.totals.histogram },

@@ -50,3 +50,8 @@ export function liveRun(given: RunProgress, change: Partial<LiveRun['report']> =
     load: { ratePerSecond: 100, users: null, durationMs: 20_000, hasCurve: false },
   };
 }
+
+/** The step "log in" gets no response. */
+export function withSilentStep(live: LiveRun): LiveRun {
+  return { ...live, recentSteps: [live.recentSteps[0]!, [period(5, { ...noAnswers, toMs: 10_000, waiting: 80 })]] };
+}

@@ -5,7 +5,7 @@ import type { Row } from '../../../../node/src/cli/terminal/rows.ts';
 import { renderView, type ViewInput } from '../../../../node/src/cli/terminal/view.ts';
 import { mapTexts } from '../../../../node/src/lib/escape/terminal.ts';
 import { clip, widthOf } from '../../../../node/src/load/results/text/width.ts';
-import { liveRun, noAnswers, period, progress, recent } from './sample.ts';
+import { liveRun, noAnswers, period, progress, recent, withSilentStep } from './sample.ts';
 
 const view = (input: Partial<ViewInput>, width = 79, height = 21): string =>
   renderView({ progress: progress(), live: null, ageMs: 0, ...input }, { width, height }, false).join('\n');
@@ -55,6 +55,37 @@ describe('the view', () => {
   it('shows errors, nodes and the verdict at every height from 20 rows on', () => {
     for (let height = 17; height < 60; height++)
       expect(view(outage(), 59, height)).toMatch(/^errors[^]*server_error[^]*^nodes[^]*^verdict/m);
+  });
+
+  it('keeps the verdict and its whole reason on a small terminal, whatever else it has to say', () => {
+    const reason =
+      '120 of 1,000 planned iterations were dropped because the maximum number was already in flight ' +
+      '(the target responds too slowly for this rate, or workers is too low)';
+    const { progress: running, live } = outage();
+    const draining = { ...running, state: 'draining' };
+    const limited = {
+      ...live!,
+      report: { ...live!.report, verdict: { kind: 'generator-limited' as const, reasons: [reason] } },
+    };
+    for (let height = 17; height < 60; height++) {
+      expect(view({ progress: draining, live }, 59, height)).toMatch(/NO RESPONSE[^]*per second[^]*^verdict VALID/m);
+      for (const now of [running, draining]) {
+        const words = view({ progress: now, live: limited }, 59, height).replaceAll(/\s+/g, ' ');
+        for (const part of ['GENERATOR-LIMITED', '1 OF 1 THRESHOLD FAILED', reason]) expect(words).toContain(part);
+      }
+    }
+  });
+
+  it('warns of a step that gets no response while others do', () => {
+    const now = progress({ recent: recent() });
+    const shown = view({ progress: now, live: withSilentStep(liveRun(now)) }, 59, 17);
+    expect(shown).toMatch(/^buy: log in: no response in the last 5 s, 80 waiting$[^]*^verdict/m);
+    expect(view({ progress: now, live: liveRun(now) })).not.toContain('no response');
+  });
+
+  it('names the node of a standalone run that drains', () => {
+    const nodes = [{ ...progress().nodes[0]!, inStripes: false }];
+    expect(view({ progress: progress({ state: 'draining', nodes }) })).toMatch(/^nodes +a$/m);
   });
 
   it('has colours only if it is asked to', () => {

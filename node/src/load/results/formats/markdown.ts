@@ -47,12 +47,13 @@ export function renderMarkdown(report: RunReport): string {
 const inLine = (text: string): string => markdownText(clip(text, maxTextLength));
 
 function head(report: RunReport, rows: number): readonly string[] {
-  const { title, meaning, failures, reasons } = verdictText(report);
+  const { title, meaning, failures, failedRequests, reasons } = verdictText(report);
   const outcome = outcomeOfRun(report);
   const facts = factsOf(report).map(([label, value]) => `${label}: ${inLine(value)}`);
   return [
     `## ${icons[outcome]} ${outcome}: ${inLine(titleOf(report))}`,
     ...failures.map((failure) => `**${inLine(failure)}**`),
+    ...(failedRequests === null ? [] : [`**${failedRequests}**`]),
     `**${title}**: ${meaning}.`,
     ...listOf(reasons.map(inLine), rows),
     facts.join(' · '),

@@ -80,18 +80,15 @@ const outcomeTones = {
   'In progress': '',
 } as const;
 
-const unjudged = 'The plan has no thresholds, so the failed requests do not fail the run.';
-
 function verdict(report: RunReport): Markup {
-  const { title, meaning, tone, reasons, failures } = verdictText(report);
+  const { title, meaning, tone, reasons, failures, failedRequests } = verdictText(report);
   const { thresholds = [] } = report;
   const outcome = outcomeOfRun(report);
-  const isUnjudged = outcome === 'Completed' && report.totals.failedRequests > 0;
   const areMet = thresholds.length > 0 && thresholds.every(({ passed }) => passed === true);
   const met = `${formatCounted(thresholds.length, 'threshold')} passed${report.run.ended === null ? ' so far' : ''}.`;
   return markup`<div class="verdict ${outcomeTones[outcome]}"><h2>${outcome}</h2>
-${failures.map((failure) => markup`<p><strong class="bad">${failure}</strong></p>`)}
-<p><strong class="${tone}">${title}</strong>: ${meaning}. ${areMet ? met : null}${isUnjudged ? unjudged : null}</p>
+${failures.map((failure) => markup`<p><strong class="bad">${failure}</strong></p>`)}${failedRequests === null ? null : markup`<p><strong class="warning">${failedRequests}</strong></p>`}
+<p><strong class="${tone}">${title}</strong>: ${meaning}. ${areMet ? met : null}</p>
 ${reasons.length === 0 ? null : markup`<ul>${reasons.map((reason) => markup`<li>${reason}</li>`)}</ul>`}</div>`;
 }
 

@@ -40,11 +40,12 @@ function title({ run }: RunReport, colors: Colors, width: number): TextLines {
 }
 
 function verdict(report: RunReport, colors: Colors, width: number): TextLines {
-  const { sentence, tone, reasons } = verdictText(report);
+  const { sentence, tone, reasons, failedRequests } = verdictText(report);
   const failure = report.verdict.kind === 'aborted' ? null : totalFailure(report);
   return [
     ...wrap(sentence, width, '  ').map(colors[toneColors[tone]]),
     ...reasons.flatMap((reason) => wrap(`  - ${reason}`, width, '    ')),
+    ...(failedRequests === null ? [] : wrap(failedRequests, width, '  ').map(colors.yellow)),
     ...(failure === null ? [] : wrap(failure, width, '  ').map(colors.red)),
   ];
 }

@@ -1,4 +1,5 @@
 import type { RunReport, Verdict } from '../report.ts';
+import { failedRequestsText } from './failed-requests.ts';
 import { formatRunTime } from './format.ts';
 import { totalFailure } from './measurement-sections.ts';
 import { thresholdFailure } from './threshold-section.ts';
@@ -16,6 +17,8 @@ export interface VerdictText {
   readonly reasons: readonly string[];
   /** What went wrong with the target, such as "1 OF 2 THRESHOLDS FAILED". A valid run may have failures. */
   readonly failures: readonly string[];
+  /** Such as "135 of 280 requests failed (48.2 %), and no threshold judges that". This alone does not fail a run. */
+  readonly failedRequests: string | null;
 }
 
 /** Puts the verdict of a report into the words that the terminal, the page and the report files share. */
@@ -30,6 +33,7 @@ export function verdictText(report: RunReport): VerdictText {
     reasons,
     failures:
       kind === 'aborted' ? [] : [totalFailure(report), thresholdFailure(report)].filter((each) => each !== null),
+    failedRequests: failedRequestsText(report),
   };
 }
 
