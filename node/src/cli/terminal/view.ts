@@ -88,7 +88,10 @@ function silentStepRows({ progress, live }: ViewInput, width: number): readonly 
   const shown = silent.length > maxSilentStepsShown ? silent.slice(0, maxSilentStepsShown - 1) : silent;
   const more = silent.length - shown.length;
   return [
-    ...shown.map(({ name, text }) => `${clip(name, width - text.length - 2)}: ${text}`),
+    ...shown.map(({ name, waiting }) => {
+      const count = `, ${formatCount(waiting)} waiting`;
+      return clip(`NO RESPONSE TO STEP ${name}`, width - count.length) + count;
+    }),
     ...(more > 0 ? [`and no response to ${formatCounted(more, 'more step')}`] : []),
   ].map((text) => [span(text, 'red')]);
 }

@@ -79,8 +79,8 @@ describe('the view', () => {
   it('warns of a step that gets no response while others do', () => {
     const now = progress({ recent: recent() });
     const shown = view({ progress: now, live: withSilentStep(liveRun(now)) }, 59, 17);
-    expect(shown).toMatch(/^buy: log in: no response in the last 5 s, 80 waiting$[^]*^verdict/m);
-    expect(view({ progress: now, live: liveRun(now) })).not.toContain('no response');
+    expect(shown).toMatch(/^NO RESPONSE TO STEP buy: log in, 80 waiting$[^]*^verdict/m);
+    expect(view({ progress: now, live: liveRun(now) })).not.toContain('NO RESPONSE');
   });
 
   it('names the node of a standalone run that drains', () => {

@@ -9,8 +9,8 @@ const stepsOf = (...recentSteps: readonly (Period | null)[][]): ReturnType<typeo
 
 it('names the steps that get no response, also if their requests time out', () => {
   expect(stepsOf([period(9), silent(1)], [silent(80, { requests: 9, failed: 9 })])).toEqual([
-    { name: 'buy: log in', waiting: 80, text: 'no response in the last 5 s, 80 waiting' },
-    { name: 'browse: show one product', waiting: 1, text: 'no response in the last 5 s, 1 waiting' },
+    { name: 'buy: log in', waiting: 80, text: 'no response in the last 5 s, 80 requests waiting' },
+    { name: 'browse: show one product', waiting: 1, text: 'no response in the last 5 s, 1 request waiting' },
   ]);
 });
 

@@ -1,12 +1,12 @@
 import type { LiveRun } from '../progress.ts';
-import { formatCount } from './format.ts';
+import { formatCounted } from './format.ts';
 
 /** A step whose requests are waiting, and that got no response in the last seconds. */
 export interface SilentStep {
   /** With the name of its scenario, if the plan has several. */
   readonly name: string;
   readonly waiting: number;
-  /** Such as "no response in the last 5 s, 80 waiting". */
+  /** Such as "no response in the last 5 s, 80 requests waiting". */
   readonly text: string;
 }
 
@@ -25,7 +25,7 @@ export function silentSteps({ report: { scenarios }, recentSteps }: LiveRun): re
       const { fromMs, toMs, waiting, response } = recent;
       if (waiting === 0 || response.count > 0 || toMs - fromMs < minPeriodMs) return [];
       const name = scenarios.length > 1 ? `${scenario.name}: ${step.name}` : step.name;
-      const text = `no response in the last ${(toMs - fromMs) / 1_000} s, ${formatCount(waiting)} waiting`;
+      const text = `no response in the last ${(toMs - fromMs) / 1_000} s, ${formatCounted(waiting, 'request')} waiting`;
       return [{ name, waiting, text }];
     }),
   );
