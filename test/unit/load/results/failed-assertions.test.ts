@@ -24,6 +24,8 @@ it.each<[Assertion, string, string]>([
   [json('$.token', 'hunter2'), '"hunter22"', '$.token is "***"; found "***"'],
   [json('$.user.password', '1'), '987654', '$.user.password is "***"; found ***'],
   [json('$.auth', 'x'), '"Bearer hunter2"', '$.auth is "***"; found "Bearer ***"'],
+  [json('$.code', 'OK'), '"SOLD_OUT"', '$.code is "OK"; found "SOLD_OUT"'],
+  [json('$.author', 'a'), '"b"', '$.author is "a"; found "b"'],
   [json('$.tokens', 'x'), '["hunter2"]', '$.tokens is "***"; found ***'],
   [json('$.token', '${t}'), 'null instead of "hunter2"', '$.token is "${t}"; found null instead of "***"'],
   [json('$.a', '${token}'), '"b" instead of "hunter2"', '$.a is "${token}"; found "***" instead of "***"'],

@@ -1,3 +1,4 @@
+import { credentialHeader } from '../../results/secrets/secret-mask.ts';
 import type { Origin } from '../http/origin.ts';
 import type { RenderedRequest } from './rendered-request.ts';
 import type { OriginOf } from './target.ts';
@@ -75,5 +76,3 @@ const noBody = Buffer.alloc(0);
 const describesBody: ReadonlySet<string> = new Set([
   ...['content-encoding', 'content-language', 'content-length', 'content-location', 'content-type'],
 ]);
-/** Headers that may identify the user to the host that they are meant for, and to no other. */
-export const credentialHeader = /auth|cookie|token|secret|session|password|credential|(^|-)(api-?)?key$/;

@@ -7,6 +7,8 @@ export const hidden = '***';
 const harmlessHeader =
   /^(?:accept(?:-(?:charset|encoding|language))?|content-(?:type|encoding|language)|cache-control|connection|user-agent)$/i;
 export const authScheme = /^(?:Basic|Bearer|Digest|Negotiate|Token) +(?=\S)/i;
+/** In a response, `code` is mostly a status. It is a credential only where it is sent. */
+const everydayField = /^(?:code|authors?)$/;
 const url = /\b[a-z][a-z\d+.-]{0,30}:\/\/[^\s"'<>]+/gi;
 const variable = /\$\{[\w.-]+\}/g;
 /** A text with the colon that makes it a key, if it is one; a variable; or a number. */
@@ -103,7 +105,7 @@ export const isHarmlessHeader = (name: string): boolean => harmlessHeader.test(n
 /** Returns whether a header, a field or a JSONPath is named like a credential. */
 export function namesCredential(name: string): boolean {
   const words = name.toLowerCase().match(/[\w-]+/g) ?? [];
-  return words.some((word) => credentialHeader.test(word) || credentialField.test(word));
+  return words.some((word) => !everydayField.test(word) && (credentialHeader.test(word) || credentialField.test(word)));
 }
 
 function onlyVariables(text: string): string {

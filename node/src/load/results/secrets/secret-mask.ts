@@ -3,7 +3,7 @@ import { hideValue } from '../../plan/hide-value.ts';
 const hidden = '***';
 /** Shorter values would hide parts of ordinary words wherever they appear. */
 const minKnownLength = 6;
-/** The same headers that a redirect to another origin does not get. */
+/** Headers that may identify the user. A redirect to another origin does not get them either. */
 export const credentialHeader = /auth|cookie|token|secret|session|password|credential|(^|-)(api-?)?key$/;
 export const credentialField =
   /passw|passphrase|secret|token|session|credential|api[-_]?key|authori[sz]ation|^(?:pass|pwd|auth|code)$/i;

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { credentialHeader as droppedAtRedirects } from '../../../../node/src/load/generator/scenario/redirect.ts';
-import { credentialHeader, SecretMask } from '../../../../node/src/load/results/secrets/secret-mask.ts';
+import { SecretMask } from '../../../../node/src/load/results/secrets/secret-mask.ts';
 
 it.each([
   ['Authorization: Bearer abc.def', 'Authorization: Bearer ***'],
@@ -43,8 +42,4 @@ it('a secret is hidden wherever it appears later, but not a short one', () => {
 it('long texts without fields take no longer than others', () => {
   const text = 'a'.repeat(65_536);
   expect(new SecretMask().text(text)).toBe(text);
-});
-
-it('hides the headers that a redirect to another origin does not get', () => {
-  expect(credentialHeader).toEqual(droppedAtRedirects);
 });
