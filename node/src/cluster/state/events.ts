@@ -1,6 +1,7 @@
 import { formatRunTime } from '../../load/results/text/format.ts';
 import type { RunEvent } from '../../load/results/report.ts';
 import { stopEvent } from '../../load/results/live-run.ts';
+import { byAgent } from './by-agent.ts';
 import type { Run } from './state.ts';
 
 /** Returns what has happened to the run, in the order of time. Every node gets the same from its replica. */
@@ -13,17 +14,22 @@ export function eventsOf(run: Run): readonly RunEvent[] {
     ...{ atMs: fromMs, kind: 'noMajority' },
     text: `no load was sent for ${formatRunTime(toMs - fromMs)}, because no leader had a majority`,
   }));
-  return [...elections, ...standstills, ...tableEvents(run), ...endEvents(run)].sort((a, b) => a.atMs - b.atMs);
+  return [...tableEvents(run), ...elections, ...standstills, ...endEvents(run)].sort((a, b) => a.atMs - b.atMs);
 }
 
 /** Each stripe table after the first has a reason in `changes`. */
-function tableEvents({ changes, tables }: Run): readonly RunEvent[] {
+function tableEvents({ agents, changes, tables }: Run): readonly RunEvent[] {
   return changes.map(({ fromMs: atMs, reason }, index) => {
     const { slots, terms } = tables[index + 1]!;
     if (terms !== undefined) return { atMs, kind: 'loadChanged', text: reason };
     const staying = new Set(slots);
-    const isLoss = tables[index]!.slots.some((key) => !staying.has(key));
-    return { atMs, kind: isLoss ? 'nodeLost' : 'nodeJoined', text: `${reason}; the load was shared out again` };
+    const before = tables[index]!;
+    const gone = before.slots.filter((key) => !staying.has(key));
+    const text = `${reason}; the load was shared out again`;
+    if (gone.length === 0) return { atMs, kind: 'nodeJoined', text };
+    // The others take over only at the horizon, but the load drops where the node's measurements end.
+    const endsMs = gone.map((key) => ((byAgent(agents).get(key)?.lastInterval ?? Infinity) + 1) * 1_000);
+    return { atMs: Math.max(before.fromMs, Math.min(atMs, ...endsMs)), kind: 'nodeLost', text };
   });
 }
 

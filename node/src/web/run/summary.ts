@@ -13,7 +13,7 @@ const capitalized = (text: string): string => text.charAt(0).toUpperCase() + tex
 const calm = (text: string): string => capitalized(text.replace(/^[^a-z]+/, (words) => words.toLowerCase()));
 
 export function Verdict({ report }: { readonly report: RunReport }): ComponentChild {
-  const { title, meaning, tone, reasons, failures } = verdictText(report);
+  const { title, meaning, tone, reasons, failures, failedRequests } = verdictText(report);
   const thresholds = (report.thresholds ?? []).map((threshold) =>
     h(
       'li',
@@ -35,6 +35,7 @@ export function Verdict({ report }: { readonly report: RunReport }): ComponentCh
       null,
       failures.map((failure) => h('p', null, h('strong', { class: 'bad' }, calm(failure)))),
       h('p', null, h('strong', { class: tone }, calm(title)), `: ${meaning}.`),
+      report.run.ended !== null && failedRequests !== null && h('p', null, `${failedRequests}.`),
       reasons.length > 0 &&
         h(
           'ul',

@@ -89,6 +89,14 @@ describe('the events of a replicated run', () => {
     ]);
   });
 
+  it('put the loss of a leader where its measurements end, before the election of the next', () => {
+    const script = withLateNode();
+    script.extend(3_500, 1_400);
+    script.term = 2;
+    script.do({ kind: 'assignStripes', runId: 'run-1', slots: ['a/s1', 'c/s1'], reason: 'b is gone' });
+    expect(reportOf(script).events).toMatchObject([{ atMs: 2_000, kind: 'nodeLost' }, { kind: 'leaderElected' }]);
+  });
+
   it('say what a draining run waits for', () => {
     const script = Script.running();
     script.drain();
