@@ -83,6 +83,8 @@ export class PlanChecker {
   async #ask(question: PlanQuestion): Promise<PlanAnswer> {
     if (this.#isClosed) throw new TuttiError('SHUTTING_DOWN', 'this node is shutting down');
     const { clock } = this.#options;
+    // A thread that has ended between two checks would never answer, nor report its end again.
+    if (this.#worker.threadId === -1) this.#restart();
     const worker = this.#worker;
     let cancel = (): void => undefined;
     worker.ref();

@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import type { Worker } from 'node:worker_threads';
 import { pathToFileURL } from 'node:url';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -59,6 +61,14 @@ describe('a plan checker', () => {
   it('parses one text after the other, and the same text only once in a row', async () => {
     const { check } = checker({ entry: entry('') });
     expect(await Promise.all(['a', 'a', 'b', 'b', 'a'].map((text) => check(text)))).toEqual([1, 1, 2, 2, 3]);
+  });
+
+  it('starts another thread if the last one has failed while it had nothing to do', async () => {
+    const started = once(process, 'worker') as Promise<[Worker]>;
+    const { check } = checker({ entry: entry(''), clock: new ManualClock() });
+    const [worker] = await started;
+    await worker.terminate();
+    expect(await check('good')).toBe(1);
   });
 
   it.each([
