@@ -32,6 +32,7 @@ it.each(['that changes', 'with a learner'])(
       const { cluster_id: founded, leader_id: leader } = await formed('abc');
       const lost = cluster.members.find(({ id }) => id !== leader)!.id;
       const data = join(cluster.directory, lost);
+      await cluster.hasJoined(lost);
       await cluster.processes.kill(lost, 'SIGKILL');
       rmSync(join(data, 'wal'), { recursive: true });
       start(lost);

@@ -48,6 +48,7 @@ it('a learner keeps the cluster if no disk of a voter is left', async () => {
   try {
     for (const { id } of cluster.members) cluster.startNode(id, { nodes: `${voters}/learner` });
     const { cluster_id: before } = await cluster.wellFormed();
+    await cluster.hasJoined('d');
     await Promise.all(cluster.members.map(({ id }) => cluster.processes.kill(id, 'SIGTERM')));
     for (const id of ['a', 'b', 'c']) rmSync(dataOf(id), { recursive: true });
     expect((await tutti(['recover', '--data-dir', dataOf('d')])).stderr).toContain('It had no vote');

@@ -42,6 +42,9 @@ describe('while npm ci replaces node_modules under a running node', () => {
     copyFileSync(process.execPath, join(clone, program));
     cluster.startNode('a', {}, {}, join(clone, 'node/bin/tutti'));
     await cluster.formed();
+    // The thread that checks plans loads its code while the node starts, and answers only after that.
+    const invalid = { headers: { 'content-type': 'application/yaml' }, body: 'version: 0' };
+    expect((await cluster.postTo('a', '/validate', invalid)).status).toBe(400);
     rmSync(join(clone, 'node_modules'), { recursive: true });
   });
   afterAll(async () => {

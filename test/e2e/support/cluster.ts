@@ -127,6 +127,14 @@ export class TestCluster {
     return this.#healthOnce('a cluster without problems', (health) => isFormed(health) && health.problems.length === 0);
   }
 
+  /** Waits until this node itself knows that it is a member. The others know that before its own log does. */
+  async hasJoined(id: string): Promise<void> {
+    await this.until(`${id} to have itself in its log`, async () => {
+      const health = (await (await fetch(`http://${this.member(id).api}/health/cluster`)).json()) as ClusterHealth;
+      return health.applied_index > 0 && health.members.some((member) => member.id === id && member.role !== null);
+    });
+  }
+
   #healthOnce(what: string, matches: (health: ClusterHealth) => boolean): Promise<ClusterHealth> {
     return this.until(what, async () => {
       const health = await this.client.get<ClusterHealth>('/health/cluster');
