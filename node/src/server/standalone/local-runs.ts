@@ -5,7 +5,7 @@ import { planHash } from '../../load/check/plan-hash.ts';
 import { planWarnings } from '../../load/check/warnings/plan-warnings.ts';
 import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
 import type { Plan } from '../../load/plan/plan.ts';
-import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
+import { isStoppable, type LiveRun, type RunProgress } from '../../load/results/progress.ts';
 import type { RunReport } from '../../load/results/report.ts';
 import type { RunControls } from '../../load/run/standalone.ts';
 
@@ -68,6 +68,9 @@ export class LocalRuns implements RunService {
 
   async submit({ planText, fileName, files, submissionId }: Parameters<RunService['submit']>[0]): Promise<Submitted> {
     const plan = await this.#options.checkPlan(planText, fileName, files);
+    // The page offers a new run as soon as the last one has its result, which is before its reports are written.
+    const last = this.live();
+    if (last !== null && !isStoppable(last.progress)) await this.#running;
     const hash = planHash(planText, files);
     const earlier = this.#submissions.get(submissionId);
     if (earlier?.planHash === hash) return { runId: earlier.runId, created: false, missing: [] };
