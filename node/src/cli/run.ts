@@ -14,6 +14,7 @@ import { validate } from './validate.ts';
 
 interface RunOptions extends UrlOptions {
   readonly generators?: string;
+  readonly sourceAddresses?: string;
   readonly metricsAddr?: string;
   readonly json?: true;
   readonly quiet?: true;
@@ -30,6 +31,7 @@ export function addRunCommands(program: Command): void {
     .command('run <plan>')
     .description('Run a plan on this machine alone. The plan is a file, - for standard input, or a URL to request.')
     .option('--generators <count>', 'number of generator processes [GENERATORS, default: one per core]')
+    .option('--source-addresses <list>', 'addresses of this machine to connect from, in turn [SOURCE_ADDRESSES]')
     .option(
       '--metrics-addr <address>',
       'where to serve GET /metrics during the run, or none [METRICS_ADDR, default: 127.0.0.1:9090]',
@@ -53,6 +55,7 @@ export function addRunCommands(program: Command): void {
 async function run(file: string, options: RunOptions): Promise<void> {
   const settings = readSettings(process.env, {
     ...(options.generators === undefined ? {} : { generators: options.generators }),
+    ...(options.sourceAddresses === undefined ? {} : { sourceAddresses: options.sourceAddresses }),
     ...(options.metricsAddr === undefined ? {} : { metricsAddress: options.metricsAddr }),
   });
   if (settings.clusterEnabled) {
@@ -96,6 +99,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
       ...(files && { files }),
       ...(onCreated && { onCreated }),
       generators: settings.generators,
+      sourceAddresses: settings.sourceAddresses,
       metricsAddress: settings.metricsAddress,
       hostNames: settings.apiHostNames,
       onProgress: (progress, live) => shown.show(progress, live),

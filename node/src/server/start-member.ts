@@ -44,7 +44,13 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
 
   const runtime = createNodeRuntime({
     ...{ consensus, state, self, checkPlan, newRunId, log, clock: systemClock, unixMs: Date.now, onBug: onFatal },
-    createGenerators: createGeneratorPool({ count: settings.generators, clock: systemClock, log, readSecrets }),
+    createGenerators: createGeneratorPool({
+      count: settings.generators,
+      sourceAddresses: settings.sourceAddresses,
+      clock: systemClock,
+      log,
+      readSecrets,
+    }),
     warmUp: (plan) => warmUpIntervals(plan, systemClock),
     settings: {
       configTimeoutMs: settings.configTimeoutSecs * 1000,

@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import { z } from 'zod';
 import { isPlainText, nodeIdPattern } from '../lib/names.ts';
 import { parseAddress } from '../lib/net/parse-address.ts';
@@ -80,6 +81,14 @@ export const peerAddress = addressFrom(1).transform(({ host, port }, context) =>
   return z.NEVER;
 });
 export const address = addressFrom(0);
+
+export const ipAddresses = z.string().transform((value, context): readonly string[] => {
+  const addresses = value.split(/[\s,]+/).filter((each) => each !== '');
+  const wrong = addresses.find((each) => isIP(each) === 0);
+  if (wrong === undefined) return [...new Set(addresses)];
+  context.addIssue({ code: 'custom', message: `must be IP addresses separated by commas, but '${wrong}' is not one` });
+  return z.NEVER;
+});
 
 /** The address of an emulator or a private endpoint for one of Google's APIs. */
 export const apiEndpoint = text.refine((value) => {

@@ -15,6 +15,7 @@ import {
   setting,
   type Setting,
   text,
+  ipAddresses,
   wholeNumber,
   wholeRange,
 } from './fields.ts';
@@ -259,6 +260,12 @@ export const settings = {
     wholeNumber(1, 256).default(availableParallelism()),
     'one per core',
     'The number of generator processes on this machine.',
+  ),
+  sourceAddresses: setting(
+    'SOURCE_ADDRESSES',
+    ipAddresses.default([]),
+    'chosen by the system',
+    'Addresses of this machine, separated by commas, from which connections to targets are opened in turn. Each allows about 28,000 connections to one address of a target.',
   ),
   // There are no flags, because generators read these two variables themselves.
   clientCertFile: {

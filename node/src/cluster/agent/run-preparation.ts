@@ -55,7 +55,14 @@ export class RunPreparation {
     this.#sinceMs = clock.nowMs();
     this.#attempt = run.attempt;
     this.#outcome = null;
-    const job = { plan: run.plan, seed: seedOf(run.id), slot: agentKey(self), prepareTimeoutMs };
+    const job = {
+      plan: run.plan,
+      seed: seedOf(run.id),
+      slot: agentKey(self),
+      prepareTimeoutMs,
+      nodes: Math.max(1, run.expected.length),
+      openWithinMs: prepareAttemptMs / 2,
+    };
     this.generators = createGenerators(job, this.#listener);
     void Promise.all([this.generators.prepare(), warmUp(run.plan)]).then(([outcome]) => {
       // After `close`, the preparation is expected to fail, and nobody needs the outcome.

@@ -76,7 +76,13 @@ export class StandbyLoad {
 
   #start(runId: string, plan: Plan, order: StandbyOrder): void {
     const { clock, createGenerators, log, prepareTimeoutMs, self } = this.#context;
-    const job = { plan: standbyPlan(plan, order), seed: seedOf(runId), slot: agentKey(self), prepareTimeoutMs };
+    const job = {
+      plan: standbyPlan(plan, order),
+      seed: seedOf(runId),
+      slot: agentKey(self),
+      prepareTimeoutMs,
+      openWithinMs: 0,
+    };
     const generators = createGenerators(job, {
       onStarted: () => undefined,
       // The report of the run is complete, and standby load is not part of any.

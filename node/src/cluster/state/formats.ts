@@ -79,7 +79,22 @@ export const laterFormats: readonly Format[] = [
       (command.kind === 'countIntervals' && command.regions.some(({ windows }) => windows !== undefined)) ||
       (command.kind === 'beginDraining' && command.stop.threshold !== undefined),
   },
+  {
+    number: 16,
+    feature: 'config.connections, or more than 10,000 workers',
+    isUsedBy: (command) =>
+      (command.kind === 'submitRun' && (command.plan.connections !== undefined || hasManyWorkers(command.plan))) ||
+      (command.kind === 'changeLoad' && hasManyWorkers(command.terms)),
+  },
+  {
+    number: 17,
+    feature: 'large files that each node reads itself',
+    isUsedBy: (command) => command.kind === 'submitRun' && command.plan.largeFiles !== undefined,
+  },
 ];
+
+/** With more, older nodes would give several iterations the same number. */
+const hasManyWorkers = ({ workers }: { readonly workers: number | null }): boolean => (workers ?? 0) > 10_000;
 
 /** The newest format that this version can read. */
 export const newestFormat = laterFormats.at(-1)?.number ?? firstFormat;

@@ -136,6 +136,7 @@ export const planShape = z.strictObject({
   headers: nameValues,
   resolve: z.strictObject({ host: z.string(), address: z.string(), port: z.number() }).nullable(),
   pool: z.strictObject({ maxIdlePerHost: z.number(), idleTimeoutMs: z.number() }),
+  connections: z.enum(['perUser', 'perRequest']).exactOptional(),
   load,
   standby: z.strictObject({ ratePerSecond: z.number().positive(), workers: z.number() }).exactOptional(),
   scenarios: z.array(scenario).min(1),
@@ -143,5 +144,6 @@ export const planShape = z.strictObject({
     .array(z.strictObject({ name: z.string(), columns: z.array(z.string()), rowCount: z.number(), rows: z.string() }))
     .exactOptional(),
   files: z.array(z.strictObject({ name: z.string(), content: z.string() })).exactOptional(),
+  largeFiles: z.array(z.strictObject({ path: z.string(), bytes: z.number(), sha256: z.string() })).exactOptional(),
   thresholds: z.array(threshold).exactOptional(),
 }) satisfies z.ZodType<Plan>;

@@ -16,6 +16,12 @@ export type ToGenerator =
       readonly secrets?: SecretValues;
       readonly seed: number;
       readonly share: GeneratorShare;
+      /** The number of nodes that are expected to share the load. */
+      readonly nodes?: number;
+      /** The addresses of this machine to connect from. If there are none, the system chooses. */
+      readonly sourceAddresses?: readonly string[];
+      /** How long the generator may take to open the connections that the start needs. Absent if it opens none. */
+      readonly openWithinMs?: number;
     }
   /**
    * Starts the run at `startMs` of the machine's monotonic clock (lib/clock.ts). If it is sent again with another
@@ -35,7 +41,12 @@ export type ToGenerator =
 
 export type FromGenerator =
   /** `cold` says why the generator could not warm up, in which case its first arrivals will be late. Null if it did. */
-  | { readonly kind: 'prepared'; readonly cold: string | null }
+  | {
+      readonly kind: 'prepared';
+      readonly cold: string | null;
+      /** Says which limit of the machine is too low for the plan. */
+      readonly warning?: string;
+    }
   | { readonly kind: 'prepareFailed'; readonly step: string; readonly message: string }
   /**
    * Sent once, before the first interval: the run time at which the event loop of the generator first passed the start,

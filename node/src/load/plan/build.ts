@@ -37,6 +37,7 @@ export function buildPlan(input: PlanInput, document: PlanDocument, { bodies, ta
     headers: config.customHeaders ?? [],
     resolve: config.resolveTargetAddr ?? null,
     pool: { maxIdlePerHost: config.pool.maxIdlePerHost, idleTimeoutMs: config.pool.idleTimeoutSecs * 1000 },
+    ...(config.connections !== 'shared' && { connections: config.connections }),
     load,
     ...(standby !== undefined &&
       standby.rps > 0 && { standby: { ratePerSecond: standby.rps, workers: standby.workers } }),

@@ -35,7 +35,8 @@ export const planLimits = {
   ratePerSecond: 10_000_000,
   /** One iteration in about 17 minutes. No load test needs a lower rate. */
   ratePerSecondMin: 0.001,
-  workers: 10_000,
+  /** The numbers of iterations stay below 2^53 up to here (generator/schedule/iteration-number.ts). */
+  workers: 1_000_000,
   weight: 1_000_000,
   /** The generator creates the body in memory for each request. */
   bodyBytes: 100 * 1024 * 1024,

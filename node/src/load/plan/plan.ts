@@ -23,6 +23,8 @@ export interface Plan {
   /** Requests to this host connect to this address, without a name lookup. */
   readonly resolve: { readonly host: string; readonly address: string; readonly port: number } | null;
   readonly pool: { readonly maxIdlePerHost: number; readonly idleTimeoutMs: number };
+  /** Absent if all users share the connections. */
+  readonly connections?: 'perUser' | 'perRequest';
   readonly load: Load;
   /** Requests to baseUrl from the end of the run to the next plan. Absent if there are none. */
   readonly standby?: {
@@ -35,8 +37,18 @@ export interface Plan {
   readonly tables?: readonly DataTable[];
   /** The files that requests send. Absent if there are none. */
   readonly files?: readonly BodyFile[];
+  /** The files that are too large to travel with the plan. Absent if there are none. */
+  readonly largeFiles?: readonly LargeFile[];
   /** Absent if there are none. */
   readonly thresholds?: readonly Threshold[];
+}
+
+/** A file that each node reads itself. */
+export interface LargeFile {
+  /** As the plan calls it. */
+  readonly path: string;
+  readonly bytes: number;
+  readonly sha256: string;
 }
 
 /** A file that requests send as it is. */

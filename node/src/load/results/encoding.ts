@@ -137,6 +137,7 @@ export function intervalToJson(interval: Interval): EncodedInterval {
     books: { ...interval.books },
     inFlight,
     measurements: encodeMeasurements(interval.measurements),
+    ...(interval.usage && { usage: interval.usage }),
   };
 }
 

@@ -1,5 +1,6 @@
 import type { ErrorCategory } from '../plan/error-categories.ts';
 import type { Histogram } from './histogram.ts';
+import type { Usage } from './usage.ts';
 
 export { errorCategories, type ErrorCategory } from '../plan/error-categories.ts';
 
@@ -110,6 +111,8 @@ export interface Interval {
   /** The iterations in flight at the end of the interval. */
   readonly inFlight: number;
   readonly measurements: Measurements;
+  /** Absent from older nodes. */
+  readonly usage?: Usage;
 }
 
 /** The JSON form of `Measurements`, with histograms as text (results/encode-histogram.ts). */
@@ -150,4 +153,5 @@ export interface EncodedInterval {
   readonly books: Readonly<IterationCounts>;
   readonly inFlight: number;
   readonly measurements: EncodedMeasurements;
+  readonly usage?: Usage;
 }

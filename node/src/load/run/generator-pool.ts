@@ -18,6 +18,8 @@ import { StripeAccounting } from './stripe-accounting.ts';
 
 export interface GeneratorPoolOptions {
   readonly count: number;
+  /** The addresses of this machine from which generators connect. If there are none, the system chooses. */
+  readonly sourceAddresses?: readonly string[];
   readonly clock: Clock;
   readonly log: Log;
   /** Not needed for plans that read nothing from this machine. */
@@ -37,6 +39,7 @@ export function createGeneratorPool(options: GeneratorPoolOptions): CreateGenera
   return (job, listener) => new GeneratorPool(options, priority, code, job, listener);
 }
 
+const defaultOpenWithinMs = 5_000;
 const noSecrets: SecretValues = {};
 const endedEarly = 'the run ended while it was being prepared';
 
@@ -169,7 +172,9 @@ class GeneratorPool implements Generators {
     this.#processes[index] = child;
     const share = { node: this.#job.slot, index, of: this.#options.count };
     const secrets = this.#secrets === noSecrets ? {} : { secrets: this.#secrets };
-    child.send({ kind: 'prepare', plan: this.#plan, ...secrets, seed: this.#job.seed, share });
+    const { seed, nodes = 1, openWithinMs = defaultOpenWithinMs } = this.#job;
+    const { sourceAddresses = [] } = this.#options;
+    child.send({ kind: 'prepare', plan: this.#plan, ...secrets, seed, share, nodes, sourceAddresses, openWithinMs });
   }
 
   #onMessage(index: number, message: FromGenerator): void {
@@ -184,6 +189,8 @@ class GeneratorPool implements Generators {
             'a generator could not warm up; its first requests will be late',
           );
         }
+        // The generators of a machine have the same limits, so one warning is enough.
+        if (index === 0 && message.warning !== undefined) this.#options.log.warn({}, message.warning);
         this.#prepared.add(index);
         if (this.#prepared.size === this.#options.count) {
           this.#settlePrepare?.({ ok: true, generators: this.#options.count });

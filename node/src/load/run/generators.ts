@@ -35,6 +35,10 @@ export interface GeneratorsJob {
   /** The slot of this node in the stripe tables. */
   readonly slot: string;
   readonly prepareTimeoutMs: number;
+  /** The number of nodes that are expected to share the load. Absent if there is only this one. */
+  readonly nodes?: number;
+  /** How long generators may take to open connections before they are ready. */
+  readonly openWithinMs?: number;
 }
 
 export interface GeneratorsListener {

@@ -53,6 +53,8 @@ export interface StandaloneOptions {
   readonly files?: PlanFiles;
   /** The maximum number of generator processes. A plan with fewer users gets fewer. */
   readonly generators: number;
+  /** The addresses of this machine from which generators connect. If there are none, the system chooses. */
+  readonly sourceAddresses?: readonly string[];
   /** Where to serve GET /metrics during the run. With null, the run opens no port. */
   readonly metricsAddress: { readonly host: string; readonly port: number } | null;
   /** Host names accepted on that port, in addition to those of this machine. */
@@ -194,11 +196,12 @@ class StandaloneRun implements RunControls {
   }
 
   #createGenerators(): Generators {
-    const { generators: wanted, log, plan, readSecrets } = this.#options;
+    const { generators: wanted, log, plan, readSecrets, sourceAddresses = [] } = this.#options;
     const create =
       this.#options.createGenerators ??
       createGeneratorPool({
         count: usefulGenerators(plan, wanted),
+        sourceAddresses,
         clock: this.#clock,
         log,
         ...(readSecrets !== undefined && { readSecrets }),

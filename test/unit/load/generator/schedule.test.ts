@@ -51,8 +51,8 @@ describe('arrivals', () => {
     expect(arrivalTimeMs(rps(3), 3 * 86_400)).toBe(day);
   });
 
-  it('the maximum in flight is that of the plan, or five seconds of arrivals from 100 to 20,000', () => {
-    expect([1, 20, 333.3, 1e6].map((rate) => defaultInFlightLimit(rps(rate)))).toEqual([100, 100, 1667, 20_000]);
+  it('the maximum in flight is that of the plan, or five seconds of arrivals from 100 to a million', () => {
+    expect([1, 20, 333.3, 1e6].map((rate) => defaultInFlightLimit(rps(rate)))).toEqual([100, 100, 1667, 1_000_000]);
     expect(inFlightLimit({ workers: 7, load: rps(1000) })).toBe(7);
     expect(inFlightLimit({ workers: null, load: rps(1000) })).toBe(5000);
   });

@@ -82,7 +82,7 @@ describe('a load is refused', () => {
     ],
     [
       '{model: concurrent, stages: [{target: 2.5, duration: 1s}]}',
-      '5:45 load.stages[0].target: expected a whole number of users from 0 to 10000, found 2.5',
+      '5:45 load.stages[0].target: expected a whole number of users from 0 to 1000000, found 2.5',
     ],
     [
       '{model: ramp, min: 9, max: 5, rampDuration: 1s}',

@@ -14,7 +14,7 @@ describe('a valid plan', () => {
       skipTlsVerify: false,
       headers: [],
       resolve: null,
-      pool: { maxIdlePerHost: 32, idleTimeoutMs: 30_000 },
+      pool: { maxIdlePerHost: 100_000, idleTimeoutMs: 30_000 },
       load: { model: 'concurrent' },
       scenarios: [
         {

@@ -2,7 +2,7 @@ import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectSecure, type SecureContext } from 'node:tls';
 import type { ErrorCategory } from '../../results/measurements.ts';
 import type { Address } from './addresses.ts';
-import type { Exchange } from './exchange.ts';
+import type { Exchange, StreamedBody } from './exchange.ts';
 import { closedAfterHandshake, codeOf, tlsFailureReason } from './failure-reason.ts';
 import { httpLimits } from './limits.ts';
 import type { Linked } from './linked-list.ts';
@@ -51,6 +51,7 @@ export class Connection implements Linked<Connection> {
   #phase: Phase = 'connecting';
   #exchange: Exchange | null;
   #exchanges = 0;
+  #isStreaming = false;
   readonly #socket: Socket;
 
   /** Opens a connection and sends the request of the exchange. */
@@ -116,12 +117,33 @@ export class Connection implements Linked<Connection> {
   }
 
   #send(exchange: Exchange): void {
-    const { bytes, parseOptions } = exchange.request!;
+    const { bytes, parseOptions, streamed } = exchange.request!;
     this.#exchanges++;
     this.parser.begin(parseOptions);
     exchange.bytesReceived = 0;
     exchange.bytesSent += bytes.length;
     this.#socket.write(bytes);
+    if (streamed !== undefined) void this.#stream(exchange, streamed);
+  }
+
+  /** Writes one chunk at a time, so that an upload takes little memory. Stops if the target answers or fails first. */
+  async #stream(exchange: Exchange, body: StreamedBody): Promise<void> {
+    let left = body.length;
+    this.#isStreaming = left > 0;
+    try {
+      for await (const chunk of body.chunks()) {
+        if (this.#exchange !== exchange) return;
+        exchange.bytesSent += chunk.length;
+        left -= chunk.length;
+        this.#isStreaming = left > 0;
+        await new Promise((resolve) => this.#socket.write(chunk, resolve));
+        if (left <= 0) return;
+      }
+      if (left > 0) throw new Error('the file has become shorter');
+    } catch (error) {
+      if (this.#exchange === exchange)
+        this.#fail('local_error', error instanceof Error ? error.message : String(error));
+    }
   }
 
   #received(length: number): boolean {
@@ -135,7 +157,8 @@ export class Connection implements Linked<Connection> {
     exchange.bytesReceived += length;
     const stopped = this.parser.push(readBuffer, 0, length);
     if (stopped === -1) this.#fail('protocol_error', this.parser.error);
-    else if (this.parser.isDone) this.#complete(exchange, stopped === length && this.#socket.writableLength === 0);
+    else if (this.parser.isDone)
+      this.#complete(exchange, stopped === length && !this.#isStreaming && this.#socket.writableLength === 0);
     return true;
   }
 

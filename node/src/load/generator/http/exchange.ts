@@ -3,10 +3,19 @@ import type { Linked } from './linked-list.ts';
 import type { Origin } from './origin.ts';
 import type { ResponseParser, ParseOptions } from './parser.ts';
 
+/** The end of a request that is too large to hold in memory. */
+export interface StreamedBody {
+  readonly length: number;
+  /** Starts to read it, each time the request is sent. If this fails, so does the request, with `local_error`. */
+  chunks(): AsyncIterable<Buffer>;
+}
+
 /** A request that is ready to be sent, with head and body in one buffer. */
 export interface PreparedRequest {
   readonly origin: Origin;
   readonly bytes: Buffer;
+  /** Follows `bytes`. */
+  readonly streamed?: StreamedBody;
   readonly parseOptions: ParseOptions;
   /** The client may resend a request on its own only if it is idempotent (RFC 9110, section 9.2.2). */
   readonly isIdempotent: boolean;

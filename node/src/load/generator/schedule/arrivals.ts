@@ -1,4 +1,5 @@
 import { invariant } from '../../../lib/invariant.ts';
+import { planLimits } from '../../plan/limits.ts';
 import type { Load, LoadCurve, Plan, RateChange } from '../../plan/plan.ts';
 import { timeOfTotal, totalAt } from './curve.ts';
 
@@ -79,8 +80,6 @@ const none: readonly RateChange[] = [];
 const inFlightSeconds = 5;
 /** With a lower minimum, a slow target would seem stuck at low rates. */
 const minInFlight = 100;
-/** Each iteration in flight needs a connection, and a source address has only 28,000 local ports. */
-const maxInFlight = 20_000;
 
 /**
  * Returns the maximum number of iterations in flight in the whole cluster: the one in the plan, or else the default.
@@ -89,9 +88,9 @@ export function inFlightLimit(plan: Pick<Plan, 'workers' | 'load'>): number {
   return plan.workers ?? defaultInFlightLimit(plan.load);
 }
 
-/** Returns five seconds of arrivals at the highest rate, but at least 100 and at most 20,000. */
+/** Returns five seconds of arrivals at the highest rate, but at least 100 and no more than a plan may ask for. */
 export function defaultInFlightLimit(load: Load): number {
-  return Math.min(maxInFlight, Math.max(minInFlight, Math.ceil(rateOf(load).ratePerSecond * inFlightSeconds)));
+  return Math.min(planLimits.workers, Math.max(minInFlight, Math.ceil(rateOf(load).ratePerSecond * inFlightSeconds)));
 }
 
 function rateOf(load: Load): Rate {

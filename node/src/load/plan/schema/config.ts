@@ -6,10 +6,13 @@ import { checkedText, duration, parsedText, wholeNumber } from './fields.ts';
 
 const pool = z
   .strictObject({
-    maxIdlePerHost: wholeNumber('Idle connections kept open per host, or per address if the host has several.', {
-      min: 0,
-      max: planLimits.poolIdlePerHost,
-    }).default(32),
+    maxIdlePerHost: wholeNumber(
+      'Idle connections that a generator keeps open per host, or per address if the host has several.',
+      {
+        min: 0,
+        max: planLimits.poolIdlePerHost,
+      },
+    ).default(planLimits.poolIdlePerHost),
     idleTimeoutSecs: wholeNumber('Seconds that an idle connection stays open.', {
       min: 0,
       max: planLimits.poolIdleTimeoutSecs,
@@ -28,7 +31,7 @@ export const configSchema = z
       maxMs: planLimits.timeoutMs,
     }).prefault('30s'),
     workers: wholeNumber(
-      'Across the cluster. `concurrent`: virtual users (default 10). `rps`: maximum iterations in flight (default: 5 seconds of arrivals, from 100 to 20,000).',
+      'Across the cluster. `concurrent`: virtual users (default 10). `rps`: maximum iterations in flight (default: 5 seconds of arrivals, at least 100).',
       { min: 1, max: planLimits.workers },
     ).optional(),
     duration: duration('How long new iterations are started. Required unless `load` has `stages`.', {
@@ -55,6 +58,14 @@ export const configSchema = z
       },
       parseResolveTarget,
     ).optional(),
+    connections: z
+      .enum(['shared', 'perUser', 'perRequest'])
+      .meta({
+        title: 'shared, perUser or perRequest',
+        description:
+          'Who uses a connection: any user (`shared`), the user that opened it, as with a browser (`perUser`), or a single request (`perRequest`).',
+      })
+      .default('shared'),
     pool: pool.prefault({}),
   })
   .meta({ title: 'a mapping with baseUrl and duration', description: 'Where the load goes, and for how long.' });
