@@ -1,0 +1,185 @@
+// Measures the whole command `tutti run` beside wrk and vegeta, and prints the tables of docs/performance.md:
+//   scripts/with-node test/bench/site.ts [case...] [--seconds 6] [--rounds 3] [--beside path/to/another/tutti]
+// Each client has one core. The site (site/main.go) has another, and counts what arrives. Needs Linux, Go and wrk.
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { exitOnSignals } from '../support/end-with-us.ts';
+import { median } from '../support/quantile.ts';
+import { measure, tutti, vegeta, wrk, type Client, type Load, type Measurement } from './site-clients.ts';
+
+const { values: options, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    seconds: { type: 'string', default: '6' },
+    rounds: { type: 'string', default: '3' },
+    beside: { type: 'string' },
+  },
+});
+const [seconds, rounds] = [Number(options.seconds), Number(options.rounds)];
+const ours = tutti('tutti', join(import.meta.dirname, '../../node/bin/tutti'));
+const tuttis = options.beside === undefined ? [ours] : [tutti('other tutti', resolve(options.beside)), ours];
+
+type Row = Readonly<Record<string, string>>;
+const figure = (value = NaN, digits = 0): string =>
+  Number.isFinite(value)
+    ? value.toLocaleString('en', { minimumFractionDigits: digits, maximumFractionDigits: digits })
+    : '-';
+const percent = (share: number): string => `${figure(share * 100)} %`;
+const protocol = ({ isSecure }: Load): string => (isSecure ? 'HTTPS' : 'HTTP');
+const outcome = ({ reported }: Measurement): string =>
+  reported === undefined ? 'did not end' : `${reported.verdict ?? 'ended'}, ${figure(reported.failed)} failed`;
+const get = (path: string, more: object = {}): object => ({ name: path, request: { method: 'GET', path }, ...more });
+
+const saturated: Load = { seconds, isSecure: true, users: 50 };
+const thinking: Load = { seconds, isSecure: true, delayMs: 50, steps: [get('/', { thinkTime: '2s' })] };
+const journey = [
+  {
+    name: 'log in',
+    request: { method: 'POST', path: '/login', json: { user: 'user-${user}', password: 'secret' } },
+    extract: [{ type: 'jsonPath', name: 'token', jsonPath: '$.token' }],
+  },
+  {
+    name: 'list orders',
+    request: { method: 'GET', path: '/orders', headers: { Authorization: 'Bearer ${token}' } },
+    assertions: [{ type: 'jsonPath', path: '$.items[0].status', expected: 'shipped' }],
+  },
+];
+
+/** Compares what clients report with what the site saw. */
+async function* accuracy(clients: readonly Client[], load: Load): AsyncGenerator<Row> {
+  const { rate, users, delayMs } = load;
+  for (const client of clients) {
+    const seen = await measure(client, load);
+    const { site, reported } = seen;
+    yield {
+      load: `${rate === undefined ? `${figure(users)} users` : `${figure(rate)}/s`}, ${protocol(load)}, ${delayMs} ms`,
+      client: client.name,
+      arrived: figure(site.requests) + (rate === undefined ? '' : ` of ${figure(rate * seconds)}`),
+      connections: figure(site.connections),
+      'p50 ms (true)': `${figure(reported?.p50, 1)} (${figure(site.p50, 1)})`,
+      'p99 ms (true)': `${figure(reported?.p99, 1)} (${figure(site.p99, 1)})`,
+      CPU: percent(seen.clientBusy),
+      outcome: outcome(seen),
+    };
+  }
+}
+
+/** Measures the clients in turn, and returns the median round of each. Rejects if requests fail. */
+async function interleaved(clients: readonly Client[], load: Load, count: number, by: 'cpuUsPerRequest' | 'startMs') {
+  const all = clients.map((): Measurement[] => []);
+  for (let round = 0; round < count; round++) {
+    for (const [index, client] of clients.entries()) {
+      const seen = await measure(client, load);
+      if ((seen.reported?.failed ?? 0) > 0) throw new Error(`${client.name}: ${outcome(seen)}`);
+      all[index]!.push(seen);
+    }
+  }
+  return all.map((each) => each.find((seen) => Object.is(seen[by], median(each.map((other) => other[by]))))!);
+}
+
+/** Compares the processor time per request with that of the first client. */
+async function* cost(name: string, clients: readonly Client[], load: Load, count = 1): AsyncGenerator<Row> {
+  const medians = await interleaved(clients, load, count, 'cpuUsPerRequest');
+  for (const [index, seen] of medians.entries()) {
+    yield {
+      load: name,
+      client: clients[index]!.name,
+      'requests/s': figure(seen.requestsPerSecond),
+      'CPU µs per request': figure(seen.cpuUsPerRequest, 1),
+      relative: figure(seen.cpuUsPerRequest / medians[0]!.cpuUsPerRequest, 2),
+      'CPU of client, site': `${percent(seen.clientBusy)}, ${percent(seen.siteBusy)}`,
+      ...(load.hasNewConnections && { resumed: percent(seen.site.resumed / seen.site.connections) }),
+    };
+  }
+}
+
+const cases: Readonly<Record<string, () => AsyncGenerator<Row>>> = {
+  async *rate() {
+    const both = [ours, vegeta];
+    for (const rate of [1_000, 3_000, 10_000]) yield* accuracy(both, { seconds, isSecure: true, delayMs: 50, rate });
+    yield* accuracy(both, { seconds, isSecure: false, delayMs: 50, rate: 10_000 });
+    for (const delayMs of [0, 300]) yield* accuracy(both, { seconds, isSecure: true, delayMs, rate: 3_000 });
+  },
+  users: () => accuracy([ours], { ...thinking, users: 2_000 }),
+  stall: () =>
+    accuracy([ours, vegeta], {
+      seconds,
+      isSecure: true,
+      delayMs: 50,
+      rate: 1_000,
+      siteFlags: [`-stall-at=${seconds / 3}s`],
+    }),
+  async *overload() {
+    const capacity = (await measure(ours, saturated)).requestsPerSecond;
+    for (const delayMs of [0, 50]) {
+      const rate = Math.round(2 * capacity);
+      const seen = await measure(ours, { seconds, isSecure: true, delayMs, rate });
+      yield {
+        load: `${figure(rate)}/s, HTTPS, ${delayMs} ms`,
+        'requests/s': figure(seen.requestsPerSecond),
+        'of the capacity': percent(seen.requestsPerSecond / capacity),
+        connections: figure(seen.site.connections),
+        outcome: outcome(seen),
+      };
+    }
+  },
+  async *request() {
+    for (const isSecure of [false, true]) {
+      const load = { ...saturated, isSecure, seconds: Math.ceil(seconds / 2) };
+      yield* cost(protocol(load), [wrk, ours], load, rounds);
+    }
+  },
+  async *page() {
+    const steps = [get('/page', { assertions: [{ type: 'bodyContains', text: 'End of the catalogue' }] })];
+    yield* cost('100 KB of HTML, gzip', tuttis, { ...saturated, steps });
+  },
+  journey: () => cost('log in, list orders', tuttis, { ...saturated, steps: journey }),
+  async *handshake() {
+    const load = { ...saturated, users: 10, hasNewConnections: true, seconds: Math.ceil(seconds / 2) };
+    yield* cost('full handshakes', [vegeta, ours], { ...load, siteFlags: ['-full-handshakes'] });
+    yield* cost('defaults', [vegeta, ours], load);
+  },
+  async *memory() {
+    const shared = { ...thinking, users: 10_000, isSecure: false };
+    const runs = tuttis.map((client): [Client, Load] => [client, shared]);
+    runs.push([ours, { ...shared, isSecure: true, config: { connections: 'perUser' } }]);
+    for (const [client, load] of runs) {
+      const seen = await measure(client, load);
+      yield {
+        load: `10,000 users, ${protocol(load)}, ${load === shared ? 'shared connections' : 'a connection each'}`,
+        client: client.name,
+        arrived: figure(seen.site.requests),
+        connections: figure(seen.site.connections),
+        MiB: figure(seen.memoryMib),
+        outcome: outcome(seen),
+      };
+    }
+  },
+  async *start() {
+    for (const isSecure of [false, true]) {
+      const load = { seconds: 0.2, isSecure, rate: 100 };
+      for (const [index, { startMs }] of (await interleaved(tuttis, load, rounds, 'startMs')).entries()) {
+        yield { load: protocol(load), client: tuttis[index]!.name, 'ms to the first request': figure(startMs) };
+      }
+    }
+  },
+};
+
+const names = positionals.length > 0 ? positionals : Object.keys(cases);
+if (
+  !names.every((name) => name in cases) ||
+  ![seconds, rounds].every((value) => Number.isInteger(value) && value > 0)
+) {
+  throw new Error(`usage: site.ts [${Object.keys(cases).join('|')}]... [--seconds N] [--rounds N] [--beside PATH]`);
+}
+exitOnSignals();
+const printCells = (cells: readonly string[]): void => console.log(`| ${cells.join(' | ')} |`);
+for (const name of names) {
+  console.log(`\n### ${name}\n`);
+  let isFirst = true;
+  for await (const row of cases[name]!()) {
+    if (isFirst) for (const cells of [Object.keys(row), Object.keys(row).map(() => '---')]) printCells(cells);
+    isFirst = false;
+    printCells(Object.values(row));
+  }
+}

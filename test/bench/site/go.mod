@@ -1,0 +1,3 @@
+module tutti/test/bench/site
+
+go 1.23.0
