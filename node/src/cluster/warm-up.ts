@@ -15,6 +15,7 @@ import type { Plan } from '../load/plan/plan.ts';
 import { createMeasurements } from '../load/results/merge.ts';
 import { intervalToJson } from '../load/results/encoding.ts';
 import { zeroCounts, type EncodedInterval } from '../load/results/measurements.ts';
+import { noUsage } from '../load/results/usage.ts';
 import { createReplicatedState } from './replicated-state.ts';
 
 const name = 'warm-up';
@@ -102,5 +103,5 @@ function sampleInterval(plan: Plan, number: number): EncodedInterval {
     ...steps.flatMap(({ responseUs, serviceUs, latenessUs }) => [responseUs, serviceUs, latenessUs]),
   ]);
   for (const histogram of histograms) for (let sample = 1; sample <= samples; sample++) histogram.record(sample ** 2);
-  return intervalToJson({ number, final: false, books: zeroCounts(), inFlight: 0, measurements });
+  return intervalToJson({ number, final: false, books: zeroCounts(), inFlight: 0, measurements, usage: noUsage });
 }

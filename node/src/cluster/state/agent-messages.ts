@@ -2,14 +2,15 @@ import { z } from 'zod';
 import { TuttiError } from '../../lib/errors.ts';
 import { countNames } from '../../load/results/merge.ts';
 import type { Interval, IterationCounts } from '../../load/results/measurements.ts';
+import { byUsageField, type NodeUsage } from '../../load/results/node-usage.ts';
 import type { Acknowledgement, AgentRef, StartQuality } from './state.ts';
 
 /**
  * The JSON messages between agents and the coordinator. They come from authenticated peers, but the receiver checks
  * them all the same, because the leader copies their content into the log, which must never contain invalid data.
  *
- * A receiver ignores fields that it does not know, so a newer peer may send more. Only the first release refuses them:
- * send a new field only to a peer whose `readableFormat` shows that it knows the field.
+ * A receiver ignores fields that it does not know, so a newer peer may send more. Only the first release refuses them,
+ * except inside an interval: elsewhere, send a new field only to a peer whose `readableFormat` shows that it knows it.
  */
 export const agentMethods = {
   acknowledge: 'agent.acknowledge',
@@ -55,7 +56,10 @@ export interface IntervalMessage {
  * An interval whose measurements are still encoded and unchecked. Decoded, those of one busy node take hundreds of
  * kilobytes a second.
  */
-export type ReceivedInterval = Omit<Interval, 'measurements'> & { readonly measurements: unknown };
+export type ReceivedInterval = Omit<Interval, 'measurements' | 'usage'> & {
+  readonly measurements: unknown;
+  readonly usage?: NodeUsage;
+};
 
 const agent = z.object({ node: z.string().min(1), session: z.string().min(1), region: z.string() });
 const acknowledgeMessage = z.object({
@@ -84,6 +88,7 @@ const interval = z.object({
   ),
   inFlight: count,
   measurements: z.unknown(),
+  usage: z.object(byUsageField(() => count)).exactOptional(),
 });
 const intervalMessage = z.object({
   runId: z.string().min(1),

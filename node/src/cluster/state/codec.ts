@@ -3,6 +3,7 @@ import { invariant } from '../../lib/invariant.ts';
 import type { Command } from './commands.ts';
 import { checkReadable, firstFormat, formatOf } from './formats.ts';
 import { loadCurve, planShape } from './plan-shape.ts';
+import { packUsage, unpackUsage } from './usage-in-log.ts';
 
 const whole = z.number().int().nonnegative();
 /** A run time: never negative, possibly fractional. */
@@ -143,10 +144,11 @@ export const command = z.discriminatedUnion('kind', [
  * here, on the node that made it, instead of later on all nodes.
  */
 export function encodeCommand(given: Command): Buffer {
-  const read = command.safeParse(given);
+  const packed = packUsage(given);
+  const read = command.safeParse(packed);
   invariant(read.success, `invalid command: ${read.success ? '' : z.prettifyError(read.error)}`);
   const format = formatOf(given);
-  return Buffer.from(JSON.stringify(format === null ? given : { ...given, format: format.number }));
+  return Buffer.from(JSON.stringify(format === null ? packed : { ...packed, format: format.number }));
 }
 
 /**
@@ -166,7 +168,7 @@ export function decodeCommand(data: Uint8Array, index: number): Command {
     read.success,
     `the command of entry ${index} is unknown: ${read.success ? '' : z.prettifyError(read.error)}`,
   );
-  return read.data;
+  return unpackUsage(read.data);
 }
 
 /** Reads the format alone, because this version does not know the shape of a newer command. */

@@ -1,6 +1,7 @@
 import type { LoadTerms } from '../../load/generator/schedule/types.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import type { IterationCounts, EncodedMeasurements } from '../../load/results/measurements.ts';
+import type { NodeUsage } from '../../load/results/node-usage.ts';
 import type { EncodedSample } from '../../load/results/thresholds/sample.ts';
 import type { Acknowledgement, AgentRef, DrainOrder, HostsState, StartInstant, StartQuality } from './state.ts';
 
@@ -119,6 +120,8 @@ export interface CountedInterval {
   readonly books: Readonly<IterationCounts>;
   readonly inFlight: number;
   readonly start: StartQuality | null;
+  /** Absent if the agent or the leader is older. It needs no format (usage-in-log.ts). */
+  readonly usage?: NodeUsage;
 }
 
 /** The reducer's answer to the proposer. A refused command does not change the run. */

@@ -1,6 +1,7 @@
 import type { StripeTable } from '../../load/generator/schedule/types.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import type { IterationCounts } from '../../load/results/measurements.ts';
+import type { UsageSoFar } from '../../load/results/node-usage.ts';
 import type { MeasuredRegion } from '../../load/results/thresholds/windows.ts';
 import type { Timeline } from '../../load/results/timeline/timeline.ts';
 
@@ -139,8 +140,18 @@ export interface Run {
   readonly timeline: Timeline;
   /** The leaders after the one that started the run, with the run time at which each first acted. */
   readonly elections: readonly { readonly term: number; readonly atMs: number }[];
+  /** Present once an agent has reported its usage. Like that, it is not kept by the replicas of older versions. */
+  readonly connections?: OpenConnections;
   /** Present once the standby load after the run has been stopped. */
   readonly hasStandbyEnded?: true;
+}
+
+/** The connections that all agents together had open. */
+export interface OpenConnections {
+  /** The most in any second. */
+  readonly most: number;
+  /** The latest seconds, to which agents that lag behind may still add. */
+  readonly bySecond: Readonly<Record<number, number>>;
 }
 
 export type RunPhase =
@@ -213,6 +224,7 @@ export interface AgentProgress {
   readonly inFlight: number;
   /** What the agent reported with its first interval. */
   readonly start: StartQuality | null;
+  readonly usage?: UsageSoFar;
 }
 
 /** How precisely an agent started together with the others. */

@@ -50,6 +50,7 @@ export function reportInput(run: Run, isConnected: IsConnected = everyone): Repo
     planned: plannedArrivals(run),
     users: plan.load.model === 'concurrent' ? meanUsers(plan, run.tables, durationMs) : null,
     ...(stoppedBy !== undefined && { stoppedBy }),
+    ...(run.connections && { mostConnections: run.connections.most }),
     regions: run.regions,
     nodes: reportNodes(run),
     missing: run.missing,
@@ -159,7 +160,7 @@ function withoutIntervals(agent: AgentRef): AgentProgress {
 }
 
 function reportNode(run: Run, progress: AgentProgress, span: LostSpan | null): ReportNode {
-  const { agent, intervals, lastInterval, final, books, inFlight, start } = progress;
+  const { agent, intervals, lastInterval, final, books, inFlight, start, usage } = progress;
   const isAborted = run.phase.name === 'aborted';
   const incomplete = isAborted ? 'aborted' : span === null ? 'running' : 'lost';
   return {
@@ -172,6 +173,7 @@ function reportNode(run: Run, progress: AgentProgress, span: LostSpan | null): R
     startedLateMs: start?.startedLateMs ?? null,
     books,
     inFlight,
+    ...(usage && { usage }),
   };
 }
 

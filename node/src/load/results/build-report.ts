@@ -1,4 +1,4 @@
-import type { Assertion, DataTable, Scenario } from '../plan/plan.ts';
+import type { Assertion, DataTable, Scenario, Step } from '../plan/plan.ts';
 import type { Histogram } from './histogram.ts';
 import {
   zeroCounts,
@@ -8,6 +8,7 @@ import {
   type StepMeasurements,
 } from './measurements.ts';
 import { addCounts, addMeasurements, createMeasurements, sumOfSteps } from './merge.ts';
+import { usageReport, type UsageSoFar } from './node-usage.ts';
 import type {
   AssertionFailure,
   IterationReport,
@@ -40,6 +41,10 @@ export interface ReportInput {
     }[];
     readonly tables?: readonly DataTable[];
   };
+  /** Whether the run has no cluster. */
+  readonly isStandalone?: boolean;
+  /** The most connections that several nodes had open in the same second. */
+  readonly mostConnections?: number;
   /** The position of the threshold that stopped the run. */
   readonly stoppedBy?: number;
   /** Whether all measurements have arrived. The counts must then add up. */
@@ -77,9 +82,11 @@ export interface ReportInput {
 interface ReportedStep {
   readonly name: string;
   readonly assertions?: readonly Assertion[];
+  readonly thinkTime?: Step['thinkTime'];
 }
 
-export interface ReportNode extends Omit<NodeReport, 'countedMs'> {
+export interface ReportNode extends Omit<NodeReport, 'countedMs' | 'usage' | 'recentUsage'> {
+  readonly usage?: UsageSoFar;
   /** The number of the last interval counted, or -1. Intervals are counted without gaps. */
   readonly lastInterval: number;
   /** The iterations in flight at the end of its last interval. */
@@ -93,20 +100,22 @@ export function buildReport(input: ReportInput): RunReport {
   const books = iterationsOf(input);
   const localErrors = { requests: allSteps.errors.get('local_error') ?? 0, of: allSteps.requests };
   const late = { requests: allSteps.latenessUs.countAbove(lateAboveMs * 1_000), of: allSteps.latenessUs.count };
+  const hasThinkTime = input.plan.scenarios.some(({ steps }) => steps.some(({ thinkTime }) => thinkTime));
   return {
     schema: 'tutti.report/1',
     run: input.run,
-    verdict: verdictOf({ ...input, books, late, localErrors }),
+    verdict: verdictOf({ ...input, books, late, localErrors, hasThinkTime }),
     ...(samples.length > 0 && {
       thresholds: judgeThresholds(input.plan, samples, { ...input, durationMs: input.run.durationMs }),
     }),
-    totals: totalsOf(iterations, allSteps, input.run.durationMs),
+    totals: { ...totalsOf(iterations, allSteps, input.run.durationMs), ...connectionsOf(input) },
     scenarios: timed.scenarios,
     regions: timed.regions,
     books,
     nodes: input.nodes.map((node) => ({
       ...nodeOf(node, input.run.durationMs),
       ...lostRowsOf(node, input.plan),
+      ...usageOf(node, input.reportedSeconds),
     })),
     missing: input.missing,
     withoutMajority: input.withoutMajority,
@@ -283,6 +292,23 @@ function iterationsOf({ run, planned, users, settled, neverBegan, nodes }: Repor
     books.fired === books.answered + books.failed + unanswered;
   const plannedUserMs = users === null ? null : users * run.durationMs;
   return { ...books, planned, plannedUserMs, unanswered, balanced };
+}
+
+function connectionsOf({ nodes, mostConnections = 0 }: ReportInput): Pick<RunReport['totals'], 'connections'> {
+  const all = nodes.flatMap(({ usage }) => usage?.total ?? []);
+  if (all.length === 0) return {};
+  const opened = all.reduce((sum, usage) => sum + usage.connectionsOpened, 0);
+  const mostOpen = all.reduce((most, usage) => Math.max(most, usage.mostConnections), mostConnections);
+  return { connections: { opened, mostOpen } };
+}
+
+function usageOf(
+  { usage, state, lastInterval }: ReportNode,
+  reportedSeconds: number,
+): Pick<NodeReport, 'usage' | 'recentUsage'> {
+  if (usage === undefined) return {};
+  const isCurrent = state === 'running' && lastInterval + 1 >= reportedSeconds;
+  return { usage: usageReport(usage.total), ...(isCurrent && { recentUsage: usageReport(usage.latest) }) };
 }
 
 function lostRowsOf(

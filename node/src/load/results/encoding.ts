@@ -15,6 +15,8 @@ import {
   type StepMeasurements,
 } from './measurements.ts';
 import { countNames } from './merge.ts';
+import { usageFields } from './node-usage.ts';
+import { noUsage, type Usage } from './usage.ts';
 
 /**
  * Encodes measurements so that equal ones have equal JSON text: keys have a fixed order, whatever was counted first.
@@ -151,7 +153,15 @@ export function intervalFromJson(encoded: unknown): Interval {
     books: decodeCounts(interval.books),
     inFlight: count(interval.inFlight, 'interval'),
     measurements: decodeMeasurements(interval.measurements),
+    ...(interval.usage !== undefined && { usage: decodeUsage(interval.usage) }),
   };
+}
+
+/** The usage of a generator lacks the fields that only a node has. */
+function decodeUsage(encoded: unknown): Usage {
+  const usage = record(encoded, 'usage');
+  const fields = usageFields.filter((field) => field in noUsage || field in usage);
+  return { ...noUsage, ...Object.fromEntries(fields.map((field) => [field, count(usage[field], `usage.${field}`)])) };
 }
 
 /** Throws INTERNAL if a count is missing or invalid. */

@@ -72,7 +72,7 @@ export interface FailedAssertion {
  */
 export interface IterationCounts {
   fired: number;
-  /** Not started, because the maximum number of iterations was already in flight. */
+  /** Not started, because too many iterations were in flight, or because a generator could not keep up. */
   dropped: number;
   /** Not started, because they came due beyond the horizon or before the node joined. */
   notFired: number;
@@ -111,7 +111,7 @@ export interface Interval {
   /** The iterations in flight at the end of the interval. */
   readonly inFlight: number;
   readonly measurements: Measurements;
-  /** Absent from older nodes. */
+  /** Absent from older nodes. In the interval of a node, it is a `NodeUsage`. */
   readonly usage?: Usage;
 }
 

@@ -1,7 +1,7 @@
 import { Registry } from 'prom-client';
 import { errorCategories } from './measurements.ts';
 import { type Metric, type PageOptions, renderPage, type Sample } from './metrics-page.ts';
-import type { Percentiles, RunReport, StepReport } from './report.ts';
+import type { Percentiles, RunReport, StepReport, UsageReport } from './report.ts';
 
 /** A node's view of the cluster. */
 export interface ClusterFigures {
@@ -106,8 +106,42 @@ function runMetrics(report: RunReport): readonly Metric[] {
       [],
       [{ labels: run, value: report.books.heldUserMs / 1_000 }],
     ),
+    ...usageMetrics(report, run),
     ...durations(report, run),
   ];
+}
+
+type UsageMetric = readonly [name: string, help: string, valueOf: (usage: UsageReport) => number];
+
+const usageCounters: readonly UsageMetric[] = [
+  ['generator_seconds_total', 'Time that passed, added up over the generators', (it) => it.elapsedMs / 1_000],
+  ['generator_cpu_seconds_total', 'Processor time of the generators', (it) => it.cpuMs / 1_000],
+  [
+    'generator_saturated_seconds_total',
+    'Time in which a generator had more work than it could do',
+    (it) => it.saturatedMs / 1_000,
+  ],
+  ['connections_opened_total', 'Connections that were established', (it) => it.connections.opened],
+];
+const usageGauges: readonly UsageMetric[] = [
+  ['generator_loop_delay_seconds', 'Mean event-loop delay in the last second', (it) => it.loopDelay.mean / 1_000],
+  ['generator_loop_delay_max_seconds', 'Longest event-loop delay in the last second', (it) => it.loopDelay.max / 1_000],
+  ['connections_open', 'The most connections that were open in the last second', (it) => it.connections.mostOpen],
+];
+
+/** A node that restarts has a second entry in the report, so the session is a label too. */
+function usageMetrics({ nodes }: RunReport, run: Labels): readonly Metric[] {
+  const metrics = (type: Metric['type'], all: readonly UsageMetric[], period: 'usage' | 'recentUsage'): Metric[] =>
+    all.map(([name, help, valueOf]) => ({
+      type,
+      name: `tutti_${name}`,
+      help,
+      labelNames: [...Object.keys(run), 'region', 'node', 'session'],
+      samples: nodes.flatMap(({ region, node, session, [period]: usage }) =>
+        usage === undefined ? [] : [{ labels: { ...run, region, node, session }, value: valueOf(usage) }],
+      ),
+    }));
+  return [...metrics('counter', usageCounters, 'usage'), ...metrics('gauge', usageGauges, 'recentUsage')];
 }
 
 function* samplesByStep(

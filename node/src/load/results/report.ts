@@ -53,6 +53,8 @@ export interface RunReport {
     readonly errorReasons?: Readonly<Partial<Record<ErrorCategory, string>>>;
     /** How the response times of the whole run are distributed. Reports of older nodes lack it. */
     readonly histogram?: Bins;
+    /** The connections of all nodes that report their `usage`. Omitted if none does. */
+    readonly connections?: Connections;
   };
   readonly scenarios: readonly ScenarioReport[];
   /** The same measurements by region. A single element if all nodes share a region. */
@@ -114,7 +116,7 @@ export interface Period {
 /** A period of the whole run, with its iterations. */
 export interface RunPeriod extends Period {
   readonly started: number;
-  /** Not started, because the maximum number of iterations was already in flight. */
+  /** Not started, because too many iterations were in flight, or because a generator could not keep up. */
   readonly dropped: number;
   /** The iterations in flight at the end of a second, averaged over the period. This includes think time. */
   readonly inFlight: number;
@@ -277,4 +279,35 @@ export interface NodeReport {
   readonly startedLateMs: number | null;
   /** The counts of this node. They do not include `lost.arrivals`, which were lost with the node itself. */
   readonly books: Readonly<IterationCounts>;
+  /** What its generators used. Omitted for older nodes. */
+  readonly usage?: UsageReport;
+  /** The same for its last second, while it is running and its measurements arrive. */
+  readonly recentUsage?: UsageReport;
+}
+
+/** What the generators of a node used of their machine. The first three times are added up over the generators. */
+export interface UsageReport {
+  readonly generators: number;
+  readonly elapsedMs: number;
+  /** Processor time. A generator can use about one core, so `cpuMs / elapsedMs` tells how busy they were. */
+  readonly cpuMs: number;
+  /** The time in which a generator had more work than it could do. */
+  readonly saturatedMs: number;
+  /** The cores that the planned load would have kept fully busy in its hardest second. */
+  readonly peakDemandCores: number;
+  /** How long due work waited for the event loop of a generator. */
+  readonly loopDelay: { readonly mean: number; readonly max: number };
+  /** Responses that may have lain unread for more than 100 ms. */
+  readonly readLate: number;
+  /** The part of `books.dropped` that a generator was too far behind to send. */
+  readonly shed: number;
+  /** Requests that waited for a connection, because the machine had no file descriptor or port for another. */
+  readonly waitedForSocket: number;
+  readonly connections: Connections;
+}
+
+export interface Connections {
+  readonly opened: number;
+  /** The most that were open in the same second. */
+  readonly mostOpen: number;
 }

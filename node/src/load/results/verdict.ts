@@ -1,4 +1,6 @@
 import { exitCodes, type ExitCode } from '../../lib/exit-codes.ts';
+import type { UsageSoFar } from './node-usage.ts';
+import { processorReasons } from './processor-limit.ts';
 import { formatCount, formatCounted } from './text/format.ts';
 import type { IterationReport, NodeReport, RunReport, Verdict } from './report.ts';
 import { isTotalFailure } from './total-failure.ts';
@@ -27,6 +29,8 @@ export interface OutOfContact {
 
 export interface VerdictInput {
   readonly run: RunReport['run'];
+  readonly isStandalone?: boolean;
+  readonly hasThinkTime: boolean;
   readonly settled: boolean;
   readonly neverBegan: boolean;
   readonly nodesFiring: number | null;
@@ -35,7 +39,10 @@ export interface VerdictInput {
   readonly late: { readonly requests: number; readonly of: number };
   /** Requests that failed because the generating machine lacked a resource. */
   readonly localErrors: { readonly requests: number; readonly of: number };
-  readonly nodes: readonly (Omit<NodeReport, 'countedMs'> & { readonly inFlight: number })[];
+  readonly nodes: readonly (Pick<NodeReport, 'node' | 'state' | 'lost' | 'books'> & {
+    readonly inFlight: number;
+    readonly usage?: UsageSoFar;
+  })[];
   readonly withoutMajority: RunReport['withoutMajority'];
 }
 
@@ -56,24 +63,63 @@ function abortReason({ ended }: RunReport['run']): string {
   return ended === 'stopped' ? 'it was stopped' : (ended ?? 'no reason given');
 }
 
-function limitedReasons({ books, late, localErrors }: VerdictInput): readonly string[] {
+function limitedReasons(judged: VerdictInput): readonly string[] {
+  const { books, late, localErrors, isStandalone = false, hasThinkTime } = judged;
+  const nodes = judged.nodes.flatMap(({ node, usage }) =>
+    usage === undefined ? [] : [{ name: isStandalone ? 'this machine' : `node ${node}`, usage: usage.total }],
+  );
+  const sumOf = (field: 'readLate' | 'shed' | 'waitedForSocket'): number =>
+    nodes.reduce((sum, { usage }) => sum + usage[field], 0);
+  const [readLate, waited] = [sumOf('readLate'), sumOf('waitedForSocket')];
+  const shed = Math.min(sumOf('shed'), books.dropped);
   const due = plannedOf(books);
+  const isLate = late.requests > late.of * maxLateShare;
+  const isReadLate = readLate > late.of * maxLateShare;
+  const hasDropped = books.dropped > due * maxMissingShare;
+  // If the two causes exceed the limit together, at least one of them exceeds half of it.
+  const isCause = (dropped: number): boolean => hasDropped && dropped > (due * maxMissingShare) / 2;
+  const held = isStandalone ? heldReasons(judged) : [];
+  const fellBehind = (isLate && waited === 0) || isReadLate || isCause(shed) || held.length > 0;
+  return [
+    isLate &&
+      `${ofAll(late.requests, late.of)} requests were sent more than ${lateAboveMs} ms after their planned start`,
+    isReadLate &&
+      `${ofAll(readLate, late.of)} responses may have waited more than ${lateAboveMs} ms for a busy generator to ` +
+        'read them, so the target may be faster than the times say',
+    localErrors.requests > localErrors.of * maxMissingShare &&
+      `${ofAll(localErrors.requests, localErrors.of)} requests failed because a generating machine ran out of ` +
+        'sockets, ports or memory (raise ulimit -n, or use more machines)',
+    isCause(shed) && `${ofAll(shed, due)} planned iterations were dropped because the generators could not keep up`,
+    isCause(books.dropped - shed) &&
+      `${ofAll(books.dropped - shed, due)} planned iterations were dropped because the maximum number was already ` +
+        'in flight (the target responds too slowly for this rate, or workers is too low)',
+    ...held,
+    (isLate || hasDropped) &&
+      waited > 0 &&
+      `${formatCounted(waited, 'request')} waited for a connection because a generating machine ran out of open ` +
+        'files or ports (raise ulimit -n, set SOURCE_ADDRESSES, or use more generators or machines)',
+    ...processorReasons({ nodes, fellBehind, isUnpaced: books.planned === null && !hasThinkTime }),
+  ].filter((reason) => reason !== false);
+}
+
+const ofAll = (part: number, whole: number): string => `${formatCount(part)} of ${formatCount(whole)}`;
+
+/** Tells of load that could not start in time. Without a cluster, only the machine itself can be the cause. */
+function heldReasons({ books, nodes, withoutMajority, isStandalone = false }: VerdictInput): readonly string[] {
+  const why = isStandalone
+    ? 'because this machine was paused or overloaded'
+    : `because ${withoutMajority.length > 0 ? 'there was no majority, or because ' : ''}a node was out of contact or joined late`;
+  const where = (count: 'notFired' | 'heldUserMs', written: (amount: number) => string): string =>
+    isStandalone ? '' : ` (${byNode(nodes, (node) => node.books[count], written)})`;
   const reasons: string[] = [];
-  if (late.requests > late.of * maxLateShare) {
+  if (books.notFired > plannedOf(books) * maxMissingShare)
     reasons.push(
-      `${formatCount(late.requests)} of ${formatCount(late.of)} requests were sent more than ${lateAboveMs} ms after their planned start`,
+      `${formatCount(books.notFired)} planned iterations did not start${where('notFired', formatCount)}, ${why}`,
     );
-  }
-  if (localErrors.requests > localErrors.of * maxMissingShare) {
+  if (books.plannedUserMs !== null && books.heldUserMs > books.plannedUserMs * maxMissingShare) {
     reasons.push(
-      `${formatCount(localErrors.requests)} of ${formatCount(localErrors.of)} requests failed because a generating machine ran out of sockets, ports ` +
-        'or memory (raise ulimit -n, or use more machines)',
-    );
-  }
-  if (books.dropped > due * maxMissingShare) {
-    reasons.push(
-      `${formatCount(books.dropped)} of ${formatCount(due)} planned iterations were dropped because the maximum number was already in flight ` +
-        '(the target responds too slowly for this rate, or workers is too low)',
+      `users were held back for ${inSeconds(books.heldUserMs)} of their combined ${inSeconds(books.plannedUserMs)}` +
+        `${where('heldUserMs', inSeconds)}, ${why}`,
     );
   }
   return reasons;
@@ -87,7 +133,6 @@ function missingReasons(judged: VerdictInput): readonly string[] {
   for (const { node, sinceMs } of nodesFiring === 0 ? [] : outOfContact)
     reasons.push(`contact with node ${node} was lost: its measurements end at ${inSeconds(sinceMs)}`);
   reasons.push(...majorityReasons(run, withoutMajority));
-  const why = `because ${withoutMajority.length > 0 ? 'there was no majority, or because ' : ''}a node was out of contact or joined late`;
   for (const { node, state, lost, inFlight } of nodes) {
     if (lost === null) continue;
     const { fromMs, toMs, arrivals } = lost;
@@ -104,17 +149,7 @@ function missingReasons(judged: VerdictInput): readonly string[] {
     const what = books.planned === null ? 'users' : 'planned iterations';
     reasons.push(`${formatCount(books.lost - byNodes)} ${what} were lost when a generator failed`);
   }
-  if (books.notFired > plannedOf(books) * maxMissingShare) {
-    const where = byNode(nodes, (node) => node.books.notFired, formatCount);
-    reasons.push(`${formatCount(books.notFired)} planned iterations did not start (${where}), ${why}`);
-  }
-  if (books.plannedUserMs !== null && books.heldUserMs > books.plannedUserMs * maxMissingShare) {
-    const where = byNode(nodes, (node) => node.books.heldUserMs, inSeconds);
-    reasons.push(
-      `users were held back for ${inSeconds(books.heldUserMs)} of their combined ${inSeconds(books.plannedUserMs)} ` +
-        `(${where}), ${why}`,
-    );
-  }
+  if (judged.isStandalone !== true) reasons.push(...heldReasons(judged));
   const givenUp = settled ? nodes.reduce((sum, node) => sum + (node.lost === null ? node.inFlight : 0), 0) : 0;
   if (givenUp > books.fired * maxMissingShare) {
     reasons.push(

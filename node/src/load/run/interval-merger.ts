@@ -2,6 +2,7 @@ import type { Plan } from '../plan/plan.ts';
 import { addMeasurements, createMeasurements } from '../results/merge.ts';
 import { decodeMeasurements, encodeMeasurements } from '../results/encoding.ts';
 import type { IterationCounts, EncodedInterval, EncodedMeasurements } from '../results/measurements.ts';
+import { usageOfSecond } from '../results/node-usage.ts';
 import type { StripeAccounting } from './stripe-accounting.ts';
 
 interface Source {
@@ -93,12 +94,14 @@ export class IntervalMerger {
       this.#sources.every((source) => source.queue.length === 0 && (source.final || source.dead)) &&
       this.#sources.some((source) => source.final);
     this.#done = final;
+    const usage = usageOfSecond(parts);
     return {
       number,
       final,
       books: this.#countsOf(parts, final ? Infinity : (number + 1) * 1_000),
       inFlight: this.#sources.reduce((sum, source) => sum + source.inFlight, 0),
       measurements: this.#merge(parts),
+      ...(usage && { usage }),
     };
   }
 

@@ -14,6 +14,7 @@ import type { ReportInput, ReportNode } from '../results/build-report.ts';
 import { addCounts, addMeasurements, createMeasurements, sumOfSteps } from '../results/merge.ts';
 import { intervalFromJson } from '../results/encoding.ts';
 import { zeroCounts, type EncodedInterval } from '../results/measurements.ts';
+import { withUsage, type UsageSoFar } from '../results/node-usage.ts';
 import type { RunProgress } from '../results/progress.ts';
 import { stopEvent } from '../results/live-run.ts';
 import type { RunEvent } from '../results/report.ts';
@@ -52,6 +53,7 @@ export class StandaloneResult {
   readonly #endedPerSecond: number[] = [];
   #startedAtUnixMs: number | null = null;
   #startedLateMs: number | null = null;
+  #usage: UsageSoFar | undefined;
   #inFlight = 0;
   #lastInterval = -1;
   #intervals = 0;
@@ -106,6 +108,7 @@ export class StandaloneResult {
     const { books, inFlight, measurements, number: second } = interval;
     const iterations = { started: books.fired, dropped: books.dropped, inFlight };
     this.#timeline = withSecond(this.#timeline, { second, region: 'local', measurements, iterations });
+    this.#usage = withUsage(this.#usage, interval.usage);
     this.#inFlight = interval.inFlight;
     this.#lastInterval = interval.number;
     this.#intervals++;
@@ -146,6 +149,7 @@ export class StandaloneResult {
         ended: isOver ? ended : null,
       },
       plan: this.#plan,
+      isStandalone: true,
       settled: isOver,
       neverBegan: state === 'aborted',
       nodesFiring: null,
@@ -230,6 +234,7 @@ export class StandaloneResult {
       clockErrorMs: 0,
       startedLateMs: this.#startedLateMs,
       books: { ...this.#counts },
+      ...(this.#usage && { usage: this.#usage }),
       inFlight: this.#inFlight,
     };
   }

@@ -102,8 +102,14 @@ function commandOf(run: Run, parts: readonly Part[]): CountIntervals {
     runId: run.id,
     intervals: parts
       .flatMap(({ intervals }) => intervals)
-      .map(({ agent, start, interval: { number, final, books, inFlight } }) => ({
-        ...{ agent, number, final, books, inFlight, start },
+      .map(({ agent, start, interval: { number, final, books, inFlight, usage } }) => ({
+        agent,
+        number,
+        final,
+        books,
+        inFlight,
+        start,
+        ...(usage && { usage }),
       })),
     regions: parts.map(({ encoded }) => encoded),
   };

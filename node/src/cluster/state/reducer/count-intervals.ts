@@ -2,12 +2,13 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { addCounts, addMeasurements, sameShape } from '../../../load/results/merge.ts';
 import { decodeMeasurements } from '../../../load/results/encoding.ts';
 import { zeroCounts, type Measurements } from '../../../load/results/measurements.ts';
+import { withUsage } from '../../../load/results/node-usage.ts';
 import { addSample, decodeSample, type Sample } from '../../../load/results/thresholds/sample.ts';
 import { createWindows, type MeasuredRegion } from '../../../load/results/thresholds/windows.ts';
 import type { CommandBody, CountedInterval } from '../commands.ts';
 import { byAgent, isReady } from '../by-agent.ts';
 import { agentKey, type AgentProgress, type Run } from '../state.ts';
-import { countSeconds } from './count-seconds.ts';
+import { countConnections, countSeconds } from './count-seconds.ts';
 
 /**
  * One hour, far longer than any run drains. The limit keeps an interval with an absurd number from filling the memory.
@@ -33,6 +34,7 @@ export function countIntervals(run: Run, command: CountIntervals): Counted {
   if (typeof added === 'string') return { ok: false, why: added };
   // This comes first, because merging changes the decoded measurements.
   const timeline = countSeconds(run.timeline, command.intervals, added);
+  const connections = countConnections(run.connections, command.intervals);
   return {
     ok: true,
     run: {
@@ -40,6 +42,7 @@ export function countIntervals(run: Run, command: CountIntervals): Counted {
       agents: [...agents.values()],
       regions: mergedRegions(run, added),
       timeline,
+      ...(connections && { connections }),
       firedPerSecond: withIntervals(run.firedPerSecond, run, command, ({ books }) => books.fired),
       endedPerSecond: withIntervals(run.endedPerSecond, run, command, ({ books }) => books.answered + books.failed),
     },
@@ -60,6 +63,7 @@ function advanced(known: AgentProgress | undefined, interval: CountedInterval): 
   const books = zeroCounts();
   if (known !== undefined) addCounts(books, known.books);
   addCounts(books, interval.books);
+  const usage = withUsage(known?.usage, interval.usage);
   return {
     agent: known?.agent ?? interval.agent,
     lastInterval: interval.number,
@@ -68,6 +72,7 @@ function advanced(known: AgentProgress | undefined, interval: CountedInterval): 
     books,
     inFlight: interval.inFlight,
     start: known?.start ?? interval.start,
+    ...(usage && { usage }),
   };
 }
 

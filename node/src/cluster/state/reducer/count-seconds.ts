@@ -1,6 +1,7 @@
 import type { Measurements } from '../../../load/results/measurements.ts';
 import { withSecond, type Timeline } from '../../../load/results/timeline/timeline.ts';
 import type { CountedInterval } from '../commands.ts';
+import type { OpenConnections } from '../state.ts';
 
 /** Groups intervals by their second and region, in the order in which each pair first appears. */
 export function bySecondAndRegion<Each>(
@@ -42,4 +43,22 @@ export function countSeconds(
     };
     return withSecond(before, { second, region, measurements, iterations });
   }, timeline);
+}
+
+/** The connections of an agent that reports later than this are not added to those of the others. */
+const maxLagSeconds = 120;
+
+/** Adds up the open connections of each second over the agents, and keeps the highest sum. */
+export function countConnections(
+  before: OpenConnections | undefined,
+  intervals: readonly CountedInterval[],
+): OpenConnections | undefined {
+  if (intervals.every(({ usage }) => usage === undefined)) return before;
+  const bySecond = { ...before?.bySecond };
+  for (const { number, usage } of intervals) bySecond[number] = (bySecond[number] ?? 0) + (usage?.mostConnections ?? 0);
+  return {
+    most: Math.max(before?.most ?? 0, ...Object.values(bySecond)),
+    // An object lists such keys in ascending order.
+    bySecond: Object.fromEntries(Object.entries(bySecond).slice(-maxLagSeconds)),
+  };
 }

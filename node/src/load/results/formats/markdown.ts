@@ -17,6 +17,7 @@ import {
   stepsOf,
   type Table,
   thresholdTable,
+  usageTable,
 } from './tables.ts';
 
 /** How every such file begins. A bot can find its earlier comment by this line. */
@@ -77,7 +78,11 @@ function body(report: RunReport, rows: number): readonly string[] {
     ...section('Failed assertions', table(assertionTable(report))),
     ...folded('Regions', report.regions.length > 1 ? table(regionTable(report)) : []),
     ...folded('Story of the run', listOf(story, rows)),
-    ...folded('Nodes and accounting', [...table(nodeTable(report)), ...tableOf(accountingTable(report))]),
+    ...folded('Nodes and accounting', [
+      ...table(nodeTable(report)),
+      ...table(usageTable(report)),
+      ...tableOf(accountingTable(report)),
+    ]),
   ];
 }
 

@@ -1,6 +1,7 @@
 import { exitCodes } from '../../../lib/exit-codes.ts';
 import type { RunReport } from '../report.ts';
 import { formatCount, formatCounted, formatMs, formatRate, formatShare } from '../text/format.ts';
+import { connectionsText } from '../text/usage-text.ts';
 import { runTimeText } from '../text/verdict-text.ts';
 import { exitCodeOf } from '../verdict.ts';
 
@@ -19,7 +20,7 @@ export function outcomeOfRun(
 }
 
 /** Lists what identifies the run, as labels and values. */
-export function factsOf({ run, nodes }: RunReport): readonly (readonly [label: string, value: string])[] {
+export function factsOf({ run, nodes, totals }: RunReport): readonly (readonly [label: string, value: string])[] {
   const nodeCount = new Set(nodes.map(({ node }) => node)).size;
   return Object.entries({
     Run: run.id,
@@ -28,6 +29,7 @@ export function factsOf({ run, nodes }: RunReport): readonly (readonly [label: s
     Duration: runTimeText(run),
     Load: run.load ?? null,
     Nodes: nodeCount === 0 ? null : formatCount(nodeCount),
+    Connections: totals.connections === undefined ? null : connectionsText(totals.connections),
   }).filter((fact): fact is [string, string] => fact[1] !== null);
 }
 

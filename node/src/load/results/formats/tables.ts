@@ -3,6 +3,7 @@ import type { NodeReport, Percentiles, RegionReport, RunReport, StepReport } fro
 import { formatCount, formatCounted, formatMs, formatRate, formatRunTime, formatShare } from '../text/format.ts';
 import { errorMeanings } from '../text/measurement-sections.ts';
 import { describeActual, outcomeOf } from '../text/threshold-section.ts';
+import { usageColumns } from '../text/usage-text.ts';
 
 /** A table of plain text, which HTML and Markdown each write in their own way. */
 export interface Table {
@@ -214,6 +215,16 @@ export function nodeTable({ nodes }: RunReport): Table {
   };
 }
 
+/** Has no row for a node that does not report its usage. */
+export function usageTable({ nodes }: RunReport): Table {
+  return {
+    columns: [...texts('Node'), ...figures(...Object.keys(usageColumns))],
+    rows: nodes.flatMap(({ node, usage }) =>
+      usage === undefined ? [] : [{ cells: [node, ...Object.values(usageColumns).map((cell) => cell(usage))] }],
+    ),
+  };
+}
+
 function stateOf({ state, lost }: NodeReport): string {
   if (lost === null) return state;
   return `${state}: no measurements from ${formatRunTime(lost.fromMs)} to ${formatRunTime(lost.toMs)}`;
@@ -223,8 +234,12 @@ function stateOf({ state, lost }: NodeReport): string {
 export function accountingTable({ books }: RunReport): Table {
   const planned = [
     ['Planned', books.planned ?? 0, 'fired + dropped + not fired + lost'],
-    ['Dropped', books.dropped, 'not started, because too many iterations were in flight'],
-    ['Not fired', books.notFired, 'not started, for instance because the cluster had no majority'],
+    ['Dropped', books.dropped, 'not started, because too many were in flight or a generator could not keep up'],
+    [
+      'Not fired',
+      books.notFired,
+      'not started, for instance because a machine was paused or the cluster had no majority',
+    ],
     ['Lost', books.lost, 'lost with a node or a generator'],
   ] as const;
   const fired = [

@@ -15,9 +15,11 @@ import {
   type Table,
   thresholdTable,
   timeTable,
+  usageTable,
 } from '../formats/tables.ts';
 import type { Period, RunReport } from '../report.ts';
 import { formatBytes, formatCount, formatCounted, formatRunTime } from '../text/format.ts';
+import { usageNote } from '../text/usage-text.ts';
 import { heatMap, histogramChart } from './distribution-charts.ts';
 import {
   errorChart,
@@ -175,7 +177,8 @@ export function nodes(report: RunReport): Markup | null {
       ),
     ),
   );
-  return markup`${table('Nodes', nodeTable(report))}${lostRows}`;
+  const usage = table('Usage', usageTable(report));
+  return markup`${table('Nodes', nodeTable(report))}${lostRows}${usage && markup`<h3>Usage</h3>${usage}${note(usageNote)}`}`;
 }
 
 export function accounting(report: RunReport): Markup {

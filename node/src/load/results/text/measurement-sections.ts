@@ -4,6 +4,7 @@ import type { Percentiles, RunReport, StepReport } from '../report.ts';
 import { isTotalFailure } from '../total-failure.ts';
 import { failedAssertions } from './failed-assertions.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
+import { connectionsText } from './usage-text.ts';
 
 /** The sections of the text report that show the measurements: totals, steps and errors. */
 
@@ -16,6 +17,7 @@ export function totals({ totals: sum }: RunReport, _colors: Colors, width: numbe
       ? [`resent      ${formatCounted(sum.resent, 'request')}, because the target had closed the kept-alive connection`]
       : []),
     ...(sum.redirects > 0 ? [`redirects   ${formatCount(sum.redirects)} followed`] : []),
+    ...(sum.connections === undefined ? [] : [`connections ${connectionsText(sum.connections)}`]),
     `data        ${formatBytes(sum.bytesReceived)} received, ${formatBytes(sum.bytesSent)} sent`,
   ].flatMap((line) => wrap(line, width, ' '.repeat(12)));
 }

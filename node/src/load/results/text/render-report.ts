@@ -1,7 +1,7 @@
 import { mapTexts, visibleText } from '../../../lib/escape/terminal.ts';
 import type { RunReport } from '../report.ts';
 import { errors, steps, totalFailure, totals } from './measurement-sections.ts';
-import { events, iterationCounts, majorityGaps, nodes, timeline } from './run-sections.ts';
+import { events, iterationCounts, majorityGaps, nodes, timeline, usage } from './run-sections.ts';
 import { thresholds } from './threshold-section.ts';
 import { colorsFor, wrap, type TextLines, type Colors } from './layout.ts';
 import { runTimeText, verdictText } from './verdict-text.ts';
@@ -26,7 +26,20 @@ export function renderReport(given: RunReport, options: TextOptions): string {
   const parts =
     report.verdict.kind === 'aborted'
       ? [title, iterationCounts, verdict]
-      : [title, totals, steps, errors, timeline, iterationCounts, majorityGaps, nodes, events, verdict, thresholds];
+      : [
+          title,
+          totals,
+          steps,
+          errors,
+          timeline,
+          iterationCounts,
+          majorityGaps,
+          nodes,
+          usage,
+          events,
+          verdict,
+          thresholds,
+        ];
   const sections = parts.map((part) => part(report, colors, width));
   const filled = sections.filter((section) => section.length > 0);
   return filled.map((section) => section.join('\n')).join('\n\n');

@@ -1,6 +1,7 @@
 import { formatCount, formatCounted, formatMs, formatRunTime } from './format.ts';
 import type { NodeReport, RunReport } from '../report.ts';
 import { alignColumns, sparkline, wrap, type TextLines, type Colors } from './layout.ts';
+import { usageColumns, usageNote } from './usage-text.ts';
 import { clip } from './width.ts';
 
 /** The sections of the text report that describe the course of the run: timeline, iterations, nodes and events. */
@@ -120,6 +121,25 @@ export function nodes(report: RunReport, colors: Colors, width: number): TextLin
   const absent = `  not connected when the run started: ${report.missing.join(', ')}`;
   const missing = report.missing.length === 0 ? [] : wrap(absent, width, '    ').map(colors.red);
   return [colors.bold('nodes'), ...lines, ...missing];
+}
+
+/** Narrower terminals omit these columns. */
+const minUsageWidths: Readonly<Record<string, number>> = {
+  Generators: 70,
+  Saturated: 58,
+  Connections: 96,
+  'Most open': 96,
+};
+
+/** Shows whether the generators were the limit. */
+export function usage(report: RunReport, colors: Colors, width: number): TextLines {
+  const columns = Object.entries(usageColumns).filter(([title]) => width >= (minUsageWidths[title] ?? 0));
+  const rows = report.nodes.flatMap(({ node, usage: used }) =>
+    used === undefined ? [] : [[`  ${node}`, ...columns.map(([, cell]) => cell(used))]],
+  );
+  if (rows.length === 0) return [];
+  const [head, ...body] = alignColumns([['usage', ...columns.map(([title]) => title.toLowerCase())], ...rows], width);
+  return [colors.bold(head!), ...body, ...wrap(usageNote, width, '').map(colors.dim)];
 }
 
 /** The JSON result lists them all. */

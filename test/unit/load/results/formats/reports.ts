@@ -2,7 +2,7 @@ import { buildReport } from '../../../../../node/src/load/results/build-report.t
 import { addMeasurements, createMeasurements } from '../../../../../node/src/load/results/merge.ts';
 import type { Period, RunReport, ThresholdReport } from '../../../../../node/src/load/results/report.ts';
 import { emptyTimeline, withSecond } from '../../../../../node/src/load/results/timeline/timeline.ts';
-import { degradedInput, input, node, plan } from '../sample.ts';
+import { degradedInput, input, plan } from '../sample.ts';
 
 export const threshold = (text: string, actual: number | null, passed: boolean | null): ThresholdReport => ({
   ...{ text, actual, passed },
@@ -89,7 +89,11 @@ export function largestReport(): RunReport {
     run: { ...small.run, durationMs: 86_400_000, plannedDurationMs: 86_400_000 },
     thresholds: Array.from({ length: 100 }, (_, index) => threshold(long('threshold', index), 1, index < 99)),
     regions: small.regions.map((region) => ({ ...region, timeline: day(region.timeline!, 600) })),
-    nodes: Array.from({ length: 300 }, (_, index) => ({ ...node(`node-${index}`, {}), countedMs: 86_400_000 })),
+    nodes: Array.from({ length: 300 }, (_, index) => ({
+      ...small.nodes[0]!,
+      node: `node-${index}`,
+      countedMs: 86_400_000,
+    })),
     timeline: day(small.timeline!, 600),
     events: Array.from({ length: 1_000 }, (_, index) => ({ atMs: index * 80_000, kind: 'nodeLost', text: 'lost' })),
     ...{ firedPerSecond: Array<number>(86_400).fill(100), endedPerSecond: Array<number>(86_400).fill(100) },

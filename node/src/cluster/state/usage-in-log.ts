@@ -1,0 +1,40 @@
+import { z } from 'zod';
+import { invariant } from '../../lib/invariant.ts';
+import { byUsageField, usageFields } from '../../load/results/node-usage.ts';
+import type { Command } from './commands.ts';
+
+/**
+ * Every run has usage, so a format for it would bar the way back to an older version after the first run. The log
+ * therefore has it in the only place where older versions ignore what they do not know: inside the measurements. The
+ * first scenario of a command gets `usage`, with an element for each interval: null, or the values of `usageFields`.
+ */
+const packed = z.object({ usage: z.array(z.array(z.int().nonnegative()).min(usageFields.length).nullable()) });
+
+/** Returns the command as the log has it. */
+export function packUsage(command: Command): Command {
+  if (command.kind !== 'countIntervals' || command.intervals.every(({ usage }) => usage === undefined)) return command;
+  const [region, ...regions] = command.regions;
+  const [scenario, ...scenarios] = region?.measurements ?? [];
+  invariant(region !== undefined && scenario !== undefined, 'intervals with usage have no measurements');
+  const usage = command.intervals.map(({ usage: each }) => (each ? usageFields.map((field) => each[field]) : null));
+  const carrier = { ...scenario, usage };
+  return {
+    ...command,
+    intervals: command.intervals.map(({ usage: _usage, ...interval }) => interval),
+    regions: [{ ...region, measurements: [carrier, ...scenarios] }, ...regions],
+  };
+}
+
+/** Gives the intervals of a command from the log their usage back. */
+export function unpackUsage(command: Command): Command {
+  if (command.kind !== 'countIntervals') return command;
+  const carrier: unknown = command.regions[0]?.measurements[0];
+  if (typeof carrier !== 'object' || carrier === null || !('usage' in carrier)) return command;
+  const read = packed.safeParse(carrier);
+  invariant(read.success, 'the usage in a command is damaged');
+  const intervals = command.intervals.map((interval, at) => {
+    const values = read.data.usage[at];
+    return values ? { ...interval, usage: byUsageField((_field, position) => values[position]!) } : interval;
+  });
+  return { ...command, intervals };
+}

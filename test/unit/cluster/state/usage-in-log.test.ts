@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import type { CountedInterval } from '../../../../node/src/cluster/state/commands.ts';
+import { firstFormat } from '../../../../node/src/cluster/state/formats.ts';
+import { decodeSnapshot, encodeSnapshot } from '../../../../node/src/cluster/state/snapshot.ts';
+import type { AgentRef } from '../../../../node/src/cluster/state/state.ts';
+import { reportInput } from '../../../../node/src/cluster/state/views.ts';
+import { buildReport } from '../../../../node/src/load/results/build-report.ts';
+import { asNodeUsage, usageFields } from '../../../../node/src/load/results/node-usage.ts';
+import { noUsage } from '../../../../node/src/load/results/usage.ts';
+import { a, b, c, interval, Script } from './reducer/script.ts';
+
+const withOpen = (agent: AgentRef, number: number, mostConnections: number): CountedInterval => ({
+  ...interval(agent, number),
+  usage: asNodeUsage({ ...noUsage, elapsedMs: 1_000, connectionsOpened: 10, mostConnections }),
+});
+
+it('keeps the usage of each node through the log and a snapshot, in the format that every version reads', () => {
+  const script = Script.running();
+  script.count(withOpen(a, 0, 9), interval(b, 0), withOpen(a, 1, 7), withOpen(a, 2, 1));
+  script.state = decodeSnapshot(encodeSnapshot(script.state));
+  script.count(withOpen(c, 0, 1), withOpen(c, 1, 5), withOpen(c, 2, 8));
+  const { nodes, totals } = buildReport(reportInput(script.run));
+  expect(nodes.map(({ usage }) => usage?.connections.mostOpen)).toEqual([9, undefined, 8]);
+  expect(totals.connections).toEqual({ opened: 60, mostOpen: 7 + 5 });
+  expect(script.state.format).toBe(firstFormat);
+});
+
+it('lists the values in the order of the logs that exist', () => {
+  expect(usageFields.slice(0, 14).join(' ')).toBe(
+    'elapsedMs cpuMs saturatedMs demandMs loopDelayUs loopSamples maxLoopDelayUs readLate shed waitedForSocket ' +
+      'connectionsOpened mostConnections generators peakDemandMs',
+  );
+});
