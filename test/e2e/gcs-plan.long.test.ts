@@ -1,3 +1,5 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { RunReport } from '../../node/src/load/results/report.ts';
 import { availableOrSkip } from '../support/available.ts';
@@ -7,6 +9,7 @@ import { buildTimeoutMs } from '../support/go-build.ts';
 import { type LogLine, TestCluster } from './support/cluster.ts';
 import { everyoneReports } from './support/consul.ts';
 import { expectFiredOnce } from './support/fired-once.ts';
+import { filesOfPlan, startLargePlan } from './support/large-plan.ts';
 import { type Recorder, startRecorder } from './support/recorder.ts';
 import { reloadedRun, tutti } from './support/tutti.ts';
 
@@ -148,5 +151,18 @@ describe('CLUSTER_CONFIG_SOURCE=gcs, with a real fake-gcs-server', { timeout }, 
     const asked = await reloadedRun(`http://${cluster.members[0]!.api}`);
     expect(asked).not.toBe(runId);
     expect(await nextRun(runId)).toBe(asked);
+  });
+
+  it('each node downloads the large files of a plan, and deletes them after the run', async ({ onTestFinished }) => {
+    const large = await startLargePlan();
+    onTestFinished(() => large.close());
+    for (const [path, content] of Object.entries(filesOfPlan)) await gcs!.upload(`team/${path}`, content);
+    await upload(large.text);
+    await start();
+    await cluster.runReaches('finished');
+    large.expectReceived(await cluster.report());
+    await cluster.until('the copies to be deleted', () =>
+      cluster.members.every(({ id }) => readdirSync(join(cluster.directory, id, 'plan-downloads')).length === 0),
+    );
   });
 });

@@ -1,9 +1,9 @@
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { TuttiError } from '../lib/errors.ts';
 import { visibleText } from '../lib/escape/terminal.ts';
 import { readBinaryFile, readText, readTextFile } from '../lib/read-text.ts';
-import type { PlanFiles } from '../load/plan/files/plan-files.ts';
+import { type FileSummary, largeFileProblem, type NamedFile, type PlanFiles } from '../load/plan/files/plan-files.ts';
 import { planLimits } from '../load/plan/limits.ts';
 import type { Plan } from '../load/plan/plan.ts';
 import { isUrl, isUrlWithoutScheme, planForUrl, refuseUrlOptions, type UrlOptions } from './url-plan.ts';
@@ -16,6 +16,7 @@ export interface LoadedPlan {
   readonly text: string;
   /** Absent if the plan names no files. */
   readonly files?: PlanFiles;
+  /** Says where its large files are on this machine. */
   readonly plan: Plan;
 }
 
@@ -49,8 +50,23 @@ async function parse(text: string, displayName: string, folder: string): Promise
   const names = filesNamedIn(text);
   if (names.length === 0) return { displayName, text, plan: await checkPlanHere(text, displayName) };
   const { collectFiles } = await import('../load/check/collect-files.ts');
-  const files = await collectFiles(names, (name) => readFileBeside(folder, name));
-  return { displayName, text, files, plan: await checkPlanHere(text, displayName, files) };
+  const files = await collectFiles(names, {
+    read: (path) => readFileBeside(folder, path),
+    summarize: (file) => summarize(resolve(folder, file.path), file),
+  });
+  const plan = await checkPlanHere(text, displayName, files);
+  const largeFiles = plan.largeFiles?.map((file) => ({ ...file, location: resolve(folder, file.path) }));
+  return { displayName, text, files, plan: largeFiles === undefined ? plan : { ...plan, largeFiles } };
+}
+
+async function summarize(location: string, file: NamedFile): Promise<FileSummary> {
+  const found = statSync(location);
+  const problem = found.isFile()
+    ? largeFileProblem(file, found.size)
+    : `${file.path} is a pipe, but so much data must be read more than once; write it to a file`;
+  if (problem !== null) throw new TuttiError('PLAN_INVALID', visibleText(problem));
+  const { summarizeFile } = await import('../load/check/summarize-file.ts');
+  return summarizeFile(location, file.formats);
 }
 
 /** Paths are relative to the plan. A plan from standard input names files in the current folder. */

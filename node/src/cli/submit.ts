@@ -57,6 +57,11 @@ async function send(
     return await client.post<Accepted>(path, headers, body);
   } catch (thrown) {
     const error = TuttiError.from(thrown);
+    // This is how a node that does not know the part refuses it.
+    if (error.message.includes('the part "largeFiles" has no file name'))
+      throw new TuttiError('UPGRADE_NEEDED', 'the node cannot use more than 4 MiB of files: upgrade the cluster', {
+        cause: error,
+      });
     if (error.code !== 'OUTCOME_UNKNOWN') throw error;
     const again = `The plan may have been accepted. To retry without starting a second run: --idempotency-key ${key}`;
     throw new TuttiError(error.code, `${error.message}\n${again}`, { cause: error });
@@ -67,8 +72,10 @@ async function send(
 async function formOf(text: string, files: PlanFiles): Promise<{ readonly body: Buffer; readonly type: string }> {
   const form = new FormData();
   form.set('plan', text);
-  for (const [name, base64] of Object.entries(files))
-    form.append('file', new Blob([Buffer.from(base64, 'base64')]), name);
+  const summaries = Object.entries(files).filter(([, file]) => typeof file !== 'string');
+  if (summaries.length > 0) form.set('largeFiles', JSON.stringify(Object.fromEntries(summaries)));
+  for (const [name, file] of Object.entries(files))
+    if (typeof file === 'string') form.append('file', new Blob([Buffer.from(file, 'base64')]), name);
   const packed = new Response(form);
   return { body: Buffer.from(await packed.arrayBuffer()), type: packed.headers.get('content-type')! };
 }

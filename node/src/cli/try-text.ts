@@ -41,11 +41,12 @@ export function describeStep(step: TriedStep, number: number, mask: Mask, colors
   ];
 }
 
-function describeRequest({ method, url, headers, body }: SentRequest, mask: Mask): string[] {
+function describeRequest({ method, url, headers, body, streamedBytes }: SentRequest, mask: Mask): string[] {
   const text = isUtf8(body) ? body.toString('utf8') : null;
   return [
     `> ${method} ${mask.text(url)}`,
     ...headers.map((line) => `> ${mask.header(line)}`),
+    ...(streamedBytes === undefined ? [] : ['>', `> (${formatBytes(streamedBytes)}, read from disk as they are sent)`]),
     ...(body.length === 0 ? [] : ['>', ...describeBody(text, body.length, mask).map((line) => `> ${line}`)]),
   ];
 }

@@ -1,4 +1,5 @@
 import { createAgent } from './agent/agent.ts';
+import type { ProvideFiles } from './agent/context.ts';
 import { StandbyLoad } from './agent/standby-load.ts';
 import type { CreateGenerators } from '../load/run/generators.ts';
 import type { CommandResult } from './state/commands.ts';
@@ -42,6 +43,7 @@ export interface NodeRuntimeOptions {
   /** The session must be the same as in the transport's handshake. */
   readonly self: AgentRef;
   readonly createGenerators: CreateGenerators;
+  readonly provideFiles: ProvideFiles;
   readonly checkPlan: CheckPlan;
   /** See `warmUpIntervals`. */
   readonly warmUp: (plan: Plan) => Promise<unknown>;
@@ -75,6 +77,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     log,
     newRunId,
     onBug,
+    provideFiles,
     self,
     settings,
     state,
@@ -87,6 +90,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     self,
     state,
     createGenerators,
+    provideFiles,
     warmUp,
     prepareTimeoutMs: ownShareOfTimeout * settings.configTimeoutMs,
     prepareAttemptMs: settings.configTimeoutMs / maxPrepareAttempts,

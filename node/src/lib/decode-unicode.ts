@@ -13,8 +13,7 @@ const utf32Marks = [
  * that names the first line in another encoding: a legacy code page could only be guessed.
  */
 export function decodeUnicode(bytes: Uint8Array): string {
-  if (utf32Marks.some((mark) => mark.every((byte, index) => bytes[index] === byte)))
-    throw new Error(`this is UTF-32 text; ${remedy}`);
+  if (isUtf32(bytes)) throw new Error(`this is UTF-32 text; ${remedy}`);
   const utf16 = utf16Of(bytes);
   if (utf16 !== null) {
     try {
@@ -31,6 +30,30 @@ export function decodeUnicode(bytes: Uint8Array): string {
   }
   return buffer.toString('utf8');
 }
+
+const pieceBytes = 1024 * 1024;
+
+/**
+ * Converts a text file that may be too long for a string to UTF-8 without a byte-order mark. A file in UTF-8 is not
+ * copied. Without an encoding, it accepts what `decodeUnicode` does. Returns null if the file is not valid text.
+ */
+export function asUtf8(bytes: Buffer, encoding: string | null): Buffer | null {
+  const decoder = new TextDecoder(encoding ?? utf16Of(bytes) ?? 'utf-8', { fatal: true });
+  if (encoding === null && isUtf32(bytes)) return null;
+  if (decoder.encoding === 'utf-8')
+    return isUtf8(bytes) ? bytes.subarray(bytes.toString('utf8', 0, 3) === '\ufeff' ? 3 : 0) : null;
+  const pieces: Buffer[] = [];
+  try {
+    for (let at = 0; at < bytes.length; at += pieceBytes)
+      pieces.push(Buffer.from(decoder.decode(bytes.subarray(at, at + pieceBytes), { stream: true })));
+    return Buffer.concat([...pieces, Buffer.from(decoder.decode())]);
+  } catch {
+    return null;
+  }
+}
+
+const isUtf32 = (bytes: Uint8Array): boolean =>
+  utf32Marks.some((mark) => mark.every((byte, index) => bytes[index] === byte));
 
 /** Without a mark, UTF-16 shows by the zero in the first character, which is ASCII in every plan (YAML 1.2, section 5.2). */
 function utf16Of([first, second]: Uint8Array): string | null {

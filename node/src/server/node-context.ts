@@ -10,6 +10,7 @@ import type { Settings } from '../settings/schema.ts';
 import type { ApiCertificate } from './api/https.ts';
 import type { Close } from './close-all.ts';
 import type { DiscoveredMember } from './discovery/discovery-method.ts';
+import type { NodeFiles } from './large-files/node-files.ts';
 import type { WriteResult } from './member/keep-results.ts';
 import type { OpenedSource } from './plan-source/open-source.ts';
 import type { PeerSecurity } from './security.ts';
@@ -47,6 +48,7 @@ export interface NodeContext {
   readonly directory: DataDirectory;
   /** Null: plans arrive only through the API. */
   readonly source: OpenedSource | null;
+  readonly files: NodeFiles;
   /** Null: results stay in the cluster. */
   readonly writeResult: WriteResult | null;
   readonly self: AgentRef;

@@ -9,6 +9,7 @@ import { systemClock } from '../lib/clock.ts';
 import { createGeneratorPool } from '../load/run/generator-pool.ts';
 import type { ApiBackend } from './api/backend.ts';
 import { createBackend } from './api/member-backend.ts';
+import { withOfferedFiles } from './large-files/node-files.ts';
 import { createAdminBackend } from './member/admin-backend.ts';
 import { handingOver } from './member/hand-over.ts';
 import { keepFormat } from './member/keep-format.ts';
@@ -24,7 +25,7 @@ const newRunId = (): string => `run-${randomBytes(5).toString('hex')}`;
  * Opens the consensus and everything that depends on it. Returns the backend through which the API serves this member.
  */
 export async function startMember(node: NodeContext, cluster: ClusterBootstrap): Promise<ApiBackend> {
-  const { settings, hooks, checkPlan, readSecrets, source, writeResult, self, opened } = node;
+  const { settings, hooks, checkPlan, readSecrets, source, files, writeResult, self, opened } = node;
   const { log, onFatal } = hooks;
   const replicated = createReplicatedState();
   const state = (): ClusterState => replicated.state();
@@ -51,6 +52,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
       log,
       readSecrets,
     }),
+    provideFiles: (largeFiles, signal) => files.large.provide(largeFiles, signal),
     warmUp: (plan) => warmUpIntervals(plan, systemClock),
     settings: {
       configTimeoutMs: settings.configTimeoutSecs * 1000,
@@ -71,7 +73,8 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
   const delivery =
     source === null ? null : deliverPlans(source, settings, hooks, { checkPlan, consensus, runtime, state, newRunId });
   opened.push(() => delivery?.close());
-  return createBackend({ consensus, runtime, state, region: settings.region, delivery, admin });
+  const served = { ...runtime, runs: withOfferedFiles(runtime.runs, files) };
+  return createBackend({ consensus, runtime: served, state, region: settings.region, delivery, admin });
 }
 
 function currentRunId({ run }: ClusterState): string | undefined {

@@ -27,6 +27,7 @@ import type { HostAndPort } from './discovery/own-address.ts';
 import { createPreJoinListener } from './discovery/pre-join-listener.ts';
 import { promoteReturningVoters } from './discovery/returning-voters.ts';
 import { OwnToken } from './keys/own-token.ts';
+import { openNodeFiles, withPathCheck } from './large-files/node-files.ts';
 import { openResults } from './member/keep-results.ts';
 import type { NodeContext, NodeHooks, RunningNode } from './node-context.ts';
 import { openOwnDirectory } from './own-directory.ts';
@@ -48,8 +49,14 @@ export async function startNode(settings: Settings, hooks: NodeHooks): Promise<R
   const plans = new PlanChecker({ clock: systemClock });
   let machine = 'this node';
   const readSecrets = secretReader({ settings, environment: process.env, machine: () => machine });
-  const checkPlan = withSecretCheck(plans.check, readSecrets);
-  const source = await openSource(settings, { check: checkPlan, filesNamedIn: plans.filesNamedIn }, hooks);
+  const checkPlan = withSecretCheck(withPathCheck(plans.check), readSecrets);
+  const files = await openNodeFiles(settings, plans.filesNamedIn);
+  const source = await openSource(settings, { check: checkPlan, filesNamedIn: plans.filesNamedIn }, files, hooks).catch(
+    (error: unknown) => {
+      files.large.close();
+      throw error;
+    },
+  );
   const writeResult = await openResults(settings);
   const discovery = await chooseDiscovery(settings);
 
@@ -57,8 +64,9 @@ export async function startNode(settings: Settings, hooks: NodeHooks): Promise<R
   const { nodeId } = directory;
   machine = `node ${nodeId}`;
   const self = { node: nodeId, session: randomUUID(), region: settings.region };
-  const opened: Close[] = [() => directory.close(), () => plans.close()];
+  const opened: Close[] = [() => directory.close(), () => plans.close(), files.close];
   try {
+    await files.removeDownloads();
     hooks.identify(() => ({ node: nodeId }));
     const isLearner = discovery.list?.isLearner(nodeId) ?? settings.role === 'learner';
     const token = new OwnToken(settings);
@@ -79,6 +87,7 @@ export async function startNode(settings: Settings, hooks: NodeHooks): Promise<R
         hooks,
         directory,
         source,
+        files,
         writeResult,
         self,
         isLearner,

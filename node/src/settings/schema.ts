@@ -23,6 +23,7 @@ import { isPostgresUrl } from '../lib/net/postgres-url.ts';
 import { credentialsSettings } from './credentials.ts';
 import { gcsSettings } from './gcs.ts';
 import { planSecretsSettings } from './plan-secrets.ts';
+import { planSourceSettings } from './plan-source.ts';
 import { tokenPatternMessage, tokenPattern } from './token.ts';
 
 export type { Setting } from './fields.ts';
@@ -94,24 +95,7 @@ export const settings = {
     'How the nodes find each other. static: the list in CLUSTER_NODES. consul: through Consul; needs CLUSTER_EXPECT_NODES. gce: the list in the machine’s attribute cluster-nodes, which may change at any time; needs CLUSTER_FOUNDERS. api-server: through `tutti api-server`, which also keeps the number of nodes; needs API_SERVER_BASE_URL.',
   ),
   ...discoverySettings,
-  configSource: setting(
-    'CLUSTER_CONFIG_SOURCE',
-    oneOf(['api', 'file', 'consul-kv', 'gcs']).nullable().default(null),
-    'none (required)',
-    'Where plans come from. api: only POST /config and `tutti submit`, which also work with every other source. file: CLUSTER_CONFIG_FILE. consul-kv: CONSUL_CONFIG_KEY. gcs: GCS_CONFIG_BUCKET.',
-  ),
-  configFile: setting(
-    'CLUSTER_CONFIG_FILE',
-    text.nullable().default(null),
-    'none',
-    'The plan file, when CLUSTER_CONFIG_SOURCE is file. The node submits it when it starts; the same content runs only once.',
-  ),
-  configTimeoutSecs: setting(
-    'CLUSTER_CONFIG_TIMEOUT_SECS',
-    wholeNumber(1, 3600).default(30),
-    '30',
-    'How long the nodes may take in total to prepare a run, including up to three retries. Raise it if generators start slowly, as on a small machine.',
-  ),
+  ...planSourceSettings,
   ...consulSettings,
   ...gcsSettings,
   removeDeadAfterSecs: setting(

@@ -117,6 +117,7 @@ class BusyLeader {
       sentUpTo: -1,
     }));
     this.#runtime = createNodeRuntime({
+      provideFiles: () => Promise.reject(new Error('these plans have no large files')),
       // The coordinator and the agent use nothing else.
       consensus: this.#consensus as unknown as Consensus<CommandResult>,
       ...{ state: () => this.#replicated.state(), self: agentOf(ids[0]!), clock: this.#clock, log: silentLog },

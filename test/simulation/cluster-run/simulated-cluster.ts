@@ -59,6 +59,7 @@ export class SimulatedCluster {
     const self = { node: id, session, region: consensus.identity.region };
     const log = this.#logOf(id);
     const runtime = createNodeRuntime({
+      provideFiles: () => Promise.reject(new Error('these plans have no large files')),
       checkPlan: checkPlanHere,
       consensus,
       state: () => consensus.replicated.state(),

@@ -2,7 +2,7 @@ import type { AgentRef, ClusterState } from '../state/state.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
-import type { Plan } from '../../load/plan/plan.ts';
+import type { LargeFile, Plan } from '../../load/plan/plan.ts';
 import type { CreateGenerators } from '../../load/run/generators.ts';
 
 /**
@@ -13,6 +13,16 @@ export type AgentConsensus = Pick<
   'status' | 'request' | 'handle' | 'clockOffset' | 'peers' | 'subscribe'
 >;
 
+/** The large files of a plan, each with its location on this machine. */
+export interface ProvidedFiles {
+  readonly largeFiles: readonly LargeFile[];
+  /** Deletes those that are copies. */
+  release(): Promise<void>;
+}
+
+/** Rejects with a message that names the file and the remedy, at the latest when the signal aborts. */
+export type ProvideFiles = (files: readonly LargeFile[], signal: AbortSignal) => Promise<ProvidedFiles>;
+
 /** Everything that an agent depends on. */
 export interface AgentContext {
   readonly consensus: AgentConsensus;
@@ -20,6 +30,7 @@ export interface AgentContext {
   /** The replicated state as applied on this node. */
   readonly state: () => ClusterState;
   readonly createGenerators: CreateGenerators;
+  readonly provideFiles: ProvideFiles;
   /** Rehearses what this process does in each second of a run, so that its code is compiled before the start. */
   readonly warmUp: (plan: Plan) => Promise<unknown>;
   /** How long generators may take to prepare before they are stopped. */

@@ -3,7 +3,8 @@ import { byAgent } from '../state/by-agent.ts';
 import { agentKey, type Run } from '../state/state.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/backoff.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import type { AgentContext } from './context.ts';
+import type { AgentContext, ProvidedFiles } from './context.ts';
+import type { LargeFile } from '../../load/plan/plan.ts';
 import { seedOf, type Generators, type GeneratorsListener, type PrepareOutcome } from '../../load/run/generators.ts';
 
 /**
@@ -23,6 +24,9 @@ export class RunPreparation {
   readonly #listener: GeneratorsListener;
   /** The generators of the latest attempt. */
   generators: Generators | null = null;
+  /** The large files of the plan. Later attempts use them again. */
+  #files: ProvidedFiles | null = null;
+  #reading: AbortController | null = null;
   #isUnderWay = false;
   #sinceMs = 0;
   #outcome: PrepareOutcome | null = null;
@@ -44,7 +48,7 @@ export class RunPreparation {
   }
 
   prepare(run: Run): void {
-    const { clock, createGenerators, prepareAttemptMs, prepareTimeoutMs, self, warmUp } = this.#context;
+    const { clock, prepareAttemptMs, prepareTimeoutMs } = this.#context;
     if (this.#isUnderWay) {
       // If this takes so long that the leader begins another attempt, the outcome also answers that attempt.
       if (clock.nowMs() - this.#sinceMs >= prepareAttemptMs) this.#attempt = run.attempt;
@@ -55,8 +59,32 @@ export class RunPreparation {
     this.#sinceMs = clock.nowMs();
     this.#attempt = run.attempt;
     this.#outcome = null;
+    const { largeFiles } = run.plan;
+    if (largeFiles === undefined || this.#files !== null) this.#prepareGenerators(run, prepareTimeoutMs);
+    else void this.#prepareWithFiles(run, largeFiles);
+  }
+
+  async #prepareWithFiles(run: Run, largeFiles: readonly LargeFile[]): Promise<void> {
+    const { clock, log, prepareTimeoutMs, provideFiles } = this.#context;
+    const deadlineMs = clock.nowMs() + prepareTimeoutMs;
+    const reading = (this.#reading = new AbortController());
+    const cancel = clock.at(deadlineMs, () => reading.abort());
+    log.info({ run: run.id, files: largeFiles.map(({ path }) => path) }, 'reading the large files of the plan');
+    try {
+      this.#files = await provideFiles(largeFiles, reading.signal).finally(cancel);
+      if (this.#isClosed) return await this.#files.release();
+    } catch (thrown) {
+      const { message } = thrown as Error;
+      if (!this.#isClosed) this.#settle(run.id, { ok: false, step: 'read large files', message });
+      return;
+    }
+    this.#prepareGenerators(run, Math.max(1, Math.round(deadlineMs - clock.nowMs())));
+  }
+
+  #prepareGenerators(run: Run, prepareTimeoutMs: number): void {
+    const { createGenerators, prepareAttemptMs, self, warmUp } = this.#context;
     const job = {
-      plan: run.plan,
+      plan: this.#files === null ? run.plan : { ...run.plan, largeFiles: this.#files.largeFiles },
       seed: seedOf(run.id),
       slot: agentKey(self),
       prepareTimeoutMs,
@@ -92,10 +120,11 @@ export class RunPreparation {
     scheduleReconcile();
   }
 
-  /** Stops the generators, whether they are ready or not. */
+  /** Stops the generators, whether they are ready or not, and deletes the copies of large files. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.generators?.close();
+    this.#reading?.abort();
+    await Promise.all([this.generators?.close(), this.#files?.release()]);
   }
 
   acknowledge(run: Run): void {

@@ -118,6 +118,8 @@ const threshold = z.strictObject({
   abortOnFail: z.literal(true).exactOptional(),
 }) satisfies z.ZodType<Threshold>;
 
+const largeTable = z.strictObject({ file: z.number(), format: z.enum(['csv', 'json']), encoding: textOrNone });
+
 export const planShape = z.strictObject({
   version: z.string(),
   metadata: z.strictObject({
@@ -141,9 +143,19 @@ export const planShape = z.strictObject({
   standby: z.strictObject({ ratePerSecond: z.number().positive(), workers: z.number() }).exactOptional(),
   scenarios: z.array(scenario).min(1),
   tables: z
-    .array(z.strictObject({ name: z.string(), columns: z.array(z.string()), rowCount: z.number(), rows: z.string() }))
+    .array(
+      z.strictObject({
+        name: z.string(),
+        columns: z.array(z.string()),
+        rowCount: z.number(),
+        rows: z.string(),
+        large: largeTable.exactOptional(),
+      }),
+    )
     .exactOptional(),
-  files: z.array(z.strictObject({ name: z.string(), content: z.string() })).exactOptional(),
+  files: z
+    .array(z.strictObject({ name: z.string(), content: z.string(), large: z.number().exactOptional() }))
+    .exactOptional(),
   largeFiles: z.array(z.strictObject({ path: z.string(), bytes: z.number(), sha256: z.string() })).exactOptional(),
   thresholds: z.array(threshold).exactOptional(),
 }) satisfies z.ZodType<Plan>;

@@ -1,23 +1,29 @@
-import { TuttiError } from '../../lib/errors.ts';
-import { filesSizeProblem, type PlanFiles } from '../plan/files/plan-files.ts';
+import { planLimits } from '../plan/limits.ts';
+import { type FileSummary, type NamedFile, type PlanFiles, travellingBytes } from '../plan/files/plan-files.ts';
+
+/** Reads the files of a plan from one place. Both functions resolve with null if there is no such file. */
+export interface FileReader {
+  /** May stop, or give up with `tooLarge`, once it has more than can travel with a plan. */
+  readonly read: (path: string) => Promise<Buffer | 'tooLarge' | null>;
+  readonly summarize: (file: NamedFile) => Promise<FileSummary | null>;
+}
 
 /**
- * Reads the files that a plan names. Leaves out those for which `read` returns null, which are problems of the plan.
- * Rejects with PLAN_INVALID as soon as they are too large to travel with it.
+ * Adds the files that a plan names to `given`. A file travels with the plan if there is room left for it, and is
+ * summarized otherwise. Missing files are left out; they are problems of the plan. Rejects if the reader does.
  */
 export async function collectFiles(
-  names: readonly string[],
-  read: (name: string) => Promise<Buffer | null>,
+  named: readonly NamedFile[],
+  { read, summarize }: FileReader,
+  given: PlanFiles = {},
 ): Promise<PlanFiles> {
-  const files: Record<string, string> = {};
-  let bytes = 0;
-  for (const name of names) {
-    const content = await read(name);
+  const files = { ...given };
+  for (const file of named) {
+    const content = await read(file.path);
     if (content === null) continue;
-    bytes += content.length;
-    const problem = filesSizeProblem(bytes);
-    if (problem !== null) throw new TuttiError('PLAN_INVALID', problem);
-    files[name] = content.toString('base64');
+    const fits = content !== 'tooLarge' && travellingBytes(files) + content.length <= planLimits.filesBytes;
+    const entry = fits ? content.toString('base64') : await summarize(file);
+    if (entry !== null) files[file.path] = entry;
   }
   return files;
 }

@@ -3,6 +3,7 @@ import { Worker } from 'node:worker_threads';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { mayNameFiles } from '../plan/files/named-files.ts';
+import type { NamedFile } from '../plan/files/plan-files.ts';
 import type { Plan, PlanParseResult } from '../plan/plan.ts';
 import { type CheckPlan, planOrThrow } from './check-plan.ts';
 import { planHash } from './plan-hash.ts';
@@ -50,9 +51,9 @@ export class PlanChecker {
     return planOrThrow(await this.#last.result, fileName);
   };
 
-  /** Lists the paths of the files that a plan names. Rejects with PLAN_INVALID if that takes too long. */
-  readonly filesNamedIn = async (planText: string): Promise<readonly string[]> =>
-    mayNameFiles(planText) ? ((await this.#inTurn({ planText, isList: true })) as readonly string[]) : [];
+  /** Lists the files that a plan names. Rejects with PLAN_INVALID if that takes too long. */
+  readonly filesNamedIn = async (planText: string): Promise<readonly NamedFile[]> =>
+    mayNameFiles(planText) ? ((await this.#inTurn({ planText, isList: true })) as readonly NamedFile[]) : [];
 
   async close(): Promise<void> {
     this.#isClosed = true;

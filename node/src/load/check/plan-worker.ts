@@ -1,6 +1,6 @@
 import { parentPort } from 'node:worker_threads';
 import { filesNamedIn } from '../plan/files/named-files.ts';
-import type { PlanFiles } from '../plan/files/plan-files.ts';
+import type { NamedFile, PlanFiles } from '../plan/files/plan-files.ts';
 import { parsePlan } from '../plan/parse.ts';
 import type { PlanParseResult } from '../plan/plan.ts';
 
@@ -11,7 +11,7 @@ export interface PlanQuestion {
   readonly isList?: true;
 }
 
-export type PlanAnswer = PlanParseResult | readonly string[];
+export type PlanAnswer = PlanParseResult | readonly NamedFile[];
 
 /** The main module of a thread that parses plans for a `PlanChecker`. Each message gets one answer. */
 parentPort!.on('message', ({ planText, files, isList }: PlanQuestion) => {

@@ -16,7 +16,7 @@ type StepInput = ScenarioInput['steps'][number];
  * Builds the plan from the schema's output. Unquoted numbers and booleans that are used as text keep their spelling in
  * the document.
  */
-export function buildPlan(input: PlanInput, document: PlanDocument, { bodies, tables }: PlanData): Plan {
+export function buildPlan(input: PlanInput, document: PlanDocument, { bodies, tables, largeFiles }: PlanData): Plan {
   const { config, metadata, standby, thresholds = [] } = input;
   const { durationMs, workers, load } = buildLoad(input);
   return {
@@ -47,6 +47,7 @@ export function buildPlan(input: PlanInput, document: PlanDocument, { bodies, ta
     })),
     ...(tables.tables.length > 0 && { tables: tables.tables }),
     ...(bodies.files.length > 0 && { files: bodies.files }),
+    ...(largeFiles.length > 0 && { largeFiles }),
     ...(thresholds.length > 0 && { thresholds: thresholds.map(buildThreshold) }),
   };
 }

@@ -6,10 +6,18 @@ export const planLimits = {
   /** A plan travels in one log entry and one message. Real plans are a few KB long. */
   textBytes: 1024 * 1024,
   /**
-   * All files of a plan together. They travel with it in the same log entry and message, which can have 8 MiB, and base64
-   * adds a third.
+   * All files that travel with a plan. They are in the same log entry and message, which can have 8 MiB, and base64 adds
+   * a third.
    */
   filesBytes: 4 * 1024 * 1024,
+  /** A file that does not travel. Every node reads all of it before a run, to check its digest. */
+  largeFileBytes: 4 * 1024 ** 3,
+  /** Every generator holds a data file in memory. */
+  csvBytes: 1024 ** 3,
+  /** JSON is parsed as a whole, which takes many times its size. */
+  jsonBytes: 32 * 1024 * 1024,
+  /** A generator indexes about a million rows a second while it prepares a run. */
+  rows: 10_000_000,
   /** The columns of a data file. */
   columns: 200,
   /** The schema has nine levels. Recursive functions exhaust the stack only far beyond this limit. */

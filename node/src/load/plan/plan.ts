@@ -49,6 +49,15 @@ export interface LargeFile {
   readonly path: string;
   readonly bytes: number;
   readonly sha256: string;
+  /** Its path on this machine. Only plans that are handed to generators have it, never those in the log. */
+  readonly location?: string;
+}
+
+/** How a data file is read. */
+export interface DataFormat {
+  readonly format: 'csv' | 'json';
+  /** Null for UTF-8 or UTF-16. */
+  readonly encoding: string | null;
 }
 
 /** A file that requests send as it is. */
@@ -57,6 +66,8 @@ export interface BodyFile {
   readonly name: string;
   /** Compressed (lib/packed.ts). */
   readonly content: string;
+  /** Present if `content` is empty because the file is large: its position in `largeFiles`. */
+  readonly large?: number;
 }
 
 /** Test data, as the leader read them from a file or from the plan. */
@@ -68,6 +79,8 @@ export interface DataTable {
   readonly rowCount: number;
   /** The rows, packed (files/table.ts). */
   readonly rows: string;
+  /** Present if `rows` is empty because the file is large. `file` is its position in `largeFiles`. */
+  readonly large?: DataFormat & { readonly file: number };
 }
 
 export interface PlanMetadata {

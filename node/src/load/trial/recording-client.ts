@@ -11,6 +11,8 @@ export interface SentRequest {
   /** Lines such as `Accept: *`. */
   readonly headers: readonly string[];
   readonly body: Buffer;
+  /** The size of a body that is read from disk as it is sent. `body` is then empty. */
+  readonly streamedBytes?: number;
 }
 
 export interface ReceivedResponse {
@@ -57,10 +59,16 @@ export class RecordingClient extends HttpClient {
   }
 }
 
-function readRequest({ bytes, origin }: PreparedRequest): SentRequest {
+function readRequest({ bytes, origin, streamed }: PreparedRequest): SentRequest {
   const headEnd = bytes.indexOf('\r\n\r\n');
   const [requestLine = '', ...headers] = bytes.toString('latin1', 0, headEnd).split('\r\n');
   const [method = '', path = ''] = requestLine.split(' ');
   const url = `${origin.secure ? 'https' : 'http'}://${origin.authority}${path}`;
-  return { method, url, headers, body: bytes.subarray(headEnd + 4) };
+  return {
+    method,
+    url,
+    headers,
+    body: bytes.subarray(headEnd + 4),
+    ...(streamed && { streamedBytes: streamed.length }),
+  };
 }

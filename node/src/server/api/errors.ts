@@ -3,6 +3,7 @@ import { statusOfError } from '../../consensus/admin/errors.ts';
 import type { ErrorReason } from '../../lib/error-reasons.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { largeFilesRemedy } from '../../load/plan/files/plan-files.ts';
 import type { RequestRefusal } from './access.ts';
 import { AnswerTooLarge } from './answers.ts';
 
@@ -47,7 +48,10 @@ export function errorHandler(
       return reply.code(status).send(errorBody(error.code, error.message, error.isRetryable, error.reason));
     }
     if ('code' in error && error.code === 'FST_ERR_CTP_BODY_TOO_LARGE') {
-      const message = `the body is larger than ${request.routeOptions.bodyLimit} bytes`;
+      const isForm = request.headers['content-type']?.startsWith('multipart/') === true;
+      const message = isForm
+        ? `the form is larger than a plan with 4 MiB of files; ${largeFilesRemedy}`
+        : `the body is larger than ${request.routeOptions.bodyLimit} bytes`;
       return reply.code(413).send(errorBody('TOO_LARGE', message, false));
     }
     if (error instanceof AnswerTooLarge)

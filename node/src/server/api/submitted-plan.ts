@@ -1,9 +1,14 @@
 import { Busboy } from '@fastify/busboy';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { z } from 'zod';
 import { decodeUnicode } from '../../lib/decode-unicode.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { collectFiles } from '../../load/check/collect-files.ts';
-import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import {
+  type FileSummary,
+  filesSizeProblem,
+  type PlanFiles,
+  travellingBytes,
+} from '../../load/plan/files/plan-files.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import { clip } from '../../load/plan/units.ts';
 import { planContentTypes } from './access.ts';
@@ -36,10 +41,40 @@ export async function submittedPlan(request: FastifyRequest, fileName = 'plan'):
   const body = request.body as Buffer;
   const contentType = request.headers['content-type'] ?? '';
   if (!contentType.trimStart().toLowerCase().startsWith(formType)) return { planText: textOf(body, fileName) };
-  const { plan, sent } = await partsOf(body, contentType);
+  const { plan, sent, largeFiles } = await partsOf(body, contentType);
   if (plan === null) throw badRequest('the form has no part with the name "plan"; send one, and a part for each file');
-  const files = await collectFiles([...sent.keys()], (name) => Promise.resolve(sent.get(name)!));
-  return { planText: textOf(plan, fileName), ...(sent.size > 0 && { files }) };
+  const contents = [...sent].map(([name, content]) => [name, content.toString('base64')] as const);
+  const files = { ...(largeFiles !== null && summariesOf(largeFiles)), ...Object.fromEntries(contents) };
+  const problem = filesSizeProblem(travellingBytes(files));
+  if (problem !== null) throw new TuttiError('PLAN_INVALID', problem);
+  return { planText: textOf(plan, fileName), ...(Object.keys(files).length > 0 && { files }) };
+}
+
+const table = z.strictObject({
+  columns: z.array(z.string()).min(1).max(planLimits.columns),
+  rowCount: z.int().min(1).max(planLimits.rows),
+});
+const summary = z.strictObject({
+  bytes: z.int().min(0).max(planLimits.largeFileBytes),
+  sha256: z.string().regex(/^[0-9a-f]{64}$/),
+  tables: z.array(
+    z.strictObject({
+      format: z.enum(['csv', 'json']),
+      encoding: z.string().nullable(),
+      read: z.strictObject({ ok: z.literal(true), value: table }),
+    }),
+  ),
+}) satisfies z.ZodType<FileSummary>;
+
+/** Reads what `tutti submit` sends in place of large files. */
+function summariesOf(json: string): PlanFiles {
+  try {
+    return z.record(z.string(), summary).parse(JSON.parse(json));
+  } catch (cause) {
+    throw Object.assign(badRequest('the part "largeFiles" is not as `tutti submit` writes it; leave it out'), {
+      cause,
+    });
+  }
 }
 
 function textOf(plan: Buffer, fileName: string): string {
@@ -53,6 +88,7 @@ function textOf(plan: Buffer, fileName: string): string {
 
 interface FormParts {
   readonly plan: Buffer | null;
+  readonly largeFiles: string | null;
   /** By file name, with its folders. */
   readonly sent: ReadonlyMap<string, Buffer>;
 }
@@ -63,11 +99,13 @@ function partsOf(body: Buffer, contentType: string): Promise<FormParts> {
       reject(Object.assign(badRequest('the body is not a complete form in multipart/form-data'), { cause }));
     const sent = new Map<string, Buffer>();
     let plan: Buffer | null = null;
+    let largeFiles: string | null = null;
     try {
       const limits = { fieldSize: maxFormBytes, parts: maxParts };
       const form = new Busboy({ headers: { 'content-type': contentType }, preservePath: true, limits });
       form.on('field', (name, value) => {
         if (name === 'plan') plan = Buffer.from(value);
+        else if (name === 'largeFiles') largeFiles = value;
         else reject(badRequest(`the part "${clip(name)}" has no file name; send it as a file`));
       });
       form.on('file', (name, stream, fileName) => {
@@ -79,7 +117,7 @@ function partsOf(body: Buffer, contentType: string): Promise<FormParts> {
         });
       });
       form.on('partsLimit', () => reject(badRequest(`the form has more than ${maxParts} parts`)));
-      form.on('error', refuse).on('finish', () => resolve({ plan, sent }));
+      form.on('error', refuse).on('finish', () => resolve({ plan, sent, largeFiles }));
       form.end(body);
     } catch (error) {
       // Without a boundary, the constructor throws.

@@ -1,6 +1,7 @@
 import type { CommandResult } from '../../cluster/state/commands.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import { systemClock } from '../../lib/clock.ts';
+import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { CheckPlan } from '../../load/check/check-plan.ts';
 import type { PlanChecker } from '../../load/check/plan-checker.ts';
@@ -15,7 +16,8 @@ import { FileDelivery } from './file-delivery.ts';
 import { readFirstPlan, type StartHooks } from './first-plan.ts';
 import { objectAddress } from '../clients/gcs-access.ts';
 import { SharedDelivery } from './shared-delivery.ts';
-import { withFiles } from './with-files.ts';
+import type { NodeFiles } from '../large-files/node-files.ts';
+import { type FilesOptions, withFiles } from './with-files.ts';
 
 const defaultKey = 'loadtest/config';
 
@@ -31,16 +33,34 @@ export type OpenedSource =
 export async function openSource(
   settings: Settings,
   { check: checkPlan, filesNamedIn }: Pick<PlanChecker, 'check' | 'filesNamedIn'>,
+  files: NodeFiles,
   hooks: StartHooks,
 ): Promise<OpenedSource | null> {
-  const source = await sourceOf(settings, filesNamedIn);
+  const source = await sourceOf(settings, filesNamedIn, files);
   if (source === null) return null;
   if (source.sharedBy === 'cluster') return { source, sharedBy: 'cluster' };
   return { source, sharedBy: 'node', plan: await readFirstPlan(source, checkPlan, { ...hooks, clock: systemClock }) };
 }
 
-async function sourceOf(settings: Settings, filesNamedIn: PlanChecker['filesNamedIn']): Promise<PlanSource | null> {
-  const common = { filesNamedIn, clock: systemClock };
+async function sourceOf(
+  settings: Settings,
+  filesNamedIn: PlanChecker['filesNamedIn'],
+  files: NodeFiles,
+): Promise<PlanSource | null> {
+  const reading = (readBeside: FilesOptions['readFile']): FilesOptions => ({
+    filesNamedIn,
+    readFile: async (path, signal) => (await readBeside(path, signal)) ?? files.readOffered(path, signal),
+    summarize: async (file, signal) => {
+      const summary = await files.large.summarize(file, signal);
+      if (summary !== null) return summary;
+      const remedy = 'put it into CLUSTER_FILES_DIR on every node';
+      throw new TuttiError(
+        'PLAN_INVALID',
+        `${file.path} does not fit into the 4 MiB that travel with a plan; ${remedy}`,
+      );
+    },
+    clock: systemClock,
+  });
   switch (settings.configSource) {
     case null:
     case 'api':
@@ -48,7 +68,7 @@ async function sourceOf(settings: Settings, filesNamedIn: PlanChecker['filesName
     case 'file':
       return settings.configFile === null
         ? null
-        : withFiles(fileSource(settings.configFile), { ...common, readFile: filesBeside(settings.configFile) });
+        : withFiles(fileSource(settings.configFile), reading(filesBeside(settings.configFile)));
     case 'consul-kv': {
       // Only nodes that use Consul load its client, and they do so before they take part in an election.
       const { consulKvSource, keysBeside } = await import('./consul-kv.ts');
@@ -59,16 +79,13 @@ async function sourceOf(settings: Settings, filesNamedIn: PlanChecker['filesName
         clock: systemClock,
         random: Math.random,
       });
-      return withFiles(source, { ...common, readFile: keysBeside(at) });
+      return withFiles(source, reading(keysBeside(at)));
     }
     case 'gcs': {
       const address = await objectAddress(settings);
       const timing = { clock: systemClock, random: Math.random };
       const pollMs = settings.gcsPollSecs === null ? null : settings.gcsPollSecs * 1000;
-      return withFiles(gcsSource({ address, pollMs, ...timing }), {
-        ...common,
-        readFile: objectsBeside(address, timing),
-      });
+      return withFiles(gcsSource({ address, pollMs, ...timing }), reading(objectsBeside(address, timing)));
     }
   }
 }

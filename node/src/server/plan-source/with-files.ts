@@ -2,13 +2,21 @@ import { createHash } from 'node:crypto';
 import { type Clock, waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { collectFiles } from '../../load/check/collect-files.ts';
-import { isOutside, type PlanFiles } from '../../load/plan/files/plan-files.ts';
+import {
+  type FileSummary,
+  identityOf,
+  isOutside,
+  type NamedFile,
+  type PlanFiles,
+} from '../../load/plan/files/plan-files.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';
 
 export interface FilesOptions {
-  readonly filesNamedIn: (planText: string) => Promise<readonly string[]>;
+  readonly filesNamedIn: (planText: string) => Promise<readonly NamedFile[]>;
   /** Reads a file by its path relative to the plan. Resolves with null if there is none. */
-  readonly readFile: (path: string, signal: AbortSignal) => Promise<Buffer | null>;
+  readonly readFile: (path: string, signal: AbortSignal) => Promise<Buffer | 'tooLarge' | null>;
+  /** Summarizes a file that does not fit into the plan. */
+  readonly summarize: (file: NamedFile, signal: AbortSignal) => Promise<FileSummary>;
   readonly clock: Clock;
 }
 
@@ -21,11 +29,14 @@ const mark = '+files:';
  * missing file is a problem of the plan. The files are part of the submission: if only they have changed, the plan is a
  * new one as soon as the source is read again. A watched source is read only when the plan changes, or on request.
  */
-export function withFiles(source: PlanSource, { filesNamedIn, readFile, clock }: FilesOptions): PlanSource {
+export function withFiles(source: PlanSource, { filesNamedIn, readFile, summarize, clock }: FilesOptions): PlanSource {
   const complete = async (plan: SourcedPlan, signal: AbortSignal): Promise<SourcedPlan> => {
-    const names = (await filesNamedIn(plan.text)).filter((name) => !isOutside(name));
+    const names = (await filesNamedIn(plan.text)).filter(({ path }) => !isOutside(path));
     if (names.length === 0) return plan;
-    const files = await collectFiles(names, (name) => readFile(name, signal));
+    const files = await collectFiles(names, {
+      read: (path) => readFile(path, signal),
+      summarize: (file) => summarize(file, signal),
+    });
     return { text: plan.text, files, submissionId: `${plan.submissionId}${mark}${digestOf(files)}` };
   };
   const { watch } = source;
@@ -72,6 +83,6 @@ const withoutFiles = (submissionId: string | null): string | null => submissionI
 
 function digestOf(files: PlanFiles): string {
   const hash = createHash('sha256');
-  for (const name of Object.keys(files).toSorted()) hash.update(`${name}\0${files[name]!}\0`);
+  for (const name of Object.keys(files).toSorted()) hash.update(`${name}\0${identityOf(files[name]!)}\0`);
   return hash.digest('hex').slice(0, 16);
 }

@@ -3,7 +3,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { CheckPlan } from '../../load/check/check-plan.ts';
 import { planHash } from '../../load/check/plan-hash.ts';
 import { planWarnings } from '../../load/check/warnings/plan-warnings.ts';
-import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import { fileAt, type PlanFiles } from '../../load/plan/files/plan-files.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { isStoppable, type LiveRun, type RunProgress } from '../../load/results/progress.ts';
 import type { RunReport } from '../../load/results/report.ts';
@@ -34,6 +34,8 @@ export class LocalRuns implements RunService {
   readonly #options: LocalRunsOptions;
   /** By submission id. */
   readonly #submissions = new Map<string, { readonly planHash: string; readonly runId: string }>();
+  /** The plan of the command line. Later plans may use its large files, which a page cannot send. */
+  #first: LocalPlan | null = null;
   #last: LocalRun | null = null;
   /** Settles when the run in progress has ended and its reports are written. Null if there is none. */
   #running: Promise<unknown> | null = null;
@@ -51,6 +53,7 @@ export class LocalRuns implements RunService {
         'RUN_IN_PROGRESS',
         `run ${this.#runId()} is in progress: wait until it has ended, or stop it`,
       );
+    this.#first ??= plan;
     const stop = new AbortController();
     const ended = this.#options
       .execute(plan, stop.signal, (controls) => (this.#last = { controls, plan, stop }))
@@ -66,8 +69,13 @@ export class LocalRuns implements RunService {
     await this.#running;
   }
 
-  async submit({ planText, fileName, files, submissionId }: Parameters<RunService['submit']>[0]): Promise<Submitted> {
-    const plan = await this.#options.checkPlan(planText, fileName, files);
+  async submit({
+    planText,
+    fileName,
+    files: sent,
+    submissionId,
+  }: Parameters<RunService['submit']>[0]): Promise<Submitted> {
+    const { plan, files } = await this.#check(planText, fileName, sent);
     // The page offers a new run as soon as the last one has its result, which is before its reports are written.
     const last = this.live();
     if (last !== null && !isStoppable(last.progress)) await this.#running;
@@ -81,7 +89,7 @@ export class LocalRuns implements RunService {
   }
 
   async validate({ planText, fileName, files }: Parameters<RunService['validate']>[0]): Promise<readonly string[]> {
-    return planWarnings(await this.#options.checkPlan(planText, fileName, files));
+    return planWarnings((await this.#check(planText, fileName, files)).plan);
   }
 
   changeLoad({ runId, change }: Parameters<RunService['changeLoad']>[0]): Promise<void> {
@@ -113,6 +121,20 @@ export class LocalRuns implements RunService {
   /** Returns the plan of the current or last run, with its secrets. */
   plan(): { readonly runId: string; readonly text: string } | null {
     return this.#last && { runId: this.#runId(), text: this.#last.plan.text };
+  }
+
+  async #check(text: string, fileName: string | undefined, sent: PlanFiles | undefined): Promise<LocalPlan> {
+    const kept = Object.entries(this.#first?.files ?? {}).filter(
+      ([path, file]) => typeof file !== 'string' && fileAt(sent ?? {}, path) === null,
+    );
+    const files = kept.length === 0 ? sent : { ...sent, ...Object.fromEntries(kept) };
+    const plan = await this.#options.checkPlan(text, fileName, files);
+    const largeFiles = plan.largeFiles?.map(({ path, sha256 }) => {
+      const known = this.#first?.plan.largeFiles?.find((file) => file.sha256 === sha256);
+      if (known !== undefined) return known;
+      throw new TuttiError('PLAN_INVALID', `${path} is too large to travel with the plan; start it with tutti run`);
+    });
+    return { plan: largeFiles === undefined ? plan : { ...plan, largeFiles }, text, ...(files && { files }) };
   }
 
   #runId(): string {

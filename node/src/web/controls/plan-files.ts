@@ -19,7 +19,9 @@ export async function withFiles(draft: Draft, added: readonly File[]): Promise<P
   const kept = draft.files.filter(({ name }) => !data.some((file) => file.name === name));
   const bytes = [...kept.map(bytesOf), ...data.map(({ size }) => size)].reduce((sum, size) => sum + size, 0);
   if (bytes > planLimits.filesBytes)
-    throw new Error(`The files would have ${formatBytes(bytes)} in all, but a plan can take at most 4 MiB along.`);
+    throw new Error(
+      `The files would have ${formatBytes(bytes)} in all, but a plan can take at most 4 MiB along. Put large files into CLUSTER_FILES_DIR on every node, or start the plan with tutti run.`,
+    );
   return {
     planText: plan ? await textOf(plan) : draft.planText,
     files: [...kept, ...(await Promise.all(data.map(dataFileOf)))],

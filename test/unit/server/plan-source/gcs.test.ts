@@ -46,7 +46,7 @@ describe('a plan in Cloud Storage', () => {
         : request.answer(404);
     const readFile = objectsBeside({ ...google.address, object: 'team/plan.yaml' }, { clock, random: () => 0 });
     expect((await readFile('./data/users.csv', signal))?.toString()).toBe('id\n7\n');
-    const answers: (Buffer | null)[] = [];
+    const answers: unknown[] = [];
     void readFile('users.csv', signal).then((answer) => answers.push(answer));
     await vi.waitFor(() => {
       clock.advance(500);

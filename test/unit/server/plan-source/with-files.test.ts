@@ -11,7 +11,11 @@ import { ManualClock } from '../../../support/manual-clock.ts';
 const patient = new AbortController().signal;
 const plan = (path: string): string => `scenarios: [{ dataFile: { path: "${path}" } }]`;
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
-const common = { filesNamedIn: (text: string) => Promise.resolve(filesNamedIn(text)), clock: new ManualClock() };
+const common = {
+  filesNamedIn: (text: string) => Promise.resolve(filesNamedIn(text)),
+  summarize: () => Promise.reject(new Error('not large')),
+  clock: new ManualClock(),
+};
 
 it('reads the files of a plan file, but none outside of its folder', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-plan-'));

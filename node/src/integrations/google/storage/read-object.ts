@@ -79,9 +79,12 @@ export async function readObjectBytes(
   if (generation === known) return null;
   if (!/^\d+$/.test(generation))
     throw new GoogleFailure('lasting', `${about}: the response has no generation; is this Cloud Storage?`);
-  if (bytes === null) throw unusable(`${about} is larger than ${maxBytes} bytes, the limit for a plan`);
+  if (bytes === null) throw unusable(`${about} is larger than ${maxBytes} bytes, the limit for a plan`, tooLarge);
   return { generation, bytes };
 }
+
+/** The cause of the failure if an object has more than `maxBytes`. */
+export const tooLarge = new Error('the object is too large');
 
 function unusable(message: string, cause?: unknown): GoogleFailure {
   return new GoogleFailure('lasting', message, { code: 'SOURCE_FAILED', cause });

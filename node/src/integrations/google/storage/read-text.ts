@@ -1,7 +1,14 @@
 import { type Backoff, backoffMs } from '../../../lib/backoff.ts';
 import { type Clock, waitUntil } from '../../../lib/clock.ts';
 import { GoogleFailure } from '../failure.ts';
-import { type ObjectAddress, readObject, readObjectBytes, readTimeoutMs, type StoredText } from './read-object.ts';
+import {
+  type ObjectAddress,
+  readObject,
+  readObjectBytes,
+  readTimeoutMs,
+  type StoredText,
+  tooLarge,
+} from './read-object.ts';
 
 /** The last attempt ends within this time, because `tutti reload` waits six seconds for an answer. */
 const patienceMs = 5_000;
@@ -30,9 +37,9 @@ export function readText(address: ObjectAddress, known: string | null, patience:
 
 /**
  * Reads an object that need not be text, with the same retries. Resolves with null if there is none. Rejects with
- * GCS_FAILED, or with SOURCE_FAILED if the object is too large.
+ * GCS_FAILED.
  */
-export async function readFile(address: ObjectAddress, patience: Patience): Promise<Buffer | null> {
+export async function readFile(address: ObjectAddress, patience: Patience): Promise<Buffer | 'tooLarge' | null> {
   const read = (timeoutMs: number): ReturnType<typeof readObjectBytes> =>
     readObjectBytes(address, null, patience.signal, timeoutMs);
   try {
@@ -40,11 +47,13 @@ export async function readFile(address: ObjectAddress, patience: Patience): Prom
   } catch (error) {
     const { cause } = error as Error;
     if (cause instanceof GoogleFailure && cause.kind === 'missing') return null;
+    if (cause instanceof GoogleFailure && cause.cause === tooLarge) return 'tooLarge';
     throw error;
   }
 }
 
-async function withRetries<Stored>(
+/** Repeats a short request for a few seconds if that may help. Rejects with GCS_FAILED, or the code of the failure. */
+export async function withRetries<Stored>(
   read: (timeoutMs: number) => Promise<Stored>,
   { clock, random, signal }: Patience,
 ): Promise<Stored> {

@@ -1,5 +1,8 @@
-import type { Plan } from '../../plan/plan.ts';
-import { TableRows, type Cell } from '../../plan/files/table.ts';
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { indexTable } from '../../plan/files/index-table.ts';
+import type { DataTable, LargeFile, Plan } from '../../plan/plan.ts';
+import { TableRows, type Cell, type IndexedTable } from '../../plan/files/table.ts';
 import type { Variables } from './variables.ts';
 
 /** The test data of a scenario. */
@@ -10,14 +13,17 @@ export interface DataSource {
   readonly noRow: string;
 }
 
-/** Returns the data of each scenario, or null if it has none. Scenarios with the same table share its rows. */
-export function compileData({ scenarios, tables = [] }: Plan): readonly (DataSource | null)[] {
-  const read = new Map<number, TableRows>();
+/**
+ * Returns the data of each scenario, or null if it has none. Scenarios with the same table share its rows. Throws if a
+ * large file cannot be read or has changed.
+ */
+export function compileData({ scenarios, tables = [], largeFiles = [] }: Plan): readonly (DataSource | null)[] {
+  const read = new Map<number, Rows>();
   return scenarios.map(({ data }) => {
     if (data === undefined) return null;
     const table = tables[data.table]!;
     const { columns, name } = table;
-    const rows = read.get(data.table) ?? new TableRows(table);
+    const rows = read.get(data.table) ?? rowsOf(table, largeFiles);
     read.set(data.table, rows);
     return {
       setRow: (row, variables) => {
@@ -27,4 +33,16 @@ export function compileData({ scenarios, tables = [] }: Plan): readonly (DataSou
       noRow: `${name} has no unused row left for this user (strategy: unique)`,
     };
   });
+}
+
+type Rows = Pick<IndexedTable, 'row'>;
+
+function rowsOf(table: DataTable, largeFiles: readonly LargeFile[]): Rows {
+  if (table.large === undefined) return new TableRows(table);
+  const { location, sha256 } = largeFiles[table.large.file]!;
+  const bytes = readFileSync(location!);
+  const read = createHash('sha256').update(bytes).digest('hex') === sha256 ? indexTable(bytes, table.large) : null;
+  if (read?.ok !== true || read.value.rowCount !== table.rowCount || read.value.columns.join() !== table.columns.join())
+    throw new Error(`${table.name} has changed since the plan was checked; start the run again`);
+  return read.value;
 }

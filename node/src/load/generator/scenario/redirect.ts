@@ -54,8 +54,13 @@ export function followRedirect(
     ...kept.map(({ line }) => line),
   ];
   const body = keepsBody ? request.bytes.subarray(headEnd + 4) : noBody;
+  const { streamed, ...rest } = request;
   return {
-    ...{ ...request, origin, method, path },
+    ...rest,
+    ...(keepsBody && streamed && { streamed }),
+    origin,
+    method,
+    path,
     bytes: Buffer.concat([Buffer.from(`${head.join('\r\n')}\r\n\r\n`, 'latin1'), body]),
     isIdempotent: request.isIdempotent || method === 'GET',
   };

@@ -1,8 +1,10 @@
 import { unpack } from '../../../lib/packed.ts';
-import type { BodyFile, NameValue, Part, Step } from '../../plan/plan.ts';
+import type { NameValue, Part, Plan, Step } from '../../plan/plan.ts';
 import { parseTemplate, type Template } from '../../plan/template.ts';
+import type { StreamedBody } from '../http/exchange.ts';
 import { JsonTemplate } from './json-template.ts';
 import { alphanumericBytes, type Random } from './random.ts';
+import { joined, streamedFile } from './streamed-body.ts';
 import { isStatic, type Variables } from './variables.ts';
 
 /** The body of a step's requests, ready to be rendered. */
@@ -12,11 +14,13 @@ export interface RequestBody {
   /** Describes the body, unless the step has a Content-Type of its own. */
   readonly contentType: string | null;
   /** Returns null if a variable is not set. The parameters may be null if `isFixed`. */
-  render(variables: Variables | null, random: Random | null): Buffer | null;
+  render(variables: Variables | null, random: Random | null): Buffer | StreamedBody | null;
 }
 
-/** Returns null if the step has no body. `files` are those of the plan. */
-export function compileBody({ body, bodyBytes, content }: Step, files: readonly BodyFile[] = []): RequestBody | null {
+type Files = Pick<Plan, 'files' | 'largeFiles'>;
+
+/** Returns null if the step has no body. Throws if a large file that it sends cannot be opened. */
+export function compileBody({ body, bodyBytes, content }: Step, files: Files = {}): RequestBody | null {
   if (bodyBytes !== null)
     return { isFixed: false, contentType: null, render: (_variables, random) => alphanumericBytes(bodyBytes, random!) };
   if (body !== null) return textBody(parseTemplate(body));
@@ -67,11 +71,11 @@ function formBody(fields: readonly NameValue[]): RequestBody {
   };
 }
 
-/** Nobody writes this text by accident. A body that contains it all the same is not sent. */
+/** Nobody writes this text by accident. A body that contains it all the same is not sent, but large files are not searched. */
 const boundary = 'tutti-end-of-part-5d1f0a7c93e84b62';
 
 /** A form with files (RFC 7578), written as browsers do. */
-function multipartBody(parts: readonly Part[], files: readonly BodyFile[]): RequestBody {
+function multipartBody(parts: readonly Part[], files: Files): RequestBody {
   const compiled = parts.map(({ name, value, file, filename, contentType }) => ({
     name: parseTemplate(name),
     value: parseTemplate(value),
@@ -83,25 +87,30 @@ function multipartBody(parts: readonly Part[], files: readonly BodyFile[]): Requ
     isFixed: compiled.every(({ name, value, filename }) => [name, value, filename ?? []].every(isStatic)),
     contentType: `multipart/form-data; boundary=${boundary}`,
     render(variables) {
-      const pieces: Buffer[] = [];
+      const pieces: (Buffer | StreamedBody)[] = [];
       for (const part of compiled) {
         const name = renderWith(variables, part.name);
         const value = part.content ?? bytesOf(renderWith(variables, part.value));
         const filename = part.filename === null ? undefined : renderWith(variables, part.filename);
-        if (name === null || value === null || filename === null || value.includes(boundary)) return null;
+        if (name === null || value === null || filename === null) return null;
+        if (Buffer.isBuffer(value) && value.includes(boundary)) return null;
         const file = filename === undefined ? '' : `; filename="${inQuotes(filename)}"`;
         const type = part.contentType ?? (filename === undefined ? undefined : fileType);
         const head = `--${boundary}\r\nContent-Disposition: form-data; name="${inQuotes(name)}"${file}\r\n`;
         const typeLine = type === undefined ? '' : `Content-Type: ${type}\r\n`;
         pieces.push(Buffer.from(`${head}${typeLine}\r\n`), value, Buffer.from('\r\n'));
       }
-      return Buffer.concat([...pieces, Buffer.from(`--${boundary}--\r\n`)]);
+      return joined([...pieces, Buffer.from(`--${boundary}--\r\n`)]);
     },
   };
 }
 
 const fileType = 'application/octet-stream';
-const contentOf = (files: readonly BodyFile[], position: number): Buffer => unpack(files[position]!.content);
+
+function contentOf({ files, largeFiles }: Files, position: number): Buffer | StreamedBody {
+  const { content, large } = files![position]!;
+  return large === undefined ? unpack(content) : streamedFile(largeFiles![large]!);
+}
 
 const inQuotes = (text: string): string =>
   text.replace(/["\r\n]/g, (character) => `%${character.charCodeAt(0).toString(16).padStart(2, '0').toUpperCase()}`);

@@ -25,7 +25,7 @@ export class RequestTemplate {
     this.#method = step.method;
     this.#parseOptions = parseOptions;
     this.#target = compileTarget(plan.baseUrl, step, originOf);
-    this.#body = compileBody(step, plan.files);
+    this.#body = compileBody(step, plan);
     this.#headers = compileHeaders(plan, step, this.#body);
     this.#hasHost = this.#headers.some(({ name }) => name.toLowerCase() === 'host');
     // Methods that expect a body send Content-Length even if the body is empty (RFC 9110, section 8.6).
@@ -47,10 +47,11 @@ export class RequestTemplate {
     const body = this.#body === null ? noBody : this.#body.render(variables, random);
     if (body === null) return null;
     const head = this.#sendsLength ? `${headers}Content-Length: ${body.length}\r\n\r\n` : `${headers}\r\n`;
-    const bytes = Buffer.allocUnsafe(head.length + body.length);
+    const isInMemory = Buffer.isBuffer(body);
+    const bytes = Buffer.allocUnsafe(head.length + (isInMemory ? body.length : 0));
     bytes.write(head, 0, 'latin1');
-    bytes.set(body, head.length);
-    return {
+    if (isInMemory) bytes.set(body, head.length);
+    const request = {
       method: this.#method,
       origin: target.origin,
       path: target.path,
@@ -58,6 +59,7 @@ export class RequestTemplate {
       parseOptions: this.#parseOptions,
       isIdempotent: idempotent.has(this.#method),
     };
+    return isInMemory ? request : { ...request, streamed: body };
   }
 
   #head(origin: Origin, path: string, variables: Variables | null): string | null {

@@ -1,4 +1,4 @@
-import { decodeUnicode } from '../../../lib/decode-unicode.ts';
+import { asUtf8, decodeUnicode } from '../../../lib/decode-unicode.ts';
 import type { ParseResult } from '../units.ts';
 
 /**
@@ -7,15 +7,27 @@ import type { ParseResult } from '../units.ts';
  */
 export function decodeText(bytes: Uint8Array, encoding: string | null): ParseResult<string> {
   try {
-    const isMarked = bytes[0] === 0xef || (bytes[0] ?? 0) + (bytes[1] ?? 0) === 0xff + 0xfe;
     const text =
-      encoding === null || isMarked ? decodeUnicode(bytes) : new TextDecoder(encoding, { fatal: true }).decode(bytes);
+      encoding === null || isMarked(bytes)
+        ? decodeUnicode(bytes)
+        : new TextDecoder(encoding, { fatal: true }).decode(bytes);
     return { ok: true, value: text.replace(/^\ufeff/, '') };
   } catch (error) {
     if (encoding !== null) return { ok: false, message: `is not text in ${encoding}` };
     const why = error instanceof Error ? error.message : String(error);
     return { ok: false, message: `cannot be read: ${why}, or name its encoding, such as "encoding: windows-1252"` };
   }
+}
+
+const isMarked = (bytes: Uint8Array): boolean => bytes[0] === 0xef || (bytes[0] ?? 0) + (bytes[1] ?? 0) === 0xff + 0xfe;
+
+/** Like `decodeText`, for a file that may be too long for a string. A file in UTF-8 is not copied. */
+export function toUtf8(bytes: Buffer, encoding: string | null): ParseResult<Buffer> {
+  const value = asUtf8(bytes, isMarked(bytes) ? null : encoding);
+  if (value !== null) return { ok: true, value };
+  // This says what is wrong.
+  const text = decodeText(bytes, encoding);
+  return text.ok ? { ok: true, value: Buffer.from(text.value) } : text;
 }
 
 /** Returns why a text cannot have this encoding, or null. */

@@ -1,20 +1,28 @@
 import { at, listAt } from '../raw-values.ts';
 import { readDocument } from '../yaml/document.ts';
 import { withoutLookAlikes } from '../yaml/look-alikes.ts';
+import { type NamedFile, normalized } from './plan-files.ts';
 import { namedFiles } from './read-bodies.ts';
+import { formatOf } from './read-tables.ts';
 
 /** Parsing takes much longer than this search. */
 export const mayNameFiles = (planText: string): boolean => /\b(?:dataFile|bodyFile|file)\b/.test(planText);
 
-/** Lists the paths of all files that the text of a plan names, each once. Returns none if the text is not valid YAML. */
-export function filesNamedIn(planText: string): readonly string[] {
+/** Lists all files that the text of a plan names, each once. Returns none if the text is not valid YAML. */
+export function filesNamedIn(planText: string): readonly NamedFile[] {
   if (!mayNameFiles(planText)) return [];
   const document = readDocument(planText).document ?? readDocument(withoutLookAlikes(planText)).document;
-  return document === null ? [] : [...new Set(pathsIn(document.value))];
-}
-
-function pathsIn(root: unknown): readonly string[] {
-  const tables = listAt(root, 'scenarios').map((scenario) => at(at(scenario, 'dataFile'), 'path'));
-  const paths = tables.filter((path) => typeof path === 'string' && path.trim() !== '') as readonly string[];
-  return [...paths, ...namedFiles(root).map(({ file }) => file)];
+  if (document === null) return [];
+  const tables = listAt(document.value, 'scenarios').flatMap((scenario) => {
+    const data = at(scenario, 'dataFile');
+    const path = at(data, 'path');
+    return typeof path === 'string' && path.trim() !== '' ? [{ path, format: formatOf(data) }] : [];
+  });
+  const paths = new Set([...tables.map(({ path }) => path), ...namedFiles(document.value).map(({ file }) => file)]);
+  return [...paths].map((path) => {
+    const formats = tables.flatMap((table) =>
+      normalized(table.path) === normalized(path) ? (table.format ?? []) : [],
+    );
+    return { path, formats: [...new Map(formats.map((format) => [JSON.stringify(format), format])).values()] };
+  });
 }

@@ -1,25 +1,72 @@
 import { planLimits } from '../limits.ts';
+import type { DataFormat, LargeFile } from '../plan.ts';
+import type { ParseResult } from '../units.ts';
 
 /**
- * The files that travel with a plan: their contents in base64, by the path under which the plan or the client knows
- * them.
+ * The files of a plan, by the path under which the plan or the client knows them: the content in base64 of those that
+ * travel with it, and a summary of the others.
  */
-export type PlanFiles = Readonly<Record<string, string>>;
+export type PlanFiles = Readonly<Record<string, string | FileSummary>>;
+
+/** All that checking a plan needs to know about a large file. */
+export interface FileSummary extends Pick<LargeFile, 'bytes' | 'sha256'> {
+  /** What it contains in each format in which the plan reads it as test data. */
+  readonly tables: readonly (DataFormat & {
+    readonly read: ParseResult<{ readonly columns: readonly string[]; readonly rowCount: number }>;
+  })[];
+}
+
+/** A file that a plan names. */
+export interface NamedFile {
+  readonly path: string;
+  /** Empty if only requests send it. */
+  readonly formats: readonly DataFormat[];
+}
 
 export const noFiles: PlanFiles = {};
 
 export const missingFile =
   'there is no such file in the folder of the plan or below it; put it there, or send it along with POST /config (multipart/form-data)';
 
-/**
- * Returns the content of the file that a plan calls `path`, or null. Clients such as curl send only the last part of a
- * path along, so that is enough.
- */
-export function fileAt(files: PlanFiles, path: string): Buffer | null {
+/** Looks up the files that a plan names, and lists the large ones among them. */
+export class GivenFiles {
+  readonly large: LargeFile[] = [];
+  readonly #files: PlanFiles;
+
+  constructor(files: PlanFiles) {
+    this.#files = files;
+  }
+
+  /**
+   * Returns the content of the file that a plan calls `path`, or its summary and its position in `large`, or null. Clients
+   * such as curl send only the last part of a path along, so that is enough.
+   */
+  at(path: string): Buffer | (FileSummary & { readonly position: number }) | null {
+    const file = fileAt(this.#files, path);
+    if (file === null) return null;
+    if (typeof file === 'string') return Buffer.from(file, 'base64');
+    const known = this.large.findIndex((each) => normalized(each.path) === normalized(path));
+    if (known === -1) this.large.push({ path, bytes: file.bytes, sha256: file.sha256 });
+    return { ...file, position: known === -1 ? this.large.length - 1 : known };
+  }
+}
+
+/** Returns the entry for the file that a plan calls `path`, or null. */
+export function fileAt(files: PlanFiles, path: string): PlanFiles[string] | null {
   const wanted = normalized(path);
   const found = Object.keys(files).find((name) => normalized(name) === wanted) ?? wanted.split('/').at(-1)!;
-  return Object.hasOwn(files, found) ? Buffer.from(files[found]!, 'base64') : null;
+  return Object.hasOwn(files, found) ? files[found]! : null;
 }
+
+/** Returns the text that stands for a file in the hash of a plan. */
+export const identityOf = (file: PlanFiles[string]): string => (typeof file === 'string' ? file : JSON.stringify(file));
+
+/** Returns the number of bytes that travel with the plan. */
+export const travellingBytes = (files: PlanFiles): number =>
+  Object.values(files).reduce(
+    (sum, file) => sum + (typeof file === 'string' ? Buffer.byteLength(file, 'base64') : 0),
+    0,
+  );
 
 /** Writes a path with `/`, and without `.` and folders that it leaves again. Keeps `..` at the start. */
 export function normalized(path: string): string {
@@ -40,5 +87,20 @@ export function isOutside(path: string): boolean {
 /** Returns why so many bytes cannot travel with a plan, or null. */
 export function filesSizeProblem(bytes: number): string | null {
   if (bytes <= planLimits.filesBytes) return null;
-  return `the files of the plan have more than ${planLimits.filesBytes / 1024 / 1024} MiB in all; make them smaller`;
+  const limit = `${planLimits.filesBytes / 1024 / 1024} MiB`;
+  return `the files that are sent with the plan have more than ${limit} in all; ${largeFilesRemedy}`;
+}
+
+export const largeFilesRemedy = 'leave out the large ones, and put them into CLUSTER_FILES_DIR on every node';
+
+/** Returns why a large file cannot be used, or null. */
+export function largeFileProblem({ path, formats }: NamedFile, bytes: number): string | null {
+  const { csvBytes, jsonBytes, largeFileBytes } = planLimits;
+  if (formats.some(({ format }) => format === 'json') && bytes > jsonBytes)
+    return `${path} has more than ${jsonBytes / 1024 ** 2} MiB, the limit for test data in JSON; convert it to CSV`;
+  if (formats.length > 0 && bytes > csvBytes)
+    return `${path} has more than ${csvBytes / 1024 ** 3} GiB, the limit for test data; remove rows or columns`;
+  if (bytes > largeFileBytes)
+    return `${path} has more than ${largeFileBytes / 1024 ** 3} GiB, the limit for a file; use a smaller one`;
+  return null;
 }

@@ -2,7 +2,7 @@ import { pack } from '../../../lib/packed.ts';
 import type { BodyFile } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
 import { at, listAt } from '../raw-values.ts';
-import { fileAt, missingFile, normalized, type PlanFiles } from './plan-files.ts';
+import { type GivenFiles, missingFile, normalized } from './plan-files.ts';
 
 /** The files that the requests of a plan send. */
 export interface PlanBodies {
@@ -13,19 +13,22 @@ export interface PlanBodies {
   readonly findings: readonly Finding[];
 }
 
-export function readBodies(root: unknown, given: PlanFiles): PlanBodies {
+export function readBodies(root: unknown, given: GivenFiles): PlanBodies {
   const files: BodyFile[] = [];
   const positions = new Map<string, number>();
   const findings: Finding[] = [];
   for (const { file, path } of namedFiles(root)) {
     if (positions.has(file)) continue;
-    const content = fileAt(given, file);
+    const content = given.at(file);
     if (content === null) {
       findings.push({ path, message: missingFile });
       continue;
     }
     positions.set(file, files.length);
-    files.push({ name: normalized(file).split('/').at(-1)!, content: pack(content) });
+    const name = normalized(file).split('/').at(-1)!;
+    files.push(
+      Buffer.isBuffer(content) ? { name, content: pack(content) } : { name, content: '', large: content.position },
+    );
   }
   return { files, positions, findings };
 }

@@ -1,10 +1,16 @@
 import { CsvError, parse } from 'csv-parse/sync';
-import { planLimits } from '../limits.ts';
-import { clipWord, type ParseResult } from '../units.ts';
-import { isVariableName } from '../template.ts';
+import type { ParseResult } from '../units.ts';
+import { columnsOf, refused } from './columns.ts';
+import {
+  declaredSeparator,
+  noHeader,
+  noRows,
+  separatorOf,
+  strayQuote,
+  unnamedCell,
+  unnamedValue,
+} from './csv-rules.ts';
 import type { ReadTable } from './table.ts';
-
-const separators = [',', ';', '\t', '|'];
 
 interface Line {
   readonly cells: readonly string[];
@@ -19,23 +25,20 @@ interface Line {
  */
 export function readCsv(text: string): ParseResult<ReadTable> {
   const plain = `${text.replace(/\r\n?/g, '\n')}\n`;
-  const declared = /^"?sep=(.)"?[^\S\n]*$/im.exec(plain.split('\n', 1)[0]!);
+  const declared = declaredSeparator(plain.split('\n', 1)[0]!);
   // The first line stays, but empty, so that messages name the right lines.
   const content = declared === null ? plain : plain.slice(plain.indexOf('\n'));
-  const lines = linesOf(content, declared?.[1] ?? separatorOf(content));
+  const lines = linesOf(content, declared ?? separatorOf(content));
   if (!lines.ok) return lines;
   const [header, ...rows] = lines.value.filter(({ cells }) => cells.some((cell) => cell !== ''));
-  if (header === undefined) return refused('is empty; the first row must name the columns');
-  if (rows.length === 0) return refused('has no rows below the names of its columns');
+  if (header === undefined) return refused(noHeader);
+  if (rows.length === 0) return refused(noRows);
   const columns = columnsOf(header.cells);
   if (!columns.ok) return columns;
   const used = columns.value.flatMap((name, index) => (name === '' ? [] : [index]));
   for (const { cells, number } of rows) {
-    const unnamed = cells.findIndex((cell, index) => cell !== '' && (columns.value[index] ?? '') === '');
-    if (unnamed !== -1) {
-      const message = `has a value in line ${number}, column ${unnamed + 1}, which has no name in the first row`;
-      return refused(`${message}; name the column, or put text that contains a separator in quotes`);
-    }
+    const unnamed = unnamedCell(cells, columns.value);
+    if (unnamed !== -1) return refused(unnamedValue(number, unnamed));
   }
   return {
     ok: true,
@@ -44,24 +47,6 @@ export function readCsv(text: string): ParseResult<ReadTable> {
       rows: rows.map(({ cells }) => used.map((index) => ({ text: cells[index] ?? '', isJson: false }))),
     },
   };
-}
-
-/**
- * Converts the names of columns to names of variables. Returns an empty name for a column without one.
- */
-export function columnsOf(names: readonly string[]): ParseResult<readonly string[]> {
-  if (names.length > planLimits.columns) return refused(`has more than ${planLimits.columns} columns; remove some`);
-  const columns = names.map((name) => variableName(name.trim()));
-  const twice = columns.find((name, index) => name !== '' && columns.indexOf(name) !== index);
-  if (twice !== undefined) return refused(`has two columns for \${${clipWord(twice)}}; rename one of them`);
-  return columns.every((name) => name === '') ? refused('has no names of columns') : { ok: true, value: columns };
-}
-
-/** `First name` becomes `First_name`. */
-function variableName(name: string): string {
-  if (name === '' || isVariableName(name)) return name;
-  const plain = name.replace(/[^A-Za-z0-9_-]+/g, '_');
-  return isVariableName(plain) ? plain : `_${plain}`;
 }
 
 function linesOf(text: string, separator: string): ParseResult<readonly Line[]> {
@@ -77,19 +62,6 @@ function linesOf(text: string, separator: string): ParseResult<readonly Line[]> 
   } catch (error) {
     if (!(error instanceof CsvError)) throw error;
     const line = (error as unknown as { readonly lines?: number }).lines ?? 1;
-    const message = `has a quotation mark in line ${line} that does not enclose a whole value`;
-    return refused(`${message}; put the value in quotes and double each quotation mark in it`);
+    return refused(strayQuote(line));
   }
 }
-
-/** The first row, without what is in quotes, shows which character separates the columns. */
-function separatorOf(text: string): string {
-  const first = text
-    .trimStart()
-    .replaceAll(/"[^"]*"/g, '')
-    .split(/[\r\n]/, 1)[0]!;
-  const counts = separators.map((separator) => first.split(separator).length);
-  return separators[counts.indexOf(Math.max(...counts))]!;
-}
-
-const refused = (message: string): { readonly ok: false; readonly message: string } => ({ ok: false, message });

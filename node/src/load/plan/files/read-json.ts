@@ -1,6 +1,6 @@
 import { isLosslessNumber, parse, stringify } from 'lossless-json';
 import type { ParseResult } from '../units.ts';
-import { columnsOf } from './read-csv.ts';
+import { columnsOf } from './columns.ts';
 import type { Cell, ReadTable } from './table.ts';
 
 /**

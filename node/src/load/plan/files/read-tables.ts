@@ -1,11 +1,12 @@
-import type { DataTable, Scenario } from '../plan.ts';
+import type { DataFormat, DataTable, Scenario } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
 import { at, listAt } from '../raw-values.ts';
 import type { ParseResult } from '../units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
+import { columnsOf } from './columns.ts';
 import { decodeText, encodingProblem } from './decode-text.ts';
-import { fileAt, missingFile, normalized, type PlanFiles } from './plan-files.ts';
-import { columnsOf, readCsv } from './read-csv.ts';
+import { type FileSummary, type GivenFiles, missingFile, normalized } from './plan-files.ts';
+import { readCsv } from './read-csv.ts';
 import { readJson } from './read-json.ts';
 import { packTable, type Cell, type ReadTable } from './table.ts';
 
@@ -24,7 +25,7 @@ export interface PlanTables {
 const sources = ['path', 'rows', 'content'] as const;
 
 /** Reads the data of all scenarios, from the files that came with the plan or from the plan itself. */
-export function readTables(document: PlanDocument, files: PlanFiles): PlanTables {
+export function readTables(document: PlanDocument, files: GivenFiles): PlanTables {
   const tables: DataTable[] = [];
   const findings: Finding[] = [];
   const known = new Map<string, number | null>();
@@ -63,7 +64,7 @@ function readTable(
   data: unknown,
   path: Path,
   document: PlanDocument,
-  files: PlanFiles,
+  files: GivenFiles,
 ): { readonly table: DataTable } | { readonly findings: readonly Finding[] } {
   const given = sources.filter((key) => at(data, key) !== undefined);
   const [source] = given;
@@ -87,17 +88,14 @@ function readTable(
   }
   if (typeof value !== 'string' || value.trim() === '') return { findings: [] };
   const isPath = source === 'path';
-  const bytes = isPath ? fileAt(files, value) : Buffer.from(value);
-  if (bytes === null) return { findings: [{ path: place, message: missingFile }] };
-  const encoding = at(data, 'encoding');
-  if (typeof encoding === 'string' && encodingProblem(encoding) !== null) return { findings: [] };
-  const text = decodeText(bytes, typeof encoding === 'string' ? encoding : null);
-  const read = text.ok
-    ? readFormat(text.value, at(data, 'format') ?? (isPath && /\.json$/i.test(value) ? 'json' : 'csv'))
-    : text;
+  const content = isPath ? files.at(value) : Buffer.from(value);
+  if (content === null) return { findings: [{ path: place, message: missingFile }] };
+  const format = formatOf(data);
+  if (format === null) return { findings: [] };
   const name = isPath ? value : `the data of scenario ${Number(path[1]) + 1}`;
+  const read = Buffer.isBuffer(content) ? packedTable(name, content, format) : largeTable(name, content, format);
   return read.ok
-    ? { table: packTable(name, read.value) }
+    ? { table: read.value }
     : {
         findings: [
           { path: place, at: isPath ? 'value' : 'key', message: isPath ? `the file ${read.message}` : read.message },
@@ -105,8 +103,31 @@ function readTable(
       };
 }
 
-const readFormat = (text: string, format: unknown): ParseResult<ReadTable> =>
-  format === 'json' ? readJson(text) : readCsv(text);
+/** Returns how a `dataFile` is read, or null if it names an unknown encoding, which the schema reports. */
+export function formatOf(data: unknown): DataFormat | null {
+  const [path, encoding] = [at(data, 'path'), at(data, 'encoding')];
+  if (typeof encoding === 'string' && encodingProblem(encoding) !== null) return null;
+  const format = at(data, 'format') ?? (typeof path === 'string' && /\.json$/i.test(path) ? 'json' : 'csv');
+  return { format: format === 'json' ? 'json' : 'csv', encoding: typeof encoding === 'string' ? encoding : null };
+}
+
+function packedTable(name: string, bytes: Buffer, { format, encoding }: DataFormat): ParseResult<DataTable> {
+  const text = decodeText(bytes, encoding);
+  if (!text.ok) return text;
+  const read = format === 'json' ? readJson(text.value) : readCsv(text.value);
+  return read.ok ? { ok: true, value: packTable(name, read.value) } : read;
+}
+
+function largeTable(
+  name: string,
+  { tables, position }: FileSummary & { readonly position: number },
+  { format, encoding }: DataFormat,
+): ParseResult<DataTable> {
+  const read = tables.find((each) => each.format === format && each.encoding === encoding)?.read;
+  if (read === undefined) return { ok: false, message: 'was not read in this format; start the command again' };
+  if (!read.ok) return read;
+  return { ok: true, value: { name, ...read.value, rows: '', large: { file: position, format, encoding } } };
+}
 
 /** Reads rows that are written in the plan. Numbers keep their spelling. */
 function rowsOf(rows: readonly object[], path: Path, document: PlanDocument): ParseResult<ReadTable> {

@@ -14,6 +14,13 @@ export interface ReadTable {
   readonly rows: readonly (readonly Cell[])[];
 }
 
+/** A table whose rows become values only when they are used. */
+export interface IndexedTable {
+  readonly columns: readonly string[];
+  readonly rowCount: number;
+  row(index: number): readonly Cell[];
+}
+
 const escapes: Readonly<Record<string, string>> = { '\\': '\\\\', '\t': '\\t', '\n': '\\n' };
 const jsonMark = '\\j';
 

@@ -17,7 +17,7 @@ export const dataFileSchema = z
     path: checkedText(
       {
         title: 'a path such as "users.csv"',
-        description: 'The file, relative to the plan. It travels with the plan to all nodes.',
+        description: 'The file, relative to the plan. It travels with the plan to all nodes, unless it is large.',
       },
       () => null,
     ).optional(),

@@ -45,7 +45,7 @@ export const closedPlanText = planText.replace(/load:\n.*\n.*\n/, 'load:\n  mode
 
 /** Of the plans in these tests, only the examples have files. */
 export function planOf(text: string): Plan {
-  const files = filesNamedIn(text).map((name) => [name, readFileSync(`examples/${name}`, 'base64')]);
+  const files = filesNamedIn(text).map(({ path }) => [path, readFileSync(`examples/${path}`, 'base64')]);
   const parsed = parsePlan(text, Object.fromEntries(files) as PlanFiles);
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
   return parsed.plan;

@@ -1,0 +1,66 @@
+import { addAbortSignal } from 'node:stream';
+import { GoogleFailure } from '../failure.ts';
+import { allowOn } from './access.ts';
+import type { StorageRequest } from './client.ts';
+import type { ObjectAddress } from './read-object.ts';
+import { type Patience, withRetries } from './read-text.ts';
+
+type Address = Omit<ObjectAddress, 'maxBytes'>;
+
+/** A download may take long, as long as it makes progress. */
+const downloadTimeoutMs = 3_600_000;
+const silenceMs = 20_000;
+
+/** Returns the size and generation of an object, or null if there is none. Rejects with GCS_FAILED. */
+export function statObject(
+  address: Address,
+  patience: Patience,
+): Promise<{ readonly bytes: number; readonly generation: string } | null> {
+  const { client, bucket, object } = address;
+  return withRetries(async (timeoutMs) => {
+    try {
+      const [{ size, generation }] = await client.request(requestFor(address, timeoutMs, patience.signal), (storage) =>
+        storage.bucket(bucket).file(object).getMetadata(),
+      );
+      return { bytes: Number(size), generation: String(generation) };
+    } catch (thrown) {
+      if (thrown instanceof GoogleFailure && thrown.kind === 'missing') return null;
+      throw thrown;
+    }
+  }, patience);
+}
+
+/** Makes one attempt to pass a generation of an object to `write`, piece by piece. Rejects with GCS_FAILED. */
+export async function downloadObject(
+  address: Address,
+  generation: string,
+  write: (piece: Buffer) => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { client, bucket, object } = address;
+  const ended = new AbortController();
+  const silence = setTimeout(() => ended.abort(), silenceMs);
+  const either = AbortSignal.any([signal, ended.signal]);
+  try {
+    await client.request(requestFor(address, downloadTimeoutMs, either), async (storage) => {
+      const content = storage.bucket(bucket).file(object, { generation }).createReadStream({ validation: false });
+      for await (const piece of addAbortSignal(either, content)) {
+        await write(piece as Buffer);
+        silence.refresh();
+      }
+    });
+  } catch (thrown) {
+    if (!(thrown instanceof GoogleFailure)) throw thrown;
+    const stalled = `gs://${bucket}/${object}: no data for ${silenceMs / 1000} s; check the network of this node`;
+    throw (ended.signal.aborted ? new GoogleFailure('passing', stalled) : thrown).asError('GCS_FAILED');
+  } finally {
+    clearTimeout(silence);
+    ended.abort();
+  }
+}
+
+function requestFor({ bucket, object }: Address, timeoutMs: number, signal: AbortSignal): StorageRequest {
+  const about = `gs://${bucket}/${object}`;
+  const missing = `${about} was deleted or replaced while it was read; submit the plan again`;
+  return { about, missing, allow: allowOn(bucket, 'roles/storage.objectViewer'), timeoutMs, signal };
+}

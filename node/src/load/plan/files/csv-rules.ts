@@ -1,0 +1,30 @@
+// What the readers of small and large CSV files have in common.
+
+const separators = [',', ';', '\t', '|'];
+
+/** Returns the separator of a first line like `sep=;`, or null. */
+export const declaredSeparator = (firstLine: string): string | null =>
+  /^"?sep=(.)"?[^\S\n]*$/im.exec(firstLine)?.[1] ?? null;
+
+/** The first row, without what is in quotes, shows which character separates the columns. */
+export function separatorOf(text: string): string {
+  const first = text
+    .trimStart()
+    .replaceAll(/"[^"]*"/g, '')
+    .split(/[\r\n]/, 1)[0]!;
+  const counts = separators.map((separator) => first.split(separator).length);
+  return separators[counts.indexOf(Math.max(...counts))]!;
+}
+
+export const noHeader = 'is empty; the first row must name the columns';
+export const noRows = 'has no rows below the names of its columns';
+
+export const strayQuote = (line: number): string =>
+  `has a quotation mark in line ${line} that does not enclose a whole value; put the value in quotes and double each quotation mark in it`;
+
+/** Returns the position of the first value of a row whose column has no name, or -1. */
+export const unnamedCell = (cells: readonly string[], columns: readonly string[]): number =>
+  cells.findIndex((cell, index) => cell !== '' && (columns[index] ?? '') === '');
+
+export const unnamedValue = (line: number, position: number): string =>
+  `has a value in line ${line}, column ${position + 1}, which has no name in the first row; name the column, or put text that contains a separator in quotes`;
