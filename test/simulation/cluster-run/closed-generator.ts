@@ -9,6 +9,8 @@ import type { MachineClock, World } from './world.ts';
 /** Runs iterations of one request that take a moment of virtual time. */
 class TimedRunner implements Runner {
   readonly nextWakeMs = Infinity;
+  readonly waitingSinceMs = Infinity;
+  readonly acceptsUsers = true;
   readonly #world: World;
   readonly #clock: MachineClock;
   readonly #host: RunnerHost;
@@ -35,6 +37,10 @@ class TimedRunner implements Runner {
 
   wake(): void {
     // Its iterations end by their own timers.
+  }
+
+  userLeft(): void {
+    // Users have no connections here.
   }
 
   abandon(): void {

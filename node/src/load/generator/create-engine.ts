@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { monotonicMs, systemClock } from '../../lib/clock.ts';
 import type { SecretValues } from '../plan/secrets.ts';
 import { LoadEngine, type LoadEngineOptions } from './engine/load-engine.ts';
-import { HttpClient } from './http/client.ts';
+import { UsageMeter } from './engine/usage-meter.ts';
+import { systemLoop } from './event-loop.ts';
+import { HttpClient, type HttpPlatform } from './http/client.ts';
 import { compileScenarios } from './scenario/compile.ts';
 import { compileData } from './scenario/data-source.ts';
 import { seededRandom } from './scenario/random.ts';
@@ -10,16 +11,19 @@ import { ScenarioRunner } from './scenario/runner.ts';
 import { hash } from './schedule/choose-scenario.ts';
 
 /**
- * Creates an engine with a real clock and real sockets. Throws PLAN_INVALID for a plan that validation would refuse.
+ * Creates an engine, by default with a real clock and real sockets. Throws PLAN_INVALID for a plan that validation would refuse.
  */
 export function createEngine(
   parts: Pick<LoadEngineOptions, 'plan' | 'seed' | 'share' | 'started' | 'emit'> & { readonly secrets?: SecretValues },
+  platform: HttpPlatform = {},
 ): {
   readonly engine: LoadEngine;
   readonly client: HttpClient;
 } {
   const { plan, seed, share } = parts;
-  const client = new HttpClient(plan, monotonicMs);
+  const { loop = systemLoop } = platform;
+  const nowMs = (): number => loop.nowMs();
+  const client = new HttpClient(plan, platform);
   const scenarios = compileScenarios(plan, (url, dynamic) => client.origin(url, dynamic));
   const data = compileData(plan);
   // Think times and payloads differ between generators, but the scenario of an arrival does not
@@ -33,12 +37,10 @@ export function createEngine(
   const isClosedModel = plan.load.model === 'concurrent';
   const engine = new LoadEngine({
     ...parts,
-    clock: systemClock,
+    clock: loop,
+    meter: new UsageMeter(loop, () => client.counts(), isClosedModel),
     runnerFor: (host, measurements) =>
-      new ScenarioRunner(
-        { scenarios, data, client, random, sources, nowMs: monotonicMs, isClosedModel, measurements },
-        host,
-      ),
+      new ScenarioRunner({ scenarios, data, client, random, sources, nowMs, isClosedModel, measurements }, host),
   });
   return { engine, client };
 }

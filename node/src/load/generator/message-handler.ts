@@ -1,10 +1,16 @@
+import { monotonicMs } from '../../lib/clock.ts';
 import { invariant } from '../../lib/invariant.ts';
 import type { Plan } from '../plan/plan.ts';
 import { intervalToJson } from '../results/encoding.ts';
+import { openFirstConnections, shortageWarning } from './connection-needs.ts';
 import { createEngine } from './create-engine.ts';
 import type { LoadEngine } from './engine/load-engine.ts';
+import { checkSourceAddresses, localPorts, systemNetwork } from './http/network.ts';
 import type { FromGenerator, ToGenerator } from './protocol.ts';
 import { warmUp } from './warm-up.ts';
+
+/** A target that does not accept connections delays the start by no more than this. */
+const maxOpeningMs = 5_000;
 
 /** Controls an engine on behalf of the agent, which sends the messages of protocol.ts. */
 export class MessageHandler {
@@ -39,18 +45,26 @@ export class MessageHandler {
     }
   }
 
-  async #prepare({ plan, secrets, seed, share }: Extract<ToGenerator, { kind: 'prepare' }>): Promise<void> {
+  async #prepare(message: Extract<ToGenerator, { kind: 'prepare' }>): Promise<void> {
+    const { plan, secrets, seed, share, nodes = 1, sourceAddresses = [], openWithinMs = 0 } = message;
+    const network = systemNetwork(sourceAddresses);
     const preparation = ++this.#preparation;
     let step = 'compile the plan';
-    let engine: LoadEngine;
+    let assembled: ReturnType<typeof createEngine>;
     try {
-      const assembled = createEngine({
-        ...{ plan, seed, share },
-        ...(secrets !== undefined && { secrets }),
-        started: (lateMs) => this.#send({ kind: 'started', lateMs }),
-        emit: (interval) => this.#send({ kind: 'cut', cut: intervalToJson(interval) }),
-      });
-      engine = assembled.engine;
+      assembled = createEngine(
+        {
+          plan,
+          seed,
+          share,
+          ...(secrets !== undefined && { secrets }),
+          started: (lateMs) => this.#send({ kind: 'started', lateMs }),
+          emit: (interval) => this.#send({ kind: 'cut', cut: intervalToJson(interval) }),
+        },
+        { network },
+      );
+      step = 'check source addresses';
+      await checkSourceAddresses(sourceAddresses);
       step = 'load certificates';
       assembled.client.loadCertificates();
       step = 'resolve host names';
@@ -63,9 +77,22 @@ export class MessageHandler {
       () => null,
       (error: unknown) => messageOf(error),
     );
-    if (preparation !== this.#preparation) return;
-    this.#engine = engine;
-    this.#send({ kind: 'prepared', cold });
+    const generators = nodes * share.of;
+    await openFirstConnections(
+      assembled.client,
+      plan,
+      generators,
+      monotonicMs() + Math.min(openWithinMs, maxOpeningMs),
+    );
+    if (preparation !== this.#preparation) return assembled.client.close();
+    this.#engine = assembled.engine;
+    const warning = shortageWarning(plan, {
+      nodes,
+      generators: share.of,
+      perGenerator: network.maxConnections,
+      perMachine: localPorts() * Math.max(1, sourceAddresses.length),
+    });
+    this.#send({ kind: 'prepared', cold, ...(warning !== null && { warning }) });
   }
 }
 

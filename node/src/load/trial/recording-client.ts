@@ -36,7 +36,7 @@ export class RecordingClient extends HttpClient {
   readonly #observer: ClientObserver;
 
   constructor(plan: Plan, observer: ClientObserver) {
-    super(plan, monotonicMs);
+    super(plan);
     this.#observer = observer;
   }
 

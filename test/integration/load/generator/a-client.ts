@@ -6,6 +6,7 @@ import { Exchange } from '../../../../node/src/load/generator/http/exchange.ts';
 import { HeaderSelection } from '../../../../node/src/load/generator/http/header-selection.ts';
 import type { Lookup } from '../../../../node/src/load/generator/http/resolver.ts';
 import { monotonicMs } from '../../../../node/src/lib/clock.ts';
+import { loopWith } from '../../../support/loop-with.ts';
 
 const closers: (() => unknown)[] = [];
 
@@ -61,7 +62,7 @@ export function aClient(
     pool: { maxIdlePerHost: 10, idleTimeoutMs: 5000 },
     ...settings,
   };
-  const client = new HttpClient(all, nowMs, lookup, environment);
+  const client = new HttpClient(all, { loop: loopWith(nowMs), environment, ...(lookup && { lookup }) });
   const timer = setInterval(() => client.expire(nowMs()), 10);
   closers.push(() => {
     clearInterval(timer);

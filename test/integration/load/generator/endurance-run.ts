@@ -86,7 +86,7 @@ const client = await new Promise<ReturnType<typeof createEngine>['client']>((res
   created.engine.start(startMs);
 });
 const grownBytes = late - early;
-const result: EnduranceResult = { sent, failed, grownBytes, connectionsOpened: client.connectionsOpened };
+const result: EnduranceResult = { sent, failed, grownBytes, connectionsOpened: client.counts().connectionsOpened };
 client.close();
 await new Promise((resolve) => server.close(resolve));
 // The system closes them a moment later.

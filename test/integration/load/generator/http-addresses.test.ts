@@ -49,7 +49,7 @@ describe('the addresses of a name', () => {
     const name = new Name('127.0.0.2', '127.0.0.1');
     const client = aClient({}, name.lookup);
     expect(await inTurn(client, port, [0, 1, 2, 3, 1, 1])).toEqual(['1', '2', '1', '2', '2', '2']);
-    expect([client.connectionsOpened, name.lookups]).toEqual([2, 1]);
+    expect([client.counts().connectionsOpened, name.lookups]).toEqual([2, 1]);
   });
 
   it('are replaced by the others while they refuse connections', async () => {
@@ -61,8 +61,7 @@ describe('the addresses of a name', () => {
       clock.nowMs,
     );
     expect(await inTurn(client, port, [0, 1, 1])).toEqual(['1', '1', '1']);
-    // One of these is the attempt that was refused.
-    expect(client.connectionsOpened).toBe(4);
+    expect(client.counts().connectionsOpened).toBe(3);
     await serverAt('127.0.0.2', port);
     expect(await inTurn(client, port, [1])).toEqual(['1']);
     clock.shiftMs += httpLimits.refusedAddressMs;

@@ -19,7 +19,7 @@ describe('connections', () => {
     expect(await get(client, `${base}/fixed`, { method: 'HEAD' })).toBe('200 ');
     expect(await get(client, `${base}/empty`)).toBe('204 ');
     expect(await get(client, `${base}/chunked`)).toBe('200 one two');
-    expect(client.connectionsOpened).toBe(1);
+    expect(client.counts().connectionsOpened).toBe(1);
   });
 
   it('are not reused if the response ends with the connection', async () => {
@@ -27,7 +27,7 @@ describe('connections', () => {
     const client = aClient();
     expect(await get(client, `http://127.0.0.1:${port}/`)).toBe('200 until the end');
     expect(await get(client, `http://127.0.0.1:${port}/`)).toBe('200 until the end');
-    expect(client.connectionsOpened).toBe(2);
+    expect(client.counts().connectionsOpened).toBe(2);
   });
 
   it('are kept up to maxIdlePerHost, and for the idle timeout', async () => {
@@ -36,10 +36,10 @@ describe('connections', () => {
     const url = `http://127.0.0.1:${port}/`;
     await Promise.all([get(client, url), get(client, url)]);
     await get(client, url);
-    expect(client.connectionsOpened).toBe(2);
+    expect(client.counts().connectionsOpened).toBe(2);
     client.expire(monotonicMs() + 60_001);
     await get(client, url);
-    expect(client.connectionsOpened).toBe(3);
+    expect(client.counts().connectionsOpened).toBe(3);
   });
 
   it.each([
@@ -60,7 +60,7 @@ describe('connections', () => {
     expect(await get(client, url, { nowMs: 0 })).toBe('200 ok');
     clock.nowMs = afterMs;
     expect(await get(client, url, { nowMs: afterMs })).toBe('200 ok');
-    expect(client.connectionsOpened).toBe(opened);
+    expect(client.counts().connectionsOpened).toBe(opened);
   });
 
   it.each([
@@ -74,7 +74,7 @@ describe('connections', () => {
     const client = aClient();
     expect(await get(client, `http://127.0.0.1:${port}/`, { method })).toBe('200 ok');
     expect(await get(client, `http://127.0.0.1:${port}/`, { method })).toBe(outcome);
-    expect(client.connectionsOpened).toBe(connections);
+    expect(client.counts().connectionsOpened).toBe(connections);
   });
 
   it('are not retried after part of the response has arrived', async () => {
@@ -95,7 +95,7 @@ describe('connections', () => {
     const client = aClient();
     await get(client, `http://127.0.0.1:${port}/`);
     await get(client, `http://127.0.0.1:${port}/`);
-    expect(client.connectionsOpened).toBe(2);
+    expect(client.counts().connectionsOpened).toBe(2);
   });
 });
 

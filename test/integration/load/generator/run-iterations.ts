@@ -6,6 +6,7 @@ import { ScenarioRunner } from '../../../../node/src/load/generator/scenario/run
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { createMeasurements } from '../../../../node/src/load/results/merge.ts';
 import type { ScenarioMeasurements } from '../../../../node/src/load/results/measurements.ts';
+import { loopWith } from '../../../support/loop-with.ts';
 
 /** Opens a server on the loopback interface. Resolves with its URL and a function that closes it. */
 export async function openServer(
@@ -38,7 +39,7 @@ export async function runIterations(
   const parsed = parsePlan(planText);
   if (!parsed.ok) throw new Error(parsed.problems.map(({ message }) => message).join('; '));
   const { plan } = parsed;
-  const client = new HttpClient(plan, nowMs);
+  const client = new HttpClient(plan, { loop: loopWith(nowMs) });
   const measurements = createMeasurements(plan);
   let left = 0;
   let finish = (): void => undefined;

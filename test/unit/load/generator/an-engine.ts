@@ -17,6 +17,8 @@ export interface SeenInterval {
 export class FakeRunner implements Runner {
   readonly started: (IterationStart & { readonly atMs: number })[] = [];
   readonly nextWakeMs = Infinity;
+  readonly waitingSinceMs = Infinity;
+  readonly acceptsUsers = true;
   abandoned = false;
   readonly #clock: Clock;
   readonly #host: RunnerHost;
@@ -40,6 +42,10 @@ export class FakeRunner implements Runner {
 
   wake(): void {
     // The iterations end by their own timers.
+  }
+
+  userLeft(): void {
+    // Users have no connections here.
   }
 
   abandon(): void {

@@ -70,7 +70,7 @@ describe('closed model', () => {
     expect(heldBy('b', 2100)).toBe(600);
   });
 
-  it('after a wait, a limited number of users starts at a time, and none counts as late', () => {
+  it('after a wait, no user counts as late', () => {
     const { clock, intervals, engine, runner } = anEngine(closed(1_200), undefined, () => 100);
     engine.setTables(alone);
     engine.extendHorizon(50);
@@ -78,14 +78,12 @@ describe('closed model', () => {
     clock.advanceTo(3000);
     expect(runner.started.length).toBe(1_200);
     engine.extendHorizon(3100);
-    expect(runner.started.length).toBe(1_700);
     clock.advanceTo(4000);
     engine.drain(3100, 5000);
     clock.advanceTo(5000);
     expect(runner.started.length).toBe(2_400);
     expect(new Set(runner.started.slice(1_200).map(({ plannedMs }) => plannedMs))).toEqual(new Set([3000]));
-    // Their first iterations ended 100 ms after each of three bursts, at 0, 1 and 2 ms.
-    expect(sum(intervals, 'heldUserMs')).toBe(500 * 2900 + 500 * 2899 + 200 * 2898);
+    expect(sum(intervals, 'heldUserMs')).toBe(1_200 * 2900);
   });
 
   it('when a table moves users, they finish their iteration on the old node and start with the table on the new one', () => {

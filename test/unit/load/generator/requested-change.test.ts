@@ -27,7 +27,7 @@ it.each([
   [ramp, { users: 3 }, 'has a rate'],
   [users, { ratePerSecond: 3 }, 'has users'],
   [users, { users: 2.5 }, 'whole number'],
-  [users, { users: 10_001 }, 'from 1 to 10000'],
+  [users, { users: 1_000_001 }, 'from 1 to 1000000'],
   [ramp, { ratePerSecond: 0 }, 'from 0.001 to 10000000'],
   [ramp, { durationMs: 30_000 }, 'counts from the start of the run, so it must be more than 38 s'],
   [ramp, { durationMs: -1 }, 'the duration'],

@@ -9,7 +9,7 @@ import { createMeasurements } from '../../../../node/src/load/results/merge.ts';
 import { aPlan, aStep } from './fixtures.ts';
 
 /** The time that each send takes, as on a busy machine. */
-const sendMs = 5;
+const sendMs = 0.25;
 
 class SlowClient extends HttpClient {
   nowMs = 0;
@@ -36,7 +36,7 @@ class SlowClient extends HttpClient {
 function aRunner() {
   const thinkTime = { minMs: 100, maxMs: 100 };
   const plan = aPlan({ scenarios: [{ name: 'a', weight: 1, steps: [aStep({ thinkTime }), aStep()] }] });
-  const client: SlowClient = new SlowClient(plan, () => client.nowMs);
+  const client = new SlowClient(plan);
   const measurements = createMeasurements(plan);
   const scenarios = compileScenarios(plan, (url, dynamic) => client.origin(url, dynamic));
   const sources = { unixMs: () => 0, uuid: () => '' };
@@ -47,18 +47,19 @@ function aRunner() {
   return { client, measurements, runner };
 }
 
-it('after a pause, iterations continue in batches, so that responses can be read in between', () => {
+it('after a pause, iterations continue in slices of time, so that responses can be read in between', () => {
   const { client, runner } = aRunner();
-  for (let user = 0; user < 1_200; user++) runner.start({ scenario: 0, plannedMs: 0, iteration: 0, user });
+  for (let user = 0; user < 10; user++) runner.start({ scenario: 0, plannedMs: 0, iteration: 0, user });
   client.answerAll(1000);
+  client.nowMs = 3000;
   const woken: number[] = [];
   for (let turn = 0; turn < 4; turn++) {
     runner.wake(3000);
     woken.push(client.exchangesInFlight.length);
     // While some are still due, the engine calls again immediately.
-    expect(runner.nextWakeMs <= 3000).toBe(woken.at(-1)! < 1_200);
+    expect(runner.nextWakeMs <= 3000).toBe(woken.at(-1)! < 10);
   }
-  expect(woken).toEqual([500, 1_000, 1_200, 1_200]);
+  expect(woken).toEqual([4, 8, 10, 10]);
 });
 
 it('a request after a think time counts as sent when it is sent, not when its batch started', () => {

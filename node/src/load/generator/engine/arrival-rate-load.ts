@@ -5,20 +5,17 @@ import type { GeneratorShare, StripeTable } from '../schedule/types.ts';
 import { inFlightShare } from '../schedule/users.ts';
 import type { Load, Plan } from '../../plan/plan.ts';
 import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
-
-/**
- * The maximum number of decisions per call of `pump`. After a pause, thousands may be due, and responses that have
- * arrived must be read in between.
- */
-const maxDecisionsPerPump = 500;
+import { LoadShedder } from './load-shedder.ts';
 
 /**
  * An open load model. It decides each of this generator's arrivals once and in order: fired, dropped (too many in
- * flight) or not fired. If an arrival comes due before the horizon has passed it, this generator never fires it,
+ * flight, or the generator is overloaded) or not fired. If an arrival comes due before the horizon has passed it, this generator never fires it,
  * because a table that it does not know yet may give the arrival to another node. Only when the horizon has passed the
  * arrival do the tables show which node must account for it.
  */
 export class ArrivalRateLoad implements LoadModel {
+  isBehind = false;
+  readonly #shedder = new LoadShedder();
   readonly #plan: Plan;
   readonly #share: GeneratorShare;
   readonly #host: LoadModelHost;
@@ -54,14 +51,22 @@ export class ArrivalRateLoad implements LoadModel {
   pump(runMs: number, limits: TimeLimits): number {
     const load = this.#load;
     const mayDecide = Math.min(limits.horizonMs, limits.endMs);
-    for (let decisions = 0; ; decisions++) {
+    this.#shedder.observe(runMs, this.isBehind, this.#host.backlogMs);
+    for (let isFirst = true; ; isFirst = false) {
       const index = this.#own.next(this.#index);
       const plannedMs = index === Infinity ? Infinity : arrivalTimeMs(load, index);
-      if (plannedMs > runMs || plannedMs >= mayDecide) break;
-      if (decisions === maxDecisionsPerPump) return plannedMs;
+      this.isBehind = plannedMs <= runMs && plannedMs < mayDecide;
+      if (!this.isBehind) break;
+      const { backlogMs } = this.#host;
+      if (this.#shedder.holdsBack(backlogMs) || !(isFirst || this.#host.hasTime)) return plannedMs;
       this.#host.decidedUntil(plannedMs);
       this.#index = index + 1;
-      this.#decide(index, plannedMs);
+      const tooLateMs = Math.min(this.#shedder.tooLateBeforeMs(runMs), mayDecide);
+      if (plannedMs <= this.#forfeitMs) this.#host.skip(1);
+      else if (plannedMs < tooLateMs) this.#shedUntil(index, plannedMs, tooLateMs);
+      else if (this.#host.inFlight >= this.#maxInFlightAt(plannedMs)) this.#host.drop();
+      else if (!this.#shedder.admits(backlogMs)) this.#host.shed(1);
+      else this.#host.fire({ iteration: index, user: index, plannedMs });
     }
     if (runMs >= limits.horizonMs) this.#forfeitMs = Math.max(this.#forfeitMs, runMs);
     return Math.min(runMs, limits.horizonMs >= limits.endMs ? Infinity : limits.horizonMs);
@@ -86,10 +91,12 @@ export class ArrivalRateLoad implements LoadModel {
     }
   }
 
-  #decide(index: number, plannedMs: number): void {
-    if (plannedMs <= this.#forfeitMs) this.#host.skip(1);
-    else if (this.#host.inFlight >= this.#maxInFlightAt(plannedMs)) this.#host.drop();
-    else this.#host.fire({ iteration: index, user: index, plannedMs });
+  /** Drops many arrivals in one step, because a plan may have more than a generator can even count one by one. */
+  #shedUntil(index: number, plannedMs: number, untilMs: number): void {
+    const secondEndsMs = (Math.floor(plannedMs / 1000) + 1) * 1000;
+    this.#index = arrivalsBefore(this.#load, Math.min(untilMs, secondEndsMs));
+    this.#host.shed(this.#own.count(index, this.#index));
+    this.#shedder.dropped();
   }
 
   #maxInFlightAt(plannedMs: number): number {

@@ -1,6 +1,7 @@
 import { createMeasurements } from '../../results/merge.ts';
 import { zeroCounts, type IterationCounts, type Interval, type Measurements } from '../../results/measurements.ts';
 import type { Plan } from '../../plan/plan.ts';
+import type { UsageMeter } from './usage-meter.ts';
 
 /**
  * Records the results of the current second and emits them as an interval. `emit` must read the interval before it
@@ -11,9 +12,11 @@ export class IntervalRecorder {
   inFlight = 0;
   #counts: IterationCounts = zeroCounts();
   #number = 0;
+  readonly #meter: UsageMeter | null;
   readonly #emit: (interval: Interval) => void;
 
-  constructor(plan: Plan, emit: (interval: Interval) => void) {
+  constructor(plan: Plan, emit: (interval: Interval) => void, meter: UsageMeter | null) {
+    this.#meter = meter;
     this.measurements = createMeasurements(plan);
     this.#emit = emit;
   }
@@ -33,8 +36,8 @@ export class IntervalRecorder {
     this.inFlight++;
   }
 
-  dropped(): void {
-    this.#counts.dropped++;
+  dropped(count: number): void {
+    this.#counts.dropped += count;
   }
 
   notFired(count: number): void {
@@ -62,7 +65,8 @@ export class IntervalRecorder {
 
   #close(final: boolean): void {
     const { measurements, inFlight } = this;
-    this.#emit({ number: this.#number, final, books: this.#counts, inFlight, measurements });
+    const usage = this.#meter?.take(this.#counts, measurements);
+    this.#emit({ number: this.#number, final, books: this.#counts, inFlight, measurements, ...(usage && { usage }) });
     this.#number++;
     this.#counts = zeroCounts();
     clear(measurements);

@@ -2,6 +2,7 @@ import type { Clock } from '../../../lib/clock.ts';
 import { invariant } from '../../../lib/invariant.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Interval, Measurements } from '../../results/measurements.ts';
+import { sliceMs } from '../event-loop.ts';
 import { chooseScenario } from '../schedule/choose-scenario.ts';
 import { rowChoosers, type RowChooser } from '../schedule/data-rows.ts';
 import { durationWithChanges } from '../schedule/load-changes.ts';
@@ -12,6 +13,7 @@ import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
 import { ArrivalRateLoad } from './arrival-rate-load.ts';
 import { SlewingClock } from './slewing-clock.ts';
 import type { Runner, RunnerHost } from './runner.ts';
+import type { UsageMeter } from './usage-meter.ts';
 
 export interface LoadEngineOptions {
   readonly clock: Clock;
@@ -23,6 +25,8 @@ export interface LoadEngineOptions {
   /** Must read the interval before it returns. */
   readonly emit: (interval: Interval) => void;
   readonly runnerFor: (host: RunnerHost, measurements: Measurements) => Runner;
+  /** Without it, intervals have no `usage`. */
+  readonly meter?: UsageMeter;
 }
 
 /** Timers are accurate to about a millisecond. */
@@ -64,13 +68,25 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
   constructor(options: LoadEngineOptions) {
     this.#options = options;
     this.#durationMs = options.plan.durationMs;
-    this.#recorder = new IntervalRecorder(options.plan, options.emit);
+    this.#recorder = new IntervalRecorder(options.plan, options.emit, options.meter ?? null);
     this.#rows = rowChoosers(options.plan, options.seed);
     this.#runner = options.runnerFor(this, this.#recorder.measurements);
   }
 
   get inFlight(): number {
     return this.#recorder.inFlight;
+  }
+
+  get hasTime(): boolean {
+    return this.#options.clock.nowMs() < this.#nowMs + sliceMs;
+  }
+
+  get backlogMs(): number {
+    return Math.max(0, this.#nowMs - this.#runner.waitingSinceMs);
+  }
+
+  get acceptsUsers(): boolean {
+    return this.#runner.acceptsUsers;
   }
 
   /**
@@ -123,7 +139,8 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     this.#recorder.ended(succeeded);
     const isDue = this.#loadModel!.iterationEnded(user, this.#runClock!.runMs(nowMs));
     if (this.#isPumping) return;
-    if (isDue) this.#pump(nowMs);
+    // The iteration may have ended a while ago, and the horizon may have passed since.
+    if (isDue) this.#pump(this.#options.clock.nowMs());
     if (this.#drain !== null && this.inFlight === 0) this.wakeSooner(nowMs);
   }
 
@@ -146,7 +163,16 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
   }
 
   drop(): void {
-    this.#recorder.dropped();
+    this.#recorder.dropped(1);
+  }
+
+  shed(count: number): void {
+    this.#recorder.dropped(count);
+    this.#options.meter?.shed(count);
+  }
+
+  userLeft(user: number): void {
+    this.#runner.userLeft(user);
   }
 
   skip(count: number): void {
@@ -189,7 +215,8 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     this.#begin(nowMs);
     if (this.#loadModel === null) return;
     this.#runner.wake(nowMs);
-    this.#pump(nowMs);
+    this.#pump(this.#options.clock.nowMs());
+    this.#options.meter?.observe(this.#loadModel.isBehind, this.backlogMs);
     if (this.#isDone()) this.#finish();
     else this.#arm(this.#nextMs(nowMs));
   }
@@ -201,6 +228,7 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     if (this.#nowRunMs >= 0) {
       if (!this.#hasStarted) {
         this.#hasStarted = true;
+        this.#options.meter?.begin();
         this.#options.started(this.#nowRunMs);
       }
       this.#settledMs = this.#loadModel!.pump(this.#nowRunMs, this.#limits);
@@ -233,7 +261,7 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
       this.#horizonMs >= this.#recorder.endMs ? this.#recorder.endMs : Infinity,
       this.#drain?.deadlineMs ?? Infinity,
     );
-    const dueMs = Math.min(nowMs + (run - this.#nowRunMs), this.#runner.nextWakeMs, nowMs + maxSleepMs);
+    const dueMs = Math.min(this.#nowMs + (run - this.#nowRunMs), this.#runner.nextWakeMs, nowMs + maxSleepMs);
     return Math.max(dueMs, nowMs + resolutionMs);
   }
 
@@ -242,6 +270,7 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     this.#armedMs = atMs;
     this.#disarm = this.#options.clock.at(atMs, () => {
       this.#armedMs = Infinity;
+      this.#options.meter?.woke(atMs);
       this.#tick();
     });
   }

@@ -15,13 +15,23 @@ export interface LoadModelHost {
    * run has. It selects the scenario.
    */
   fire(start: { readonly iteration: number; readonly user: number; readonly plannedMs: number }): void;
+  /** Records an arrival that met the limit of iterations in flight. */
   drop(): void;
+  /** Records arrivals that the generator is too far behind to start. */
+  shed(count: number): void;
   skip(count: number): void;
   /** Records how long a user was ready but held back. */
   addHeldTime(ms: number): void;
   /** Reports that everything planned before run time `runMs` is decided. */
   decidedUntil(runMs: number): void;
+  userLeft(user: number): void;
   readonly inFlight: number;
+  /** Whether `pump` may start another iteration before responses are read again. */
+  readonly hasTime: boolean;
+  /** How long the oldest work of iterations in flight has waited for the generator. */
+  readonly backlogMs: number;
+  /** Whether another virtual user can start without having to wait for the processor. */
+  readonly acceptsUsers: boolean;
 }
 
 /** Decides when iterations start. All times are run times. */
@@ -34,6 +44,8 @@ export interface LoadModel {
    * Returns when `pump` next has something to do, or Infinity if that depends on a message or the end of an iteration.
    */
   nextDueMs(limits: TimeLimits): number;
+  /** Whether the last `pump` left iterations that were due. */
+  readonly isBehind: boolean;
   /** Handles the end of an iteration of this user. Returns whether its next one is due now. */
   iterationEnded(user: number, runMs: number): boolean;
   /** Settles whatever was planned before `endMs` and is still undecided, without firing anything. */

@@ -20,6 +20,12 @@ export interface Runner {
   wake(nowMs: number): void;
   /** When `wake` next has something to do, on the monotonic clock. Infinity if nothing is pending. */
   readonly nextWakeMs: number;
+  /** When the oldest work became due that still waits for the generator. In the future, or Infinity, if none does. */
+  readonly waitingSinceMs: number;
+  /** Whether another virtual user can start without having to wait for the processor. */
+  readonly acceptsUsers: boolean;
+  /** Reports that a virtual user without an iteration is no longer needed here. */
+  userLeft(user: number): void;
   /** Cancels all iterations without reporting their end. */
   abandon(): void;
 }

@@ -1,17 +1,13 @@
 import type { Plan } from '../../plan/plan.ts';
 import { invariant } from '../../../lib/invariant.ts';
+import { Queue } from '../queue.ts';
 import { userChanges, type UserChange } from '../schedule/curve.ts';
 import type { GeneratorShare, StripeTable } from '../schedule/types.ts';
 import { concurrencyOf, termsAt, usersUnder } from '../schedule/load-changes.ts';
 import { firstCountFrom, iterationNumber } from '../schedule/iteration-number.ts';
-import { ownsUser, usersOf } from '../schedule/users.ts';
+import { residuesOf } from '../schedule/stripes.ts';
+import { usersOf } from '../schedule/users.ts';
 import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
-
-/**
- * The maximum number of starts per call of `pump`. When the horizon moves again after a standstill, all users are due
- * at once, and responses that have arrived must be read in between.
- */
-const maxStartsPerPump = 500;
 
 interface User {
   readonly user: number;
@@ -28,9 +24,7 @@ interface User {
 
 /** The table in effect, and the changes of the number of users that are still to come under it. */
 interface CurrentTable {
-  readonly table: StripeTable;
-  /** The highest number of users. It determines which generator a user belongs to. */
-  readonly most: number;
+  readonly owns: (user: number) => boolean;
   readonly changes: Iterator<UserChange, undefined>;
   next: UserChange | null;
 }
@@ -53,7 +47,11 @@ export class VirtualUserLoad implements LoadModel {
   readonly #users = new Map<number, User>();
   /** The highest number of users so far in the whole cluster. Users above it have not run anywhere. */
   #usersSoFar = 0;
-  #ready: User[] = [];
+  /** Users whose last iteration has ended, and those that have not had one here. */
+  readonly #ready = new Queue<User>();
+  readonly #new = new Queue<User>();
+  /** Up to this run time, the generator had more new users than it could start. */
+  #crowdedUntilMs = -Infinity;
   #isHeld = false;
 
   /** Users whose table took effect before `joinedMs` start at `joinedMs`. */
@@ -77,19 +75,21 @@ export class VirtualUserLoad implements LoadModel {
     if (!this.#isHeld) {
       // Users that the horizon held back are now planned to start at once, so that their wait does not count as
       // lateness.
-      if (wasHeld) for (const user of this.#ready) this.#release(user, runMs);
-      // Users that become ready meanwhile (after a request that could not be built) wait for the next call, which
-      // prevents an endless loop.
-      const ready = this.#ready.splice(0, maxStartsPerPump);
-      if (ready.length > 0) this.#host.decidedUntil(Math.max(ready[0]!.dueMs, this.#joinedMs));
-      for (const user of ready) if (user.isOwn) this.#start(user);
-      if (this.#ready.length > 0) return Math.min(runMs, this.#ready[0]!.dueMs);
+      if (wasHeld) for (const user of [...this.#ready, ...this.#new]) this.#release(user, runMs);
+      this.#startReady(runMs);
+      this.#startNew(runMs);
+      const waiting = this.#ready.first;
+      if (waiting !== undefined) return Math.min(runMs, waiting.dueMs);
     }
     return Math.min(runMs, limits.horizonMs >= limits.endMs ? Infinity : limits.horizonMs);
   }
 
+  get isBehind(): boolean {
+    return !this.#isHeld && this.#new.first !== undefined;
+  }
+
   nextDueMs(limits: TimeLimits): number {
-    const readyMs = this.#isHeld ? Infinity : (this.#ready[0]?.dueMs ?? Infinity);
+    const readyMs = this.#isHeld ? Infinity : ((this.#ready.first ?? this.#new.first)?.dueMs ?? Infinity);
     const soonest = Math.min(this.#nextTableMs(), this.#current?.next?.atMs ?? Infinity, readyMs);
     return soonest < Math.min(limits.horizonMs, limits.endMs) ? soonest : Infinity;
   }
@@ -100,16 +100,51 @@ export class VirtualUserLoad implements LoadModel {
     ended.isBusy = false;
     ended.dueMs = runMs;
     if (ended.isOwn) this.#ready.push(ended);
+    else this.#host.userLeft(user);
     return ended.isOwn;
   }
 
   /** A closed model plans nothing ahead, so this only records the time of users that were held back until the end. */
   settleRest(endMs: number): void {
-    for (const user of this.#ready) if (user.isOwn) this.#addHeldTime(user, endMs);
+    for (const user of [...this.#ready, ...this.#new]) if (user.isOwn) this.#addHeldTime(user, endMs);
+  }
+
+  /**
+   * Users that become ready meanwhile (after a request that could not be built) wait for the next call, which prevents
+   * an endless loop.
+   */
+  #startReady(runMs: number): void {
+    for (let left = this.#ready.length; left > 0; left--) {
+      const user = this.#ready.shift()!;
+      if (user.isOwn) this.#start(user, runMs);
+      if (left > 1 && !this.#host.hasTime) return;
+    }
+  }
+
+  /**
+   * No processor starts thousands of users in one instant, and a closed model has no schedule that they could miss. So
+   * they start as fast as the generator can serve them, and their first iteration is planned for that time.
+   */
+  #startNew(runMs: number): void {
+    for (let hasTime = true; hasTime && this.#new.length > 0 && this.#host.acceptsUsers; hasTime = this.#host.hasTime) {
+      const user = this.#new.shift()!;
+      if (!user.isOwn) continue;
+      const wasCrowded = user.dueMs <= this.#crowdedUntilMs;
+      if (user.dueMs < this.#joinedMs) this.#release(user, this.#joinedMs);
+      if (wasCrowded) user.dueMs = runMs;
+      this.#start(user, runMs);
+    }
+    if (this.#new.length > 0) this.#crowdedUntilMs = runMs;
+  }
+
+  #firstCountFrom(user: number, fromMs: number): number {
+    return firstCountFrom(fromMs, user, this.#plan.workers!);
   }
 
   #addHeldTime(user: User, untilMs: number): void {
-    if (untilMs > user.dueMs) this.#host.addHeldTime(untilMs - user.dueMs);
+    // A new user's wait for the generator shows as its saturation instead.
+    const fromMs = Math.max(user.dueMs, this.#crowdedUntilMs);
+    if (untilMs > fromMs) this.#host.addHeldTime(untilMs - fromMs);
   }
 
   #release(user: User, runMs: number): void {
@@ -117,11 +152,13 @@ export class VirtualUserLoad implements LoadModel {
     user.dueMs = runMs;
   }
 
-  #start(user: User): void {
-    if (user.dueMs < this.#joinedMs) this.#release(user, this.#joinedMs);
-    const plannedMs = user.dueMs;
-    user.isBusy = true;
+  #start(user: User, runMs: number): void {
     const count = user.iterations!;
+    // The numbers of later milliseconds are left to a node that may take the user over then.
+    if (count >= this.#firstCountFrom(user.user, Math.floor(runMs) + 1)) return this.#ready.push(user);
+    const plannedMs = user.dueMs;
+    this.#host.decidedUntil(plannedMs);
+    user.isBusy = true;
     user.iterations = count + 1;
     const iteration = iterationNumber(user.user, count, this.#plan.workers!);
     this.#host.fire({ iteration, user: user.user, plannedMs });
@@ -159,15 +196,16 @@ export class VirtualUserLoad implements LoadModel {
     for (const user of assigned) if (user < count) this.#add(user, fromMs);
     this.#usersSoFar = Math.max(this.#usersSoFar, count);
     const changes = terms.curve === undefined ? [].values() : userChanges(terms.curve, fromMs);
-    this.#current = { table, most, changes, next: changes.next().value ?? null };
+    const { period, own } = residuesOf(table, this.#share, most);
+    this.#current = { owns: (user) => own.includes(user % period), changes, next: changes.next().value ?? null };
   }
 
   /** Users come in the order of their numbers, and go in the reverse order. */
   #changeUsers(current: CurrentTable, { atMs, users }: UserChange): void {
-    const { table, most, changes } = current;
+    const { owns, changes } = current;
     current.next = changes.next().value ?? null;
-    if (ownsUser(table, most, this.#share, users)) this.#remove(users, atMs);
-    if (users > 0 && ownsUser(table, most, this.#share, users - 1)) this.#add(users - 1, atMs);
+    if (owns(users)) this.#remove(users, atMs);
+    if (users > 0 && owns(users - 1)) this.#add(users - 1, atMs);
     this.#usersSoFar = Math.max(this.#usersSoFar, users);
   }
 
@@ -175,13 +213,15 @@ export class VirtualUserLoad implements LoadModel {
     const user = this.#users.get(number);
     if (user?.isOwn !== true) return;
     user.isOwn = false;
-    if (!user.isBusy) this.#addHeldTime(user, atMs);
+    if (user.isBusy) return;
+    this.#addHeldTime(user, atMs);
+    this.#host.userLeft(number);
   }
 
   #add(number: number, atMs: number): void {
     const known = this.#users.get(number);
     if (known?.isOwn === true) return;
-    const iterations = known?.iterations ?? (number < this.#usersSoFar ? firstCountFrom(atMs) : 0);
+    const iterations = known?.iterations ?? (number < this.#usersSoFar ? this.#firstCountFrom(number, atMs) : 0);
     if (known?.isBusy === true) {
       known.isOwn = true;
       known.iterations = iterations;
@@ -189,6 +229,6 @@ export class VirtualUserLoad implements LoadModel {
     }
     const user = { user: number, iterations, isBusy: false, isOwn: true, dueMs: atMs };
     this.#users.set(number, user);
-    this.#ready.push(user);
+    this.#new.push(user);
   }
 }

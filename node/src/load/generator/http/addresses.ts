@@ -6,6 +6,8 @@ export class Address {
   readonly port: number;
   /** Until then, other addresses are preferred, because this one has refused a connection. */
   refusedUntilMs = 0;
+  /** The number of open connections. */
+  connections = 0;
 
   constructor(address: string, port: number) {
     this.address = address;

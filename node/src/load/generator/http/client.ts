@@ -1,30 +1,50 @@
-import type { SecureContext } from 'node:tls';
+import type { ConnectionOptions, SecureContext } from 'node:tls';
 import type { Plan } from '../../plan/plan.ts';
 import type { ErrorCategory } from '../../results/measurements.ts';
+import { lateAboveMs } from '../../results/verdict.ts';
+import type { ConnectionCounts } from '../engine/usage-meter.ts';
+import { systemLoop, type EventLoop } from '../event-loop.ts';
 import type { Address } from './addresses.ts';
-import { Connection, type ConnectionOwner } from './connection.ts';
+import type { Connection, OpenFailure } from './connection.ts';
 import type { Exchange, PreparedRequest } from './exchange.ts';
-import { IdlePool } from './idle-pool.ts';
 import { httpLimits } from './limits.ts';
 import { LinkedList } from './linked-list.ts';
+import { systemNetwork, type Network } from './network.ts';
 import { Origin } from './origin.ts';
+import { ConnectionPool, type PoolOwner, type PoolSettings } from './pool.ts';
 import { Resolver, systemLookup, type Lookup } from './resolver.ts';
+import { ResponseQueue } from './response-queue.ts';
 import { createTargetContext } from './secure-context.ts';
 
-export type HttpSettings = Pick<Plan, 'timeoutMs' | 'skipTlsVerify' | 'resolve' | 'pool'>;
+export type HttpSettings = PoolSettings & Pick<Plan, 'skipTlsVerify' | 'resolve'>;
+
+/** What the client uses of its machine. Tests replace these. */
+export interface HttpPlatform {
+  readonly loop?: EventLoop;
+  readonly network?: Network;
+  readonly lookup?: Lookup;
+  /** Names the files with certificates (secure-context.ts). */
+  readonly environment?: NodeJS.ProcessEnv;
+}
+
+/** The engine calls `expire` at least every 20 ms, so after this gap a response may have lain unread for too long. */
+const stallMs = lateAboveMs + 20;
+/** Nothing is opened in advance to a target that accepts no connection within this time. */
+const unreachableAfterMs = 1_500;
 
 /**
- * An HTTP/1.1 client with its own keep-alive connections. Redirects and cookies are up to its caller. The timeout covers the whole request,
- * including the name lookup, connecting and any resend. The caller enforces timeouts by calling `expire`.
+ * An HTTP/1.1 client with its own keep-alive connections. Redirects and cookies are up to its caller. The timeout covers
+ * the whole request, including the name lookup, connecting and any resend, but not the wait for its turn. The caller
+ * enforces timeouts by calling `expire`.
  */
-export class HttpClient implements ConnectionOwner {
-  readonly skipTlsVerify: boolean;
-  /** The number of connections opened so far. */
-  connectionsOpened = 0;
+export class HttpClient implements PoolOwner {
+  /** Whether exchanges need `userConnections`. */
+  readonly isPerUser: boolean;
   readonly #settings: HttpSettings;
-  readonly #nowMs: () => number;
+  readonly #loop: EventLoop;
   readonly #resolver: Resolver;
-  readonly #idle: IdlePool;
+  readonly #pool: ConnectionPool;
+  readonly #responses: ResponseQueue;
   readonly #origins = new Map<string, Origin>();
   readonly #dynamicOrigins = new Map<string, Origin>();
   /**
@@ -32,21 +52,40 @@ export class HttpClient implements ConnectionOwner {
    */
   readonly #exchangesInFlight = new LinkedList<Exchange>();
   readonly #environment: NodeJS.ProcessEnv;
-  secureContext: SecureContext | null = null;
-  #isClosed = false;
+  #secureContext: SecureContext | null = null;
+  /** When `expire` was last called, and whether the event loop had stalled before that. */
+  #checkedAtMs = Infinity;
+  #hasStalled = false;
+  #readLate = 0;
 
-  /** `environment` names the files with certificates (secure-context.ts). */
-  constructor(settings: HttpSettings, nowMs: () => number, lookup: Lookup = systemLookup, environment = process.env) {
+  constructor(settings: HttpSettings, platform: HttpPlatform = {}) {
+    const { loop = systemLoop, network = systemNetwork(), lookup = systemLookup, environment = process.env } = platform;
+    this.isPerUser = settings.connections === 'perUser';
     this.#settings = settings;
-    this.#nowMs = nowMs;
+    this.#loop = loop;
     this.#environment = environment;
-    this.skipTlsVerify = settings.skipTlsVerify;
-    this.#idle = new IdlePool(settings.pool);
-    this.#resolver = new Resolver(lookup, settings.resolve, nowMs);
+    this.#pool = new ConnectionPool(settings, this, loop, network);
+    this.#responses = new ResponseQueue(loop);
+    this.#resolver = new Resolver(lookup, settings.resolve, () => loop.nowMs());
   }
 
   get inFlight(): number {
     return this.#exchangesInFlight.length;
+  }
+
+  /** Since when a request has waited for its turn, or a response for its handler. Infinity if none does. */
+  get waitingSinceMs(): number {
+    return Math.min(this.#pool.waitingSinceMs, this.#responses.waitingSinceMs);
+  }
+
+  get shortage(): ConnectionPool['shortage'] {
+    return this.#pool.shortage;
+  }
+
+  /** Returns the counts since the client was created, and the most open connections since the last call. */
+  counts(): ConnectionCounts {
+    const { opened: connectionsOpened, waitedForSocket } = this.#pool;
+    return { connectionsOpened, waitedForSocket, readLate: this.#readLate, mostConnections: this.#pool.takeMostOpen() };
   }
 
   /**
@@ -79,6 +118,40 @@ export class HttpClient implements ConnectionOwner {
     );
   }
 
+  /**
+   * Opens shared connections that later requests can use, and gives up on those that are not open in time. A failure is
+   * left for a request to find. Resolves with how long the first connection took to open, or null if none did.
+   */
+  async openInAdvance(origin: Origin, count: number, untilMs: number): Promise<number | null> {
+    const startedMs = this.#loop.nowMs();
+    const opened: Connection[] = [];
+    const cancels: (() => void)[] = [];
+    let firstMs: number | null = null;
+    await new Promise<void>((resolve) => {
+      let left = this.#pool.isShared ? count : 0;
+      if (left === 0) return resolve();
+      cancels.push(this.#loop.at(untilMs, resolve));
+      cancels.push(this.#loop.at(startedMs + unreachableAfterMs, () => firstMs ?? resolve()));
+      for (let turn = 0; turn < count; turn++) {
+        const address = this.#resolver.known(origin, turn, startedMs);
+        if (address === null) return resolve();
+        const settle = (connection: Connection | null): void => {
+          if (connection !== null) {
+            firstMs ??= this.#loop.nowMs() - startedMs;
+            opened[turn] = connection;
+          }
+          if (--left === 0 || connection === null) resolve();
+        };
+        cancels.push(this.#pool.openInAdvance(origin, address, settle));
+      }
+    });
+    for (const cancel of cancels) cancel();
+    // The oldest is used first, because a server that handles one connection at a time is waiting for that one.
+    for (const connection of opened.filter(({ isOpen }) => isOpen).reverse())
+      this.#pool.release(connection, null, this.#loop.nowMs());
+    return firstMs;
+  }
+
   /** Sends the request of the exchange. Its handler is called exactly once. `nowMs` is the current time. */
   send(exchange: Exchange, request: PreparedRequest, nowMs: number): void {
     exchange.request = request;
@@ -90,17 +163,8 @@ export class HttpClient implements ConnectionOwner {
     exchange.requestId++;
     this.#exchangesInFlight.append(exchange);
     const address = this.#resolver.known(request.origin, exchange.turn, nowMs);
-    const connection = address === null ? null : this.#idle.take(address, nowMs);
-    if (connection === null) this.#open(exchange);
-    else connection.sendNext(exchange);
-  }
-
-  /** Cancels the exchange without calling its handler. */
-  cancel(exchange: Exchange): void {
-    this.#exchangesInFlight.remove(exchange);
-    exchange.requestId++;
-    exchange.connection?.destroy();
-    exchange.connection = null;
+    if (address === null) this.#lookUp(exchange, false);
+    else this.#sendTo(exchange, address, nowMs, false);
   }
 
   /** When the next request in flight times out. Infinity if there is none. */
@@ -108,33 +172,54 @@ export class HttpClient implements ConnectionOwner {
     return this.#exchangesInFlight.first?.deadlineMs ?? Infinity;
   }
 
-  /** Fails requests past their deadline, and closes connections that have been idle for too long. */
+  /**
+   * Fails requests past their deadline, and closes connections that have been idle for too long. Call it every few
+   * milliseconds: a long gap is taken for a stall of the event loop.
+   */
   expire(nowMs: number): void {
+    const wasStalled = this.#hasStalled;
+    this.#hasStalled = nowMs - this.#checkedAtMs > stallMs;
+    this.#checkedAtMs = nowMs;
+    this.#pool.expire(nowMs);
+    // Responses may have arrived in time during a stall, so they are read first.
+    if (this.#hasStalled && !wasStalled) return;
     for (let exchange = this.#exchangesInFlight.first; exchange !== null; exchange = this.#exchangesInFlight.first) {
       if (exchange.deadlineMs > nowMs) break;
-      this.cancel(exchange);
-      exchange.failureReason = '';
-      exchange.handler.onError(exchange, 'timeout_error', nowMs);
+      const isQueued = this.#pool.isQueued(exchange);
+      this.#cancel(exchange);
+      exchange.failureReason = isQueued ? 'this machine could not open a connection before the timeout' : '';
+      if (isQueued) exchange.sentAtMs = nowMs;
+      exchange.handler.onError(exchange, isQueued ? 'local_error' : 'timeout_error', nowMs);
     }
-    this.#idle.expire(nowMs);
   }
 
   /** Closes all connections. Handlers of requests in flight are not called. */
   close(): void {
-    this.#isClosed = true;
+    this.#pool.close();
+    this.#responses.clear();
     for (let exchange = this.#exchangesInFlight.first; exchange !== null; exchange = this.#exchangesInFlight.first)
-      this.cancel(exchange);
-    this.#idle.close();
+      this.#cancel(exchange);
+  }
+
+  tlsOptions(origin: Origin): ConnectionOptions | null {
+    if (!origin.secure) return null;
+    return {
+      servername: origin.serverName,
+      rejectUnauthorized: !this.#settings.skipTlsVerify,
+      ALPNProtocols: ['http/1.1'],
+      secureContext: this.#secureContext!,
+    };
   }
 
   onCompleted(connection: Connection, exchange: Exchange, reusable: boolean): void {
-    const nowMs = this.#nowMs();
+    const nowMs = this.#loop.nowMs();
+    exchange.answeredAtMs = nowMs;
+    const followsStall = this.#hasStalled || nowMs - this.#checkedAtMs > stallMs;
+    if (followsStall && nowMs - exchange.sentAtMs > lateAboveMs) this.#readLate++;
     this.#exchangesInFlight.remove(exchange);
-    const isKept = reusable && !this.#isClosed && this.#idle.keep(connection, nowMs);
-    if (!isKept) connection.destroy();
-    exchange.handler.onResponse(exchange, connection.parser, nowMs);
-    // Unless the handler has sent the next request on this connection.
-    if (connection.parser.isDone) connection.parser.clearBody();
+    connection.parser = this.#responses.add(exchange, connection.parser);
+    if (reusable) this.#pool.release(connection, exchange.userConnections, nowMs);
+    else connection.destroy();
   }
 
   onFailed(exchange: Exchange, category: ErrorCategory, reason: string, unanswered: boolean): void {
@@ -143,61 +228,70 @@ export class HttpClient implements ConnectionOwner {
     // same order twice.
     if (unanswered && category === 'reset_error' && exchange.request!.isIdempotent) {
       exchange.resent++;
-      this.#open(exchange);
-      return;
-    }
-    this.#fail(exchange, category, reason);
+      this.#lookUp(exchange, true);
+    } else this.#fail(exchange, category, reason);
   }
 
-  onRefused(exchange: Exchange, address: Address, reason: string): void {
+  onWaited(exchange: Exchange, waitedMs: number): void {
+    exchange.sentAtMs += waitedMs;
+    exchange.deadlineMs = this.#loop.nowMs() + this.#settings.timeoutMs;
+    this.#exchangesInFlight.remove(exchange);
+    this.#exchangesInFlight.append(exchange);
+  }
+
+  onNotOpened(exchange: Exchange, address: Address, { category, reason }: OpenFailure): void {
+    if (category !== 'connect_error') return this.#fail(exchange, category, reason);
     const { requestId } = exchange;
     this.#resolver.replace(exchange.request!.origin, address, exchange.turn, (other) => {
       if (exchange.requestId !== requestId) return;
-      if (other === null) this.#fail(exchange, 'connect_error', reason);
-      else this.#connect(exchange, other);
+      if (other === null) this.#fail(exchange, category, reason);
+      else this.#sendTo(exchange, other, this.#loop.nowMs(), exchange.resent > 0);
     });
   }
 
-  onIdleClosed(connection: Connection): void {
-    this.#idle.remove(connection);
-  }
-
-  #open(exchange: Exchange): void {
+  #lookUp(exchange: Exchange, needsNew: boolean): void {
     const { requestId } = exchange;
     this.#resolver.resolve(exchange.request!.origin, exchange.turn, (address, error) => {
       if (exchange.requestId !== requestId) return;
       if (address === null) this.#fail(exchange, 'dns_error', error!.message);
-      else this.#connect(exchange, address);
+      else this.#sendTo(exchange, address, this.#loop.nowMs(), needsNew);
     });
   }
 
-  #connect(exchange: Exchange, address: Address): void {
+  #sendTo(exchange: Exchange, address: Address, nowMs: number, needsNew: boolean): void {
     // The origins of URLs in variables are not known in advance.
-    if (exchange.request!.origin.secure && this.secureContext === null) {
+    if (this.#secureContext === null && exchange.request!.origin.secure) {
       try {
         this.#createContext();
       } catch (error) {
         return this.#fail(exchange, 'tls_error', error instanceof Error ? error.message : String(error));
       }
+      this.onWaited(exchange, this.#loop.nowMs() - nowMs);
     }
-    this.connectionsOpened++;
-    new Connection(this, address, exchange);
+    this.#pool.send(exchange, address, nowMs, needsNew);
+  }
+
+  #cancel(exchange: Exchange): void {
+    this.#exchangesInFlight.remove(exchange);
+    exchange.requestId++;
+    exchange.connection?.destroy();
+    this.#pool.cancel(exchange);
   }
 
   #createContext(): void {
-    this.secureContext ??= createTargetContext(this.#environment, this.skipTlsVerify);
+    this.#secureContext ??= createTargetContext(this.#environment, this.#settings.skipTlsVerify);
   }
 
   #fail(exchange: Exchange, category: ErrorCategory, reason: string): void {
     exchange.failureReason = reason;
     this.#exchangesInFlight.remove(exchange);
-    exchange.handler.onError(exchange, category, this.#nowMs());
+    exchange.handler.onError(exchange, category, this.#loop.nowMs());
   }
 
   #forgetOldest(): void {
     for (const [key, origin] of this.#dynamicOrigins) {
       this.#dynamicOrigins.delete(key);
-      this.#idle.forget(origin);
+      this.#pool.forget(origin);
       break;
     }
   }

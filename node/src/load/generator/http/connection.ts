@@ -1,33 +1,40 @@
-import { connect as connectPlain, type Socket } from 'node:net';
-import { connect as connectSecure, type SecureContext } from 'node:tls';
+import type { Socket } from 'node:net';
+import type { ConnectionOptions } from 'node:tls';
 import type { ErrorCategory } from '../../results/measurements.ts';
 import type { Address } from './addresses.ts';
 import type { Exchange, StreamedBody } from './exchange.ts';
 import { closedAfterHandshake, codeOf, tlsFailureReason } from './failure-reason.ts';
 import { httpLimits } from './limits.ts';
 import type { Linked } from './linked-list.ts';
+import type { Network } from './network.ts';
 import type { Origin } from './origin.ts';
 import { ResponseParser } from './parser.ts';
 
-/** What a connection needs from its client. */
+/** Why a connection could not be opened. */
+export interface OpenFailure {
+  readonly category: 'connect_error' | 'tls_error' | 'local_error';
+  readonly reason: string;
+}
+
+/** Is told when a connection opens and closes. */
 export interface ConnectionOwner {
-  /** For connections to https origins. */
-  readonly secureContext: SecureContext | null;
-  readonly skipTlsVerify: boolean;
+  onOpened(connection: Connection): void;
+  /** Called once, for any reason. `failure` is null unless it could not be opened. */
+  onClosed(connection: Connection, failure: OpenFailure | null): void;
+}
+
+/** Is told how the exchanges of a connection end. */
+export interface ExchangeObserver {
   /**
-   * Called when the response is complete. `reusable` says whether the connection can serve another request. The owner
-   * keeps or closes the connection, and calls the handler.
+   * Called when the response in `connection.parser` is complete. `reusable` says whether the connection can serve another
+   * request.
    */
   onCompleted(connection: Connection, exchange: Exchange, reusable: boolean): void;
   /**
-   * Called when the connection fails, and the exchange with it. `unanswered` means that the connection had served other
-   * requests before and no byte of this response had arrived.
+   * Called when the connection fails, and the exchange with it. `unanswered` means that the connection had been open
+   * before the request and no byte of the response had arrived.
    */
   onFailed(exchange: Exchange, category: ErrorCategory, reason: string, unanswered: boolean): void;
-  /** Called when the address does not accept the connection. The owner may try another one. */
-  onRefused(exchange: Exchange, address: Address, reason: string): void;
-  /** Called when an idle connection is closed by the server, or because the server sent data without a request. */
-  onIdleClosed(connection: Connection): void;
 }
 
 /**
@@ -41,84 +48,60 @@ type Phase = 'connecting' | 'handshaking' | 'open' | 'closed';
 /** A socket that serves one exchange at a time. */
 export class Connection implements Linked<Connection> {
   readonly origin: Origin;
-  readonly parser = new ResponseParser();
   readonly address: Address;
-  /** Until when it may be reused while it is idle. */
+  /** The observer may take it with a complete response, and leave another. */
+  parser = new ResponseParser();
+  /** Until when it may be reused. 0 unless it is in the idle pool. */
   idleUntilMs = 0;
+  /** How long the server keeps it open while it is idle, according to its last response. */
+  keepAliveMs = Infinity;
+  /** Whether it has served a request or has been idle, so that the server may be about to close it. */
+  isReused = false;
   previous: Connection | null = null;
   next: Connection | null = null;
   readonly #owner: ConnectionOwner;
+  readonly #observer: ExchangeObserver;
   #phase: Phase = 'connecting';
-  #exchange: Exchange | null;
-  #exchanges = 0;
+  #exchange: Exchange | null = null;
   #isStreaming = false;
   readonly #socket: Socket;
 
-  /** Opens a connection and sends the request of the exchange. */
-  constructor(owner: ConnectionOwner, address: Address, exchange: Exchange) {
+  /** Starts to open the connection. `tls` is null for plain HTTP. */
+  constructor(
+    owner: ConnectionOwner,
+    observer: ExchangeObserver,
+    network: Network,
+    to: { readonly origin: Origin; readonly address: Address; readonly tls: ConnectionOptions | null },
+  ) {
     this.#owner = owner;
-    this.origin = exchange.request!.origin;
-    this.address = address;
-    this.#exchange = exchange;
-    exchange.connection = this;
-    this.#socket = this.#connect();
-  }
-
-  /** Sends the next request. The connection must be idle. */
-  sendNext(exchange: Exchange): void {
-    this.#exchange = exchange;
-    exchange.connection = this;
-    this.#send(exchange);
-  }
-
-  /** Closes the connection without calling its owner. */
-  destroy(): void {
-    this.#phase = 'closed';
-    this.#exchange = null;
-    this.#socket.destroy();
-  }
-
-  #connect(): Socket {
-    const { origin } = this;
-    const { address, port } = this.address;
+    this.#observer = observer;
+    this.origin = to.origin;
+    this.address = to.address;
     const onread = { buffer: readBuffer, callback: (length: number) => this.#received(length) };
-    // Port 0, which nothing can listen on, marks the address as the path of a local socket (warm-up.ts).
-    const place = port === 0 ? { path: address } : { host: address, port };
-    const plain = { ...place, noDelay: true, onread };
-    const socket: Socket = origin.secure
-      ? connectSecure({
-          ...plain,
-          servername: origin.serverName,
-          rejectUnauthorized: !this.#owner.skipTlsVerify,
-          ALPNProtocols: ['http/1.1'],
-          ...(this.#owner.secureContext === null ? {} : { secureContext: this.#owner.secureContext }),
-          ...(origin.session === null ? {} : { session: origin.session }),
-        }).once('secureConnect', () => this.#opened())
-      : connectPlain(plain);
-    socket.once('connect', () => (origin.secure ? this.#handshaking() : this.#opened()));
-    if (origin.secure) socket.on('session', (session: Buffer) => (origin.session = session));
+    const socket = (this.#socket = network.connect(to.address, onread, to.tls));
+    if (to.tls === null) socket.on('connect', () => this.#opened());
+    else socket.on('connect', () => this.#handshaking()).on('secureConnect', () => this.#opened());
     // The 'close' event that follows handles the error. Without this listener, an error would end the process.
     let failure: Error | null = null;
     socket.on('error', (error) => (failure = error));
     socket.on('end', () => this.#ended(null));
     socket.on('close', () => this.#ended(failure));
-    return socket;
   }
 
-  #handshaking(): void {
-    if (this.#phase === 'connecting') this.#phase = 'handshaking';
+  get isOpen(): boolean {
+    return this.#phase === 'open';
   }
 
-  #opened(): void {
-    if (this.#phase === 'closed' || this.#exchange === null) return;
-    this.#phase = 'open';
-    this.address.refusedUntilMs = 0;
-    this.#send(this.#exchange);
+  /** Makes later connections to the origin resume the TLS session of this one. */
+  shareSession(): void {
+    this.#socket.on('session', (session: Buffer) => (this.origin.session = session));
   }
 
-  #send(exchange: Exchange): void {
+  /** Sends the request of the exchange. The connection must be open and have no other. */
+  send(exchange: Exchange): void {
     const { bytes, parseOptions, streamed } = exchange.request!;
-    this.#exchanges++;
+    this.#exchange = exchange;
+    exchange.connection = this;
     this.parser.begin(parseOptions);
     exchange.bytesReceived = 0;
     exchange.bytesSent += bytes.length;
@@ -126,10 +109,32 @@ export class Connection implements Linked<Connection> {
     if (streamed !== undefined) void this.#stream(exchange, streamed);
   }
 
+  /** Closes the connection. Its exchange, if it has one, ends without a report. */
+  destroy(failure: OpenFailure | null = null): void {
+    if (this.#phase === 'closed') return;
+    this.#phase = 'closed';
+    if (this.#exchange !== null) this.#exchange.connection = null;
+    this.#exchange = null;
+    this.#socket.destroy();
+    this.#owner.onClosed(this, failure);
+  }
+
+  #handshaking(): void {
+    if (this.#phase === 'connecting') this.#phase = 'handshaking';
+  }
+
+  #opened(): void {
+    if (this.#phase === 'closed') return;
+    this.#phase = 'open';
+    this.address.refusedUntilMs = 0;
+    this.#owner.onOpened(this);
+  }
+
   /** Writes one chunk at a time, so that an upload takes little memory. Stops if the target answers or fails first. */
   async #stream(exchange: Exchange, body: StreamedBody): Promise<void> {
     let left = body.length;
-    this.#isStreaming = left > 0;
+    if (left === 0) return;
+    this.#isStreaming = true;
     try {
       for await (const chunk of body.chunks()) {
         if (this.#exchange !== exchange) return;
@@ -139,7 +144,7 @@ export class Connection implements Linked<Connection> {
         await new Promise((resolve) => this.#socket.write(chunk, resolve));
         if (left <= 0) return;
       }
-      if (left > 0) throw new Error('the file has become shorter');
+      throw new Error('the file has become shorter');
     } catch (error) {
       if (this.#exchange === exchange)
         this.#fail('local_error', error instanceof Error ? error.message : String(error));
@@ -148,62 +153,53 @@ export class Connection implements Linked<Connection> {
 
   #received(length: number): boolean {
     const exchange = this.#exchange;
-    if (this.#phase === 'closed') return true;
-    // The server sent data without a request, so the next response could not be trusted.
-    if (exchange === null) {
-      this.#closeIdle();
-      return true;
+    // If the server sends data without a request, the next response cannot be trusted.
+    if (exchange === null) this.destroy();
+    else {
+      exchange.bytesReceived += length;
+      const stopped = this.parser.push(readBuffer, 0, length);
+      if (stopped === -1) this.#fail('protocol_error', this.parser.error);
+      else if (this.parser.isDone)
+        this.#complete(exchange, stopped === length && !this.#isStreaming && this.#socket.writableLength === 0);
     }
-    exchange.bytesReceived += length;
-    const stopped = this.parser.push(readBuffer, 0, length);
-    if (stopped === -1) this.#fail('protocol_error', this.parser.error);
-    else if (this.parser.isDone)
-      this.#complete(exchange, stopped === length && !this.#isStreaming && this.#socket.writableLength === 0);
     return true;
   }
 
   #complete(exchange: Exchange, clean: boolean): void {
     this.#exchange = null;
     exchange.connection = null;
-    this.#owner.onCompleted(this, exchange, clean && this.parser.framing.persistent);
+    this.keepAliveMs = this.parser.framing.keepAliveMs;
+    this.#observer.onCompleted(this, exchange, clean && this.parser.framing.persistent);
   }
 
   /** Handles the 'end' event of the socket, for which `failure` is null, and its 'close' event. */
   #ended(failure: Error | null): void {
     if (this.#phase === 'closed') return;
+    if (this.#phase !== 'open') return this.destroy(this.#openFailure(failure));
     const exchange = this.#exchange;
-    if (exchange === null) return this.#closeIdle();
-    if (this.#phase === 'open') {
-      if (failure === null && this.parser.finish()) return this.#complete(exchange, false);
-      if (isTlsFailure(failure)) return this.#fail('tls_error', tlsFailureReason(failure, this.origin));
-      const isFirst = this.origin.secure && this.#exchanges === 1 && exchange.bytesReceived === 0;
-      return this.#fail('reset_error', isFirst ? closedAfterHandshake(this.origin) : codeOf(failure));
-    }
-    if (this.#phase === 'handshaking') return this.#fail('tls_error', tlsFailureReason(failure, this.origin));
-    if (isOwnLimit(failure)) return this.#fail('local_error', codeOf(failure));
-    this.destroy();
-    exchange.connection = null;
-    this.#owner.onRefused(exchange, this.address, `${this.address.address}: ${codeOf(failure)}`);
+    if (exchange === null) return this.destroy();
+    if (failure === null && this.parser.finish()) return this.#complete(exchange, false);
+    if (isTlsFailure(failure)) return this.#fail('tls_error', tlsFailureReason(failure, this.origin));
+    const isFirst = this.origin.secure && !this.isReused && exchange.bytesReceived === 0;
+    this.#fail('reset_error', isFirst ? closedAfterHandshake(this.origin) : codeOf(failure));
+  }
+
+  #openFailure(failure: Error | null): OpenFailure {
+    if (this.#phase === 'handshaking') return { category: 'tls_error', reason: tlsFailureReason(failure, this.origin) };
+    const code = codeOf(failure);
+    if (ownLimits.has(code)) return { category: 'local_error', reason: code };
+    return { category: 'connect_error', reason: `${this.address.address}: ${code}` };
   }
 
   #fail(category: ErrorCategory, reason: string): void {
     const exchange = this.#exchange!;
-    const unanswered = this.#phase === 'open' && this.#exchanges > 1 && exchange.bytesReceived === 0;
     this.destroy();
-    exchange.connection = null;
-    this.#owner.onFailed(exchange, category, reason, unanswered);
-  }
-
-  #closeIdle(): void {
-    this.destroy();
-    this.#owner.onIdleClosed(this);
+    this.#observer.onFailed(exchange, category, reason, this.isReused && exchange.bytesReceived === 0);
   }
 }
 
 /** These errors mean that this machine lacks file descriptors, local ports or memory. The target did not cause them. */
-const ownLimits = new Set(['EMFILE', 'ENFILE', 'EADDRNOTAVAIL', 'ENOBUFS', 'ENOMEM']);
-
-const isOwnLimit = (failure: Error | null): boolean => ownLimits.has(codeOf(failure));
+const ownLimits = new Set(['EMFILE', 'ENFILE', 'EADDRNOTAVAIL', 'EADDRINUSE', 'ENOBUFS', 'ENOMEM']);
 
 /**
  * In TLS 1.3, a server may reject the client after the client has finished its handshake (RFC 8446, section 4.4.2.4).

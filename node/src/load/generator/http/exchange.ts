@@ -23,22 +23,28 @@ export interface PreparedRequest {
 
 /**
  * One of these methods is called exactly once at the end of an exchange, unless it is cancelled. The response is valid
- * only during the call.
+ * only during the call, and `nowMs` is when it was read.
  */
 export interface ExchangeHandler {
   onResponse(exchange: Exchange, response: ResponseParser, nowMs: number): void;
   onError(exchange: Exchange, category: ErrorCategory, nowMs: number): void;
 }
 
+/** The idle connections of one user, at most one for each origin. Only the pool adds to them. */
+export type UserConnections = { readonly origin: Origin; destroy(): void }[];
+
 /** A request and its response. One object serves all requests of an iteration in turn, which saves allocations. */
 export class Exchange implements Linked<Exchange> {
   readonly handler: ExchangeHandler;
   request: PreparedRequest | null = null;
   /**
-   * When the client received the request from its caller, on the monotonic clock. Connecting counts as service time, so
-   * that a target that is slow to accept connections is not mistaken for a late generator.
+   * When the request had its turn, on the monotonic clock. Connecting counts as service time, so that a target that is
+   * slow to accept connections is not mistaken for a late generator. Waiting until the generator can connect does not.
    */
   sentAtMs = 0;
+  /** When the last byte of the response was read, and the response itself until the handler gets it. */
+  answeredAtMs = 0;
+  response: ResponseParser | null = null;
   deadlineMs = 0;
   bytesSent = 0;
   bytesReceived = 0;
@@ -55,8 +61,10 @@ export class Exchange implements Linked<Exchange> {
   turn = 0;
   /** Identifies the current request of this object, so that the client can ignore name lookups that finish too late. */
   requestId = 0;
-  /** The connection in use. Null during a name lookup. */
+  /** The connection in use. Null until there is one. */
   connection: { destroy(): void } | null = null;
+  /** The idle connections of the user. Null unless each user has its own. */
+  userConnections: UserConnections | null = null;
   previous: Exchange | null = null;
   next: Exchange | null = null;
 

@@ -6,7 +6,7 @@ import type { Origin } from './origin.ts';
 
 /**
  * Idle connections by address, oldest first. The newest is used first, so that connections that the load no longer needs
- * time out.
+ * time out. The owner must call `remove` for each connection that closes.
  */
 export class IdlePool {
   readonly #settings: Plan['pool'];
@@ -25,6 +25,7 @@ export class IdlePool {
     const newest = idle?.last ?? null;
     if (newest === null || newest.idleUntilMs <= nowMs) return null;
     idle!.remove(newest);
+    newest.idleUntilMs = 0;
     return newest;
   }
 
@@ -33,8 +34,8 @@ export class IdlePool {
    * server is about to close the connection.
    */
   keep(connection: Connection, nowMs: number): boolean {
-    const { address, parser } = connection;
-    const idleMs = Math.min(this.#settings.idleTimeoutMs, usableMs(parser.framing.keepAliveMs));
+    const { address, keepAliveMs } = connection;
+    const idleMs = Math.min(this.#settings.idleTimeoutMs, usableMs(keepAliveMs));
     let idle = this.#byAddress.get(address);
     if (idle === undefined) this.#byAddress.set(address, (idle = new LinkedList()));
     if (idleMs <= 0 || idle.length >= this.#settings.maxIdlePerHost) return false;
@@ -43,18 +44,17 @@ export class IdlePool {
     return true;
   }
 
+  /** Does nothing unless the connection is in the pool. */
   remove(connection: Connection): void {
+    if (connection.idleUntilMs === 0) return;
+    connection.idleUntilMs = 0;
     this.#byAddress.get(connection.address)!.remove(connection);
   }
 
   /** Closes the connections that have been idle for longer than the plan or the server allows. */
   expire(nowMs: number): void {
     for (const [address, idle] of this.#byAddress) {
-      for (let oldest = idle.first; oldest !== null; oldest = idle.first) {
-        if (oldest.idleUntilMs > nowMs) break;
-        idle.remove(oldest);
-        oldest.destroy();
-      }
+      while (idle.first !== null && idle.first.idleUntilMs <= nowMs) idle.first.destroy();
       if (idle.length === 0) this.#byAddress.delete(address);
     }
   }
@@ -69,10 +69,7 @@ export class IdlePool {
   }
 
   #close(idle: LinkedList<Connection>): void {
-    for (let oldest = idle.first; oldest !== null; oldest = idle.first) {
-      idle.remove(oldest);
-      oldest.destroy();
-    }
+    while (idle.first !== null) idle.first.destroy();
   }
 }
 

@@ -23,8 +23,9 @@ export class Origin {
   readonly port: number;
   /** The value of the Host header. */
   readonly authority: string;
-  /** The TLS session of the latest handshake, for resumption. */
+  /** The TLS session of a recent handshake, for resumption, and when to replace it. */
   session: Buffer | null = null;
+  renewSessionMs = -Infinity;
   resolution: Resolution = { addresses: null, error: null, lookedUpAtMs: 0, refreshMs: 0, expiresMs: 0 };
 
   /** Throws PLAN_INVALID if the scheme is neither http nor https. */

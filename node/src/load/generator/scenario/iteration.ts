@@ -20,6 +20,7 @@ export interface IterationOwner {
   readonly client: HttpClient;
   readonly random: Random;
   readonly sources: VariableSources;
+  readonly nowMs: () => number;
   /** Calls `resume` on the iteration at `untilMs`. */
   sleep(iteration: Iteration, untilMs: number): void;
   finished(iteration: Iteration, succeeded: boolean, nowMs: number): void;
@@ -28,8 +29,8 @@ export interface IterationOwner {
 /**
  * One iteration of a scenario. It is driven by callbacks instead of promises, and is reused for later iterations, to
  * save allocations. The first step is planned for the time of the arrival, and each later one for the end of the
- * previous step plus its think time. Response time is measured from the planned start, service time from the moment the
- * client gets the request.
+ * previous step plus its think time. Response time is measured from the planned start. Service time is the part of it
+ * in which the target had a request, and the rest is lateness.
  */
 export class Iteration implements ExchangeHandler, EarlierCookies {
   user = 0;
@@ -42,7 +43,8 @@ export class Iteration implements ExchangeHandler, EarlierCookies {
   #step = 0;
   #startedMs = 0;
   #plannedMs = 0;
-  #sentMs = 0;
+  /** The service time of the redirects in this step. */
+  #redirectsMs = 0;
   /** The latest request, without the cookies of the user. */
   #request: RenderedRequest | null = null;
   /** The redirects that were followed in this step, and the Set-Cookie headers of their responses. */
@@ -74,6 +76,7 @@ export class Iteration implements ExchangeHandler, EarlierCookies {
     this.#exchange.turn = start.user;
     this.steps = start.steps;
     this.state = start.state;
+    if (this.#owner.client.isPerUser) this.#exchange.userConnections = start.state.connections ??= [];
     this.#measured = start.measured;
     this.#step = 0;
     this.#startedMs = start.plannedMs;
@@ -112,7 +115,7 @@ export class Iteration implements ExchangeHandler, EarlierCookies {
     const responseMs = nowMs - this.#plannedMs;
     measured.waiting--;
     measured.responseUs.record(responseMs * 1000);
-    measured.serviceUs.record((nowMs - this.#sentMs) * 1000);
+    measured.serviceUs.record((nowMs - exchange.sentAtMs + this.#redirectsMs) * 1000);
     this.#recordLateness();
     measured.statuses.set(response.status, (measured.statuses.get(response.status) ?? 0) + 1);
     this.#count(exchange, failure ?? this.#check(step, response, responseMs, nowMs), nowMs);
@@ -133,7 +136,7 @@ export class Iteration implements ExchangeHandler, EarlierCookies {
 
   /** Includes requests that failed, so that a failing target does not hide a late generator. */
   #recordLateness(): void {
-    this.#stepMeasured.latenessUs.record((this.#sentMs - this.#plannedMs) * 1000);
+    this.#stepMeasured.latenessUs.record((this.#exchange.sentAtMs - this.#redirectsMs - this.#plannedMs) * 1000);
   }
 
   #explain(category: ErrorCategory, reason: string): void {
@@ -146,12 +149,12 @@ export class Iteration implements ExchangeHandler, EarlierCookies {
     const step = this.steps[this.#step]!;
     if (step.cache !== null && this.state.recall(step, this.#variables, nowMs)) return this.#proceed(nowMs);
     this.#redirects = 0;
+    this.#redirectsMs = 0;
     if (this.#redirectCookies.length > 0) this.#redirectCookies = [];
     const request = step.request.render(this.#variables, this.#owner.random);
     if (request !== null) {
-      this.#sentMs = nowMs;
       this.#stepMeasured.waiting++;
-      return this.#transmit(request, nowMs);
+      return this.#transmit(request);
     }
     this.#fail('', nowMs);
   }
@@ -172,11 +175,12 @@ export class Iteration implements ExchangeHandler, EarlierCookies {
     this.#count(this.#exchange, 'template_error', nowMs);
   }
 
-  #transmit(request: RenderedRequest, nowMs: number): void {
+  #transmit(request: RenderedRequest): void {
     this.#request = request;
     const { cookies } = this.state;
     const complete = cookies === null ? request : withCookies(request, cookies.find(request.origin, request.path));
-    this.#owner.client.send(this.#exchange, complete, nowMs);
+    // The clock is read last, because building the request is the generator's time.
+    this.#owner.client.send(this.#exchange, complete, this.#owner.nowMs());
   }
 
   /** Returns the request that follows a redirect, or why there is none. */
@@ -189,10 +193,11 @@ export class Iteration implements ExchangeHandler, EarlierCookies {
 
   #redirect(exchange: Exchange, next: RenderedRequest, cookies: readonly string[], nowMs: number): void {
     this.#redirects++;
+    this.#redirectsMs += nowMs - exchange.sentAtMs;
     this.#stepMeasured.redirects++;
     this.#redirectCookies.push(...cookies);
     this.#countTransfer(exchange);
-    this.#transmit(next, nowMs);
+    this.#transmit(next);
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { Measurements } from '../../results/measurements.ts';
 import type { IterationStart, Runner, RunnerHost } from '../engine/runner.ts';
+import { sliceMs } from '../event-loop.ts';
 import type { HttpClient } from '../http/client.ts';
 import type { DataSource } from './data-source.ts';
 import type { CompiledScenario } from './compile.ts';
@@ -9,8 +10,8 @@ import { TimerHeap } from './timer-heap.ts';
 import { UserStates } from './user-state.ts';
 import type { VariableSources } from './variables.ts';
 
-/** After a pause, thousands may be due, and responses that have arrived must be read in between. */
-const maxWokenPerTurn = 500;
+/** New users wait while work of the others has waited for this long. */
+const maxBacklogMs = 5;
 
 export interface ScenarioRunnerParts {
   readonly scenarios: readonly CompiledScenario[];
@@ -31,6 +32,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
   readonly client: HttpClient;
   readonly random: Random;
   readonly sources: VariableSources;
+  readonly nowMs: () => number;
   readonly isClosedModel: boolean;
   readonly #parts: ScenarioRunnerParts;
   readonly #host: RunnerHost;
@@ -44,6 +46,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
     this.client = parts.client;
     this.random = parts.random;
     this.sources = parts.sources;
+    this.nowMs = parts.nowMs;
     this.isClosedModel = parts.isClosedModel;
     this.#parts = parts;
     this.#host = host;
@@ -57,7 +60,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
     const measured = this.#parts.measurements.scenarios[scenario]!;
     const running = this.#free.pop() ?? new Iteration(this);
     const state = this.#users.take(steps, user);
-    const nowMs = this.#parts.nowMs();
+    const nowMs = this.nowMs();
     if (data === null) return running.begin({ steps, measured, plannedMs, iteration, user, state }, nowMs);
     // A user of an open model who returns is logged in with the account of an earlier row.
     const row = this.isClosedModel ? (start.row ?? null) : (state.row ??= start.row ?? null);
@@ -66,13 +69,25 @@ export class ScenarioRunner implements Runner, IterationOwner {
 
   wake(nowMs: number): void {
     this.client.expire(nowMs);
-    for (let woken = 0; woken < maxWokenPerTurn; woken++) {
-      const due = this.#timers.takeDue(nowMs);
-      if (due === null) return;
-      // Read the clock each time: the time that earlier sends took is lateness of the generator, not service time of
-      // the target.
-      due.resume(this.#parts.nowMs());
+    const endMs = this.nowMs() + sliceMs;
+    for (let due = this.#timers.takeDue(nowMs); due !== null; due = this.#timers.takeDue(nowMs)) {
+      due.resume(nowMs);
+      if (this.nowMs() >= endMs) return;
     }
+  }
+
+  get waitingSinceMs(): number {
+    return Math.min(this.#timers.earliestMs, this.client.waitingSinceMs);
+  }
+
+  get acceptsUsers(): boolean {
+    const { shortage } = this.client;
+    // Holding users back would not help against a lack of sockets, but would hide it.
+    return shortage === 'sockets' || (shortage === null && this.nowMs() - this.waitingSinceMs <= maxBacklogMs);
+  }
+
+  userLeft(user: number): void {
+    this.#users.disconnect(user);
   }
 
   get nextWakeMs(): number {

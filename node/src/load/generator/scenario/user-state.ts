@@ -1,3 +1,4 @@
+import type { UserConnections } from '../http/exchange.ts';
 import type { Origin } from '../http/origin.ts';
 import type { CompiledScenario, CompiledStep } from './compile.ts';
 import { CookieJar } from './cookie-jar.ts';
@@ -8,10 +9,12 @@ interface CachedStep {
   readonly values: ReturnType<Variables['extractedBy']>;
 }
 
-/** What a user keeps from one request to the next: cookies, and the values of steps with a cache. */
+/** What a user keeps from one request to the next: cookies, connections, and the values of steps with a cache. */
 export class UserState {
   /** Null until a response sets a cookie. */
   cookies: CookieJar | null = null;
+  /** Null unless each user has connections of its own. */
+  connections: UserConnections | null = null;
   /** In open models, the row of the scenario's data. It stays the same if the user returns. */
   row: number | null = null;
   #cached: Map<CompiledStep, CachedStep> | null = null;
@@ -36,7 +39,12 @@ export class UserState {
     return true;
   }
 
+  disconnect(): void {
+    if (this.connections !== null) for (const connection of this.connections.splice(0)) connection.destroy();
+  }
+
   clear(): void {
+    this.disconnect();
     this.cookies = null;
     this.row = null;
     this.#cached = null;
@@ -65,6 +73,11 @@ export class UserStates {
     let state = this.#byNumber.get(user);
     if (state === undefined) this.#byNumber.set(user, (state = new UserState()));
     return state;
+  }
+
+  /** Closes the connections of a virtual user that this generator no longer runs. */
+  disconnect(user: number): void {
+    this.#byNumber?.get(user)?.disconnect();
   }
 
   /** Takes back the state of an iteration that has ended. */

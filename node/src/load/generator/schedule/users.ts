@@ -14,12 +14,6 @@ export function usersOf(table: StripeTable, users: number, share: GeneratorShare
   return found;
 }
 
-/** Returns whether a virtual user belongs to a generator under a table. */
-export function ownsUser(table: StripeTable, users: number, share: GeneratorShare, user: number): boolean {
-  const { period, own } = residuesOf(table, share, users);
-  return own.includes(user % period);
-}
-
 /** Returns the virtual users of all generators of a node. */
 export function usersOfNode(table: StripeTable, users: number, node: string): readonly number[] {
   return usersOf(table, users, { node, index: 0, of: 1 });

@@ -44,7 +44,7 @@ class Target extends HttpClient {
   readonly #samples: Samples;
 
   constructor(plan: Plan, clock: VirtualClock, takesMs: () => number, samples: Samples) {
-    super(plan, () => clock.nowMs());
+    super(plan);
     this.#clock = clock;
     this.#takesMs = takesMs;
     this.#samples = samples;

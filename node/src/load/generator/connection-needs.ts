@@ -1,0 +1,99 @@
+import type { Plan, Scenario } from '../plan/plan.ts';
+import { formatCount } from '../results/text/format.ts';
+import type { HttpClient } from './http/client.ts';
+import { arrivalsBefore, inFlightLimit } from './schedule/arrivals.ts';
+import { termsOf, usersUnder } from './schedule/load-changes.ts';
+
+/** A generator sends no request outside the plan, so before the start it has to assume how long the target takes. */
+const assumedResponseMs = 150;
+/** More would delay the start by seconds. The rest is opened as the load needs it. */
+const maxInAdvance = 2_000;
+
+/**
+ * Opens the shared connections that one of `generators` needs in the first second: one for each virtual user, or enough
+ * for the arrivals of one response time. Gives up at `untilMs`.
+ */
+export async function openFirstConnections(
+  client: HttpClient,
+  plan: Plan,
+  generators: number,
+  untilMs: number,
+): Promise<void> {
+  const { load } = plan;
+  const starts = load.model === 'rps' ? arrivalsBefore(load, 1000) : usersUnder(termsOf(plan), 1000);
+  const most = Math.min(starts, load.model === 'rps' ? inFlightLimit(plan) : Infinity);
+  const opening = [...firstOrigins(plan)].map(async ([url, share]) => {
+    const origin = client.origin(new URL(url));
+    const neededFor = (responseMs: number): number => {
+      const inCluster = load.model === 'rps' ? Math.min(most, (starts * responseMs) / 1000) : most;
+      return Math.ceil(Math.min(maxInAdvance, inCluster / generators) * share);
+    };
+    const connectMs = await client.openInAdvance(origin, neededFor(assumedResponseMs), untilMs);
+    if (connectMs === null || connectMs < distantAboveMs) return;
+    const more = neededFor(assumedResponseMs + connectMs) - neededFor(assumedResponseMs);
+    await client.openInAdvance(origin, more, untilMs);
+  });
+  await Promise.all(opening);
+}
+
+/** A target that takes this long to connect to also takes longer to answer. */
+const distantAboveMs = 50;
+
+/** Returns the origins of the first steps, each with its share of the iterations. Leaves out those from variables. */
+function firstOrigins({ baseUrl, scenarios }: Plan): ReadonlyMap<string, number> {
+  const weights = sum(scenarios, ({ weight }) => weight);
+  const shares = new Map<string, number>();
+  for (const { steps, weight } of scenarios) {
+    const { path } = steps[0]!;
+    const url = /^https?:\/\/[^/?#]*/i.exec(path)?.[0] ?? (path.startsWith('${') ? null : baseUrl);
+    const origin = url === null || url.includes('${') ? undefined : URL.parse(url)?.origin;
+    if (origin !== undefined && weight > 0) shares.set(origin, (shares.get(origin) ?? 0) + weight / weights);
+  }
+  return shares;
+}
+
+/** The machines of a run, and the connections that this one has file descriptors and ports for. */
+export interface ConnectionLimits {
+  readonly nodes: number;
+  /** On this machine. */
+  readonly generators: number;
+  readonly perGenerator: number;
+  readonly perMachine: number;
+}
+
+/** Says which limit of this machine is too low for the connections that the plan needs at its peak, or returns null. */
+export function shortageWarning(plan: Plan, limits: ConnectionLimits): string | null {
+  const onMachine = Math.ceil(peakConnections(plan) / limits.nodes);
+  const perGenerator = Math.ceil(onMachine / limits.generators);
+  const problems = [];
+  if (perGenerator > limits.perGenerator) {
+    problems.push(
+      `its limit of open files allows ${formatCount(limits.perGenerator)} for each generator instead of ${formatCount(perGenerator)}: raise it (ulimit -Hn, or LimitNOFILE for systemd) or raise GENERATORS`,
+    );
+  }
+  if (onMachine > limits.perMachine) {
+    problems.push(
+      `it has ports for ${formatCount(limits.perMachine)} to one address of the target: add addresses to SOURCE_ADDRESSES`,
+    );
+  }
+  if (problems.length === 0) return null;
+  return `the plan needs about ${formatCount(onMachine)} connections on this machine, but ${problems.join(', and ')}`;
+}
+
+function peakConnections(plan: Plan): number {
+  const { load, scenarios } = plan;
+  const mean = (of: (scenario: Scenario) => number): number =>
+    sum(scenarios, (scenario) => scenario.weight * of(scenario)) / sum(scenarios, ({ weight }) => weight);
+  const requestsMs = mean(({ steps }) => steps.length * assumedResponseMs);
+  const thinkMs = mean(({ steps }) =>
+    sum(steps, ({ thinkTime }) => (thinkTime ? thinkTime.minMs + thinkTime.maxMs : 0) / 2),
+  );
+  const inFlight =
+    load.model === 'rps'
+      ? Math.min(inFlightLimit(plan), (load.ratePerSecond * (requestsMs + thinkMs)) / 1000)
+      : plan.workers!;
+  return plan.connections === 'perUser' ? inFlight : (inFlight * requestsMs) / (requestsMs + thinkMs);
+}
+
+const sum = <Item>(items: readonly Item[], of: (item: Item) => number): number =>
+  items.reduce((total, item) => total + of(item), 0);

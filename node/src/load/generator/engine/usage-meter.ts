@@ -1,0 +1,99 @@
+import type { IterationCounts, Measurements } from '../../results/measurements.ts';
+import type { Usage } from '../../results/usage.ts';
+import type { EventLoop } from '../event-loop.ts';
+import { onTimeMs } from './load-shedder.ts';
+
+/** What a client has counted since it was created. `mostConnections` covers only the time since it was last asked. */
+export type ConnectionCounts = Pick<Usage, 'connectionsOpened' | 'mostConnections' | 'readLate' | 'waitedForSocket'>;
+
+/** A generator that is behind although its event loop is less busy than this lacks something else than the processor. */
+const busyShare = 0.75;
+/** Virtual users never fall behind a schedule, but above this share the generator sets their pace, not the target. */
+const fullShare = 0.95;
+
+/** Measures what a generator uses of its machine, and whether that was enough. */
+export class UsageMeter {
+  readonly #loop: EventLoop;
+  readonly #counts: () => ConnectionCounts;
+  readonly #isClosedModel: boolean;
+  #countsBefore: ConnectionCounts = { connectionsOpened: 0, mostConnections: 0, readLate: 0, waitedForSocket: 0 };
+  #since = { nowMs: 0, busyMs: 0, cpuMs: 0 };
+  #sums = zeroSums();
+  #observedMs = 0;
+
+  constructor(loop: EventLoop, counts: () => ConnectionCounts, isClosedModel: boolean) {
+    this.#loop = loop;
+    this.#counts = counts;
+    this.#isClosedModel = isClosedModel;
+    this.begin();
+  }
+
+  /** Starts to measure time anew. */
+  begin(): void {
+    const loop = this.#loop;
+    this.#since = { nowMs: loop.nowMs(), busyMs: loop.busyMs(), cpuMs: loop.cpuMs() };
+    this.#observedMs = this.#since.nowMs;
+    this.#sums = zeroSums();
+  }
+
+  /** Records the delay of a timer that was due at `dueMs`. */
+  woke(dueMs: number): void {
+    const delayMs = Math.max(0, this.#loop.nowMs() - dueMs);
+    const sums = this.#sums;
+    sums.samples++;
+    sums.delayMs += delayMs;
+    sums.maxDelayMs = Math.max(sums.maxDelayMs, delayMs);
+  }
+
+  /** Records whether work has been waiting since the last call. */
+  observe(isBehind: boolean, backlogMs: number): void {
+    const nowMs = this.#loop.nowMs();
+    if (isBehind || backlogMs > onTimeMs) this.#sums.behindMs += nowMs - this.#observedMs;
+    this.#observedMs = nowMs;
+  }
+
+  shed(count: number): void {
+    this.#sums.shed += count;
+  }
+
+  /** Returns the usage of the interval with these results, and begins the next. */
+  take({ fired }: IterationCounts, measurements: Measurements): Usage {
+    const [since, sums, before] = [this.#since, this.#sums, this.#countsBefore];
+    this.begin();
+    const counts = (this.#countsBefore = this.#counts());
+    const elapsedMs = this.#since.nowMs - since.nowMs;
+    const cpuMs = this.#since.cpuMs - since.cpuMs;
+    const busy = (this.#since.busyMs - since.busyMs) / Math.max(1, elapsedMs);
+    const isBehind = sums.shed > 0 || sums.behindMs > elapsedMs / 2;
+    const isSaturated = busy > (isBehind ? busyShare : this.#isClosedModel ? fullShare : Infinity);
+    return {
+      elapsedMs: Math.round(elapsedMs),
+      cpuMs: Math.round(cpuMs),
+      saturatedMs: isSaturated ? Math.round(elapsedMs) : 0,
+      demandMs: Math.round(isSaturated ? cpuMs * this.#plannedToSent(fired, sums.shed, measurements) : cpuMs),
+      loopDelayUs: Math.round(sums.delayMs * 1000),
+      loopSamples: sums.samples,
+      maxLoopDelayUs: Math.round(sums.maxDelayMs * 1000),
+      shed: sums.shed,
+      readLate: counts.readLate - before.readLate,
+      waitedForSocket: counts.waitedForSocket - before.waitedForSocket,
+      connectionsOpened: counts.connectionsOpened - before.connectionsOpened,
+      mostConnections: counts.mostConnections,
+    };
+  }
+
+  /** Returns by what factor the load would have been higher if the generator had kept up. */
+  #plannedToSent(fired: number, shed: number, { scenarios }: Measurements): number {
+    if (!this.#isClosedModel) return fired === 0 ? 1 : (fired + shed) / fired;
+    let [totalUs, lateUs] = [0, 0];
+    for (const { durationUs, steps } of scenarios) {
+      totalUs += durationUs.sum;
+      for (const { latenessUs } of steps) lateUs += latenessUs.sum;
+    }
+    return totalUs > lateUs ? totalUs / (totalUs - lateUs) : 1;
+  }
+}
+
+function zeroSums(): Record<'samples' | 'delayMs' | 'maxDelayMs' | 'behindMs' | 'shed', number> {
+  return { samples: 0, delayMs: 0, maxDelayMs: 0, behindMs: 0, shed: 0 };
+}

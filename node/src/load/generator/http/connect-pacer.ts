@@ -1,0 +1,69 @@
+import type { EventLoop } from '../event-loop.ts';
+
+/** New connections get the processor time that other work leaves, up to this use of the event loop. */
+const targetUse = 0.9;
+/** The cost of a TLS connection until it has been measured. A plain one costs an eighth. */
+const assumedCostMs = 1.5;
+const plainWeight = 1 / 8;
+/** Even a generator without any time to spare opens 50 connections a second. */
+const maxCostMs = 20;
+/** The work that may start at once after a pause. */
+const burstMs = 8;
+/** The cost is measured over at least this many connections. */
+const sampleSize = 8;
+/** After so long without a new connection, the last measurement says nothing about the present load. */
+const staleAfterMs = 100;
+
+/**
+ * Spaces new connections so that handshakes never crowd out the reading of responses. It bounds their processor time
+ * instead of their number: a distant target has hundreds under way, which cost nothing while they wait. Much of a
+ * handshake's work comes a round trip after its start, so all of it is booked at the start, at the cost of recent ones.
+ * That cost includes all other work of the same period, which slows the pace as requests need more of the processor.
+ */
+export class ConnectPacer {
+  readonly #loop: Pick<EventLoop, 'nowMs' | 'busyMs'>;
+  #costMs = assumedCostMs;
+  /** The lowest cost so far, which is the closest to that of a handshake alone. */
+  #lowestCostMs = Infinity;
+  /** The time up to which the processor is booked. */
+  #bookedMs = -Infinity;
+  #lastStartMs = -Infinity;
+  #sample = { busyMs: 0, started: 0, ended: 0, weight: 0 };
+
+  constructor(loop: Pick<EventLoop, 'nowMs' | 'busyMs'>) {
+    this.#loop = loop;
+  }
+
+  /** When the next connection may start. */
+  get nextMs(): number {
+    return this.#bookedMs - burstMs;
+  }
+
+  started(isSecure: boolean): void {
+    const nowMs = this.#loop.nowMs();
+    if (nowMs - this.#lastStartMs > staleAfterMs) {
+      this.#costMs = this.#lowestCostMs === Infinity ? assumedCostMs : Math.min(this.#lowestCostMs, 2 * assumedCostMs);
+      this.#beginSample();
+    }
+    const weight = isSecure ? 1 : plainWeight;
+    this.#lastStartMs = nowMs;
+    this.#bookedMs = Math.max(this.#bookedMs, nowMs) + (this.#costMs * weight) / targetUse;
+    this.#sample.started++;
+    this.#sample.weight += weight;
+  }
+
+  /** Reports that a connection has opened or has failed to. */
+  ended(): void {
+    const { busyMs, started, weight } = this.#sample;
+    const count = Math.min(started, ++this.#sample.ended);
+    if (count < sampleSize) return;
+    const measuredMs = (this.#loop.busyMs() - busyMs) / ((weight * count) / started);
+    this.#costMs = Math.min(maxCostMs, (this.#costMs + measuredMs) / 2);
+    this.#lowestCostMs = Math.min(this.#lowestCostMs, this.#costMs);
+    this.#beginSample();
+  }
+
+  #beginSample(): void {
+    this.#sample = { busyMs: this.#loop.busyMs(), started: 0, ended: 0, weight: 0 };
+  }
+}

@@ -1,0 +1,66 @@
+import { createSocket } from 'node:dgram';
+import { readFileSync } from 'node:fs';
+import { connect as connectPlain, isIP, type OnReadOpts, type Socket } from 'node:net';
+import { connect as connectSecure, type ConnectionOptions } from 'node:tls';
+import type { Address } from './addresses.ts';
+
+/** The sockets of a machine. Tests simulate them. */
+export interface Network {
+  /** How many connections this process has file descriptors for. */
+  readonly maxConnections: number;
+  /** Starts to connect, with TLS if `tls` is given. */
+  connect(to: Address, onread: OnReadOpts, tls: ConnectionOptions | null): Socket;
+}
+
+/** Left for name lookups, files that requests send, and Node.js itself. */
+const reservedFiles = 64;
+
+/** Returns the real network. Connections take the source addresses of the target's family in turn. */
+export function systemNetwork(sourceAddresses: readonly string[] = []): Network {
+  const [v4, v6] = [4, 6].map((family) => sourceAddresses.filter((address) => isIP(address) === family));
+  let turn = 0;
+  return {
+    maxConnections: Math.max(1, openFilesLimit() - reservedFiles),
+    connect({ address, port }, onread, tls) {
+      const sources = address.includes(':') ? v6! : v4!;
+      const from = sources.length > 0 && { localAddress: sources[turn++ % sources.length]! };
+      // Port 0, which nothing can listen on, marks the address as the path of a local socket (warm-up.ts).
+      const place = port === 0 ? { path: address } : { host: address, port, ...from };
+      const options = { ...place, noDelay: true, onread };
+      return tls === null ? connectPlain(options) : connectSecure({ ...options, ...tls });
+    },
+  };
+}
+
+/** Rejects if one of the addresses does not belong to this machine. */
+export async function checkSourceAddresses(addresses: readonly string[]): Promise<void> {
+  for (const address of addresses) {
+    const socket = createSocket(isIP(address) === 6 ? 'udp6' : 'udp4');
+    await new Promise<void>((resolve, reject) => {
+      socket.once('error', (cause) => {
+        reject(new Error(`SOURCE_ADDRESSES: ${address} is not an address of this machine; remove it`, { cause }));
+      });
+      socket.bind(0, address, resolve);
+    }).finally(() => socket.close());
+  }
+}
+
+/** Node.js raises the soft limit to the hard one when it starts. Infinity if the system does not say. */
+function openFilesLimit(): number {
+  return Number(/^Max open files +(\d+)/m.exec(fromProc('self/limits'))?.[1] ?? Infinity);
+}
+
+/** Returns how many connections one source address can have to one address of a target. */
+export function localPorts(): number {
+  // Other systems than Linux use the range of RFC 6335.
+  const [first = 49_152, last = 65_535] = fromProc('sys/net/ipv4/ip_local_port_range').match(/\d+/g)?.map(Number) ?? [];
+  return last - first + 1;
+}
+
+function fromProc(path: string): string {
+  try {
+    return readFileSync(`/proc/${path}`, 'latin1');
+  } catch {
+    return ''; // Only Linux has these files.
+  }
+}

@@ -1,0 +1,119 @@
+import { EventEmitter } from 'node:events';
+import type { OnReadOpts, Socket } from 'node:net';
+import { createEngine } from '../../../../node/src/load/generator/create-engine.ts';
+import type { EventLoop } from '../../../../node/src/load/generator/event-loop.ts';
+import type { Network } from '../../../../node/src/load/generator/http/network.ts';
+import type { Plan } from '../../../../node/src/load/plan/plan.ts';
+import type { IterationCounts, StepMeasurements } from '../../../../node/src/load/results/measurements.ts';
+import { addMeasurements, createMeasurements, sumOfSteps } from '../../../../node/src/load/results/merge.ts';
+import type { Usage } from '../../../../node/src/load/results/usage.ts';
+import { VirtualClock } from './fixtures.ts';
+
+/** A site, and what talking to it costs the generator's processor. */
+export interface Site {
+  /** How long the response to a request at this run time takes. */
+  readonly responseMs: (atMs: number) => number;
+  readonly roundTripMs?: number;
+  readonly handshakeCpuMs?: number;
+  readonly sendCpuMs?: number;
+  readonly maxConnections?: number;
+}
+
+const response = Buffer.from('HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n');
+const readCpuMs = 0.01;
+
+/** One core with its sockets. Work makes the clock advance, so that everything else has to wait, as in an event loop. */
+class Machine implements EventLoop, Network {
+  readonly clock = new VirtualClock();
+  readonly maxConnections: number;
+  readonly requestsPerSecond: number[] = [];
+  connections = 0;
+  readonly #site: Site;
+  #workMs = 0;
+
+  constructor(site: Site) {
+    this.#site = site;
+    this.maxConnections = site.maxConnections ?? Infinity;
+  }
+
+  nowMs = (): number => this.clock.nowMs();
+  busyMs = (): number => this.#workMs;
+  cpuMs = (): number => this.#workMs;
+  at = (atMs: number, callback: () => void): (() => void) => this.clock.at(Math.max(atMs, this.nowMs()), callback);
+
+  connect(_to: unknown, { buffer, callback }: OnReadOpts): Socket {
+    const { responseMs, roundTripMs = 0.1, handshakeCpuMs = 2, sendCpuMs = 0.02 } = this.#site;
+    let isOpen = true;
+    const after = (ms: number, cpuMs: number, then: () => void): void =>
+      void this.at(this.nowMs() + ms, () => {
+        if (!isOpen) return;
+        this.#work(cpuMs);
+        then();
+      });
+    const socket = Object.assign(new EventEmitter(), {
+      writableLength: 0,
+      destroy: () => (isOpen = false),
+      write: () => {
+        const second = Math.floor(this.nowMs() / 1000);
+        this.requestsPerSecond[second] = (this.requestsPerSecond[second] ?? 0) + 1;
+        after(responseMs(this.nowMs()), readCpuMs, () => callback(response.copy(buffer as Buffer), buffer as Buffer));
+        this.#work(sendCpuMs);
+      },
+    });
+    this.connections++;
+    this.#work(handshakeCpuMs * 0.1);
+    after(roundTripMs, handshakeCpuMs * 0.3, () => {
+      socket.emit('connect');
+      after(roundTripMs, handshakeCpuMs * 0.6, () => socket.emit('secureConnect'));
+    });
+    return socket as unknown as Socket;
+  }
+
+  #work(ms: number): void {
+    this.#workMs += ms;
+    this.clock.pauseUntil(this.nowMs() + ms);
+  }
+}
+
+export interface SimulatedRun {
+  /** What the site counted. */
+  readonly connections: number;
+  readonly requestsPerSecond: readonly number[];
+  /** What the generator reported. */
+  readonly intervals: readonly (IterationCounts & Usage)[];
+  readonly steps: StepMeasurements;
+  total(field: keyof (IterationCounts & Usage)): number;
+}
+
+/** Runs a plan with the real engine, interpreter and client against a simulated HTTPS site. */
+export function runAgainst(site: Site, given: Plan): SimulatedRun {
+  const plan = { ...given, baseUrl: 'https://127.0.0.1', skipTlsVerify: true };
+  const machine = new Machine(site);
+  const intervals: SimulatedRun['intervals'][number][] = [];
+  const measurements = createMeasurements(plan);
+  const { engine } = createEngine(
+    {
+      plan,
+      seed: 1,
+      share: { node: 'a', index: 0, of: 1 },
+      started: () => undefined,
+      emit: (interval) => {
+        intervals.push({ ...interval.books, ...interval.usage! });
+        addMeasurements(measurements, interval.measurements);
+      },
+    },
+    { loop: machine, network: machine, environment: {} },
+  );
+  engine.setTables([{ fromMs: 0, slots: ['a'] }]);
+  engine.extendHorizon(plan.durationMs);
+  engine.start(0);
+  engine.drain(plan.durationMs, plan.durationMs + 30_000);
+  machine.clock.advanceTo(plan.durationMs + 31_000);
+  return {
+    connections: machine.connections,
+    requestsPerSecond: machine.requestsPerSecond,
+    intervals,
+    steps: sumOfSteps(measurements),
+    total: (field) => intervals.reduce((sum, interval) => sum + interval[field], 0),
+  };
+}
