@@ -1,10 +1,11 @@
 import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
-import type { NodeReport, RunReport } from '../../load/results/report.ts';
-import { formatCount, formatRate, formatRunTime, formatShare } from '../../load/results/text/format.ts';
+import type { NodeReport, RunReport, UsageReport } from '../../load/results/report.ts';
+import { formatCount, formatCounted, formatRate, formatRunTime, formatShare } from '../../load/results/text/format.ts';
 import { alignColumns, wrap } from '../../load/results/text/layout.ts';
 import { errorMeanings, errorsByCount } from '../../load/results/text/measurement-sections.ts';
 import { toneColors } from '../../load/results/text/render-report.ts';
 import { describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
+import { usageColumns } from '../../load/results/text/usage-text.ts';
 import { verdictText } from '../../load/results/text/verdict-text.ts';
 import { clip } from '../../load/results/text/width.ts';
 import { compactMs } from './charts.ts';
@@ -20,13 +21,14 @@ interface Section {
   readonly full: readonly Row[];
 }
 
-/** Draws errors, nodes, steps, events and the verdict so far: as tables where there is room, or else in brief. */
+/** Draws errors, nodes, usage, steps, events and the verdict so far: as tables where there is room, or else in brief. */
 export function details(progress: RunProgress, live: LiveRun | null, { width, height }: Size): readonly Row[] {
   const byImportance = {
     errors: errors(progress, live),
     nodes: nodes(progress, live, width),
     ...(live !== null && {
       verdict: verdict(live.report, width),
+      usage: usage(live.report, width),
       events: events(live.report),
       steps: steps(live, width),
     }),
@@ -44,12 +46,12 @@ export function details(progress: RunProgress, live: LiveRun | null, { width, he
     shown.set(section, [...rows, []]);
     left = room - rows.length;
   }
-  const order = ['steps', 'errors', 'events', 'nodes', 'verdict'] as const;
+  const order = ['steps', 'errors', 'events', 'nodes', 'usage', 'verdict'] as const;
   const rows = order.flatMap((name) => shown.get(byImportance[name]) ?? []);
   return [...gap, ...(rows.at(-1)?.length === 0 ? rows.slice(0, -1) : rows)];
 }
 
-/** Returns how many rows `details` needs to show errors, nodes and the verdict in brief. */
+/** Returns how many rows `details` needs to show errors, nodes, usage and the verdict in brief. */
 export function leastDetailsHeight(progress: RunProgress, live: LiveRun | null, width: number): number {
   return details(progress, live, { width, height: 0 }).length;
 }
@@ -139,6 +141,31 @@ function nodes({ state, nodes, nodesFiring }: RunProgress, live: LiveRun | null,
   return {
     brief: [brief],
     full: table([head, ...all.map(cells)], width, (at) => (isOut(all[at]!) ? 'red' : undefined)),
+  };
+}
+
+/** Shows the last second of each node, the busiest first. */
+function usage({ nodes }: RunReport, width: number): Section {
+  const busyShare = ({ cpuMs, elapsedMs }: UsageReport): number => cpuMs / Math.max(1, elapsedMs);
+  const all = nodes
+    .flatMap(({ node, recentUsage }) => (recentUsage === undefined ? [] : [{ node, now: recentUsage }]))
+    .sort((one, other) => busyShare(other.now) - busyShare(one.now));
+  if (all.length === 0) return { brief: [], full: [] };
+  const cells = all.map(({ node, now }) => [
+    `  ${node}`,
+    usageColumns.Processor(now),
+    compactMs(now.loopDelay.mean),
+    compactMs(now.loopDelay.max),
+    formatCount(now.connections.mostOpen),
+  ]);
+  const styleOf = (at: number): Style | undefined => (all[at]!.now.saturatedMs > 0 ? 'yellow' : undefined);
+  const { node, now } = all[0]!;
+  const figures = `processor ${usageColumns.Processor(now)}, loop delay ${compactMs(now.loopDelay.mean)}`;
+  const rest = all.length > 1 ? ` (busiest: ${node})` : `, ${formatCounted(now.connections.mostOpen, 'connection')}`;
+  const head = ['usage', 'processor', 'loop delay', 'max', 'connections'];
+  return {
+    brief: [[...label('usage'), span(figures + rest, styleOf(0))]],
+    full: all.length > 1 ? table([head, ...cells], width, styleOf) : [],
   };
 }
 

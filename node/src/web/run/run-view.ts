@@ -12,7 +12,7 @@ import { useDroppedFiles } from '../controls/plan-form.ts';
 import { loadText } from '../status.ts';
 import { Downloads } from './downloads.ts';
 import { Events, Figures, Verdict } from './summary.ts';
-import { Errors, Nodes, Regions, Steps } from './tables.ts';
+import { Errors, Nodes, Regions, Steps, Usage } from './tables.ts';
 
 interface RunViewProps {
   readonly view: LiveView;
@@ -51,6 +51,7 @@ export function RunView(props: RunViewProps): ComponentChild {
     hasFigures && h(Steps, { run }),
     h(Errors, { run }),
     h(Regions, { run }),
+    h(Usage, { run }),
     h('div', { class: 'pair' }, h(Nodes, { view }), h(Events, { report })),
   );
 }

@@ -6,6 +6,7 @@ import type { NodeReport, Percentiles, Period } from '../../load/results/report.
 import { formatCount, formatRate, formatRunTime, formatShare } from '../../load/results/text/format.ts';
 import { errorMeanings } from '../../load/results/text/measurement-sections.ts';
 import { silentSteps } from '../../load/results/text/silent-steps.ts';
+import { connectionsText, usageColumns, usageNote } from '../../load/results/text/usage-text.ts';
 import { perSecond } from '../charts/series.ts';
 import { originOf } from '../connection/follow.ts';
 import { timeOf } from './summary.ts';
@@ -26,9 +27,10 @@ interface TableProps<Row> {
   /** The first one names the row. */
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
+  readonly note?: string;
 }
 
-function Table<Row>({ title, columns, rows }: TableProps<Row>): ComponentChild {
+function Table<Row>({ title, columns, rows, note }: TableProps<Row>): ComponentChild {
   const [showsAll, setShowsAll] = useState(false);
   const groups = [...Map.groupBy(columns, ({ group }) => group)].map(([name, { length }]) =>
     name === undefined ? h('td', { colspan: length }) : h('th', { colspan: length, class: 'text first' }, name),
@@ -66,6 +68,7 @@ function Table<Row>({ title, columns, rows }: TableProps<Row>): ComponentChild {
         h('tbody', null, lines),
       ),
     ),
+    note && h('p', { class: 'muted' }, h('small', null, note)),
   );
 }
 
@@ -157,6 +160,32 @@ export function Errors({ run: { report, progress } }: { readonly run: LiveRun })
     { name: 'Whole run', cell: ([, count]) => formatCount(count) },
   ];
   return h(Table<Row>, { title: 'Errors by cause', rows, columns });
+}
+
+/** Shows whether the generators were the limit. Older nodes do not report that. */
+export function Usage({ run: { report } }: { readonly run: LiveRun }): ComponentChild {
+  const { connections } = report.totals;
+  if (connections === undefined) return null;
+  const rows = report.nodes.filter(({ usage }) => usage !== undefined);
+  const column = (name: keyof typeof usageColumns, period: 'usage' | 'recentUsage'): Column<NodeReport> => ({
+    name,
+    cell: ({ [period]: usage }) => (usage === undefined ? '–' : usageColumns[name](usage)),
+  });
+  const whole = (Object.keys(usageColumns) as (keyof typeof usageColumns)[]).map((name) => column(name, 'usage'));
+  const recent = (['Processor', 'Loop delay', 'Most open'] as const).map((name) => column(name, 'recentUsage'));
+  const figures =
+    report.run.ended === null
+      ? [
+          ...recent.map((each) => ({ ...each, group: 'Last second' })),
+          ...whole.map((each) => ({ ...each, group: 'Whole run' })),
+        ]
+      : whole;
+  return h(Table<NodeReport>, {
+    title: 'Usage',
+    rows,
+    columns: [{ name: 'Node', isText: true, cell: ({ node }) => node }, ...figures],
+    note: `Connections: ${connectionsText(connections)}. ${usageNote}`,
+  });
 }
 
 interface NodeRow {

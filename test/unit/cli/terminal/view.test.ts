@@ -5,6 +5,8 @@ import type { Row } from '../../../../node/src/cli/terminal/rows.ts';
 import { renderView, type ViewInput } from '../../../../node/src/cli/terminal/view.ts';
 import { mapTexts } from '../../../../node/src/lib/escape/terminal.ts';
 import { clip, widthOf } from '../../../../node/src/load/results/text/width.ts';
+import { asNodeUsage, usageReport } from '../../../../node/src/load/results/node-usage.ts';
+import { noUsage } from '../../../../node/src/load/results/usage.ts';
 import { liveRun, noAnswers, period, progress, recent, withSilentStep } from './sample.ts';
 
 const view = (input: Partial<ViewInput>, width = 79, height = 21): string =>
@@ -31,6 +33,17 @@ function outage(): ViewInput {
 }
 
 describe('the view', () => {
+  it('shows the usage of each node, or of the busiest where there is little room', () => {
+    const used = { ...noUsage, elapsedMs: 1_000, loopDelayUs: 3_000, loopSamples: 2, mostConnections: 70 };
+    const nodes = liveRun(progress()).report.nodes.map((node, at) => ({
+      ...node,
+      recentUsage: usageReport(asNodeUsage({ ...used, cpuMs: 400 * (at + 1) })),
+    }));
+    const live = liveRun(progress(), { nodes });
+    expect(view({ live }, 59, 14)).toContain('usage   processor 80 %, loop delay 1.50ms (busiest: b)');
+    expect(view({ live }, 159, 47)).toMatch(/b +80 % +1\.50ms .* 70\n +a +40 %/);
+  });
+
   it.each([
     [60, 20],
     [160, 50],
