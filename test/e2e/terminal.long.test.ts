@@ -4,7 +4,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, type TestContext } from 'vitest';
-import { firstReleaseOrSkip } from '../support/first-release.ts';
+import { releaseOrSkip } from '../support/releases.ts';
 import { TestCluster } from './support/cluster.ts';
 import { prompt, Terminal } from './support/terminal.ts';
 
@@ -146,7 +146,7 @@ describe('tutti watch in tmux', () => {
   it('follows a node of the first release to the end of its run', async (context) => {
     const terminal = await Terminal.open(context, 80, 24);
     const target = await startTarget(context);
-    const { node, cluster } = await startCluster(context, await firstReleaseOrSkip(context));
+    const { node, cluster } = await startCluster(context, await releaseOrSkip(context, 'first'));
     await cluster.submit(planFor(target.port), 'watched');
     await terminal.press(`tutti watch --patience 100 --node ${node}; echo "exit $?"`, 'Enter');
     await terminal.shows(barOf(80), /^whole run +\d+ +\d+ +0 % +[\d.]+m?s/m);

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { ErrorBody } from '../../node/src/server/api/errors.ts';
 import type { ClusterHealth } from '../../node/src/server/api/health.ts';
 import type { RunReport } from '../../node/src/load/results/report.ts';
-import { firstReleaseOrSkip } from '../support/first-release.ts';
+import { releaseOrSkip } from '../support/releases.ts';
 import { TestCluster } from './support/cluster.ts';
 import { expectFiredOnce } from './support/fired-once.ts';
 import { type Recorder, startRecorder } from './support/recorder.ts';
@@ -65,7 +65,7 @@ const led = (id: string): Promise<boolean> =>
   cluster.until(`${id} to lead`, async () => (await cluster.leader()) === id);
 
 it('a cluster of the first release can be upgraded node by node during a run, and accepts new features once all nodes know them', async (context) => {
-  const released = await firstReleaseOrSkip(context);
+  const released = await releaseOrSkip(context, 'first');
   // With this priority, a leads whenever it can.
   const flags = { ...snapshotsOften, 'election-priority': '0' };
   const first = { ...flags, 'election-priority': '9' };
@@ -121,7 +121,7 @@ it('a cluster of the first release can be upgraded node by node during a run, an
 });
 
 it('reads the data of the first release, which can read it again until a new feature was used', async (context) => {
-  const released = await firstReleaseOrSkip(context);
+  const released = await releaseOrSkip(context, 'first');
   const nodes = `a=${cluster.member('a').raft}`;
   cluster.startNode('a', { nodes, ...snapshotsOften }, {}, released);
   await cluster.formed();
@@ -140,7 +140,8 @@ it('reads the data of the first release, which can read it again until a new fea
   // Newer reports have more fields.
   expect(await restarted(snapshotsOften)).toMatchObject(ofRelease);
   const ofThis = await runWhole('two');
-  expect(ofThis).toMatchObject(await restarted({}, released));
+  // The verdict may rest on the usage, which the release ignores.
+  expect(ofThis).toMatchObject({ ...(await restarted({}, released)), verdict: ofThis.verdict });
   // With these settings the node takes a snapshot only because the format is new.
   expect(await restarted({})).toEqual(ofThis);
   expect(await submitNewer('a')).toMatchObject(accepted);
@@ -148,4 +149,45 @@ it('reads the data of the first release, which can read it again until a new fea
   await cluster.processes.kill('a', 'SIGTERM');
   cluster.startNode('a', { nodes }, {}, released);
   expect(await cluster.endOfNode()).toContain('a snapshot of version 7 cannot be read by version 6');
+});
+
+it('nodes of the second release run plans with upgraded ones, whichever leads, and can come back after such a run', async (context) => {
+  const released = await releaseOrSkip(context, 'second');
+  const flags = { ...snapshotsOften, 'election-priority': '0' };
+  const first = { ...flags, 'election-priority': '9' };
+  const replace = async (id: string, program?: string): Promise<void> => {
+    await cluster.processes.kill(id, 'SIGTERM');
+    cluster.startNode(id, id === 'a' ? first : flags, {}, program);
+    await cluster.formed();
+    await led('a');
+  };
+  // Failed assertions and thresholds with a time window are the newest measurements that this release keeps.
+  const text = `${plan('3s').replace('} } }]', '} }, assertions: [{ type: statusCode, expected: 418 }] }]')}
+thresholds: [{ metric: requests, expect: count > 0, from: 1s }]`;
+  const runWhole = async (key: string): Promise<RunReport> => {
+    await cluster.submit(text, key);
+    await cluster.runReaches('finished');
+    const report = await cluster.report();
+    expect(report).toMatchObject({ books: { balanced: true }, thresholds: [{ passed: true }] });
+    expect(report.nodes.map(({ state }) => state)).toEqual(['finished', 'finished', 'finished']);
+    expect(report.scenarios[0]!.steps[0]!.assertions.failures).toMatchObject([{ failed: report.totals.requests }]);
+    return report;
+  };
+  cluster.startNode('a', first, {}, released);
+  cluster.startNode('b', flags, {}, released);
+  cluster.startNode('c', flags);
+  await cluster.formed();
+  await led('a');
+  await runWhole('one');
+
+  await replace('a');
+  await runWhole('two');
+
+  await replace('b');
+  const { nodes, totals, books } = await runWhole('three');
+  expect(nodes.filter(({ usage }) => usage !== undefined && usage.cpuMs > 0)).toHaveLength(3);
+  expect(totals.connections?.opened).toBeGreaterThanOrEqual(3);
+
+  await replace('a', released);
+  expect(await cluster.report()).toMatchObject({ books });
 });

@@ -1,11 +1,11 @@
 import { findChecker } from '../linearizability/history/check.ts';
 import { findConsul } from './consul/find.ts';
 import { pinnedDockerCompose } from './docker/compose-program.ts';
-import { findFirstRelease } from './first-release.ts';
 import { findFakeGcs } from './gcs/find.ts';
 import { goTool } from './go-tool.ts';
 import { findGrpcurl } from './grpcurl.ts';
 import { findPulumi } from './pulumi/find.ts';
+import { findRelease } from './releases.ts';
 import { Unavailable } from './unavailable.ts';
 
 /**
@@ -19,7 +19,8 @@ const finders: readonly (() => Promise<unknown>)[] = [
   findGrpcurl,
   findPulumi,
   findChecker,
-  findFirstRelease,
+  () => findRelease('first'),
+  () => findRelease('second'),
   () => goTool('strict-manifests', 'test/integration/deploy/strict'),
 ];
 

@@ -26,6 +26,8 @@ export function checkFinished(sim: SimulatedCluster): { readonly run: Run; reado
   expect(report.books.balanced, `books ${JSON.stringify(report.books)} ${JSON.stringify(report.nodes)}`).toBe(true);
   lostAreNamed(sim, run, report);
   everySecondInItsPlace(run, report);
+  // The fake generators of open models open a connection for each iteration.
+  if (run.plan.load.model === 'rps') expect(report.totals.connections?.opened ?? 0).toBe(report.books.fired);
   return { run, report };
 }
 

@@ -12,6 +12,7 @@ import { OwnArrivals } from '../../../node/src/load/generator/schedule/stripes.t
 import type { StripeTable } from '../../../node/src/load/generator/schedule/types.ts';
 import { createMeasurements } from '../../../node/src/load/results/merge.ts';
 import { intervalToJson } from '../../../node/src/load/results/encoding.ts';
+import { noUsage } from '../../../node/src/load/results/usage.ts';
 import { zeroCounts, type EncodedInterval } from '../../../node/src/load/results/measurements.ts';
 import { ClosedGenerator } from './closed-generator.ts';
 import type { MachineClock, World } from './world.ts';
@@ -139,7 +140,9 @@ class FakeGenerator {
     const { drain } = this;
     const final = drain !== null && atMs >= drain.atMs && (this.#endsAtMs.length === 0 || atMs >= drain.deadlineMs);
     const books = { ...this.#books, answered: ended };
-    const cut = intervalToJson({ number: this.#second!, final, books, inFlight: this.#endsAtMs.length, measurements });
+    const usage = { ...noUsage, elapsedMs: 1_000, connectionsOpened: books.fired };
+    const inFlight = this.#endsAtMs.length;
+    const cut = intervalToJson({ number: this.#second!, final, books, inFlight, measurements, usage });
     this.#second!++;
     this.#books = zeroCounts();
     this.#onCut(cut);

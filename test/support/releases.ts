@@ -9,43 +9,46 @@ import { exists } from './find-program.ts';
 import { Unavailable } from './unavailable.ts';
 
 const run = promisify(execFile);
-/** Nodes of this release and of the current source must form one cluster. */
-const commit = 'd65307d4ae5ea5bea3a7316c4da9a8de7900062c';
+/** Nodes of these releases and of the current source must form one cluster. */
+export const releases = {
+  first: 'd65307d4ae5ea5bea3a7316c4da9a8de7900062c',
+  second: '862c2976a801ac962531dbdee2a110dc3a1dd72b',
+} as const;
+export type Release = keyof typeof releases;
 const parts = ['package.json', 'package-lock.json', '.npmrc', 'node', 'proto'];
 const installTimeoutMs = 600_000;
 
-/**
- * Returns the path of `tutti` in the first release. Skips the test, in CI too, if this clone lacks the release's
- * commit.
- */
-export async function firstReleaseOrSkip(context: TestContext): Promise<string> {
-  if (await hasCommit()) return availableOrSkip(context, findFirstRelease);
-  const reason = `this clone has no commit ${commit.slice(0, 8)}, the first release: git fetch --unshallow`;
+/** Returns the path of `tutti` in a release. Skips the test, in CI too, if this clone lacks the release's commit. */
+export async function releaseOrSkip(context: TestContext, release: Release): Promise<string> {
+  const commit = releases[release];
+  if (await hasCommit(commit)) return availableOrSkip(context, () => findRelease(release));
+  const reason = `this clone has no commit ${commit.slice(0, 8)}, the ${release} release: git fetch --unshallow`;
   process.stderr.write(`NOT CHECKED: ${reason}\n`);
   return context.skip(reason);
 }
 
 /** Returns it from the cache, after installing it from git's history if it is missing there. @throws Unavailable */
-export async function findFirstRelease(): Promise<string> {
+export async function findRelease(release: Release): Promise<string> {
+  const commit = releases[release];
   const directory = join(homedir(), '.cache/tutti/releases', commit);
   const program = join(directory, 'node/bin/tutti');
   if (await exists(program)) return program;
-  if (!(await hasCommit())) throw new Unavailable(`the first release is not in this clone (${commit})`);
+  if (!(await hasCommit(commit))) throw new Unavailable(`the ${release} release is not in this clone (${commit})`);
   // Another process must not find a half-finished installation under the final name.
-  process.stderr.write('Installing the first release. This happens once and takes up to a few minutes.\n');
+  process.stderr.write(`Installing the ${release} release. This happens once and takes up to a few minutes.\n`);
   const unfinished = `${directory}.${process.pid}`;
   await mkdir(unfinished, { recursive: true });
   try {
-    await install(unfinished);
+    await install(commit, unfinished);
     await rename(unfinished, directory);
   } catch (error) {
     await rm(unfinished, { recursive: true, force: true });
-    if (!(await exists(program))) throw new Unavailable(`the first release cannot be installed: ${String(error)}`);
+    if (!(await exists(program))) throw new Unavailable(`the ${release} release cannot be installed: ${String(error)}`);
   }
   return program;
 }
 
-async function install(directory: string): Promise<void> {
+async function install(commit: string, directory: string): Promise<void> {
   const archive = join(directory, 'tree.tar');
   await run('git', ['archive', '--output', archive, commit, ...parts]);
   await run('tar', ['-xf', archive, '-C', directory]);
@@ -65,7 +68,7 @@ async function forgetRegistry(lockFile: string): Promise<void> {
   await writeFile(lockFile, JSON.stringify(lock));
 }
 
-function hasCommit(): Promise<boolean> {
+function hasCommit(commit: string): Promise<boolean> {
   return run('git', ['cat-file', '-e', `${commit}^{commit}`]).then(
     () => true,
     () => false,
