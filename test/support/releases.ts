@@ -55,7 +55,7 @@ async function install(commit: string, directory: string): Promise<void> {
   await rm(archive);
   await forgetRegistry(join(directory, 'package-lock.json'));
   const options = { cwd: directory, timeout: installTimeoutMs };
-  await run('npm', ['ci', '--workspace', 'tutti', '--omit=dev', '--no-progress'], options);
+  await run('npm', ['ci', '--workspace', './node', '--omit=dev', '--no-progress'], options);
 }
 
 /** Removes the registry's address from the lock file, so that npm uses the registry configured on this machine. */

@@ -45,6 +45,6 @@ function remedyFor({ peakDemandMs, cpuMs, elapsedMs, generators }: NodeUsage): s
   const cores = Math.max(Math.ceil(peakDemandMs / 1_000 / comfortableShare), Math.floor(usedCores) + 1);
   const enough = `${formatCounted(cores, 'core')} would have done`;
   return cores > generators
-    ? `${enough}, with a generator for each (it had ${formatCount(generators)}; see GENERATORS), or use more machines`
+    ? `${enough}, here or on several machines, with a generator for each (GENERATORS was ${formatCount(generators)})`
     : `${enough}, if nothing else had used ${cores === 1 ? 'it' : 'them'} (the generators got ${usedCores.toFixed(1)} on average)`;
 }

@@ -68,7 +68,7 @@ function Table<Row>({ title, columns, rows, note }: TableProps<Row>): ComponentC
         h('tbody', null, lines),
       ),
     ),
-    note && h('p', { class: 'muted' }, h('small', null, note)),
+    note && h('small', { class: 'footnote' }, note),
   );
 }
 

@@ -83,9 +83,7 @@ describe('the verdict', () => {
   it('says how many cores the hardest second needed', () => {
     expect(reportOf(used([busy, busy, busy], 2)).verdict).toEqual({
       kind: 'generator-limited',
-      reasons: [
-        expect.stringMatching(/on node a.*15\.0 % of the time: 6 cores would have done.*had 2; see GENERATORS/),
-      ],
+      reasons: [expect.stringMatching(/on node a.*15\.0 % of the time: 6 cores would have done.*GENERATORS was 2/)],
     });
   });
 
