@@ -15,7 +15,7 @@ export const releases = {
   second: '862c2976a801ac962531dbdee2a110dc3a1dd72b',
 } as const;
 export type Release = keyof typeof releases;
-const parts = ['package.json', 'package-lock.json', '.npmrc', 'node', 'proto'];
+const parts = ['package.json', 'package-lock.json', '.npmrc', 'node', 'proto', 'scripts'];
 const installTimeoutMs = 600_000;
 
 /** Returns the path of `tutti` in a release. Skips the test, in CI too, if this clone lacks the release's commit. */
@@ -55,7 +55,8 @@ async function install(commit: string, directory: string): Promise<void> {
   await rm(archive);
   await forgetRegistry(join(directory, 'package-lock.json'));
   const options = { cwd: directory, timeout: installTimeoutMs };
-  await run('npm', ['ci', '--workspace', './node', '--omit=dev', '--no-progress'], options);
+  // The dependencies of the first release are in its workspace, and those of the second in the root.
+  await run('npm', ['ci', '--workspace', './node', '--include-workspace-root', '--omit=dev', '--no-progress'], options);
 }
 
 /** Removes the registry's address from the lock file, so that npm uses the registry configured on this machine. */
