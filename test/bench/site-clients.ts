@@ -83,7 +83,7 @@ export const tutti = (name: string, program: string): Client => ({
   },
   reported(output) {
     const { totals, verdict } = JSON.parse(output) as RunReport;
-    const { p50 = NaN, p99 = NaN } = totals.response ?? {};
+    const { p50, p99 } = totals.response;
     return Promise.resolve({ p50, p99, failed: totals.failedRequests, verdict: verdict.kind });
   },
 });
@@ -146,6 +146,8 @@ export async function measure(client: Client, load: Load): Promise<Measurement> 
   const command = client.command((await fromSite()) as string, load);
   // Further authorities that this shell happens to name would slow down the start.
   const env = { ...process.env, SSL_CERT_FILE: undefined, NODE_EXTRA_CA_CERTS: load.isSecure ? authority : undefined };
+  // With this, vegeta has the key exchange of browsers and of Node.js 24.
+  Object.assign(env, { GODEBUG: 'tlsmlkem=1' });
   const commandMs = Date.now();
   const child = endWithUs(
     spawn('taskset', ['--cpu-list', '1', ...command], { cwd: directory, env, stdio: ['ignore', 'pipe', 'inherit'] }),
