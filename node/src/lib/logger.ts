@@ -1,5 +1,5 @@
+import { styleText } from 'node:util';
 import { pino } from 'pino';
-import pretty from 'pino-pretty';
 import type { Log } from './log.ts';
 import { visibleJson } from './escape/json.ts';
 import { roundNumbers, formatLogLine } from './log-line.ts';
@@ -28,16 +28,25 @@ export function createLog(options: {
     return pino({ ...settings, formatters, hooks: { streamWrite: visibleJson } }, destination);
   }
   const colorize = process.stderr.isTTY && (process.env.NO_COLOR ?? '') === '';
-  return pino(
-    settings,
-    pretty({
-      colorize,
-      destination,
-      translateTime: 'SYS:HH:MM:ss.l',
-      messageFormat: (record) => formatLogLine(record),
-      hideObject: true,
-    }),
-  );
+  return pino({ ...settings, hooks: { streamWrite: (json) => textLine(json, colorize) } }, destination);
+}
+
+const levelColors = {
+  trace: 'gray',
+  debug: 'blue',
+  info: 'green',
+  warn: 'yellow',
+  error: 'red',
+  fatal: 'bgRed',
+} as const;
+
+/** Turns a line of JSON into one for people, with the local time of day. */
+function textLine(json: string, colorize: boolean): string {
+  const record = JSON.parse(json) as { readonly time: string; readonly level: keyof typeof levelColors };
+  const time = new Date(record.time).toTimeString().slice(0, 8) + record.time.slice(-5, -1);
+  const level = record.level.toUpperCase();
+  const shownLevel = colorize ? styleText(levelColors[record.level], level, { validateStream: false }) : level;
+  return `[${time}] ${shownLevel}: ${formatLogLine(record)}\n`;
 }
 
 /**
