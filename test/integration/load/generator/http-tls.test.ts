@@ -77,7 +77,8 @@ describe('certificates', () => {
 
   it.each(['SSL_CERT_FILE', 'NODE_EXTRA_CA_CERTS'])('are trusted if %s names their authority', async (name) => {
     const url = `https://127.0.0.1:${await https(keys)}/`;
-    expect(await get(withEnvironment({ [name]: file('ca.pem', authority.pem) }), url)).toBe('200 ok');
+    const bundle = `# Other\n${new TestAuthority('other').pem}\n# Ours\n${authority.pem.replaceAll('\n', '\r\n')}`;
+    expect(await get(withEnvironment({ [name]: file('bundle.pem', bundle) }), url)).toBe('200 ok');
     expect(await get(withEnvironment({ [name]: join(folder, 'missing.pem') }), url)).toBe('tls_error');
   });
 

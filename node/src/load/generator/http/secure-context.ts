@@ -18,13 +18,23 @@ const bundles = [
  */
 export function createTargetContext(environment: Environment, skipVerify: boolean): tls.SecureContext {
   const client = clientCertificate(environment);
-  const ca = skipVerify ? undefined : [...new Set([...tls.rootCertificates, ...machineAuthorities(environment)])];
+  const ca = skipVerify
+    ? undefined
+    : distinctCertificates([...tls.rootCertificates, ...machineAuthorities(environment)]);
   try {
     return tls.createSecureContext({ ...client, ...(ca === undefined ? {} : { ca }) });
   } catch (error) {
     if (client === null) throw error;
     throw new Error(`CLIENT_CERT_PATH, CLIENT_KEY_PATH: ${reasonOf(error)}`, { cause: error });
   }
+}
+
+/** Most authorities are in several bundles, with lines of different lengths, and parsing each copy would delay the start. */
+function distinctCertificates(bundleTexts: readonly string[]): string[] {
+  const certificates = bundleTexts.flatMap(
+    (text) => text.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----/g) ?? [],
+  );
+  return [...new Map(certificates.map((pem) => [pem.replaceAll('\n', ''), pem])).values()];
 }
 
 function machineAuthorities(environment: Environment): readonly string[] {
