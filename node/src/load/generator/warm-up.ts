@@ -15,15 +15,18 @@ import { createEngine } from './create-engine.ts';
  * arrived 3 ms after the start instead of 16, and the latest request of the first second was 8 to 23 ms late instead of
  * 51. A warm-up of 400 ms was no better.
  */
-const durationMs = 150;
+const fullDurationMs = 150;
+/** A plan with a lower rate gets a shorter warm-up, in proportion, because its arrivals leave time for slow code. */
+const fullFromRatePerSecond = 1_000;
+const minDurationMs = 5;
 const ratePerSecond = 3_000;
 const users = 16;
 /**
  * On a busy machine, all users are soon waiting for responses and further iterations are dropped: as few as 16 of 450
- * ran, and the generator stayed cold. Rounds are therefore repeated until this many iterations have been answered. No
+ * ran, and the generator stayed cold. Rounds are therefore repeated until this share of the iterations of one round has been answered. No
  * round starts after `lastRoundMs`, because a cold generator is better than a delayed run.
  */
-const enoughIterations = 200;
+const enoughShare = 0.45;
 const lastRoundMs = 1_000;
 /**
  * Counted from the start of the first round. If nothing has been answered by then, something on this machine prevents
@@ -66,6 +69,9 @@ const steps: readonly Step[] = [
  */
 export async function warmUp(given: Plan): Promise<number> {
   const { load, ...plan } = withoutData(given);
+  const share = load.model === 'rps' ? Math.min(1, load.ratePerSecond / fullFromRatePerSecond) : 1;
+  const durationMs = Math.max(minDurationMs, Math.round(share * fullDurationMs));
+  const enough = (enoughShare * ratePerSecond * durationMs) / 1_000;
   const path = socketPath();
   const server = await listen(path);
   try {
@@ -76,7 +82,7 @@ export async function warmUp(given: Plan): Promise<number> {
       load: load.model === 'rps' ? { model: 'rps', ratePerSecond } : { model: 'concurrent' },
       scenarios: [{ name, weight: 1, steps }],
     };
-    const answered = await repeatRounds((leftMs) => fire(small, leftMs), monotonicMs);
+    const answered = await repeatRounds((leftMs) => fire(small, leftMs), enough, monotonicMs);
     invariant(answered > 0, `no iteration was answered within ${deadlineMs} ms`);
     return answered;
   } finally {
@@ -85,7 +91,11 @@ export async function warmUp(given: Plan): Promise<number> {
 }
 
 /** Repeats rounds, telling each how long it may take. Resolves with the sum of their results. Exported for tests. */
-export async function repeatRounds(round: (leftMs: number) => Promise<number>, nowMs: () => number): Promise<number> {
+export async function repeatRounds(
+  round: (leftMs: number) => Promise<number>,
+  enoughIterations: number,
+  nowMs: () => number,
+): Promise<number> {
   const startedMs = nowMs();
   let answered = 0;
   let passedMs = 0;
@@ -128,8 +138,10 @@ function fire(plan: Plan, withinMs: number): Promise<number> {
       },
     });
     engine.setTables([{ fromMs: 0, slots: [name] }]);
-    engine.extendHorizon(durationMs);
-    engine.start(monotonicMs());
-    engine.drain(durationMs, withinMs);
+    engine.extendHorizon(plan.durationMs);
+    // An order sent at the start makes the engine fire all arrivals, even if a pause outlasts a short round.
+    const startMs = monotonicMs();
+    engine.start(startMs, startMs);
+    engine.drain(plan.durationMs, withinMs);
   });
 }

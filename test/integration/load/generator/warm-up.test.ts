@@ -18,7 +18,7 @@ function prepared(plan: Plan, warm: (plan: Plan) => Promise<unknown>): Promise<F
 const open = (kind: string): number => process.getActiveResourcesInfo().filter((each) => each.startsWith(kind)).length;
 
 describe('the warm-up of a generator', () => {
-  it.each([{ model: 'rps', ratePerSecond: 1 } as const, { model: 'concurrent' } as const])(
+  it.each([{ model: 'rps', ratePerSecond: 1_000 } as const, { model: 'concurrent' } as const])(
     'runs iterations of the model $model, opens no port and leaves nothing open',
     async (load) => {
       const before = new Set(openSockets());
@@ -35,6 +35,12 @@ describe('the warm-up of a generator', () => {
     },
   );
 
+  it('runs few iterations for a plan with a low rate', async () => {
+    const answered = await warmUp(aPlan({ load: { model: 'rps', ratePerSecond: 10 } }));
+    expect(answered).toBeGreaterThan(0);
+    expect(answered).toBeLessThan(30);
+  });
+
   it.each([
     { what: 'one round if that is enough', perRound: 300, roundMs: 170, rounds: 1 },
     { what: 'more rounds until there are enough iterations', perRound: 50, roundMs: 170, rounds: 4 },
@@ -47,7 +53,7 @@ describe('the warm-up of a generator', () => {
       nowMs += roundMs;
       return Promise.resolve(perRound);
     };
-    expect(await repeatRounds(round, () => nowMs)).toBe(rounds * perRound);
+    expect(await repeatRounds(round, 200, () => nowMs)).toBe(rounds * perRound);
     expect(leftMs).toEqual(Array.from({ length: rounds }, (_, index) => 2_000 - index * roundMs));
   });
 
