@@ -1,20 +1,8 @@
 import { Command } from 'commander';
 import { visibleLines } from '../lib/escape/terminal.ts';
 import { exitCodeMeanings, exitCodes } from '../lib/exit-codes.ts';
-import { addApiServerCommand } from './api-server.ts';
-import { addCompletionCommands } from './completion.ts';
-import { addCredentialsCommand } from './credentials.ts';
-import { addNodeCommand, expandSwitches } from './node.ts';
 import { fail } from './output.ts';
-import { addPrecompileCommand } from './precompile.ts';
-import { addRestartCommand } from './restart.ts';
-import { addRecoverCommand } from './recover.ts';
 import { addRunCommands } from './run.ts';
-import { addScaleCommand } from './scale.ts';
-import { addClusterCommands } from './cluster.ts';
-import { addClusterAdminCommand } from './cluster-admin.ts';
-import { addTryCommand } from './try.ts';
-import { addWatchCommand } from './watch.ts';
 
 const exitCodeHelp = Object.entries(exitCodeMeanings)
   .map(([code, meaning]) => `  ${code.padStart(3)}  ${meaning}`)
@@ -51,18 +39,9 @@ program.exitOverride((error) => {
   process.exit(error.exitCode === 0 ? exitCodes.ok : exitCodes.invalidInput);
 });
 addRunCommands(program);
-addTryCommand(program);
-addNodeCommand(program);
-addClusterCommands(program);
-addWatchCommand(program);
-addClusterAdminCommand(program);
-addApiServerCommand(program);
-addScaleCommand(program);
-addRestartCommand(program);
-addCredentialsCommand(program);
-addRecoverCommand(program);
-addCompletionCommands(program);
-addPrecompileCommand(program);
+// The options of the other commands would delay the first request of a run.
+const others = process.argv[2] === 'run' ? null : await import('./other-commands.ts');
+others?.addOtherCommands(program);
 for (const command of program.commands)
   command.showHelpAfterError(`(tutti ${command.name()} --help lists its options)`);
-await program.parseAsync(expandSwitches(process.argv)).catch(fail);
+await program.parseAsync(others?.expandSwitches(process.argv) ?? process.argv).catch(fail);

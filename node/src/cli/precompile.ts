@@ -13,6 +13,7 @@ export function addPrecompileCommand(program: Command): void {
       import('../server/run.ts'),
       import('../server/keys/run-sync.ts'),
       import('../load/run/standalone.ts'),
+      import('./validate.ts'),
       import('../lib/logger.ts'),
       import('../load/plan/parse.ts'),
       loadGenerator(),

@@ -10,7 +10,6 @@ import { addOutOption, checkOutputFiles, printNote, printReport } from './output
 import { loadPlanOrUrl } from './plan-file.ts';
 import { progressLine, type ProgressLine } from './progress.ts';
 import { addUrlOptions, type UrlOptions } from './url-plan.ts';
-import { validate } from './validate.ts';
 
 interface RunOptions extends UrlOptions {
   readonly generators?: string;
@@ -49,7 +48,9 @@ export function addRunCommands(program: Command): void {
     .command('validate <plan>')
     .description('Check a plan without running it, and say what it will do.')
     .option('--json', 'print the parsed plan with all defaults, and with the secrets in its headers and bodies')
-    .action(validate);
+    .action(async (file: string, options: { readonly json?: true }) =>
+      (await import('./validate.ts')).validate(file, options),
+    );
 }
 
 async function run(file: string, options: RunOptions): Promise<void> {
@@ -64,14 +65,18 @@ async function run(file: string, options: RunOptions): Promise<void> {
       'CLUSTER_ENABLED is true, but `tutti run` uses only this machine: unset it, or use `tutti node` and `tutti submit`',
     );
   }
+  const { createLog } = await import('../lib/logger.ts');
+  const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
+  const { GeneratorLauncher } = await import('../load/run/generator-launcher.ts');
+  const launcher = new GeneratorLauncher({ log });
+  // Generators take as long to load their code as this process takes for the rest of its own.
+  launcher.startAhead(settings.generators);
   const loaded = await loadPlanOrUrl(file, options);
   const { secretReader } = await import('../load/run/read-secrets.ts');
   const readSecrets = secretReader({ settings, environment: process.env, machine: () => 'this machine' });
   await readSecrets(loaded.plan);
   await checkOutputFiles(options.out);
   const { runStandalone } = await import('../load/run/standalone.ts');
-  const { createLog } = await import('../lib/logger.ts');
-  const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
   /** Null between the runs of a page. */
   let line: ProgressLine | null = null;
   let isWriting = false;
@@ -95,7 +100,12 @@ async function run(file: string, options: RunOptions): Promise<void> {
   ): Promise<void> => {
     const shown = (line = progressLine(options));
     const report = await runStandalone({
-      ...{ plan, planText: text, readSecrets, signal, log },
+      plan,
+      planText: text,
+      readSecrets,
+      signal,
+      log,
+      launcher,
       ...(files && { files }),
       ...(onCreated && { onCreated }),
       generators: settings.generators,
@@ -104,6 +114,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
       hostNames: settings.apiHostNames,
       onProgress: (progress, live) => shown.show(progress, live),
     }).finally(() => {
+      launcher.closeSpares();
       shown.end();
       line = null;
     });

@@ -4,39 +4,34 @@ import type { StripeTable } from '../generator/schedule/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { invariant } from '../../lib/invariant.ts';
-import type { Log } from '../../lib/log.ts';
 import type { EncodedInterval } from '../results/measurements.ts';
 import type { Plan } from '../plan/plan.ts';
 import { hideSecrets, secretsIn, withBaseUrl, type SecretValues } from '../plan/secrets.ts';
 import type { ReadSecrets } from './read-secrets.ts';
 import { IntervalMerger } from './interval-merger.ts';
-import { generatorEntry, NiceCommand } from './generator-command.ts';
-import { GeneratorProcess } from './generator-process.ts';
+import { GeneratorLauncher, type GeneratorLauncherOptions } from './generator-launcher.ts';
+import type { GeneratorProcess } from './generator-process.ts';
 import type { CreateGenerators, Generators, GeneratorsJob, GeneratorsListener, PrepareOutcome } from './generators.ts';
 import { StallDetector, stallCheckMs } from './stall-detector.ts';
 import { StripeAccounting } from './stripe-accounting.ts';
 
-export interface GeneratorPoolOptions {
+export interface GeneratorPoolOptions extends GeneratorLauncherOptions {
   readonly count: number;
   /** The addresses of this machine from which generators connect. If there are none, the system chooses. */
   readonly sourceAddresses?: readonly string[];
   readonly clock: Clock;
-  readonly log: Log;
   /** Not needed for plans that read nothing from this machine. */
   readonly readSecrets?: ReadSecrets;
-  /** The module that generator processes run. Tests replace it. */
-  readonly entry?: string;
-  /** The command that lowers the priority. Tests replace it. */
-  readonly niceCommand?: string;
+  /** Without one, the pool reads the code of the generators now, and starts them when a run is prepared. */
+  readonly launcher?: GeneratorLauncher;
   /** A generator is killed after this many checks without an interval that was due. Tests use fewer. */
   readonly maxSilentChecks?: number;
 }
 
 /** Returns a function that creates the generators of one run, as child processes with a lower priority. */
 export function createGeneratorPool(options: GeneratorPoolOptions): CreateGenerators {
-  const priority = new NiceCommand(options.niceCommand ?? 'nice', options.log);
-  const code = readGeneratorCode();
-  return (job, listener) => new GeneratorPool(options, priority, code, job, listener);
+  const launcher = options.launcher ?? new GeneratorLauncher(options, readGeneratorCode());
+  return (job, listener) => new GeneratorPool(options, launcher, job, listener);
 }
 
 const defaultOpenWithinMs = 5_000;
@@ -45,8 +40,7 @@ const endedEarly = 'the run ended while it was being prepared';
 
 class GeneratorPool implements Generators {
   readonly #options: GeneratorPoolOptions;
-  readonly #priority: NiceCommand;
-  readonly #code: Buffer;
+  readonly #launcher: GeneratorLauncher;
   readonly #job: GeneratorsJob;
   readonly #listener: GeneratorsListener;
   readonly #accounting: StripeAccounting;
@@ -65,14 +59,12 @@ class GeneratorPool implements Generators {
 
   constructor(
     options: GeneratorPoolOptions,
-    priority: NiceCommand,
-    code: Buffer,
+    launcher: GeneratorLauncher,
     job: GeneratorsJob,
     listener: GeneratorsListener,
   ) {
     this.#options = options;
-    this.#priority = priority;
-    this.#code = code;
+    this.#launcher = launcher;
     this.#job = job;
     this.#plan = job.plan;
     this.#listener = listener;
@@ -97,6 +89,7 @@ class GeneratorPool implements Generators {
         resolve(settled);
       };
       for (let index = 0; index < count; index++) this.#spawn(index);
+      this.#launcher.closeSpares();
     });
     if (!outcome.ok) await this.close();
     return outcome;
@@ -159,16 +152,10 @@ class GeneratorPool implements Generators {
   }
 
   #spawn(index: number): void {
-    const command = this.#priority.command(this.#options.entry ?? generatorEntry);
-    const child = new GeneratorProcess(
-      command,
-      this.#code,
-      {
-        onMessage: (message) => this.#onMessage(index, message),
-        onExit: (reason) => this.#onGone(index, command, reason),
-      },
-      this.#options.log,
-    );
+    const child = this.#launcher.launch({
+      onMessage: (message) => this.#onMessage(index, message),
+      onExit: (reason) => this.#onGone(index, child.command, reason),
+    });
     this.#processes[index] = child;
     const share = { node: this.#job.slot, index, of: this.#options.count };
     const secrets = this.#secrets === noSecrets ? {} : { secrets: this.#secrets };
@@ -182,7 +169,7 @@ class GeneratorPool implements Generators {
     switch (message.kind) {
       case 'prepared': {
         const { pid } = this.#processes[index]!;
-        if (pid !== undefined) this.#priority.check(pid);
+        if (pid !== undefined) this.#launcher.priority.check(pid);
         if (message.cold !== null) {
           this.#options.log.warn(
             { why: message.cold },
@@ -217,7 +204,7 @@ class GeneratorPool implements Generators {
   #onGone(index: number, command: readonly string[], reason: string): void {
     if (this.#closed) return;
     if (this.#settlePrepare !== null) {
-      if (this.#priority.failed(command, reason)) this.#spawn(index);
+      if (this.#launcher.priority.failed(command, reason)) this.#spawn(index);
       else this.#settlePrepare({ ok: false, step: 'spawn generators', message: reason });
       return;
     }

@@ -20,24 +20,28 @@ export interface GeneratorProcessEvents {
  * includes the `nice` prefix, and `code` is the code that the generator loads (generator/module-code.ts).
  */
 export class GeneratorProcess {
+  readonly command: readonly string[];
   readonly #child: ChildProcess;
   readonly #gone: Promise<void>;
   #isGone = false;
+  #events: GeneratorProcessEvents | null = null;
 
-  constructor(command: readonly string[], code: Buffer, events: GeneratorProcessEvents, log: Log) {
+  constructor(command: readonly string[], code: Buffer, log: Log) {
+    this.command = command;
     this.#child = spawn(command[0]!, command.slice(1), {
-      stdio: ['pipe', 'ignore', 'pipe', 'ipc'],
+      // A generator waits for the end of a pipe, which this process cannot send while it loads its own code.
+      stdio: [code.length === 0 ? 'ignore' : 'pipe', 'ignore', 'pipe', 'ipc'],
       serialization: 'advanced',
       env: generatorEnvironment(process.env),
     });
     // If a generator ends before it has read everything, 'exit' reports it.
-    this.#child.stdin!.on('error', () => undefined).end(code);
+    this.#child.stdin?.on('error', () => undefined).end(code);
     this.#gone = new Promise((resolve) => {
       const end = (reason: string): void => {
         if (this.#isGone) return;
         this.#isGone = true;
         resolve();
-        events.onExit(reason);
+        this.#events?.onExit(reason);
       };
       this.#child.once('error', (error) => {
         // Also emitted if a message cannot be sent. The process is then still alive, and 'exit' reports its end.
@@ -45,7 +49,7 @@ export class GeneratorProcess {
       });
       this.#child.once('exit', (code, signal) => end(signal === null ? `exit code ${code ?? -1}` : `signal ${signal}`));
     });
-    this.#child.on('message', (message) => events.onMessage(message as FromGenerator));
+    this.#child.on('message', (message) => this.#events?.onMessage(message as FromGenerator));
     let lines = 0;
     createInterface({ input: this.#child.stderr! }).on('line', (line) => {
       if (++lines <= maxStderrLines) log.warn({ generatorPid: this.#child.pid }, `generator: ${line}`);
@@ -60,14 +64,20 @@ export class GeneratorProcess {
     return !this.#isGone;
   }
 
+  /** Call this before the first `send`. A generator sends nothing unasked. */
+  listen(events: GeneratorProcessEvents): void {
+    this.#events = events;
+  }
+
   send(message: ToGenerator): void {
     // The callback keeps a closed channel from being emitted as an 'error' event too. 'exit' already reports it.
     if (this.#child.connected) this.#child.send(message, () => undefined);
   }
 
-  /** Kills a generator that hangs. `onExit` is called once it has ended. */
+  /** Kills a generator that hangs or is not needed. `onExit` is called once it has ended. */
   kill(): void {
-    this.#child.kill('SIGKILL');
+    // A process that could not start has no id to send the signal to.
+    if (this.#child.pid !== undefined) this.#child.kill('SIGKILL');
   }
 
   /** Closes the channel, so that the generator exits, and kills it if it does not. Resolves once it has ended. */

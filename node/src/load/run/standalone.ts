@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { GeneratorLauncher } from './generator-launcher.ts';
 import { createGeneratorPool } from './generator-pool.ts';
 import { seedOf, type CreateGenerators, type Generators } from './generators.ts';
 import { systemClock, type Clock } from '../../lib/clock.ts';
@@ -24,8 +25,8 @@ import { standaloneNode, StandaloneResult, usefulGenerators, type RunStatus } fr
  * a schedule either.
  */
 const prepareTimeoutMs = 30_000;
-/** The time between the order to start and the start itself. The order reaches the generators much sooner. */
-const startLeadMs = 200;
+/** The time between the order to start and the start itself. A generator that reads the order later still fires all its arrivals. */
+const startLeadMs = 25;
 /**
  * How far ahead the generators may fire, as in a cluster. If this process pauses, they stop. A stop takes effect at the
  * horizon, so no generator has fired beyond it, however late it learns of the stop. The time is shorter than in a
@@ -53,6 +54,8 @@ export interface StandaloneOptions {
   readonly files?: PlanFiles;
   /** The maximum number of generator processes. A plan with fewer users gets fewer. */
   readonly generators: number;
+  /** Has the generators that have started ahead, if there are any. */
+  readonly launcher?: GeneratorLauncher;
   /** The addresses of this machine from which generators connect. If there are none, the system chooses. */
   readonly sourceAddresses?: readonly string[];
   /** Where to serve GET /metrics during the run. With null, the run opens no port. */
@@ -196,7 +199,7 @@ class StandaloneRun implements RunControls {
   }
 
   #createGenerators(): Generators {
-    const { generators: wanted, log, plan, readSecrets, sourceAddresses = [] } = this.#options;
+    const { generators: wanted, launcher, log, plan, readSecrets, sourceAddresses = [] } = this.#options;
     const create =
       this.#options.createGenerators ??
       createGeneratorPool({
@@ -204,6 +207,7 @@ class StandaloneRun implements RunControls {
         sourceAddresses,
         clock: this.#clock,
         log,
+        ...(launcher !== undefined && { launcher }),
         ...(readSecrets !== undefined && { readSecrets }),
       });
     const job = { plan, seed: seedOf(this.id), slot: standaloneNode, prepareTimeoutMs };

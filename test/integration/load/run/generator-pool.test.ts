@@ -3,6 +3,7 @@ import { getPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execFileSync } from 'node:child_process';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { GeneratorLauncher } from '../../../../node/src/load/run/generator-launcher.ts';
 import { createGeneratorPool } from '../../../../node/src/load/run/generator-pool.ts';
 import type { Generators } from '../../../../node/src/load/run/generators.ts';
 import { monotonicMs, systemClock } from '../../../../node/src/lib/clock.ts';
@@ -35,6 +36,7 @@ function pool(of: {
   count: number;
   entry?: string;
   niceCommand?: string;
+  launcher?: GeneratorLauncher;
   seconds?: number;
   prepareTimeoutMs?: number;
   maxSilentChecks?: number;
@@ -45,11 +47,12 @@ function pool(of: {
   const faults: string[] = [];
   const startedLateMs: number[] = [];
   const log = recordingLog();
-  const { count, entry, maxSilentChecks, niceCommand } = of;
+  const { count, entry, launcher, maxSilentChecks, niceCommand } = of;
   const create = createGeneratorPool({
     count,
     clock: systemClock,
     log,
+    ...(launcher === undefined ? {} : { launcher }),
     ...(entry === undefined ? {} : { entry }),
     ...(niceCommand === undefined ? {} : { niceCommand }),
     ...(maxSilentChecks === undefined ? {} : { maxSilentChecks }),
@@ -207,6 +210,16 @@ describe('the generator pool', () => {
       message: '2 of 2 generators were not ready within 500 ms',
     });
     expect(children(entry)).toEqual([]);
+  });
+
+  it('takes generators that have started ahead, and ends those that it does not need', async () => {
+    const entry = entryOf("process.on('message', () => process.send({ kind: 'prepared', cold: null }));");
+    const launcher = new GeneratorLauncher({ entry, log: recordingLog() });
+    launcher.startAhead(3);
+    const ahead = children(entry);
+    expect(await pool({ count: 2, launcher }).generators.prepare()).toEqual({ ok: true, generators: 2 });
+    await vi.waitFor(() => expect(children(entry)).toHaveLength(2), patienceMs);
+    expect(ahead).toEqual(expect.arrayContaining([...children(entry)]));
   });
 
   it('reports the exit of a generator that cannot start, and logs its output', async () => {

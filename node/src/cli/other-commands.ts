@@ -1,0 +1,31 @@
+import type { Command } from 'commander';
+import { addApiServerCommand } from './api-server.ts';
+import { addClusterAdminCommand } from './cluster-admin.ts';
+import { addClusterCommands } from './cluster.ts';
+import { addCompletionCommands } from './completion.ts';
+import { addCredentialsCommand } from './credentials.ts';
+import { addNodeCommand } from './node.ts';
+import { addPrecompileCommand } from './precompile.ts';
+import { addRecoverCommand } from './recover.ts';
+import { addRestartCommand } from './restart.ts';
+import { addScaleCommand } from './scale.ts';
+import { addTryCommand } from './try.ts';
+import { addWatchCommand } from './watch.ts';
+
+export { expandSwitches } from './node.ts';
+
+/** Adds all commands but `run` and `validate`, in the order in which the help lists them. */
+export function addOtherCommands(program: Command): void {
+  addTryCommand(program);
+  addNodeCommand(program);
+  addClusterCommands(program);
+  addWatchCommand(program);
+  addClusterAdminCommand(program);
+  addApiServerCommand(program);
+  addScaleCommand(program);
+  addRestartCommand(program);
+  addCredentialsCommand(program);
+  addRecoverCommand(program);
+  addCompletionCommands(program);
+  addPrecompileCommand(program);
+}
