@@ -15,7 +15,7 @@ export type DesiredChange = Partial<DesiredState>;
 export const initialState: DesiredState = { numberReplicas: 3, runningSince: null };
 
 /** Far more than the two fields need, with room for comments. */
-export const maxFileBytes = 64 * 1024;
+const maxFileBytes = 64 * 1024;
 
 /**
  * Returns the change that a client or a file asks for. `most` is the largest number of nodes. Throws an Error that says

@@ -1,8 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { TuttiError } from '../../lib/errors.ts';
-import { replaceFile } from '../../lib/replace-file.ts';
+import { readStateFile, writeStateFile } from '../../lib/state-file.ts';
 import { type DesiredChange, type DesiredState, initialState } from './desired-state.ts';
 
 const storedSchema = z.object({
@@ -53,33 +52,19 @@ export class DesiredStateStore {
   }
 
   #write(stored: Stored): void {
-    try {
-      replaceFile(this.#path, `${JSON.stringify(stored, null, 2)}\n`);
-    } catch (error) {
-      throw unusable(`cannot write ${this.#path}`, error);
-    }
+    writeStateFile(this.#path, `${JSON.stringify(stored, null, 2)}\n`);
     this.#stored = stored;
     this.#isNew = false;
   }
 }
 
 function readStored(path: string): Stored | null {
-  let text: string;
-  try {
-    text = readFileSync(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw unusable(`cannot read ${path}`, error);
-  }
+  const text = readStateFile(path);
+  if (text === null) return null;
   try {
     return storedSchema.parse(JSON.parse(text));
   } catch (error) {
     const message = `${path} does not contain a desired state; restore it, or delete it and run \`tutti scale\` again`;
     throw new TuttiError('DATA_DIR_UNUSABLE', message, { cause: error });
   }
-}
-
-function unusable(problem: string, cause: unknown): TuttiError {
-  const { code = String(cause) } = cause as NodeJS.ErrnoException;
-  return new TuttiError('DATA_DIR_UNUSABLE', `${problem} (${code})`, { cause });
 }

@@ -3,7 +3,7 @@ import type { ErrorCode, TuttiError } from '../../lib/errors.ts';
 import type { NodeId } from '../raft/types.ts';
 
 /** The HTTP status of each error of a consensus. A code that is missing here is a failure of the member, and gets 500. */
-export const consensusStatus: Partial<Record<ErrorCode, number>> = {
+const consensusStatus: Partial<Record<ErrorCode, number>> = {
   UNAUTHORIZED: 401,
   CHANGE_IMPOSSIBLE: 409,
   CHANGE_IN_PROGRESS: 409,

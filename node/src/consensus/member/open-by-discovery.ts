@@ -3,10 +3,7 @@ import { DiscoveredCluster } from '../discovery/discovered-cluster.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import type { NodeId } from '../raft/types.ts';
 import { createStores } from '../storage/open-stores.ts';
-import { wires } from '../transport/create-transport.ts';
-import { grpcWire } from '../transport/grpc/wire.ts';
 import { PreJoinListener } from '../transport/peers/pre-join-listener.ts';
-import { tcpWire } from '../transport/tcp/wire.ts';
 import type { Consensus } from './consensus.ts';
 import { type DirectoryMemberOptions, openInDirectory, ownAddress } from './open-in-directory.ts';
 
@@ -25,24 +22,28 @@ export async function openByDiscovery<Result>(
   options: DirectoryMemberOptions<Result>,
   { discovery, founder, signal }: Search,
 ): Promise<Consensus<Result>> {
-  const { directory, network, log } = options;
+  const { directory, network, protocol, log } = options;
   const { nodeId, incarnation } = directory;
   const { session, region, apiAddress } = options.self;
   const identity = { nodeId, incarnation, session, region, apiAddress };
   const address = ownAddress(network);
+  const { bind, security } = network;
+  const self = { ...identity, clusterId: null, listedSize: 1, electionPriority: 0, isLearner: false };
   const listener = new PreJoinListener({
-    ...{ wire: options.protocol === 'tcp' ? tcpWire : grpcWire, wires, clock: systemClock, log },
-    ...{ address, bind: network.bind, security: network.security, onMember: () => undefined },
-    self: () => ({ ...identity, clusterId: null, listedSize: 1, electionPriority: 0, isLearner: false }),
+    protocol,
+    address,
+    bind,
+    security,
+    self: () => self,
+    clock: systemClock,
+    log,
   });
   const cluster = new DiscoveredCluster({ discovery, self: { ...identity, address }, listener, log });
   try {
     const joins = founder !== nodeId || ((await joinsByLog(options)) ?? (await cluster.exists(signal)));
-    const member = await openInDirectory({
-      ...options,
-      // The handshake compares no ids of founders, because members may be started without `founder`.
-      ...{ joins, listedIds: [], readmits: true, onClose: () => cluster.close() },
-    });
+    const onClose = (): Promise<void> => cluster.close();
+    // The handshake compares no ids of founders, because members may be started without `founder`.
+    const member = await openInDirectory({ ...options, joins, listedIds: [], readmits: true, onClose });
     cluster.follow(member);
     return member;
   } catch (error) {

@@ -4,9 +4,6 @@ import type { Log } from '../../lib/log.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { ClientServices } from '../../consensus/member/raft-api/client-services.ts';
 import { PreJoinListener } from '../../consensus/transport/peers/pre-join-listener.ts';
-import { wires } from '../../consensus/transport/create-transport.ts';
-import { grpcWire } from '../../consensus/transport/grpc/wire.ts';
-import { tcpWire } from '../../consensus/transport/tcp/wire.ts';
 import type { PeerIdentity } from '../../consensus/transport/transport.ts';
 import type { PeerSecurity } from '../security.ts';
 import type { LocatedNode } from './founding.ts';
@@ -30,8 +27,7 @@ export function createPreJoinListener(options: OwnPreJoinListenerOptions): PreJo
   const { settings, security, token, self, apiAddress, founderCount, onMember, log } = options;
   const { nodeId, incarnation, session, address, isLearner } = self;
   return new PreJoinListener({
-    wire: settings.transport === 'tcp' ? tcpWire : grpcWire,
-    wires,
+    protocol: settings.transport,
     self: () => ({
       ...{ nodeId, incarnation, session, region: settings.region, apiAddress },
       ...{ clusterId: null, electionPriority: 0, isLearner, listedSize: founderCount() },

@@ -12,7 +12,7 @@ import { apiPort, clusterPort, type InstanceSettings, settingsText } from './ins
 export const clusterLabel = 'tutti-cluster';
 export const founderLabel = 'tutti-founder';
 /** The attribute with the settings of the node, as lines NAME=value. What starts the node on the machine reads it. */
-export const settingsAttribute = 'tutti-settings';
+const settingsAttribute = 'tutti-settings';
 const ended: ReadonlySet<unknown> = new Set(['TERMINATED', 'STOPPED', 'SUSPENDED']);
 
 export interface InstanceTemplate {

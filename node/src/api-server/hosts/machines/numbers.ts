@@ -1,6 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { TuttiError } from '../../../lib/errors.ts';
-import { replaceFile } from '../../../lib/replace-file.ts';
+import { readStateFile, writeStateFile } from '../../../lib/state-file.ts';
 
 /**
  * Numbers the machines, and keeps the last number in a file. A number is never used again, because the cluster would
@@ -19,29 +18,14 @@ export class Numbers {
   /** Returns a number above all earlier ones and above `used`. Throws DATA_DIR_UNUSABLE if it cannot be stored. */
   next(used: readonly number[]): number {
     const number = Math.max(this.#last, ...used) + 1;
-    try {
-      replaceFile(this.#path, `${number}\n`);
-    } catch (error) {
-      throw unusable(`cannot write ${this.#path}`, error);
-    }
+    writeStateFile(this.#path, `${number}\n`);
     this.#last = number;
     return number;
   }
 }
 
 function readLast(path: string): number {
-  let text: string;
-  try {
-    text = readFileSync(path, 'utf8').trim();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0;
-    throw unusable(`cannot read ${path}`, error);
-  }
+  const text = readStateFile(path)?.trim() ?? '0';
   if (/^\d{1,9}$/.test(text)) return Number(text);
   throw new TuttiError('DATA_DIR_UNUSABLE', `${path} must contain the number of the last host; write it there again`);
-}
-
-function unusable(problem: string, cause: unknown): TuttiError {
-  const { code = String(cause) } = cause as NodeJS.ErrnoException;
-  return new TuttiError('DATA_DIR_UNUSABLE', `${problem} (${code})`, { cause });
 }

@@ -2,16 +2,9 @@ import { spawn } from 'node:child_process';
 import { closeSync, openSync, renameSync, statSync } from 'node:fs';
 import { type ProcessTable, systemProcesses } from '../../../consensus/storage/data-dir/lock-file.ts';
 import type { Clock } from '../../../lib/clock.ts';
+import type { End } from '../supervisor.ts';
 import { lastLine } from './last-line.ts';
 import type { ProcessId } from './stored-hosts.ts';
-
-/** How a process ended. */
-export interface End {
-  /** Null if a signal ended the process, or if nobody knows. */
-  readonly exitCode: number | null;
-  /** The exit code or the signal, with the last words of a process that failed. */
-  readonly why: string;
-}
 
 /** A running node, whether this process started it or an earlier one. */
 export interface HostProcess {

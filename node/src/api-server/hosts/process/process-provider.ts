@@ -1,18 +1,16 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Clock } from '../../../lib/clock.ts';
-import { TuttiError } from '../../../lib/errors.ts';
-import type { Log } from '../../../lib/log.ts';
 import type { Environment } from '../../../settings/fields.ts';
 import type { Host, HostProvider } from '../host-provider.ts';
-import { afterEnd, allRecoveredMs, decide, type HostHealth, type Patience } from '../decide.ts';
+import { allRecoveredMs, decide, type HostHealth } from '../decide.ts';
+import { type End, Supervisor, type SupervisorOptions } from '../supervisor.ts';
 import { isFree, type Ports, portsOf } from './free-ports.ts';
-import { type End, findProcess, type HostProcess, startProcess } from './host-process.ts';
+import { findProcess, type HostProcess, startProcess } from './host-process.ts';
 import { hostName, nodeEnvironment } from './node-environment.ts';
 import { readHosts, type StoredHost, type StoredHosts, writeHosts } from './stored-hosts.ts';
 
-export interface ProcessProviderOptions {
+export interface ProcessProviderOptions extends SupervisorOptions {
   /** Contains the list of hosts, and a folder for each of them. */
   readonly directory: string;
   /** The command that runs a node with the settings in its environment. */
@@ -25,41 +23,30 @@ export interface ProcessProviderOptions {
   /** Of the nodes' own API. */
   readonly apiScheme: 'http' | 'https';
   readonly firstPorts: Ports;
-  readonly patience: Patience;
-  readonly clock: Clock;
-  readonly unixMs: () => number;
-  readonly random: () => number;
-  readonly log: Log;
-}
-
-/** What this process knows about a host in addition to its stored record. */
-interface Attempt extends Omit<HostHealth, 'id' | 'isRunning'> {
-  readonly process: HostProcess | null;
-  readonly problem: string | null;
 }
 
 /** More would only slow each other down on one machine. */
 const mostHosts = 64;
 /** A node hands over its load and its leadership before it ends. */
 const graceMs = 30_000;
-const retryMs = 5_000;
 
-/** Runs each node as a process on this machine, with a folder as its disk. */
+/**
+ * Runs each node as a process on this machine, with a folder as its disk. Unlike the machine provider, it has no platform
+ * to ask: it keeps its hosts, their states and their count in a file, and learns of an end at once.
+ */
 export class ProcessProvider implements HostProvider {
   readonly most = mostHosts;
   readonly #options: ProcessProviderOptions;
   readonly #file: string;
   #stored: StoredHosts;
-  readonly #attempts = new Map<string, Attempt>();
-  /** The turns so far. There is only one at a time. */
-  #turns: Promise<void> = Promise.resolve();
-  #cancelNext: () => void = () => undefined;
+  readonly #supervisor: Supervisor;
+  readonly #processes = new Map<string, HostProcess>();
   readonly #removals = new Set<Promise<void>>();
-  #isClosed = false;
 
   /** Starts nothing yet. Throws DATA_DIR_UNUSABLE if the list of hosts cannot be read. */
   constructor(options: ProcessProviderOptions) {
     this.#options = options;
+    this.#supervisor = new Supervisor(options, () => this.#turn());
     this.#file = join(options.directory, 'hosts.json');
     this.#stored = readHosts(this.#file);
   }
@@ -71,25 +58,21 @@ export class ProcessProvider implements HostProvider {
       const process = host.process === null ? null : findProcess(host.process, clock);
       if (process === null) continue;
       log.info({ processId: process.id.pid }, `${host.id} is still running`);
-      this.#follow(host.id, process, this.#startedMs(host));
+      this.#follow(host.id, process, this.#supervisor.startedMs(host.startedAt));
       if (host.process?.baseUrl === baseUrl) continue;
       log.warn({}, `${host.id} restarts, because the address of the api-server has changed`);
       process.signal('SIGABRT');
     }
     for (const host of this.#stored.hosts) if (host.state === 'removed') this.#delete(host);
-    this.#takeTurn();
+    this.#supervisor.takeTurn();
   }
 
   hosts(): Promise<readonly Host[]> {
     return Promise.resolve(
       this.#active().map((host) => {
-        const { process = null, problem = null } = this.#attempts.get(host.id) ?? {};
-        return {
-          name: hostName(host),
-          apiUrl: this.#apiUrl(host),
-          runningSince: process === null ? null : host.startedAt,
-          problem,
-        };
+        const { isRunning, problem } = this.#supervisor.attemptOf(host.id);
+        const runningSince = isRunning ? host.startedAt : null;
+        return { name: hostName(host), apiUrl: this.#apiUrl(host), runningSince, problem };
       }),
     );
   }
@@ -98,7 +81,7 @@ export class ProcessProvider implements HostProvider {
   // oxlint-disable-next-line typescript/require-await
   async ensure(count: number): Promise<void> {
     if (count !== this.#stored.count) this.#store({ ...this.#stored, count });
-    this.#takeTurn();
+    this.#supervisor.takeTurn();
   }
 
   // oxlint-disable-next-line typescript/require-await
@@ -114,37 +97,22 @@ export class ProcessProvider implements HostProvider {
    * back the same cluster.
    */
   async close(): Promise<void> {
-    this.#isClosed = true;
-    this.#cancelNext();
-    await this.#turns;
-    const running = [...this.#attempts.values()].flatMap(({ process }) => process ?? []);
+    await this.#supervisor.close();
+    const running = [...this.#processes.values()];
     await Promise.all([...running.map((process) => this.#end(process, 'SIGABRT')), ...this.#removals]);
   }
 
-  #takeTurn(): void {
-    this.#turns = this.#turns
-      .then(() => this.#turn())
-      .catch((thrown: unknown) => {
-        const { message } = TuttiError.from(thrown);
-        this.#options.log.error({}, `cannot start or replace hosts, and will try again: ${message}`);
-        this.#wakeAt(this.#options.clock.nowMs() + retryMs);
-      });
-  }
-
-  #wakeAt(atMs: number): void {
-    this.#cancelNext();
-    if (!this.#isClosed) this.#cancelNext = this.#options.clock.at(atMs, () => this.#takeTurn());
-  }
-
-  async #turn(): Promise<void> {
-    if (this.#isClosed) return;
+  async #turn(): Promise<number> {
     const { clock, patience } = this.#options;
     const decision = decide(this.#health(), this.#stored.count, clock.nowMs(), patience);
-    for (const id of decision.replace) this.#giveUp(id);
+    for (const id of decision.replace) {
+      this.#change(id, { state: 'replaced' });
+      this.#supervisor.logReplacement(id, this.#directoryOf(id));
+    }
     const created: string[] = [];
     while (created.length < decision.create) created.push((await this.#create()).id);
     for (const id of [...decision.start, ...created]) await this.#launch(id);
-    this.#wakeAt(Math.min(decision.againMs, this.#deleteReplaced()));
+    return Math.min(decision.againMs, this.#deleteReplaced());
   }
 
   /** Deletes the disks of replaced hosts once all others have been running for a while. Returns when to try again. */
@@ -163,20 +131,11 @@ export class ProcessProvider implements HostProvider {
   }
 
   #health(): readonly HostHealth[] {
-    return this.#active().map(({ id }) => {
-      const { startedMs = 0, failures = 0, dueMs = 0, process = null } = this.#attempts.get(id) ?? {};
-      return { id, isRunning: process !== null, startedMs, failures, dueMs };
-    });
+    return this.#active().map(({ id }) => this.#supervisor.attemptOf(id));
   }
 
-  #giveUp(id: string): void {
-    const { problem, failures } = this.#attempts.get(id)!;
-    this.#change(id, { state: 'replaced' });
-    this.#options.log.error(
-      { host: id },
-      `${id} has failed ${failures} times in a row, so a new host takes its place (${problem ?? ''}); ` +
-        `its disk stays in ${this.#directoryOf(id)} until all others have been running for a while`,
-    );
+  #isWanted(id: string): boolean {
+    return !this.#supervisor.closed.aborted && this.#active().some((host) => host.id === id);
   }
 
   async #create(): Promise<StoredHost> {
@@ -186,12 +145,10 @@ export class ProcessProvider implements HostProvider {
       const ports = portsOf(number, firstPorts);
       const both = Object.values(ports) as readonly number[];
       if (both.some((port) => used.has(port)) || !(await Promise.all(both.map(isFree))).every(Boolean)) continue;
-      const host: StoredHost = {
-        ...{ id: `node-${number}`, ...ports, state: 'active', process: null, startedAt: null },
-        isFounder: this.#stored.hosts.length === 0,
-      };
+      const [id, isFounder] = [`node-${number}`, this.#stored.hosts.length === 0];
+      const host: StoredHost = { id, ...ports, state: 'active', process: null, startedAt: null, isFounder };
       // The folder comes first: a host without one has lost its disk.
-      mkdirSync(this.#directoryOf(host.id), { recursive: true, mode: 0o700 });
+      mkdirSync(this.#directoryOf(id), { recursive: true, mode: 0o700 });
       this.#store({ ...this.#stored, next: number + 1, hosts: [...this.#stored.hosts, host] });
       return host;
     }
@@ -200,9 +157,9 @@ export class ProcessProvider implements HostProvider {
   /** Starts the process of a host. If that fails, it counts like a process that has ended. */
   async #launch(id: string): Promise<void> {
     const { command, environment, secretFile, baseUrl, clock, unixMs, log } = this.#options;
-    const host = this.#stored.hosts.find((one) => one.id === id);
     // The cluster may have removed it while others were starting.
-    if (this.#isClosed || host?.state !== 'active') return;
+    if (!this.#isWanted(id)) return;
+    const host = this.#stored.hosts.find((one) => one.id === id)!;
     const directory = this.#directoryOf(id);
     const founds = host.isFounder && this.#mayFound(id);
     mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -229,34 +186,26 @@ export class ProcessProvider implements HostProvider {
   }
 
   #follow(id: string, process: HostProcess, startedMs: number): void {
-    const { failures = 0 } = this.#attempts.get(id) ?? {};
-    this.#attempts.set(id, { process, startedMs, failures, dueMs: Infinity, problem: null });
+    this.#processes.set(id, process);
+    this.#supervisor.running(id, startedMs);
     void process.ended.then((end) => this.#failed(id, startedMs, end));
   }
 
   #failed(id: string, startedMs: number, end: End): void {
-    const { clock, random, patience, log } = this.#options;
-    const { failures = 0 } = this.#attempts.get(id) ?? {};
-    const nowMs = clock.nowMs();
-    const next = afterEnd({ startedMs, failures }, { exitCode: end.exitCode, nowMs, random }, patience);
-    this.#attempts.set(id, { process: null, startedMs, ...next, problem: end.why });
-    const host = this.#stored.hosts.find((one) => one.id === id);
-    if (this.#isClosed || host?.state !== 'active') return;
-    const again = `starting it again in ${((next.dueMs - nowMs) / 1_000).toFixed(1)} s`;
-    if (next.failures === 0) log.info({ host: id }, `${id} restarts, as the cluster has told it to`);
-    else log.warn({ host: id }, `${id} has ended: ${end.why}; ${again}`);
-    this.#takeTurn();
+    this.#processes.delete(id);
+    this.#supervisor.ended(id, startedMs, end, this.#isWanted(id));
+    if (this.#isWanted(id)) this.#supervisor.takeTurn();
   }
 
   /** Ends the process of a host, then deletes its disk and forgets it. */
   #delete({ id }: StoredHost): void {
     const removal = (async () => {
       // The host may be starting.
-      await this.#turns;
-      const process = this.#attempts.get(id)?.process ?? null;
-      if (process !== null) await this.#end(process, 'SIGTERM');
+      await this.#supervisor.turns;
+      const process = this.#processes.get(id);
+      if (process !== undefined) await this.#end(process, 'SIGTERM');
       await rm(this.#directoryOf(id), { recursive: true, force: true });
-      this.#attempts.delete(id);
+      this.#supervisor.attempts.delete(id);
       this.#store({ ...this.#stored, hosts: this.#stored.hosts.filter((one) => one.id !== id) });
     })()
       .catch((error: unknown) => {
@@ -284,11 +233,6 @@ export class ProcessProvider implements HostProvider {
   #store(stored: StoredHosts): void {
     writeHosts(this.#file, stored);
     this.#stored = stored;
-  }
-
-  #startedMs({ startedAt }: StoredHost): number {
-    const { clock, unixMs } = this.#options;
-    return clock.nowMs() - (startedAt === null ? 0 : Math.max(0, unixMs() - Date.parse(startedAt)));
   }
 
   #apiUrl({ apiPort }: StoredHost): string {

@@ -1,7 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { TuttiError } from '../../../lib/errors.ts';
-import { replaceFile } from '../../../lib/replace-file.ts';
+import { readStateFile, writeStateFile } from '../../../lib/state-file.ts';
 
 const processSchema = z.object({
   pid: z.int().min(1),
@@ -40,27 +39,18 @@ export type ProcessId = Readonly<z.infer<typeof processSchema>>;
 export type StoredHost = Readonly<z.infer<typeof hostSchema>>;
 export type StoredHosts = Readonly<z.infer<typeof hostsSchema>>;
 
-export const noHosts: StoredHosts = { count: 0, next: 1, hosts: [] };
-
 /** Returns the hosts in the file, or none if there is no file. Throws DATA_DIR_UNUSABLE. */
 export function readHosts(path: string): StoredHosts {
+  const text = readStateFile(path);
   try {
-    return hostsSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+    return text === null ? { count: 0, next: 1, hosts: [] } : hostsSchema.parse(JSON.parse(text));
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT') return noHosts;
-    const why =
-      code === undefined ? 'does not contain a list of hosts; restore it from a copy' : `cannot be read (${code})`;
-    throw new TuttiError('DATA_DIR_UNUSABLE', `${path} ${why}`, { cause: error });
+    const message = `${path} does not contain a list of hosts; restore it from a copy`;
+    throw new TuttiError('DATA_DIR_UNUSABLE', message, { cause: error });
   }
 }
 
 /** The file is durable when this returns. Throws DATA_DIR_UNUSABLE. */
 export function writeHosts(path: string, hosts: StoredHosts): void {
-  try {
-    replaceFile(path, `${JSON.stringify(hosts, null, 2)}\n`);
-  } catch (error) {
-    const { code = String(error) } = error as NodeJS.ErrnoException;
-    throw new TuttiError('DATA_DIR_UNUSABLE', `cannot write ${path} (${code})`, { cause: error });
-  }
+  writeStateFile(path, `${JSON.stringify(hosts, null, 2)}\n`);
 }

@@ -10,7 +10,7 @@ import { LogThrottle } from '../observation/log-throttle.ts';
  * How many problems to keep. Operators look at the newest, and a cluster of nine has at most half as many, even if
  * every peer has a problem.
  */
-export const maxProblems = 20;
+const maxProblems = 20;
 
 /**
  * A problem that has not been seen for this long counts as solved. A refused peer tries again after 2 s

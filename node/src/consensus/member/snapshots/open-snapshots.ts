@@ -15,7 +15,7 @@ import type { SnapshotPolicy } from './policy.ts';
 import { Snapshots } from './snapshots.ts';
 
 /** Says why a member takes no snapshots, as part of several messages. */
-export const noSnapshots =
+const noSnapshots =
   'the state machine has no snapshot and restore (Sessions has them only with a result format, its third argument)';
 
 /**

@@ -38,7 +38,7 @@ function waitMs(state: RaftState, doublings: number): number {
  * Returns this node's priority, or the one that a peer reported in its latest handshake; 0 if the peer has never
  * connected.
  */
-export function priorityOf(state: RaftState, id: NodeId): number {
+function priorityOf(state: RaftState, id: NodeId): number {
   if (id === state.options.self.id) return state.options.priority ?? 0;
   return state.peerPriorities.get(id)?.priority ?? 0;
 }

@@ -28,7 +28,7 @@ export function replicate(state: RaftState, leadership: LeaderState): void {
  * reason carries no entries: the peer may already have them and be waiting for its hanging disk, and they would be sent
  * again with every heartbeat (scenario W8).
  */
-export function sendEntries(state: RaftState, progress: Progress, asks = false): void {
+function sendEntries(state: RaftState, progress: Progress, asks = false): void {
   const { maxAppendBytes, maxInflightBytes } = state.options.limits;
   if (progress.mode === 'snapshot') return;
   if (needsSnapshot(state, progress)) return startSnapshot(state, progress);

@@ -29,7 +29,7 @@ export const MAX_HEADER_BYTES = FIXED_HEADER_BYTES + MAX_MEMBERSHIP_BYTES + CRC_
 /** The length of the trailer with its checksum. */
 export const END_BYTES = TRAILER_BYTES + CRC_BYTES;
 
-export function encodeHeader({ index, term, membership, membershipIndex }: SnapshotMetadata): Buffer {
+function encodeHeader({ index, term, membership, membershipIndex }: SnapshotMetadata): Buffer {
   const members = encodeMembership(membership);
   const header = Buffer.alloc(FIXED_HEADER_BYTES + members.length + CRC_BYTES);
   MAGIC.copy(header);

@@ -9,7 +9,7 @@ export const SECTOR_BYTES = 512;
 export const FORMAT_VERSION = 2;
 
 /** Frames start at multiples of this, which limits where recovery has to look for headers. */
-export const ALIGNMENT_BYTES = 8;
+const ALIGNMENT_BYTES = 8;
 
 export const FRAME_HEADER_BYTES = 32;
 

@@ -25,7 +25,7 @@ const MAGIC = Buffer.from('TUTTIWAL', 'latin1');
 const TEXT_START = 96;
 const CRC_START = SECTOR_BYTES - 4;
 /** The node id and the incarnation share the rest of the sector. */
-export const MAX_IDENTITY_BYTES = CRC_START - TEXT_START - 4;
+const MAX_IDENTITY_BYTES = CRC_START - TEXT_START - 4;
 
 export function segmentFileName(header: Pick<SegmentHeader, 'baseIndex' | 'id'>): string {
   return `${String(header.baseIndex).padStart(16, '0')}-${header.id}.wal`;

@@ -7,7 +7,7 @@ import { WINDOW_BYTES } from './peer-service.ts';
  * How many bytes of a message, and of what follows it, are accepted before the client has proven who it is. The longest
  * handshake frame is below 10 KiB.
  */
-export const UNPROVEN_BYTES = 16 * 1024;
+const UNPROVEN_BYTES = 16 * 1024;
 
 /**
  * How many calls a connection may have open. Peers have one. With the limits for bytes and for unproven connections

@@ -3,6 +3,7 @@ import type { Clock } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import { Acceptor } from '../connect/acceptor.ts';
 import { identify } from '../connect/identify.ts';
+import { wires } from '../create-transport.ts';
 import type { AddServices } from '../grpc/services.ts';
 import type { HandshakeSettings } from '../handshake/handshake.ts';
 import { NONCE_BYTES } from '../handshake/proof.ts';
@@ -13,9 +14,7 @@ import type { PeerIdentity } from '../transport.ts';
 import { ProblemReporter } from './problem-reporter.ts';
 
 export interface PreJoinListenerOptions {
-  readonly wire: Wire;
-  /** All wire protocols, so that a dialler with a different one gets an answer that it can read. */
-  readonly wires: readonly Wire[];
+  readonly protocol: 'grpc' | 'tcp';
   /** The identity of this node, which belongs to no cluster yet. Called for each handshake. */
   readonly self: () => PeerIdentity;
   readonly bind: { readonly host: string; readonly port: number };
@@ -30,7 +29,7 @@ export interface PreJoinListenerOptions {
    * Called when a member of a founded cluster dials this node and proves that it knows the secret. That cluster has
    * then admitted this node.
    */
-  readonly onMember: (peer: PeerIdentity) => void;
+  readonly onMember?: (peer: PeerIdentity) => void;
 }
 
 /**
@@ -40,18 +39,22 @@ export interface PreJoinListenerOptions {
  */
 export class PreJoinListener {
   readonly #options: PreJoinListenerOptions;
+  readonly #wire: Wire;
   readonly #acceptor: Acceptor;
 
   constructor(options: PreJoinListenerOptions) {
     this.#options = options;
-    const { wire, wires, clock, log, security, onMember } = options;
+    const { protocol, clock, log, security, onMember } = options;
+    this.#wire = wires.find(({ setting }) => setting === protocol)!;
     const problems = new ProblemReporter(
       { onNew: ({ address, reason }) => log.warn({ peer: address }, reason), onRepeated: () => undefined },
       clock,
     );
     this.#acceptor = new Acceptor(
       {
-        ...{ wire, wires, clock },
+        wire: this.#wire,
+        wires,
+        clock,
         tls: security.tls,
         handshake: () => this.#handshake(),
         services: this.#options.services ?? null,
@@ -59,7 +62,7 @@ export class PreJoinListener {
       },
       {
         findRefusal: (peer) => {
-          if (peer.clusterId !== null) onMember(peer);
+          if (peer.clusterId !== null) onMember?.(peer);
           return new Promise<string | null>(() => undefined);
         },
         onOpen: () => undefined,
@@ -88,8 +91,8 @@ export class PreJoinListener {
 
   /** Returns the identity of the node at an address; see `identify`. This works whether the listener is open or not. */
   readonly identify = (address: string): Promise<PeerIdentity | null> => {
-    const { wire, security, clock } = this.#options;
-    return identify({ wire, tls: security.tls, clock, handshake: () => this.#handshake() }, address);
+    const { security, clock } = this.#options;
+    return identify({ wire: this.#wire, tls: security.tls, clock, handshake: () => this.#handshake() }, address);
   };
 
   #handshake(): HandshakeSettings {

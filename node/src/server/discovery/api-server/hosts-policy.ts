@@ -4,7 +4,7 @@ import type { PeerStatus } from '../../../consensus/transport/transport.ts';
 import { changeable, type Situation, wantedAdmissions } from '../../../consensus/discovery/membership/admissions.ts';
 
 /** A lost member whose host is gone for good is removed after this time, which is longer than a lost connection. */
-export const hostGoneAfterMs = 3_000;
+const hostGoneAfterMs = 3_000;
 
 export interface KnownHosts {
   /** The hosts that should be running, as host:port; null if the api-server has not answered recently. */

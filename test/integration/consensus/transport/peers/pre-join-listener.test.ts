@@ -1,11 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { wires } from '../../../../../node/src/consensus/transport/create-transport.ts';
-import { grpcWire } from '../../../../../node/src/consensus/transport/grpc/wire.ts';
 import {
   PreJoinListener,
   type PreJoinListenerOptions,
 } from '../../../../../node/src/consensus/transport/peers/pre-join-listener.ts';
-import { tcpWire } from '../../../../../node/src/consensus/transport/tcp/wire.ts';
 import type { PeerIdentity } from '../../../../../node/src/consensus/transport/transport.ts';
 import { systemClock } from '../../../../../node/src/lib/clock.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
@@ -22,15 +19,13 @@ afterEach(async () => {
 describe.each(networkTransports)('%s: pre-join listener', (name, create) => {
   function createListener(id: string, port: number, changes: Partial<PreJoinListenerOptions> = {}): PreJoinListener {
     const listener = new PreJoinListener({
-      wire: name === 'tcp' ? tcpWire : grpcWire,
-      wires,
+      protocol: name === 'tcp' ? 'tcp' : 'grpc',
       self: () => identityOf(id),
       bind: { host: '127.0.0.1', port },
       address: `127.0.0.1:${port}`,
       security: { secret: null, tls: null },
       clock: systemClock,
       log: silentLog,
-      onMember: () => undefined,
       ...changes,
     });
     opened.push(listener);

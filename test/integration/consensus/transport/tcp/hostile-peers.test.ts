@@ -2,12 +2,11 @@ import net from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../../../../node/src/consensus/transport/codec/codec.ts';
 import type { WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
-import { createTcpTransport, wires } from '../../../../../node/src/consensus/transport/create-transport.ts';
+import { createTcpTransport } from '../../../../../node/src/consensus/transport/create-transport.ts';
 import { PreJoinListener } from '../../../../../node/src/consensus/transport/peers/pre-join-listener.ts';
 import { MAX_REPORTS_PER_HOST } from '../../../../../node/src/consensus/transport/peers/problem-reporter.ts';
 import { MAX_FRAME_BYTES } from '../../../../../node/src/consensus/transport/stream/wire.ts';
 import { FrameReader, lengthOf, PREAMBLE } from '../../../../../node/src/consensus/transport/tcp/framing.ts';
-import { tcpWire } from '../../../../../node/src/consensus/transport/tcp/wire.ts';
 import { systemClock } from '../../../../../node/src/lib/clock.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { takePort } from '../../../../support/ports.ts';
@@ -130,8 +129,12 @@ describe('tcp transport: hostile streams', () => {
     const port = takePort();
     const lines: string[] = [];
     const listener = new PreJoinListener({
-      ...{ wire: tcpWire, wires, clock: systemClock, security: { secret: null, tls: null } },
-      ...{ self: () => identityOf('p'), bind: { host, port }, address: `${host}:${port}`, onMember: () => undefined },
+      protocol: 'tcp',
+      clock: systemClock,
+      security: { secret: null, tls: null },
+      self: () => identityOf('p'),
+      bind: { host, port },
+      address: `${host}:${port}`,
       log: { ...silentLog, warn: (_fields: object, line: string) => void lines.push(line) },
     });
     await listener.listen();

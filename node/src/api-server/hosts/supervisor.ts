@@ -1,0 +1,99 @@
+import type { Clock } from '../../lib/clock.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import type { Log } from '../../lib/log.ts';
+import { afterEnd, type HostHealth, type Patience } from './decide.ts';
+
+export interface SupervisorOptions {
+  readonly patience: Patience;
+  readonly clock: Clock;
+  readonly unixMs: () => number;
+  readonly random: () => number;
+  readonly log: Log;
+}
+
+/** How a node ended. */
+export interface End {
+  /** Null if a signal ended it, or if nobody knows. */
+  readonly exitCode: number | null;
+  /** The exit code or the signal, with the last words of a node that failed. */
+  readonly why: string;
+}
+
+/** The last attempt to run a host, with why it is not running. */
+type Attempt = HostHealth & { readonly problem: string | null };
+
+export const retryMs = 5_000;
+const notStarted = { isRunning: false, startedMs: 0, failures: 0, dueMs: 0, problem: null };
+
+/** Runs the turns of a provider one at a time, and counts the failures of its hosts. */
+export class Supervisor {
+  readonly attempts = new Map<string, Attempt>();
+  /** Resolves when the turns so far have ended. */
+  turns: Promise<void> = Promise.resolve();
+  readonly #closing = new AbortController();
+  readonly closed = this.#closing.signal;
+  readonly #options: SupervisorOptions;
+  readonly #turn: () => Promise<number>;
+  #cancelNext: () => void = () => undefined;
+
+  /** `turn` resolves with the time of the next turn. If it rejects, it is retried. */
+  constructor(options: SupervisorOptions, turn: () => Promise<number>) {
+    this.#options = options;
+    this.#turn = turn;
+  }
+
+  takeTurn(): void {
+    const { clock, log } = this.#options;
+    this.turns = this.turns.then(async () => {
+      if (this.#closing.signal.aborted) return;
+      const nextMs = await this.#turn().catch((thrown: unknown) => {
+        log.error({}, `cannot start or replace hosts, and will try again: ${TuttiError.from(thrown).message}`);
+        return clock.nowMs() + retryMs;
+      });
+      this.#cancelNext();
+      if (!this.closed.aborted) this.#cancelNext = clock.at(nextMs, () => this.takeTurn());
+    });
+  }
+
+  /** Resolves when the last turn has ended. */
+  close(): Promise<void> {
+    this.#closing.abort();
+    this.#cancelNext();
+    return this.turns;
+  }
+
+  attemptOf(id: string): Attempt {
+    return this.attempts.get(id) ?? { id, ...notStarted };
+  }
+
+  /** Converts the time of a start (ISO 8601) to the clock of this process. Null means now. */
+  startedMs(startedAt: string | null): number {
+    const { clock, unixMs } = this.#options;
+    return clock.nowMs() - (startedAt === null ? 0 : Math.max(0, unixMs() - Date.parse(startedAt)));
+  }
+
+  running(id: string, startedMs: number): void {
+    this.attempts.set(id, { ...this.attemptOf(id), isRunning: true, startedMs, dueMs: Infinity, problem: null });
+  }
+
+  /** Records the end of a host and when it is due again. Logs that only if the host is still wanted. */
+  ended(id: string, startedMs: number, { exitCode, why }: End, isWanted: boolean): void {
+    const { clock, random, patience, log } = this.#options;
+    const nowMs = clock.nowMs();
+    const next = afterEnd({ ...this.attemptOf(id), startedMs }, { exitCode, nowMs, random }, patience);
+    this.attempts.set(id, { id, isRunning: false, startedMs, ...next, problem: why });
+    if (!isWanted) return;
+    const again = `starting it again in ${((next.dueMs - nowMs) / 1_000).toFixed(1)} s`;
+    if (next.failures === 0) log.info({ host: id }, `${id} restarts, as the cluster has told it to`);
+    else log.warn({ host: id }, `${id} has ended: ${why}; ${again}`);
+  }
+
+  logReplacement(id: string, directory?: string): void {
+    const { problem, failures } = this.attemptOf(id);
+    this.#options.log.error(
+      { host: id },
+      `${id} has failed ${failures} times in a row, so a new host takes its place (${problem ?? ''}); ` +
+        `its disk stays${directory === undefined ? '' : ` in ${directory}`} until all others have been running for a while`,
+    );
+  }
+}
