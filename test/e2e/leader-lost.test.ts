@@ -5,7 +5,10 @@ import { tutti } from './support/tutti.ts';
 /** The states of the cluster that a node reports, one for each request. The run ends after the last one. */
 const looks = [
   { leader_id: 'b', problems: [] },
-  { leader_id: null, problems: [{ address: 'b', reason: 'no leader can be elected: 2 of 3 members must vote' }] },
+  {
+    leader_id: null,
+    problems: [{ address: 'b', reason: '', no_quorum: 'no leader can be elected: 2 of 3 members must vote' }],
+  },
   { leader_id: 'c', problems: [] },
 ];
 const run = { runId: 'run-1', state: 'running', elapsedMs: 0, durationMs: 1_000, percent: 0, iterations: { fired: 0 } };

@@ -15,7 +15,7 @@ function healthOnce(id: string, what: string, holds: (health: ClusterHealth) => 
 }
 
 const cannotElect = ({ problems }: ClusterHealth): boolean =>
-  problems.some(({ reason }) => /^no leader can be elected: .*only "a" can/.test(reason));
+  problems.some(({ no_quorum = '' }) => /^no leader can be elected: .*only "a" can/.test(no_quorum));
 
 it('a node without a majority names the members that are missing, until one is back', async () => {
   cluster = await TestCluster.prepare(3);

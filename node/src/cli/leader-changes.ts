@@ -1,6 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterHealth } from '../server/api/health.ts';
-import { noMajorityMessage } from '../lib/errors.ts';
 import type { ClusterClient } from './client.ts';
 
 const pollIntervalMs = 500;
@@ -63,14 +62,8 @@ export class LeaderChanges {
 
 function sentenceOf(answers: readonly LeaderView[]): string {
   if (answers.length === 0) return 'no node answers';
-  const problem = answers
-    .flatMap(({ problems }) => problems)
-    .find(({ reason }) => reason.startsWith(noMajorityMessage));
+  const problem = answers.flatMap(({ problems }) => problems).find(({ no_quorum }) => no_quorum !== undefined);
   const names = answers.map((answer) => answer.node_id).sort();
-  const what =
-    problem === undefined
-      ? `no leader known to ${names.join(', ')}`
-      : // The rest are remedies for the operator of the node.
-        problem.reason.split('; ').slice(0, 2).join('; ');
+  const what = problem?.no_quorum ?? `no leader known to ${names.join(', ')}`;
   return `${what}; without a leader, the nodes soon stop sending load`;
 }

@@ -266,9 +266,3 @@ const usualReasons: Partial<Record<ErrorCode, ErrorReason>> = {
   DISK_FAILED: 'storageUnavailable',
   DATA_DIR_UNUSABLE: 'storageUnavailable',
 };
-
-/**
- * The beginning of the problem that a node reports while no majority can vote. `tutti submit --wait` looks for it among
- * the problems of each node.
- */
-export const noMajorityMessage = 'no leader can be elected';

@@ -32,6 +32,8 @@ export interface Alert {
   readonly detail: string;
 }
 
+export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
 const seconds = (ms: number): string => formatRunTime(Math.round(ms / 1_000) * 1_000).replace('.0', '');
 
 /** Returns the worst thing that is wrong right now, if any: without a node or a leader, nothing is known about the target. */
@@ -67,6 +69,6 @@ function lostAlert(view: LiveView | null, { forMs, why, hasTriedOthers }: NonNul
   const search = hasTriedOthers ? 'No other node answers; the page keeps trying all.' : 'Looking for another node.';
   return {
     title: `Lost the connection to node ${view.nodeId}`,
-    detail: `${why.replace('it', 'It')}. ${search} ${age}`,
+    detail: `${capitalized(why)}. ${search} ${age}`,
   };
 }

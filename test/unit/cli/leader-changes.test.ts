@@ -1,15 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { LeaderChanges } from '../../../node/src/cli/leader-changes.ts';
-import { noMajorityMessage } from '../../../node/src/lib/errors.ts';
 
 type NodeAnswer = Parameters<LeaderChanges['observe']>[0][number];
-const answer = (node_id: string, leader_id: string | null, term = 1, reasons: readonly string[] = []): NodeAnswer => ({
-  node_id,
-  leader_id,
-  term,
-  problems: reasons.map((reason) => ({ address: '', reason })),
-});
-const majorityLost = `${noMajorityMessage}: 2 of 3 members must vote, and only "a" can`;
+const answer = (
+  node_id: string,
+  leader_id: string | null,
+  term = 1,
+  problems: NodeAnswer['problems'] = [],
+): NodeAnswer => ({ node_id, leader_id, term, problems });
 
 describe('LeaderChanges', () => {
   it('reports nothing while the leader stays the same, nor before the first leader', () => {
@@ -25,13 +23,9 @@ describe('LeaderChanges', () => {
     changes.observe([answer('a', 'b')], 0);
     expect(changes.observe([answer('c', null), answer('a', null)], 1_000)).toMatch(/^no leader known to a, c;/);
     expect(changes.observe([answer('a', null), answer('c', null)], 1_500)).toBeNull();
-    const alone = answer('a', null, 1, [
-      'another problem',
-      `${majorityLost}; not reached: "b", "c"; start enough of them again`,
-    ]);
-    const sentence = changes.observe([alone], 2_000);
-    expect(sentence).toContain(`${majorityLost}; not reached: "b", "c"; `);
-    expect(sentence).not.toContain('start enough');
+    const other = { address: '', reason: 'another problem' };
+    const alone = answer('a', null, 1, [other, { address: '', reason: 'too few; start them', no_quorum: 'too few' }]);
+    expect(changes.observe([alone], 2_000)).toMatch(/^too few; without a leader/);
     expect(changes.observe([], 2_500)).toMatch(/^no node answers/);
     expect(changes.observe([answer('a', 'b', 2)], 5_200)).toMatch(/^b is now the leader, after 4\.2 s/);
     expect(changes.observe([answer('a', 'b', 2)], 5_700)).toBeNull();

@@ -220,9 +220,9 @@ export class MemberComponents<Result> {
   #createLeadershipTracker(): LeadershipTracker {
     return new LeadershipTracker({
       onGained: (term) => this.monitor.observers.emit({ kind: 'leadershipGained', term }),
-      onLost: (term, announced, reason) => {
-        this.proposals.leadershipLost(this.applier.committedIndex, reason);
-        this.membershipChanges.leadershipLost(this.applier.committedIndex, reason);
+      onLost: (term, announced, reason, code) => {
+        this.proposals.leadershipLost(this.applier.committedIndex, reason, code);
+        this.membershipChanges.leadershipLost(this.applier.committedIndex, reason, code);
         this.snapshots?.leadershipLost();
         if (announced) this.monitor.observers.emit({ kind: 'leadershipLost', term, reason });
       },
@@ -312,7 +312,7 @@ export class MemberComponents<Result> {
   #onRaftEvent(event: RaftEvent): void {
     this.monitor.logEvent(event);
     this.transfers.onEvent(event);
-    if (event.kind === 'roleChanged') this.leadership.onRole(event.role, event.term, event.reason);
+    if (event.kind === 'roleChanged') this.leadership.onRole(event);
     if (event.kind === 'snapshotInstalled' && !event.isStale) {
       this.#context.clusterId.onInstalled();
       this.applier.skipTo(event.index);

@@ -230,7 +230,14 @@ export type ReadOutcome =
   | { readonly readId: number; readonly accepted: false; readonly leaderId: NodeId | null };
 
 export type RaftEvent =
-  | { readonly kind: 'roleChanged'; readonly role: Role; readonly term: number; readonly reason: string }
+  | {
+      readonly kind: 'roleChanged';
+      readonly role: Role;
+      readonly term: number;
+      readonly reason: string;
+      /** Present if a leader steps down because too few voters answer. */
+      readonly code?: 'noQuorum';
+    }
   | { readonly kind: 'leaderChanged'; readonly leaderId: NodeId | null; readonly term: number }
   | { readonly kind: 'electionWon'; readonly term: number; readonly votes: number; readonly needed: number }
   | {

@@ -122,6 +122,8 @@ export interface PeerProblem {
    * Present if the problem was caused by an incoming connection that only claims to come from the peer at `address`.
    */
   readonly isClaimed?: true;
+  /** Present if too few voters are connected to elect a leader: the `reason` without its remedies. */
+  readonly noQuorum?: string;
 }
 
 export interface PeerStatus {

@@ -50,11 +50,17 @@ export interface ClusterHealth {
    * What needs an operator's attention: a peer with another id, cluster, address or disk than expected, too few
    * reachable members for a leader, or a problem with this node's plan file.
    */
-  readonly problems: readonly { readonly address: string; readonly reason: string }[];
+  readonly problems: readonly {
+    readonly address: string;
+    readonly reason: string;
+    /** The reason without its remedies, if no leader can be elected. Missing in the answers of earlier releases. */
+    readonly no_quorum?: string;
+  }[];
 }
 
 export function clusterHealth(backend: ApiBackend): ClusterHealth {
   const status = backend.status();
+  const { nodeId } = status;
   const voters = status.membership?.voters ?? [];
   const bound = (id: string | null): boolean => voters.some((voter) => voter.id === id);
   const learners = status.membership?.learners ?? [];
@@ -70,7 +76,7 @@ export function clusterHealth(backend: ApiBackend): ClusterHealth {
     role === (identity?.isLearner === true ? 'learner' : 'voter');
   return {
     state: nodeState(status),
-    node_id: status.nodeId,
+    node_id: nodeId,
     region: backend.region,
     running_since: new Date(performance.timeOrigin).toISOString(),
     leader_id: status.leaderId,
@@ -86,13 +92,10 @@ export function clusterHealth(backend: ApiBackend): ClusterHealth {
     commit_index: status.commitIndex,
     applied_index: status.appliedIndex,
     members: [
-      {
-        ...{ id: status.nodeId, address: null, connected: true, bound: bound(status.nodeId) },
-        ...{ role: roleOf(status.nodeId), reason: null },
-      },
+      { id: nodeId, address: null, connected: true, bound: bound(nodeId), role: roleOf(nodeId), reason: null },
       ...others,
     ],
-    problems: status.problems,
+    problems: status.problems.map(({ noQuorum, ...rest }) => (noQuorum ? { ...rest, no_quorum: noQuorum } : rest)),
   };
 }
 

@@ -1,6 +1,6 @@
 import { systemClock, type Clock } from '../../../lib/clock.ts';
 import type { ErrorReason } from '../../../lib/error-reasons.ts';
-import { noMajorityMessage, TuttiError } from '../../../lib/errors.ts';
+import { TuttiError } from '../../../lib/errors.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { Consensus } from '../consensus.ts';
 import type { ObservedEvent } from '../observation/observers.ts';
@@ -28,7 +28,7 @@ export function knownLeader(
     };
     const cancel = clock.at(clock.nowMs() + timeoutMs, () => {
       const message = `no leader could be reached within ${Math.round(timeoutMs)} ms; nothing was changed, try again`;
-      const lacksMajority = consensus.status().problems.some(({ reason }) => reason.startsWith(noMajorityMessage));
+      const lacksMajority = consensus.status().problems.some(({ noQuorum }) => noQuorum !== undefined);
       fail('NO_LEADER', message, lacksMajority ? 'noQuorum' : 'noLeader');
     });
     const unsubscribe = consensus.subscribe((event) => {

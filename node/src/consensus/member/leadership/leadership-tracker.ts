@@ -1,9 +1,10 @@
-import type { Role } from '../../raft/types.ts';
+import type { ErrorReason } from '../../../lib/error-reasons.ts';
+import type { RaftEvent } from '../../raft/core.ts';
 
 export interface LeadershipHooks {
   onGained(term: number): void;
   /** Called when a leadership ends, whether or not `onGained` was called for it. */
-  onLost(term: number, announced: boolean, reason: string): void;
+  onLost(term: number, announced: boolean, reason: string, code: ErrorReason): void;
 }
 
 /**
@@ -23,12 +24,9 @@ export class LeadershipTracker {
     return this.#announced;
   }
 
-  onRole(role: Role, term: number, reason: string): void {
-    if (role === 'leader') {
-      this.#term = term;
-      return;
-    }
-    this.end(reason);
+  onRole({ role, term, reason, code }: RaftEvent & { readonly kind: 'roleChanged' }): void {
+    if (role === 'leader') this.#term = term;
+    else this.end(reason, code);
   }
 
   onApplied(entryTerm: number): void {
@@ -37,12 +35,13 @@ export class LeadershipTracker {
     this.#hooks.onGained(entryTerm);
   }
 
-  end(reason: string): void {
+  /** `code` becomes the `reason` of the errors that end the requests of this leadership. */
+  end(reason: string, code: ErrorReason = 'staleTerm'): void {
     if (this.#term === null) return;
     const term = this.#term;
     const announced = this.#announced;
     this.#term = null;
     this.#announced = false;
-    this.#hooks.onLost(term, announced, reason);
+    this.#hooks.onLost(term, announced, reason, code);
   }
 }

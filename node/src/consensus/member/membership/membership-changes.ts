@@ -10,7 +10,6 @@ import type { Entry, NodeId } from '../../raft/types.ts';
 import { DEFAULT_CLUSTER_PORT } from '../../transport/addresses.ts';
 import { commitTimeoutMs, notLeader } from '../operations/proposals.ts';
 import { impossibleReason } from './impossible-change.ts';
-import { reasonOfLoss } from '../operations/proposals.ts';
 
 interface ChangeRequest {
   readonly changes: readonly MemberChange[];
@@ -131,10 +130,10 @@ export class MembershipChanges {
   }
 
   /** What is already committed will be applied here; the rest depends on the next leader. */
-  leadershipLost(committedIndex: number, reason: string): void {
+  leadershipLost(committedIndex: number, reason: string, code: ErrorReason): void {
     const lost = this.#pending.filter(({ index, isJoint }) => isJoint || index > committedIndex);
     this.#pending = this.#pending.filter((one) => !lost.includes(one));
-    for (const one of lost) one.reject(unknown(one, `this node lost the leadership (${reason})`, reasonOfLoss(reason)));
+    for (const one of lost) one.reject(unknown(one, `this node lost the leadership (${reason})`, code));
   }
 
   stop(reason: string): void {

@@ -3,7 +3,6 @@ import { copyBytes } from '../../../lib/copy-bytes.ts';
 import type { ErrorReason } from '../../../lib/error-reasons.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { ProposalOutcome, RaftInput, RaftLimits } from '../../raft/core.ts';
-import { noQuorumReason } from '../../raft/state/state.ts';
 import type { Entry, NodeId } from '../../raft/types.ts';
 import { bytesProblem } from './check-bytes.ts';
 
@@ -122,12 +121,11 @@ export class Proposals<Result> {
   }
 
   /** What is already committed will be applied here and resolve; the rest depends on the next leader. */
-  leadershipLost(committedIndex: number, reason: string): void {
+  leadershipLost(committedIndex: number, reason: string, code: ErrorReason): void {
     this.#lastIndex = 0;
     const lost = this.#appended.filter(({ index }) => index > committedIndex);
     this.#appended = this.#appended.filter(({ index }) => index <= committedIndex);
-    for (const appended of lost)
-      this.#lose(appended, `this node lost the leadership (${reason})`, reasonOfLoss(reason));
+    for (const appended of lost) this.#lose(appended, `this node lost the leadership (${reason})`, code);
   }
 
   stop(reason: string): void {
@@ -246,11 +244,6 @@ function inBatches<Result>(waiting: readonly PendingProposal<Result>[], maxBytes
 export function notLeader(leaderId: NodeId | null): TuttiError {
   const message = leaderId === null ? 'no leader is known' : `this node is not the leader; "${leaderId}" is`;
   return new TuttiError('NOT_LEADER', message, { reason: leaderId === null ? 'noLeader' : 'notLeader' });
-}
-
-/** Returns the reason of the errors that end the requests of a leadership, from why that was lost. */
-export function reasonOfLoss(why: string): ErrorReason {
-  return why.startsWith(noQuorumReason) ? 'noQuorum' : 'staleTerm';
 }
 
 function refused(outcome: ProposalOutcome & { readonly accepted: false }): TuttiError {

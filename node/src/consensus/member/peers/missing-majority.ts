@@ -1,4 +1,3 @@
-import { noMajorityMessage } from '../../../lib/errors.ts';
 import {
   type Electorate,
   electorateOf,
@@ -45,14 +44,15 @@ export function missingMajority(
   if (answering.length > 0) return cannotTell(must, able, answering);
   const missing = voters.filter((voter) => !isConnected(voter)).map(({ id }) => id);
   const { unmet } = membership;
+  const can = able.length === 0 ? 'no connected member can' : `only ${quoted(able)} can`;
+  const noQuorum = `no leader can be elected: ${must}, but ${can}; not connected: ${quoted(missing)}`;
   const sentences = [
-    `${noMajorityMessage}: ${must}, but ${able.length === 0 ? 'no connected member can' : `only ${quoted(able)} can`}`,
-    `not connected: ${quoted(missing)}`,
+    noQuorum,
     ...(unmet === 0 ? [] : [`listed members that cannot vote until a leader has met them: ${unmet}`]),
     'start enough of them again, each with its own data directory',
     'if their data is lost for good, make a new cluster from what is left (`tutti recover`): see "What if a majority is lost?" in docs/consensus.md',
   ];
-  return { address: addressesOf(missing, peers), reason: sentences.join('; ') };
+  return { address: addressesOf(missing, peers), reason: sentences.join('; '), noQuorum };
 }
 
 /** The same for a node that knows of no cluster yet. The others may have founded one without it. */

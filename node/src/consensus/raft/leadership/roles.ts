@@ -16,10 +16,10 @@ export function armElectionTimer(state: RaftState): void {
   state.electionDeadlineMs = state.nowMs + longerMs + fromMs + state.options.random() * spanMs;
 }
 
-export function setRole(state: RaftState, role: Role, reason: string): void {
+export function setRole(state: RaftState, role: Role, reason: string, code?: 'noQuorum'): void {
   if (state.role === role) return;
   state.role = role;
-  state.effects.emit({ kind: 'roleChanged', role, term: state.term, reason });
+  state.effects.emit({ kind: 'roleChanged', role, term: state.term, reason, ...(code && { code }) });
 }
 
 export function setLeader(state: RaftState, leaderId: NodeId | null): void {
@@ -34,7 +34,13 @@ export function setLeader(state: RaftState, leaderId: NodeId | null): void {
  * Makes this node a follower in `term`. Only a higher term clears the vote: a candidate that gives up within its term
  * has already voted (scenario E5).
  */
-export function becomeFollower(state: RaftState, term: number, leaderId: NodeId | null, reason: string): void {
+export function becomeFollower(
+  state: RaftState,
+  term: number,
+  leaderId: NodeId | null,
+  reason: string,
+  code?: 'noQuorum',
+): void {
   if (term > state.term) {
     state.term = term;
     state.votedFor = null;
@@ -43,7 +49,7 @@ export function becomeFollower(state: RaftState, term: number, leaderId: NodeId 
   if (state.role === 'leader') armElectionTimer(state);
   state.election = null;
   state.leadership = null;
-  setRole(state, 'follower', reason);
+  setRole(state, 'follower', reason, code);
   setLeader(state, leaderId);
 }
 

@@ -10,7 +10,7 @@ import type { LeaderState, RaftState } from '../state/state.ts';
 import { handOverToPreferred } from '../leadership/priority.ts';
 import { reportSilentPeers } from '../leadership/liveness.ts';
 import { failTransfer } from '../leadership/transfer.ts';
-import { append, diskDeadlineMs, electorate, metMembers, diskHangsReason, noQuorumReason } from '../state/state.ts';
+import { append, diskDeadlineMs, electorate, metMembers, diskHangsReason } from '../state/state.ts';
 import type { EntryKind, Membership, NodeId } from '../types.ts';
 
 /**
@@ -162,8 +162,9 @@ export function quorumDeadlineMs(state: RaftState, leadership: LeaderState): num
 export function verifyLeadership(state: RaftState, leadership: LeaderState): boolean {
   const isHeard = state.nowMs < quorumDeadlineMs(state, leadership);
   if (isHeard && state.nowMs < diskDeadlineMs(state)) return true;
-  const silent = `${noQuorumReason} (${heardVoters(state, leadership)}) for the longest election timeout`;
-  becomeFollower(state, state.term, null, isHeard ? diskHangsReason : silent);
+  const silent = `heard from no quorum (${heardVoters(state, leadership)}) for the longest election timeout`;
+  if (isHeard) becomeFollower(state, state.term, null, diskHangsReason);
+  else becomeFollower(state, state.term, null, silent, 'noQuorum');
   return false;
 }
 

@@ -229,8 +229,6 @@ export function diskDeadlineMs(state: RaftState): number {
 
 /** The reason that a node gives when it stops leading or campaigning after that deadline. */
 export const diskHangsReason = 'a write to its own disk has taken too long';
-/** How the reason begins that a leader gives when it steps down because too few voters answer. */
-export const noQuorumReason = 'heard from no quorum';
 
 /**
  * Whether this node may campaign: it is a bound voter, or a listed member of a cluster that has not been founded, and

@@ -37,7 +37,7 @@ export interface DiallerHandlers {
   /** Returns why the peer is refused, or null. */
   findRefusal(peer: PeerIdentity): string | null;
   onOpen(link: OutboundLink): void;
-  onClosed(link: OutboundLink, reason: string): void;
+  onClosed(link: OutboundLink, reason: string, isRefusal: boolean): void;
   /** Called when an operator has to act. The dialler tries again after REFUSED_DELAY_MS. */
   onRefused(reason: string): void;
   /**
@@ -176,16 +176,16 @@ export class Dialler {
     const link = new OutboundLink(stream, proven, clock, {
       onEnd: (reason) => {
         resetFailuresIfStable();
-        this.#handlers.onClosed(link, reason);
+        this.#handlers.onClosed(link, reason, false);
         this.#redialSoon();
       },
       onRefused: (reason) => {
-        this.#handlers.onClosed(link, `refused: ${reason}`);
+        this.#handlers.onClosed(link, `refused: ${reason}`, true);
         this.#refused(reason);
       },
       onClosedHere: (reason, refused) => {
         resetFailuresIfStable();
-        this.#handlers.onClosed(link, reason);
+        this.#handlers.onClosed(link, reason, refused);
         if (refused) this.#redialAfter(REFUSED_DELAY_MS);
         else this.#redialSoon();
       },

@@ -47,14 +47,14 @@ export class ConnectionLog {
     this.#refusals.set(peer, { ...refusal, cancel });
   }
 
-  lost(peer: NodeId, reason: string): void {
+  lost(peer: NodeId, reason: string, isRefusal: boolean): void {
     const nowMs = this.#clock.nowMs();
     const refusal = this.#refusals.get(peer);
     refusal?.cancel();
     if (refusal?.reason === reason && nowMs - refusal.loggedMs < REPEAT_AFTER_MS) return;
     this.#log.info({ peer }, `lost: ${reason}`);
     this.#refusals.delete(peer);
-    if (!reason.startsWith('refused: ')) return;
+    if (!isRefusal) return;
     this.#refusals.set(peer, { reason, loggedMs: nowMs, cancel: () => undefined });
     const [oldest] = this.#refusals;
     if (this.#refusals.size > MAX_PEERS && oldest !== undefined) this.#forget(oldest);

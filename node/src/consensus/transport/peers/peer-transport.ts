@@ -76,7 +76,7 @@ export class PeerTransport implements Transport {
     this.#pairs = new StreamPairs({
       onFrame: (from, frame) => handlers.onFrame(from, frame),
       onPeerUp: (peer) => this.#up(peer),
-      onPeerDown: (peer, reason) => this.#down(peer, reason),
+      onPeerDown: (peer, reason, isRefusal) => this.#down(peer, reason, isRefusal),
     });
     await this.#acceptor.listen(bind.host, bind.port);
     this.#diallers.start();
@@ -130,7 +130,7 @@ export class PeerTransport implements Transport {
     // The reason is sent on both streams before either ends, because the peer closes one when the other ends.
     (this.#pairs?.inbound(id) as InboundLink | null | undefined)?.refuse(message);
     entry?.outbound?.refuse(message);
-    this.#pairs?.drop(id, `refused: ${message}`);
+    this.#pairs?.drop(id, `refused: ${message}`, true);
     if (entry === undefined) this.#problems.reportFrom({ id, address: null }, id, message);
     else this.#problems.reportAt(entry, message);
   }
@@ -172,7 +172,7 @@ export class PeerTransport implements Transport {
         onClosed: (link, reason) => this.#pairs?.closed(link, reason),
         onRefused: (link, reason) => {
           this.#problems.reportFrom({ id: link.identity.nodeId, address: null }, link.remote, reason);
-          this.#pairs?.closed(link, `refused: ${reason}`);
+          this.#pairs?.closed(link, `refused: ${reason}`, true);
         },
         onTick: (link) => this.#reportUnlisted(link),
         onProblem: (remote, reason, claimed) => this.#problems.reportFrom(claimed, remote, reason),
@@ -195,9 +195,9 @@ export class PeerTransport implements Transport {
         findTakeover: (peer) => findAddressTakeover(this.#entries, entry, peer, this.#joined),
         findRefusal: (peer) => findIdConflict(this.#entries, entry, peer),
         onOpen: (link) => this.#outboundOpened(entry, link),
-        onClosed: (link, reason) => {
+        onClosed: (link, reason, isRefusal) => {
           entry.outboundClosed();
-          this.#pairs?.closed(link, reason);
+          this.#pairs?.closed(link, reason, isRefusal);
           this.#applyPendingMove(entry, link.identity.nodeId);
         },
         onRefused: (reason) => this.#problems.reportAt(entry, reason),
@@ -242,14 +242,14 @@ export class PeerTransport implements Transport {
     this.#problems.reportNotices(entry, [this.#pairs?.outbound(peer.nodeId), this.#pairs?.inbound(peer.nodeId)]);
   }
 
-  #down(peer: PeerIdentity, reason: string): void {
+  #down(peer: PeerIdentity, reason: string, isRefusal: boolean): void {
     const entry = this.#upAt.get(peer.nodeId);
     invariant(entry !== undefined, `node "${peer.nodeId}" was up before it went down`);
     this.#upAt.delete(peer.nodeId);
     // The port is probed first, so that the answer is on its way while the handlers run.
     onPortClosed(entry.listed.host, entry.listed.port, () => this.#ended(entry));
     this.#problems.clearIfStable(entry, this.#options.clock.nowMs());
-    this.#connections.lost(peer.nodeId, reason);
+    this.#connections.lost(peer.nodeId, reason, isRefusal);
     entry.markDown(peer, reason);
     this.#handlers?.onPeerDown(peer, reason);
   }
@@ -315,7 +315,7 @@ export class PeerTransport implements Transport {
 
   #refuseDuplicate(link: InboundLink, reason: string): void {
     link.refuse(reason);
-    this.#pairs?.closed(link, `refused: ${reason}`);
+    this.#pairs?.closed(link, `refused: ${reason}`, true);
     this.#problems.reportFrom({ id: null, address: null }, link.remote, reason);
   }
 

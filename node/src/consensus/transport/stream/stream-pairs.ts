@@ -16,6 +16,10 @@ export interface PeerLink {
  */
 const MAX_HELD_FRAMES = 64;
 
+interface PairHandlers extends Pick<TransportHandlers, 'onFrame' | 'onPeerUp'> {
+  onPeerDown(peer: PeerIdentity, reason: string, isRefusal: boolean): void;
+}
+
 interface Pair {
   outbound: PeerLink | null;
   inbound: PeerLink | null;
@@ -32,9 +36,9 @@ interface Pair {
  */
 export class StreamPairs {
   readonly #pairs = new Map<NodeId, Pair>();
-  readonly #handlers: Pick<TransportHandlers, 'onFrame' | 'onPeerUp' | 'onPeerDown'>;
+  readonly #handlers: PairHandlers;
 
-  constructor(handlers: Pick<TransportHandlers, 'onFrame' | 'onPeerUp' | 'onPeerDown'>) {
+  constructor(handlers: PairHandlers) {
     this.#handlers = handlers;
   }
 
@@ -65,13 +69,13 @@ export class StreamPairs {
   }
 
   /** Call this once for each link that has ended by itself. This has no effect for a link that was replaced. */
-  closed(link: PeerLink, reason: string): void {
+  closed(link: PeerLink, reason: string, isRefusal = false): void {
     const pair = this.#pairs.get(link.identity.nodeId);
     if (pair === undefined) return;
     if (pair.outbound === link) pair.outbound = null;
     else if (pair.inbound === link) pair.inbound = null;
     else return;
-    this.#takeDown(pair, reason);
+    this.#takeDown(pair, reason, isRefusal);
     this.#forgetIfEmpty(link.identity.nodeId);
   }
 
@@ -84,13 +88,13 @@ export class StreamPairs {
   }
 
   /** Closes both streams of a peer. */
-  drop(id: NodeId, reason: string): void {
+  drop(id: NodeId, reason: string, isRefusal = false): void {
     const pair = this.#pairs.get(id);
     if (pair === undefined) return;
     const links = [pair.outbound, pair.inbound];
     pair.outbound = pair.inbound = null;
     for (const link of links) link?.close(reason);
-    this.#takeDown(pair, reason);
+    this.#takeDown(pair, reason, isRefusal);
     this.#forgetIfEmpty(id);
   }
 
@@ -111,7 +115,7 @@ export class StreamPairs {
     if (side === 'inbound') pair.held = [];
     // Called after the new stream is registered, because a handler may drop the peer, and that must close this stream
     // as well.
-    if (lost !== null) this.#handlers.onPeerDown(lost, reason);
+    if (lost !== null) this.#handlers.onPeerDown(lost, reason, false);
     this.#bringUp(pair);
   }
 
@@ -136,9 +140,9 @@ export class StreamPairs {
     if (pair?.outbound === null && pair.inbound === null) this.#pairs.delete(id);
   }
 
-  #takeDown(pair: Pair, reason: string): void {
+  #takeDown(pair: Pair, reason: string, isRefusal: boolean): void {
     const peer = this.#detach(pair, reason);
-    if (peer !== null) this.#handlers.onPeerDown(peer, reason);
+    if (peer !== null) this.#handlers.onPeerDown(peer, reason, isRefusal);
   }
 
   /** Closes the remaining streams of a pair that was up, and returns the peer; null if it was not up. */

@@ -40,6 +40,7 @@ describe('a missing majority', () => {
       reason: expect.stringMatching(
         /^no leader can be elected: .* only "a" can; not connected: "b"; .*docs\/consensus.md$/,
       ) as string,
+      noQuorum: expect.stringMatching(/^no leader can be elected: .*; not connected: "b"$/) as string,
     });
   });
 

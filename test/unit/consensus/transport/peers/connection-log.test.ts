@@ -23,7 +23,7 @@ beforeEach(() => {
 function connectAndRefuse(reason = refusal): void {
   connections.connected('b', 'h:1');
   clock.advance(5);
-  connections.lost('b', reason);
+  connections.lost('b', reason, true);
   clock.advance(retryMs);
 }
 
@@ -41,14 +41,14 @@ it('logs the connection of a refused peer when it lasts, and then its loss at on
   connections.connected('b', 'h:1');
   clock.advance(2_000);
   expect(logged.slice(2)).toEqual(['b connected']);
-  connections.lost('b', refusal);
+  connections.lost('b', refusal, true);
   expect(logged.slice(3)).toEqual([`b lost: ${refusal}`]);
 });
 
 it('logs every loss that is not a refusal', () => {
   const reset = (): void => {
     connections.connected('b', 'h:1');
-    connections.lost('b', 'reset');
+    connections.lost('b', 'reset', false);
   };
   reset();
   reset();
