@@ -52,6 +52,9 @@ export default {
     only('load/plan', 'lib/'),
     only('load/results', 'load/plan/', 'lib/'),
     only('load/generator/schedule', 'load/plan/plan', 'load/plan/limits', 'load/plan/describe-load', 'lib/'),
+    // Scenarios know protocols only by their interface, and the HTTP client knows nothing of scenarios.
+    only('load/generator/scenario', 'load/generator/(engine/|event-loop|response)', 'load/(plan|results)/', 'lib/'),
+    only('load/generator/http', 'load/generator/(engine/|event-loop|queue|response)', 'load/(plan|results)/', 'lib/'),
     only('load/generator', 'load/plan/', 'load/results/', 'lib/'),
     only('load', 'settings/', 'lib/'),
     only('cluster/state', 'load/plan/', 'load/results/', 'load/generator/schedule/', 'lib/'),

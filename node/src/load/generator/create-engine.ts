@@ -4,11 +4,19 @@ import { LoadEngine, type LoadEngineOptions } from './engine/load-engine.ts';
 import { UsageMeter } from './engine/usage-meter.ts';
 import { systemLoop } from './event-loop.ts';
 import { HttpClient, type HttpPlatform } from './http/client.ts';
+import type { Plan } from '../plan/plan.ts';
+import { RequestProtocol } from './request/request-protocol.ts';
 import { compileScenarios } from './scenario/compile.ts';
 import { compileData } from './scenario/data-source.ts';
+import type { Protocols } from './scenario/protocol.ts';
 import { seededRandom } from './scenario/random.ts';
 import { ScenarioRunner } from './scenario/runner.ts';
 import { hash } from './schedule/choose-scenario.ts';
+
+/** Returns the protocols of a generator. Each kind of step has a folder of its own and a row here. */
+export function createProtocols(plan: Plan, client: HttpClient): Protocols {
+  return { request: new RequestProtocol(plan, client) };
+}
 
 /**
  * Creates an engine, by default with a real clock and real sockets. Throws PLAN_INVALID for a plan that validation would refuse.
@@ -24,7 +32,8 @@ export function createEngine(
   const { loop = systemLoop } = platform;
   const nowMs = (): number => loop.nowMs();
   const client = new HttpClient(plan, platform);
-  const scenarios = compileScenarios(plan, (url, dynamic) => client.origin(url, dynamic));
+  const protocols = createProtocols(plan, client);
+  const scenarios = compileScenarios(plan, protocols);
   const data = compileData(plan);
   // Think times and payloads differ between generators, but the scenario of an arrival does not
   // (schedule/choose-scenario.ts).
@@ -40,7 +49,7 @@ export function createEngine(
     clock: loop,
     meter: new UsageMeter(loop, () => client.counts(), isClosedModel),
     runnerFor: (host, measurements) =>
-      new ScenarioRunner({ scenarios, data, client, random, sources, nowMs, isClosedModel, measurements }, host),
+      new ScenarioRunner({ scenarios, data, protocols, random, sources, nowMs, isClosedModel, measurements }, host),
   });
   return { engine, client };
 }

@@ -46,7 +46,7 @@ const step: Shape = {
 const planShape: Shape = {
   ...prose('version', 'metadata', 'load', 'standby', 'thresholds'),
   config: {
-    ...prose('timeout', 'workers', 'duration', 'skipTlsVerify', 'resolveTargetAddr', 'pool'),
+    ...prose('timeout', 'workers', 'duration', 'skipTlsVerify', 'resolveTargetAddr', 'connections', 'pool'),
     ...{ baseUrl: 'url', customHeaders: 'headerList', '*': 'value' },
   },
   scenarios: {

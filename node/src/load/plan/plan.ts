@@ -159,6 +159,8 @@ export interface Scenario {
 export type DataStrategy = 'sequential' | 'cycle' | 'random' | 'unique';
 
 export interface Step {
+  /** Absent for a request, because older nodes refuse fields that they do not know. */
+  readonly kind?: 'request';
   readonly name: string;
   readonly method: Method;
   /** A template. Either relative to baseUrl or a complete http(s) URL. */

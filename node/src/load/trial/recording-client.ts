@@ -1,6 +1,7 @@
 import type { Connection } from '../generator/http/connection.ts';
 import { HttpClient } from '../generator/http/client.ts';
-import type { Exchange, PreparedRequest } from '../generator/http/exchange.ts';
+import type { Exchange } from '../generator/http/exchange.ts';
+import type { HttpRequest } from '../generator/http/request.ts';
 import { HeaderSelection } from '../generator/http/header-selection.ts';
 import type { Plan } from '../plan/plan.ts';
 import { monotonicMs } from '../../lib/clock.ts';
@@ -40,10 +41,10 @@ export class RecordingClient extends HttpClient {
     this.#observer = observer;
   }
 
-  override send(exchange: Exchange, request: PreparedRequest, nowMs: number): void {
+  override send(exchange: Exchange, request: HttpRequest): void {
     this.#observer.onRequest(readRequest(request));
     const parseOptions = { ...request.parseOptions, keepBody: true, keepHeaders: HeaderSelection.all };
-    super.send(exchange, { ...request, parseOptions }, nowMs);
+    super.send(exchange, { ...request, parseOptions });
   }
 
   override onCompleted(connection: Connection, exchange: Exchange, reusable: boolean): void {
@@ -59,16 +60,11 @@ export class RecordingClient extends HttpClient {
   }
 }
 
-function readRequest({ bytes, origin, streamed }: PreparedRequest): SentRequest {
-  const headEnd = bytes.indexOf('\r\n\r\n');
-  const [requestLine = '', ...headers] = bytes.toString('latin1', 0, headEnd).split('\r\n');
-  const [method = '', path = ''] = requestLine.split(' ');
-  const url = `${origin.secure ? 'https' : 'http'}://${origin.authority}${path}`;
+function readRequest({ origin, method, path, headers, body }: HttpRequest): SentRequest {
   return {
     method,
-    url,
-    headers,
-    body: bytes.subarray(headEnd + 4),
-    ...(streamed && { streamedBytes: streamed.length }),
+    url: `${origin.secure ? 'https' : 'http'}://${origin.authority}${path}`,
+    headers: headers.map(({ name, value }) => `${name}: ${value}`),
+    ...(Buffer.isBuffer(body) ? { body } : { body: Buffer.alloc(0), ...(body && { streamedBytes: body.length }) }),
   };
 }

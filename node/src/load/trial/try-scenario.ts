@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { monotonicMs } from '../../lib/clock.ts';
+import { createProtocols } from '../generator/create-engine.ts';
 import { compileScenarios } from '../generator/scenario/compile.ts';
 import { compileData } from '../generator/scenario/data-source.ts';
 import { ScenarioRunner } from '../generator/scenario/runner.ts';
@@ -64,7 +65,8 @@ export async function tryScenario(
     },
     onResponse: (response) => void (exchanges[current]!.at(-1)!.response = response),
   });
-  const scenarios = compileScenarios(plan, (url, dynamic) => client.origin(url, dynamic)).map((compiled, at) =>
+  const protocols = createProtocols(plan, client);
+  const scenarios = compileScenarios(plan, protocols).map((compiled, at) =>
     compiled.map((step, index) => ({
       ...step,
       extractor: new RecordingExtractor(plan.scenarios[at]!.steps[index]!.extract, (found) =>
@@ -79,7 +81,7 @@ export async function tryScenario(
         ...{
           scenarios,
           data: compileData(plan),
-          client,
+          protocols,
           sources,
           measurements,
           random: Math.random,

@@ -74,7 +74,6 @@ export function aClient(
 export interface Asked {
   readonly method?: string;
   readonly turn?: number;
-  readonly nowMs?: number;
 }
 
 interface Outcome {
@@ -91,9 +90,9 @@ export async function get(client: HttpClient, url: string, asked: Asked = {}): P
 
 /** Like `get`, but also resolves with the reason of a failure. */
 export function ask(client: HttpClient, url: string, asked: Asked = {}): Promise<Outcome> {
-  const { method = 'GET', turn = 0, nowMs = monotonicMs() } = asked;
+  const { method = 'GET', turn = 0 } = asked;
   const origin = client.origin(new URL(url));
-  const bytes = Buffer.from(`${method} ${new URL(url).pathname} HTTP/1.1\r\nHost: ${origin.authority}\r\n\r\n`);
+  const [path, headers] = [new URL(url).pathname, [{ name: 'Host', value: origin.authority }]];
   const parseOptions = { isHead: method === 'HEAD', keepBody: true, keepHeaders: HeaderSelection.none };
   return new Promise((resolve) => {
     const exchange = new Exchange({
@@ -102,6 +101,6 @@ export function ask(client: HttpClient, url: string, asked: Asked = {}): Promise
       onError: ({ resent, failureReason }, category) => resolve({ outcome: category, reason: failureReason, resent }),
     });
     exchange.turn = turn;
-    client.send(exchange, { origin, bytes, parseOptions, isIdempotent: method !== 'POST' }, nowMs);
+    client.send(exchange, { origin, method, path, headers, body: null, parseOptions, http1: null });
   });
 }

@@ -28,17 +28,9 @@ class Name {
   }
 }
 
-const inTurn = async (
-  client: HttpClient,
-  port: number,
-  turns: readonly number[],
-  nowMs?: number,
-): Promise<string[]> => {
+const inTurn = async (client: HttpClient, port: number, turns: readonly number[]): Promise<string[]> => {
   const answers: string[] = [];
-  for (const turn of turns)
-    answers.push(
-      await get(client, `http://shop.example:${port}/`, { turn, ...(nowMs === undefined ? {} : { nowMs }) }),
-    );
+  for (const turn of turns) answers.push(await get(client, `http://shop.example:${port}/`, { turn }));
   return answers.map((answer) => answer.replace(/^200 127\.0\.0\./, ''));
 };
 
@@ -65,9 +57,9 @@ describe('the addresses of a name', () => {
     await serverAt('127.0.0.2', port);
     expect(await inTurn(client, port, [1])).toEqual(['1']);
     clock.shiftMs += httpLimits.refusedAddressMs;
-    expect(await inTurn(client, port, [1], clock.nowMs())).toEqual(['2']);
+    expect(await inTurn(client, port, [1])).toEqual(['2']);
     server.close();
-    expect(await inTurn(client, port, [0, 1], clock.nowMs())).toEqual(['2', '2']);
+    expect(await inTurn(client, port, [0, 1])).toEqual(['2', '2']);
   });
 
   it('of the other family are only used while all of the preferred one refuse connections', async () => {
@@ -91,8 +83,8 @@ describe('the addresses of a name', () => {
     expect(await inTurn(client, port, [0, 1])).toEqual(['1', '1']);
     name.addresses = ['127.0.0.2'];
     clock.shiftMs += httpLimits.lookupPeriodMs;
-    expect(await inTurn(client, port, [0], clock.nowMs())).toEqual(['1']);
-    expect(await inTurn(client, port, [0, 1], clock.nowMs())).toEqual(['2', '2']);
+    expect(await inTurn(client, port, [0])).toEqual(['1']);
+    expect(await inTurn(client, port, [0, 1])).toEqual(['2', '2']);
     expect(name.lookups).toBe(2);
   });
 
@@ -104,7 +96,7 @@ describe('the addresses of a name', () => {
     expect(name.lookups).toBe(1);
     name.addresses = ['127.0.0.1'];
     clock.shiftMs += httpLimits.lookupRetryMs;
-    expect(await inTurn(client, port, [0], clock.nowMs())).toEqual(['1']);
+    expect(await inTurn(client, port, [0])).toEqual(['1']);
     expect(name.lookups).toBe(2);
   });
 
@@ -116,9 +108,9 @@ describe('the addresses of a name', () => {
     name.addresses = [];
     for (const shiftMs of [httpLimits.lookupPeriodMs, httpLimits.lookupValidMs - 5000]) {
       clock.shiftMs = shiftMs;
-      expect(await inTurn(client, port, [0, 0], clock.nowMs())).toEqual(['1', '1']);
+      expect(await inTurn(client, port, [0, 0])).toEqual(['1', '1']);
     }
     clock.shiftMs = httpLimits.lookupValidMs;
-    expect(await inTurn(client, port, [0], clock.nowMs())).toEqual(['dns_error']);
+    expect(await inTurn(client, port, [0])).toEqual(['dns_error']);
   });
 });

@@ -57,9 +57,9 @@ describe('connections', () => {
     const clock = { nowMs: 0 };
     const client = aClient({}, undefined, () => clock.nowMs);
     const url = `http://127.0.0.1:${port}/`;
-    expect(await get(client, url, { nowMs: 0 })).toBe('200 ok');
+    expect(await get(client, url)).toBe('200 ok');
     clock.nowMs = afterMs;
-    expect(await get(client, url, { nowMs: afterMs })).toBe('200 ok');
+    expect(await get(client, url)).toBe('200 ok');
     expect(client.counts().connectionsOpened).toBe(opened);
   });
 

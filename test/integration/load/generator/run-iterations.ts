@@ -1,5 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { createProtocols } from '../../../../node/src/load/generator/create-engine.ts';
 import { HttpClient } from '../../../../node/src/load/generator/http/client.ts';
 import { compileScenarios } from '../../../../node/src/load/generator/scenario/compile.ts';
 import { ScenarioRunner } from '../../../../node/src/load/generator/scenario/runner.ts';
@@ -39,14 +40,14 @@ export async function runIterations(
   const parsed = parsePlan(planText);
   if (!parsed.ok) throw new Error(parsed.problems.map(({ message }) => message).join('; '));
   const { plan } = parsed;
-  const client = new HttpClient(plan, { loop: loopWith(nowMs) });
+  const protocols = createProtocols(plan, new HttpClient(plan, { loop: loopWith(nowMs) }));
   const measurements = createMeasurements(plan);
   let left = 0;
   let finish = (): void => undefined;
   const runner = new ScenarioRunner(
     {
-      ...{ client, measurements, nowMs, random: Math.random, sources: { unixMs: Date.now, uuid: () => 'uuid' } },
-      scenarios: compileScenarios(plan, (url, dynamic) => client.origin(url, dynamic)),
+      ...{ protocols, measurements, nowMs, random: Math.random, sources: { unixMs: Date.now, uuid: () => 'uuid' } },
+      scenarios: compileScenarios(plan, protocols),
       isClosedModel: plan.load.model === 'concurrent',
     },
     {

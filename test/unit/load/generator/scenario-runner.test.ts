@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
 import { HttpClient } from '../../../../node/src/load/generator/http/client.ts';
-import type { Exchange, PreparedRequest } from '../../../../node/src/load/generator/http/exchange.ts';
+import type { Exchange } from '../../../../node/src/load/generator/http/exchange.ts';
 import { HeaderSelection } from '../../../../node/src/load/generator/http/header-selection.ts';
 import { ResponseParser } from '../../../../node/src/load/generator/http/parser.ts';
+import { createProtocols } from '../../../../node/src/load/generator/create-engine.ts';
 import { compileScenarios } from '../../../../node/src/load/generator/scenario/compile.ts';
 import { ScenarioRunner } from '../../../../node/src/load/generator/scenario/runner.ts';
 import { createMeasurements } from '../../../../node/src/load/results/merge.ts';
@@ -15,8 +16,8 @@ class SlowClient extends HttpClient {
   nowMs = 0;
   readonly exchangesInFlight: Exchange[] = [];
 
-  override send(exchange: Exchange, _request: PreparedRequest, nowMs: number): void {
-    exchange.sentAtMs = nowMs;
+  override send(exchange: Exchange): void {
+    exchange.sentAtMs = this.nowMs;
     this.exchangesInFlight.push(exchange);
     this.nowMs += sendMs;
   }
@@ -38,10 +39,11 @@ function aRunner() {
   const plan = aPlan({ scenarios: [{ name: 'a', weight: 1, steps: [aStep({ thinkTime }), aStep()] }] });
   const client = new SlowClient(plan);
   const measurements = createMeasurements(plan);
-  const scenarios = compileScenarios(plan, (url, dynamic) => client.origin(url, dynamic));
+  const protocols = createProtocols(plan, client);
+  const scenarios = compileScenarios(plan, protocols);
   const sources = { unixMs: () => 0, uuid: () => '' };
   const runner = new ScenarioRunner(
-    { scenarios, client, random: () => 0, sources, nowMs: () => client.nowMs, isClosedModel: false, measurements },
+    { scenarios, protocols, random: () => 0, sources, nowMs: () => client.nowMs, isClosedModel: false, measurements },
     { iterationEnded: () => undefined, wakeSooner: () => undefined },
   );
   return { client, measurements, runner };

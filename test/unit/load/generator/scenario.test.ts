@@ -2,8 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Origin } from '../../../../node/src/load/generator/http/origin.ts';
 import { HeaderSelection } from '../../../../node/src/load/generator/http/header-selection.ts';
+import { toHttp1 } from '../../../../node/src/load/generator/http/request.ts';
 import { seededRandom } from '../../../../node/src/load/generator/scenario/random.ts';
-import { RequestTemplate } from '../../../../node/src/load/generator/scenario/request-template.ts';
+import { RequestTemplate } from '../../../../node/src/load/generator/request/request-template.ts';
 import { TimerHeap } from '../../../../node/src/load/generator/scenario/timer-heap.ts';
 import type { Plan, Step } from '../../../../node/src/load/plan/plan.ts';
 import { aPlan, aStep } from './fixtures.ts';
@@ -20,7 +21,7 @@ function render(step: Partial<Step>, values: Record<string, string> = {}, plan: 
     (url) => new Origin(url),
   );
   const request = template.render(someVariables(values), seededRandom(1));
-  return request === null ? null : { text: request.bytes.toString('latin1'), to: request.origin.authority };
+  return request === null ? null : { text: toHttp1(request).toString('latin1'), to: request.origin.authority };
 }
 const requestLine = (step: Partial<Step>, values: Record<string, string> = {}) =>
   render(step, values)?.text.split('\r\n')[0] ?? null;
@@ -77,8 +78,7 @@ describe('requests', () => {
     const headers = (step: Step, values: Record<string, string>): string | undefined =>
       new RequestTemplate(plan, step, parseOptions, (url) => new Origin(url))
         .render(someVariables(values), seededRandom(1))
-        ?.bytes.toString('latin1')
-        .split('\r\n')
+        ?.headers.map(({ name, value }) => `${name}: ${value}`)
         .filter((line) => /^(Authorization|X-Run)/.test(line))
         .join(', ');
     expect(headers(login, {})).toBe('X-Run: 17');

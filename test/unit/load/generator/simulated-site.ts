@@ -44,8 +44,8 @@ class Machine implements EventLoop, Network {
   connect(_to: unknown, { buffer, callback }: OnReadOpts): Socket {
     const { responseMs, roundTripMs = 0.1, handshakeCpuMs = 2, sendCpuMs = 0.02 } = this.#site;
     let isOpen = true;
-    const after = (ms: number, cpuMs: number, then: () => void): void =>
-      void this.at(this.nowMs() + ms, () => {
+    const after = (ms: number, cpuMs: number, then: () => void): unknown =>
+      this.at(this.nowMs() + ms, () => {
         if (!isOpen) return;
         this.#work(cpuMs);
         then();

@@ -6,12 +6,13 @@ import type { ConnectionCounts } from '../engine/usage-meter.ts';
 import { systemLoop, type EventLoop } from '../event-loop.ts';
 import type { Address } from './addresses.ts';
 import type { Connection, OpenFailure } from './connection.ts';
-import type { Exchange, PreparedRequest } from './exchange.ts';
+import type { Exchange } from './exchange.ts';
 import { httpLimits } from './limits.ts';
 import { LinkedList } from './linked-list.ts';
 import { systemNetwork, type Network } from './network.ts';
 import { Origin } from './origin.ts';
 import { ConnectionPool, type PoolOwner, type PoolSettings } from './pool.ts';
+import { isIdempotent, toHttp1, type HttpRequest } from './request.ts';
 import { Resolver, systemLookup, type Lookup } from './resolver.ts';
 import { ResponseQueue } from './response-queue.ts';
 import { createTargetContext } from './secure-context.ts';
@@ -152,8 +153,11 @@ export class HttpClient implements PoolOwner {
     return firstMs;
   }
 
-  /** Sends the request of the exchange. Its handler is called exactly once. `nowMs` is the current time. */
-  send(exchange: Exchange, request: PreparedRequest, nowMs: number): void {
+  /** Sends the request of the exchange. Its handler is called exactly once. */
+  send(exchange: Exchange, request: HttpRequest): void {
+    // Encoding is the generator's time, so it comes before the clock is read.
+    toHttp1(request);
+    const nowMs = this.#loop.nowMs();
     exchange.request = request;
     exchange.sentAtMs = nowMs;
     exchange.deadlineMs = nowMs + this.#settings.timeoutMs;
@@ -226,7 +230,7 @@ export class HttpClient implements PoolOwner {
     // The server closed an idle connection just as the client reused it. The server may still have received the
     // request, so only idempotent requests are sent again (RFC 9110, section 9.2.2). Otherwise a shop could get the
     // same order twice.
-    if (unanswered && category === 'reset_error' && exchange.request!.isIdempotent) {
+    if (unanswered && category === 'reset_error' && isIdempotent(exchange.request!)) {
       exchange.resent++;
       this.#lookUp(exchange, true);
     } else this.#fail(exchange, category, reason);

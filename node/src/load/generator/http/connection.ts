@@ -2,13 +2,14 @@ import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { ErrorCategory } from '../../results/measurements.ts';
 import type { Address } from './addresses.ts';
-import type { Exchange, StreamedBody } from './exchange.ts';
+import type { Exchange } from './exchange.ts';
 import { closedAfterHandshake, codeOf, tlsFailureReason } from './failure-reason.ts';
 import { httpLimits } from './limits.ts';
 import type { Linked } from './linked-list.ts';
 import type { Network } from './network.ts';
 import type { Origin } from './origin.ts';
 import { ResponseParser } from './parser.ts';
+import { toHttp1, type StreamedBody } from './request.ts';
 
 /** Why a connection could not be opened. */
 export interface OpenFailure {
@@ -99,14 +100,15 @@ export class Connection implements Linked<Connection> {
 
   /** Sends the request of the exchange. The connection must be open and have no other. */
   send(exchange: Exchange): void {
-    const { bytes, parseOptions, streamed } = exchange.request!;
+    const { body, parseOptions } = exchange.request!;
+    const bytes = toHttp1(exchange.request!);
     this.#exchange = exchange;
     exchange.connection = this;
     this.parser.begin(parseOptions);
     exchange.bytesReceived = 0;
     exchange.bytesSent += bytes.length;
     this.#socket.write(bytes);
-    if (streamed !== undefined) void this.#stream(exchange, streamed);
+    if (body !== null && !Buffer.isBuffer(body)) void this.#stream(exchange, body);
   }
 
   /** Closes the connection. Its exchange, if it has one, ends without a report. */

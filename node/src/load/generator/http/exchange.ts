@@ -1,42 +1,25 @@
 import type { ErrorCategory } from '../../results/measurements.ts';
 import type { Linked } from './linked-list.ts';
-import type { Origin } from './origin.ts';
-import type { ResponseParser, ParseOptions } from './parser.ts';
-
-/** The end of a request that is too large to hold in memory. */
-export interface StreamedBody {
-  readonly length: number;
-  /** Starts to read it, each time the request is sent. If this fails, so does the request, with `local_error`. */
-  chunks(): AsyncIterable<Buffer>;
-}
-
-/** A request that is ready to be sent, with head and body in one buffer. */
-export interface PreparedRequest {
-  readonly origin: Origin;
-  readonly bytes: Buffer;
-  /** Follows `bytes`. */
-  readonly streamed?: StreamedBody;
-  readonly parseOptions: ParseOptions;
-  /** The client may resend a request on its own only if it is idempotent (RFC 9110, section 9.2.2). */
-  readonly isIdempotent: boolean;
-}
+import type { Response } from '../response.ts';
+import type { ResponseParser } from './parser.ts';
+import type { HttpRequest } from './request.ts';
 
 /**
  * One of these methods is called exactly once at the end of an exchange, unless it is cancelled. The response is valid
  * only during the call, and `nowMs` is when it was read.
  */
 export interface ExchangeHandler {
-  onResponse(exchange: Exchange, response: ResponseParser, nowMs: number): void;
+  onResponse(exchange: Exchange, response: Response, nowMs: number): void;
   onError(exchange: Exchange, category: ErrorCategory, nowMs: number): void;
 }
 
 /** The idle connections of one user, at most one for each origin. Only the pool adds to them. */
-export type UserConnections = { readonly origin: Origin; destroy(): void }[];
+export type UserConnections = { destroy(): void }[];
 
-/** A request and its response. One object serves all requests of an iteration in turn, which saves allocations. */
+/** A request and its response. One object serves many requests in turn, which saves allocations. */
 export class Exchange implements Linked<Exchange> {
   readonly handler: ExchangeHandler;
-  request: PreparedRequest | null = null;
+  request: HttpRequest | null = null;
   /**
    * When the request had its turn, on the monotonic clock. Connecting counts as service time, so that a target that is
    * slow to accept connections is not mistaken for a late generator. Waiting until the generator can connect does not.

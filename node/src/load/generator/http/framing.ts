@@ -133,10 +133,16 @@ function framingHeader(bytes: Uint8Array, start: number, colon: number): Framing
 }
 
 /** Returns a part of a header line as Latin-1, without the white space around it. */
-export const textOf = (bytes: Uint8Array, start: number, end: number): string =>
-  Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start)
-    .toString('latin1')
-    .trim();
+export function textOf(bytes: Uint8Array, start: number, end: number): string {
+  // A call into Node.js takes longer than a loop over a short value, such as a Content-Length.
+  if (end - start > 16)
+    return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start)
+      .toString('latin1')
+      .trim();
+  let text = '';
+  for (let at = start; at < end; at++) if (text !== '' || bytes[at] !== space) text += String.fromCharCode(bytes[at]!);
+  return text.trim();
+}
 
 /** Appends a folded line to the value of a header. The line on which the header begins may have no value of its own. */
 export const withFoldedLine = (value: string, bytes: Uint8Array, start: number, end: number): string =>

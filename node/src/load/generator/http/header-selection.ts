@@ -1,3 +1,5 @@
+import { textOf } from './framing.ts';
+
 /** The headers of a response that a caller wants to read. The parser skips all others without copying them. */
 export class HeaderSelection {
   static readonly none = new HeaderSelection([]);
@@ -21,9 +23,7 @@ export class HeaderSelection {
   /** Returns the name in lower case if the header in `line` is selected, and otherwise null. */
   selected(line: Uint8Array, start: number, colon: number): string | null {
     if (this.#candidates[candidateOf(colon - start, line[start]!)] === 0) return null;
-    const name = Buffer.from(line.buffer, line.byteOffset + start, colon - start)
-      .toString('latin1')
-      .toLowerCase();
+    const name = textOf(line, start, colon).toLowerCase();
     return this.#names === null || this.#names.has(name) ? name : null;
   }
 }

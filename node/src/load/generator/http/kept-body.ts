@@ -1,6 +1,6 @@
-import { httpLimits } from './limits.ts';
+import { keptBodyBytes } from '../response.ts';
 
-/** The beginning of a body, up to `httpLimits.keptBodyBytes`. */
+/** The beginning of a body, up to `keptBodyBytes`. */
 export class KeptBody {
   #buffer: Buffer = noBytes;
   #length = 0;
@@ -13,14 +13,14 @@ export class KeptBody {
 
   /** Appends bytes[start..end). `expected` is how much of the body is known to follow them. */
   append(bytes: Uint8Array, start: number, end: number, expected: number): void {
-    const room = httpLimits.keptBodyBytes - this.#length;
+    const room = keptBodyBytes - this.#length;
     if (end - start > room) this.isCut = true;
     const taken = Math.min(end - start, room);
     if (taken <= 0) return;
     const length = this.#length + taken;
     if (this.#buffer.length < length) {
       const size = Math.max(1024, 2 * this.#buffer.length, length + expected);
-      const larger = Buffer.allocUnsafe(Math.min(httpLimits.keptBodyBytes, size));
+      const larger = Buffer.allocUnsafe(Math.min(keptBodyBytes, size));
       larger.set(this.#buffer.subarray(0, this.#length));
       this.#buffer = larger;
     }

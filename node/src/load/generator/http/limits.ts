@@ -2,8 +2,6 @@
 export const httpLimits = {
   /** For the status line, headers, trailers and 1xx responses together. Four times the limit of Node's own parser. */
   headBytes: 64 * 1024,
-  /** The part of a body that extractions and assertions see, both before and after decompression. */
-  keptBodyBytes: 10 * 1024 * 1024,
   /** The maximum number of origins that come from variables. Each may keep idle connections. */
   dynamicOrigins: 1000,
   /** How often the name of an origin in use is looked up. */

@@ -1,3 +1,4 @@
+import { keptBodyBytes, type Response } from '../response.ts';
 import { decodeBody, type DecodedBody } from './decode-body.ts';
 import { Framing, textOf, withFoldedLine } from './framing.ts';
 import { HeaderSelection } from './header-selection.ts';
@@ -21,7 +22,7 @@ type State = 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9;
  * An incremental parser for HTTP/1.1 responses (RFC 9112), reused for all responses of a connection. The input may be
  * split anywhere. Lines may end in a bare LF, and headers may be folded.
  */
-export class ResponseParser {
+export class ResponseParser implements Response {
   readonly framing = new Framing();
   /** Describes the protocol error after `push` has returned -1. */
   error = '';
@@ -64,10 +65,6 @@ export class ResponseParser {
     return this.framing.status;
   }
 
-  /**
-   * Returns all values of a header in the order of the response, one for each line that has it. `name` must be in lower
-   * case and selected by `keepHeaders`. Each character is one byte (Latin-1).
-   */
   headers(name: string): readonly string[] {
     if (this.#headers.length === 0) return noHeaders;
     const values: string[] = [];
@@ -81,19 +78,14 @@ export class ResponseParser {
     return this.#headers.flatMap((name, at) => (at % 2 === 0 ? [`${name}: ${this.#headers[at + 1]!}`] : []));
   }
 
-  /**
-   * Returns the text of the body, decompressed and decoded, up to `httpLimits.keptBodyBytes` bytes. Requires `keepBody`.
-   */
   bodyText(): string {
     return this.#decodedBody.text;
   }
 
-  /** Whether the body is longer than `bodyText()`. */
   get isBodyCut(): boolean {
     return this.#decodedBody.isCut;
   }
 
-  /** Why `bodyText()` may not be what the target meant, such as "broken gzip". Null if there is no such problem. */
   get bodyProblem(): string | null {
     return this.#decodedBody.problem;
   }
@@ -122,7 +114,7 @@ export class ResponseParser {
     const { bytes, isCut } = this.#body;
     return (this.#decoded ??= decodeBody(
       { bytes, isCut, encodings: this.headers('content-encoding'), contentType: this.headers('content-type')[0] ?? '' },
-      httpLimits.keptBodyBytes,
+      keptBodyBytes,
     ));
   }
 

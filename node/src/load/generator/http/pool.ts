@@ -222,7 +222,7 @@ export class ConnectionPool implements ConnectionOwner {
   }
 
   #takeOwn({ userConnections }: Exchange, origin: Origin, nowMs: number): Connection | null {
-    const at = userConnections?.findIndex((connection) => connection.origin === origin) ?? -1;
+    const at = userConnections?.findIndex((each) => each instanceof Connection && each.origin === origin) ?? -1;
     if (at === -1) return null;
     const connection = userConnections!.splice(at, 1)[0] as Connection;
     const isUsable = connection.idleUntilMs > nowMs;

@@ -3,7 +3,7 @@ import type { Assertion } from '../../plan/plan.ts';
 import { acceptsStatus } from '../../plan/statuses.ts';
 import { parseTemplate } from '../../plan/template.ts';
 import { clip } from '../../plan/units.ts';
-import { httpLimits } from '../http/limits.ts';
+import { keptBodyBytes } from '../response.ts';
 import { compileJsonPath } from './json-path.ts';
 import { compileRegexTemplate } from './regex.ts';
 import type { ResponseView } from './response-view.ts';
@@ -127,4 +127,4 @@ function bodyWithout({ body, response }: ResponseView): string {
   return response.isBodyCut ? `a body without it in ${keptBody}` : `a body of ${body.length} characters without it`;
 }
 
-const keptBody = `the first ${httpLimits.keptBodyBytes / 1024 / 1024} MiB, which is all that assertions see`;
+const keptBody = `the first ${keptBodyBytes / 1024 / 1024} MiB, which is all that assertions see`;

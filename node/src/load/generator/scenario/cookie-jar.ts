@@ -1,5 +1,12 @@
 import { Cookie, CookieJar as CookieStore } from 'tough-cookie';
-import type { Origin } from '../http/origin.ts';
+
+/** The site of a request. The same site is always the same object. */
+export interface Origin {
+  readonly secure: boolean;
+  readonly host: string;
+  /** The host with its port. */
+  readonly authority: string;
+}
 
 /** Browsers keep about as many for a site. Without a limit, a target that names every cookie anew would fill the memory. */
 const maxCookies = 180;

@@ -2,7 +2,6 @@ import type { Step } from '../../plan/plan.ts';
 import { acceptsStatus, type ExpectedStatus } from '../../plan/statuses.ts';
 import type { ErrorCategory, StepMeasurements } from '../../results/measurements.ts';
 import { compileAssertion, type CompiledAssertion } from './assertion.ts';
-import { redirectStatuses } from './redirect.ts';
 import type { ResponseView } from './response-view.ts';
 
 /** Checks the responses of a step against its assertions, and decides whether the step succeeded. */
@@ -25,11 +24,9 @@ export class ResponseChecker {
     return this.#assertions.length === 0;
   }
 
-  /** Whether an assertion accepts the status of a redirect, so that the step is about the redirect itself. */
-  get acceptsRedirect(): boolean {
-    return this.#expectedStatuses.some((expected) =>
-      redirectStatuses.some((status) => acceptsStatus(expected, status)),
-    );
+  /** Returns whether a statusCode assertion accepts the status. */
+  expects(status: number): boolean {
+    return this.#expectedStatuses.some((expected) => acceptsStatus(expected, status));
   }
 
   /** Counts which assertions the response meets, with one example for each that fails. Returns how many fail. */
@@ -55,8 +52,7 @@ export class ResponseChecker {
    * it; the Rust tool cannot expect a 404. A failure status takes precedence over failed assertions.
    */
   failureOf(status: number, failedAssertions: number): ErrorCategory | null {
-    if (status >= 400 && !this.#expectedStatuses.some((expected) => acceptsStatus(expected, status)))
-      return status < 500 ? 'client_error' : 'server_error';
+    if (status >= 400 && !this.expects(status)) return status < 500 ? 'client_error' : 'server_error';
     return failedAssertions > 0 ? 'assertion_failed' : null;
   }
 }

@@ -1,4 +1,4 @@
-import type { ResponseParser } from '../http/parser.ts';
+import type { Response } from '../response.ts';
 import { HtmlDocument } from './html-document.ts';
 import { JsonDocument } from './json-document.ts';
 import type { Variables } from './variables.ts';
@@ -11,7 +11,7 @@ export interface EarlierCookies {
 
 /** A response as extractions and assertions see it. Body and JSON are decoded on first use. */
 export class ResponseView {
-  readonly response: ResponseParser;
+  readonly response: Response;
   readonly responseMs: number;
   readonly variables: Variables;
   readonly #earlier: EarlierCookies | null;
@@ -19,12 +19,7 @@ export class ResponseView {
   #html: HtmlDocument | null = null;
   #json: JsonDocument | null | undefined = undefined;
 
-  constructor(
-    response: ResponseParser,
-    responseMs: number,
-    variables: Variables,
-    earlier: EarlierCookies | null = null,
-  ) {
+  constructor(response: Response, responseMs: number, variables: Variables, earlier: EarlierCookies | null = null) {
     this.#earlier = earlier;
     this.response = response;
     this.responseMs = responseMs;

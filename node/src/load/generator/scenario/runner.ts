@@ -1,10 +1,10 @@
 import type { Measurements } from '../../results/measurements.ts';
 import type { IterationStart, Runner, RunnerHost } from '../engine/runner.ts';
 import { sliceMs } from '../event-loop.ts';
-import type { HttpClient } from '../http/client.ts';
 import type { DataSource } from './data-source.ts';
 import type { CompiledScenario } from './compile.ts';
-import { Iteration, type IterationOwner } from './iteration.ts';
+import { Iteration, type IterationOwner, type RunnableScenario } from './iteration.ts';
+import type { Protocol, Protocols } from './protocol.ts';
 import type { Random } from './random.ts';
 import { TimerHeap } from './timer-heap.ts';
 import { UserStates } from './user-state.ts';
@@ -17,7 +17,8 @@ export interface ScenarioRunnerParts {
   readonly scenarios: readonly CompiledScenario[];
   /** The data of each scenario. Absent if none has any. */
   readonly data?: readonly (DataSource | null)[];
-  readonly client: HttpClient;
+  /** The ones that the scenarios were compiled with. */
+  readonly protocols: Protocols;
   readonly random: Random;
   readonly sources: VariableSources;
   readonly nowMs: () => number;
@@ -27,63 +28,61 @@ export interface ScenarioRunnerParts {
   readonly measurements: Measurements;
 }
 
-/** Runs iterations of compiled scenarios with the HTTP client. */
+/** Runs iterations of compiled scenarios. */
 export class ScenarioRunner implements Runner, IterationOwner {
-  readonly client: HttpClient;
   readonly random: Random;
   readonly sources: VariableSources;
-  readonly nowMs: () => number;
   readonly isClosedModel: boolean;
-  readonly #parts: ScenarioRunnerParts;
+  readonly #nowMs: () => number;
+  readonly #scenarios: readonly RunnableScenario[];
+  readonly #protocols: readonly Protocol[];
   readonly #host: RunnerHost;
   readonly #timers = new TimerHeap<Iteration>();
   /** Finished iterations, kept for reuse. There are never more than the engine allows in flight at once. */
   readonly #free: Iteration[] = [];
-
   readonly #users: UserStates;
 
   constructor(parts: ScenarioRunnerParts, host: RunnerHost) {
-    this.client = parts.client;
     this.random = parts.random;
     this.sources = parts.sources;
-    this.nowMs = parts.nowMs;
     this.isClosedModel = parts.isClosedModel;
-    this.#parts = parts;
+    this.#nowMs = parts.nowMs;
+    this.#scenarios = parts.scenarios.map((steps, index) => ({
+      steps,
+      data: parts.data?.[index] ?? null,
+      measured: parts.measurements.scenarios[index]!,
+    }));
+    this.#protocols = Object.values(parts.protocols);
     this.#host = host;
-    this.#users = new UserStates(parts.scenarios, parts.isClosedModel);
+    const withCache = this.#scenarios.filter(({ steps }) => steps.some(({ cache }) => cache !== null));
+    this.#users = new UserStates(withCache, parts.isClosedModel);
   }
 
   start(start: IterationStart): void {
-    const { scenario, plannedMs, iteration, user } = start;
-    const data = this.#parts.data?.[scenario] ?? null;
-    const steps = this.#parts.scenarios[scenario]!;
-    const measured = this.#parts.measurements.scenarios[scenario]!;
-    const running = this.#free.pop() ?? new Iteration(this);
-    const state = this.#users.take(steps, user);
-    const nowMs = this.nowMs();
-    if (data === null) return running.begin({ steps, measured, plannedMs, iteration, user, state }, nowMs);
-    // A user of an open model who returns is logged in with the account of an earlier row.
-    const row = this.isClosedModel ? (start.row ?? null) : (state.row ??= start.row ?? null);
-    running.begin({ steps, measured, plannedMs, iteration, user, state, data, row }, nowMs);
+    const scenario = this.#scenarios[start.scenario]!;
+    const iteration = this.#free.pop() ?? new Iteration(this);
+    iteration.begin(scenario, start, this.#users.take(scenario, start.user), this.#nowMs());
   }
 
   wake(nowMs: number): void {
-    this.client.expire(nowMs);
-    const endMs = this.nowMs() + sliceMs;
+    for (const protocol of this.#protocols) protocol.expire(nowMs);
+    const endMs = this.#nowMs() + sliceMs;
     for (let due = this.#timers.takeDue(nowMs); due !== null; due = this.#timers.takeDue(nowMs)) {
       due.resume(nowMs);
-      if (this.nowMs() >= endMs) return;
+      if (this.#nowMs() >= endMs) return;
     }
   }
 
   get waitingSinceMs(): number {
-    return Math.min(this.#timers.earliestMs, this.client.waitingSinceMs);
+    let sinceMs = this.#timers.earliestMs;
+    for (const { waitingSinceMs } of this.#protocols) sinceMs = Math.min(sinceMs, waitingSinceMs);
+    return sinceMs;
   }
 
   get acceptsUsers(): boolean {
-    const { shortage } = this.client;
+    const shortage = this.#protocols.find((protocol) => protocol.shortage !== null)?.shortage ?? null;
     // Holding users back would not help against a lack of sockets, but would hide it.
-    return shortage === 'sockets' || (shortage === null && this.nowMs() - this.waitingSinceMs <= maxBacklogMs);
+    return shortage === 'sockets' || (shortage === null && this.#nowMs() - this.waitingSinceMs <= maxBacklogMs);
   }
 
   userLeft(user: number): void {
@@ -91,12 +90,14 @@ export class ScenarioRunner implements Runner, IterationOwner {
   }
 
   get nextWakeMs(): number {
-    return Math.min(this.#timers.earliestMs, this.client.nextDeadlineMs);
+    let wakeMs = this.#timers.earliestMs;
+    for (const { nextDeadlineMs } of this.#protocols) wakeMs = Math.min(wakeMs, nextDeadlineMs);
+    return wakeMs;
   }
 
   abandon(): void {
     this.#timers.clear();
-    this.client.close();
+    for (const protocol of this.#protocols) protocol.close();
   }
 
   sleep(iteration: Iteration, untilMs: number): void {
@@ -105,8 +106,8 @@ export class ScenarioRunner implements Runner, IterationOwner {
   }
 
   finished(iteration: Iteration, succeeded: boolean, nowMs: number): void {
-    const { user, steps, state } = iteration;
-    this.#users.release(steps, state);
+    const { user, scenario, state } = iteration;
+    this.#users.release(scenario, state);
     this.#free.push(iteration);
     this.#host.iterationEnded(user, succeeded, nowMs);
   }

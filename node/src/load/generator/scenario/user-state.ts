@@ -1,8 +1,11 @@
-import type { UserConnections } from '../http/exchange.ts';
-import type { Origin } from '../http/origin.ts';
-import type { CompiledScenario, CompiledStep } from './compile.ts';
-import { CookieJar } from './cookie-jar.ts';
+import { CookieJar, type Origin } from './cookie-jar.ts';
 import type { Variables } from './variables.ts';
+
+/** How long the result of a step is reused, and the variables that it sets. */
+export interface StepCache {
+  readonly ttlMs: number;
+  readonly names: readonly string[];
+}
 
 interface CachedStep {
   readonly untilMs: number;
@@ -14,10 +17,10 @@ export class UserState {
   /** Null until a response sets a cookie. */
   cookies: CookieJar | null = null;
   /** Null unless each user has connections of its own. */
-  connections: UserConnections | null = null;
+  connections: { destroy(): void }[] | null = null;
   /** In open models, the row of the scenario's data. It stays the same if the user returns. */
   row: number | null = null;
-  #cached: Map<CompiledStep, CachedStep> | null = null;
+  #cached: Map<StepCache, CachedStep> | null = null;
 
   /** Returns the number of cookies that were refused. */
   setCookies(headers: readonly string[], origin: Origin, path: string): number {
@@ -26,13 +29,13 @@ export class UserState {
   }
 
   /** Keeps the values that the step has just extracted. */
-  remember(step: CompiledStep, variables: Variables, nowMs: number): void {
-    const cached = { untilMs: nowMs + step.cache!.ttlMs, values: variables.extractedBy(step.cache!.names) };
+  remember(step: StepCache, variables: Variables, nowMs: number): void {
+    const cached = { untilMs: nowMs + step.ttlMs, values: variables.extractedBy(step.names) };
     (this.#cached ??= new Map()).set(step, cached);
   }
 
   /** Sets the variables of a step as it left them. Returns false if the step has to be sent. */
-  recall(step: CompiledStep, variables: Variables, nowMs: number): boolean {
+  recall(step: StepCache, variables: Variables, nowMs: number): boolean {
     const cached = this.#cached?.get(step);
     if (cached === undefined || cached.untilMs <= nowMs) return false;
     for (const { name, value, isJson } of cached.values) variables.set(name, value, isJson);
@@ -58,18 +61,18 @@ export class UserState {
  */
 export class UserStates {
   readonly #byNumber: Map<number, UserState> | null;
-  readonly #returning: ReadonlyMap<CompiledScenario, UserState[]>;
+  readonly #returning: ReadonlyMap<object, UserState[]>;
   /** Cleared states, for reuse. */
   readonly #blank: UserState[] = [];
 
-  constructor(scenarios: readonly CompiledScenario[], isClosedModel: boolean) {
+  /** `withCache` are the scenarios with a cached step. */
+  constructor(withCache: readonly object[], isClosedModel: boolean) {
     this.#byNumber = isClosedModel ? new Map() : null;
-    const cached = scenarios.filter((steps) => steps.some(({ cache }) => cache !== null));
-    this.#returning = new Map(cached.map((steps) => [steps, []]));
+    this.#returning = new Map(withCache.map((scenario) => [scenario, []]));
   }
 
-  take(steps: CompiledScenario, user: number): UserState {
-    if (this.#byNumber === null) return (this.#returning.get(steps) ?? this.#blank).pop() ?? new UserState();
+  take(scenario: object, user: number): UserState {
+    if (this.#byNumber === null) return (this.#returning.get(scenario) ?? this.#blank).pop() ?? new UserState();
     let state = this.#byNumber.get(user);
     if (state === undefined) this.#byNumber.set(user, (state = new UserState()));
     return state;
@@ -81,9 +84,9 @@ export class UserStates {
   }
 
   /** Takes back the state of an iteration that has ended. */
-  release(steps: CompiledScenario, state: UserState): void {
+  release(scenario: object, state: UserState): void {
     if (this.#byNumber !== null) return;
-    const returning = this.#returning.get(steps);
+    const returning = this.#returning.get(scenario);
     if (returning === undefined) state.clear();
     (returning ?? this.#blank).push(state);
   }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { acceptedCodings } from '../../../../../node/src/load/generator/http/content-coding.ts';
 import { decodeBody, type EncodedBody } from '../../../../../node/src/load/generator/http/decode-body.ts';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
-import { httpLimits } from '../../../../../node/src/load/generator/http/limits.ts';
+import { keptBodyBytes } from '../../../../../node/src/load/generator/response.ts';
 import { ResponseParser } from '../../../../../node/src/load/generator/http/parser.ts';
 import { decompressZstd } from '../../../../../node/src/load/generator/http/zstd.ts';
 
@@ -165,10 +165,10 @@ describe('a response', () => {
 
   it('is read to its end, whatever its size, and says that its text is cut', () => {
     const parser = new ResponseParser();
-    respond(parser, Buffer.alloc(httpLimits.keptBodyBytes + 10, 'x'), 'X: y');
-    expect([parser.bodyText().length, parser.isBodyCut]).toEqual([httpLimits.keptBodyBytes, true]);
-    respond(parser, gzipSync(Buffer.alloc(httpLimits.keptBodyBytes + 10, 'x')), 'Content-Encoding: gzip');
-    expect([parser.bodyText().length, parser.isBodyCut]).toEqual([httpLimits.keptBodyBytes, true]);
+    respond(parser, Buffer.alloc(keptBodyBytes + 10, 'x'), 'X: y');
+    expect([parser.bodyText().length, parser.isBodyCut]).toEqual([keptBodyBytes, true]);
+    respond(parser, gzipSync(Buffer.alloc(keptBodyBytes + 10, 'x')), 'Content-Encoding: gzip');
+    expect([parser.bodyText().length, parser.isBodyCut]).toEqual([keptBodyBytes, true]);
     respond(parser, Buffer.from('short'), 'X: y');
     expect([parser.bodyText(), parser.isBodyCut]).toEqual(['short', false]);
   });

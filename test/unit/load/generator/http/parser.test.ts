@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
 import { httpLimits } from '../../../../../node/src/load/generator/http/limits.ts';
+import { keptBodyBytes } from '../../../../../node/src/load/generator/response.ts';
 import { ResponseParser } from '../../../../../node/src/load/generator/http/parser.ts';
 
 interface Seen {
@@ -167,10 +168,10 @@ describe('response parser (RFC 9112), wherever the bytes are split', () => {
   it('keeps 1 MiB of a body and reports that it was truncated', () => {
     const parser = new ResponseParser();
     parser.begin({ isHead: false, keepBody: true, keepHeaders: HeaderSelection.none });
-    const size = httpLimits.keptBodyBytes + 10;
+    const size = keptBodyBytes + 10;
     const bytes = Buffer.from(`HTTP/1.1 200 OK\r\nContent-Length: ${size}\r\n\r\n${'x'.repeat(size)}`);
     for (let at = 0; at < bytes.length; at += 65_536) parser.push(bytes, at, Math.min(bytes.length, at + 65_536));
-    expect([parser.isDone, parser.isBodyCut, parser.bodyText().length]).toEqual([true, true, httpLimits.keptBodyBytes]);
+    expect([parser.isDone, parser.isBodyCut, parser.bodyText().length]).toEqual([true, true, keptBodyBytes]);
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { httpLimits } from '../../../../../node/src/load/generator/http/limits.ts';
+import { keptBodyBytes } from '../../../../../node/src/load/generator/response.ts';
 import { ResponseChecker } from '../../../../../node/src/load/generator/scenario/response-checker.ts';
 import type { Assertion } from '../../../../../node/src/load/plan/plan.ts';
 import { createStep } from '../../../../../node/src/load/results/merge.ts';
@@ -127,7 +127,7 @@ describe('a failed assertion has an example of what came instead', () => {
   });
 
   it('that says if the assertion could not see the whole body', () => {
-    const long = ' '.repeat(httpLimits.keptBodyBytes + 1);
+    const long = ' '.repeat(keptBodyBytes + 1);
     expect(example({ type: 'bodyContains', text: 'x' }, long)).toMatch(/the first \d+ MiB/);
     expect(example(json('$'), `"${long}"`)).toMatch(/the first \d+ MiB/);
   });

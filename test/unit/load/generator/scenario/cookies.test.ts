@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
 import { Origin } from '../../../../../node/src/load/generator/http/origin.ts';
 import { CookieJar } from '../../../../../node/src/load/generator/scenario/cookie-jar.ts';
-import { withCookies } from '../../../../../node/src/load/generator/scenario/rendered-request.ts';
+import { withCookies } from '../../../../../node/src/load/generator/request/request-headers.ts';
 
 const origins = new Map<string, Origin>();
 function placeOf(text: string): readonly [Origin, string] {
@@ -83,23 +83,19 @@ describe('a cookie', () => {
 });
 
 describe('a request with cookies', () => {
-  const send = (headers: string, body = ''): string => {
+  const send = (...own: (readonly [string, string])[]): readonly string[] => {
     const [origin, path] = placeOf('http://shop.example/');
     const jar = new CookieJar();
     for (const header of ['a=1', 'b=2']) jar.set(header, origin, path);
     const parseOptions = { isHead: false, keepBody: false, keepHeaders: HeaderSelection.none };
-    const bytes = Buffer.from(`GET / HTTP/1.1\r\n${headers}\r\n${body}`);
-    const request = { method: 'GET', origin, path, bytes, parseOptions, isIdempotent: true };
-    return withCookies(request, jar.find(origin, path)).bytes.toString();
+    const headers = own.map(([name, value]) => ({ name, value }));
+    const request = { method: 'GET', origin, path, headers, body: null, parseOptions, http1: null };
+    return withCookies(request, jar.find(origin, path)).headers.map(({ name, value }) => `${name}: ${value}`);
   };
 
   it('has them in one header, where cookies of the plan take precedence', () => {
-    expect(send('Host: x\r\n', 'Cookie: body')).toBe(
-      'GET / HTTP/1.1\r\nHost: x\r\nCookie: a=1; b=2\r\n\r\nCookie: body',
-    );
-    expect(send('cookie: b=own; c=3\r\nHost: x\r\n')).toBe(
-      'GET / HTTP/1.1\r\nHost: x\r\nCookie: b=own; c=3; a=1\r\n\r\n',
-    );
-    expect(send('Cookie: a=x; b=y\r\n')).toBe('GET / HTTP/1.1\r\nCookie: a=x; b=y\r\n\r\n');
+    expect(send(['Host', 'x'])).toEqual(['Host: x', 'Cookie: a=1; b=2']);
+    expect(send(['cookie', 'b=own; c=3'], ['Host', 'x'])).toEqual(['Host: x', 'Cookie: b=own; c=3; a=1']);
+    expect(send(['Cookie', 'a=x; b=y'])).toEqual(['Cookie: a=x; b=y']);
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
 import { Origin } from '../../../../../node/src/load/generator/http/origin.ts';
-import { followRedirect } from '../../../../../node/src/load/generator/scenario/redirect.ts';
-import type { RenderedRequest } from '../../../../../node/src/load/generator/scenario/rendered-request.ts';
+import { followRedirect } from '../../../../../node/src/load/generator/request/redirect.ts';
+import { toHttp1, type HttpRequest } from '../../../../../node/src/load/generator/http/request.ts';
 
 const origins = new Map<string, Origin>();
 function originOf(url: URL): Origin {
@@ -11,23 +11,29 @@ function originOf(url: URL): Origin {
   return known;
 }
 
-function aRequest(method: string, url: string, headers: readonly string[] = [], body = ''): RenderedRequest {
+function aRequest(method: string, url: string, headers: readonly string[] = [], body = ''): HttpRequest {
   const { pathname, host, search } = new URL(url);
   const own = headers.some((line) => line.startsWith('Host:')) ? [] : [`Host: ${host}`];
   const path = pathname + search;
   return {
-    ...{ method, path, origin: originOf(new URL(url)), isIdempotent: method !== 'POST' },
-    bytes: Buffer.from([`${method} ${path} HTTP/1.1`, ...own, ...headers, '', body].join('\r\n')),
+    method,
+    path,
+    origin: originOf(new URL(url)),
+    headers: [...own, ...headers]
+      .map((line) => line.split(': '))
+      .map(([name, value]) => ({ name: name!, value: value! })),
+    body: Buffer.from(body),
+    http1: null,
     parseOptions: { isHead: method === 'HEAD', keepBody: false, keepHeaders: HeaderSelection.none },
   };
 }
 
 /** Returns where the next request goes, and its lines. */
-function follow(request: RenderedRequest, status: number, location: string): readonly string[] {
+function follow(request: HttpRequest, status: number, location: string): readonly string[] {
   const next = followRedirect(request, status, location, originOf);
   if (typeof next === 'string') throw new Error(next);
   const { authority, secure } = next.origin;
-  return [`${secure ? 'https' : 'http'}://${authority}`, ...next.bytes.toString('latin1').split('\r\n')];
+  return [`${secure ? 'https' : 'http'}://${authority}`, ...toHttp1(next).toString('latin1').split('\r\n')];
 }
 
 const post = aRequest(

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
 import { Origin } from '../../../../../node/src/load/generator/http/origin.ts';
+import { toHttp1 } from '../../../../../node/src/load/generator/http/request.ts';
 import { seededRandom } from '../../../../../node/src/load/generator/scenario/random.ts';
-import { RequestTemplate } from '../../../../../node/src/load/generator/scenario/request-template.ts';
+import { RequestTemplate } from '../../../../../node/src/load/generator/request/request-template.ts';
 import { inStep, planOf } from '../../plan/a-plan.ts';
 import { someVariables } from './a-response.ts';
 
@@ -26,7 +27,8 @@ function send(request: string, customHeaders = ''): Request | null {
   const variables = someVariables({ name: 'O"Brien & ö', id: '007' });
   variables.set('order', '8412345678901234567', true);
   variables.set('list', '[1,"2"]', true);
-  const bytes = template.render(variables, seededRandom(1))?.bytes;
+  const rendered = template.render(variables, seededRandom(1));
+  const bytes = rendered === null ? undefined : toHttp1(rendered);
   if (bytes === undefined) return null;
   const end = bytes.indexOf('\r\n\r\n');
   const headers = bytes

@@ -1,7 +1,7 @@
 import { fstatSync, openSync, read } from 'node:fs';
 import { promisify } from 'node:util';
 import type { LargeFile } from '../../plan/plan.ts';
-import type { StreamedBody } from '../http/exchange.ts';
+import type { StreamedBody } from '../http/request.ts';
 
 /** Each upload in flight holds one chunk. */
 const chunkBytes = 128 * 1024;

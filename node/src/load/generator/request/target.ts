@@ -1,7 +1,7 @@
 import type { Step } from '../../plan/plan.ts';
 import { parseTemplate, type Template } from '../../plan/template.ts';
 import type { Origin } from '../http/origin.ts';
-import { isStatic, type Variables } from './variables.ts';
+import { isStatic, type Variables } from '../scenario/variables.ts';
 
 /** `dynamic` means that the URL comes from a variable. */
 export type OriginOf = (url: URL, dynamic: boolean) => Origin;

@@ -1,11 +1,11 @@
 import { unpack } from '../../../lib/packed.ts';
 import type { NameValue, Part, Plan, Step } from '../../plan/plan.ts';
 import { parseTemplate, type Template } from '../../plan/template.ts';
-import type { StreamedBody } from '../http/exchange.ts';
-import { JsonTemplate } from './json-template.ts';
-import { alphanumericBytes, type Random } from './random.ts';
+import type { StreamedBody } from '../http/request.ts';
+import { JsonTemplate } from '../scenario/json-template.ts';
+import { alphanumericBytes, type Random } from '../scenario/random.ts';
 import { joined, streamedFile } from './streamed-body.ts';
-import { isStatic, type Variables } from './variables.ts';
+import { isStatic, type Variables } from '../scenario/variables.ts';
 
 /** The body of a step's requests, ready to be rendered. */
 export interface RequestBody {

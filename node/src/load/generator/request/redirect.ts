@@ -1,6 +1,6 @@
 import { credentialHeader } from '../../results/secrets/secret-mask.ts';
 import type { Origin } from '../http/origin.ts';
-import type { RenderedRequest } from './rendered-request.ts';
+import type { HttpRequest } from '../http/request.ts';
 import type { OriginOf } from './target.ts';
 
 /** Fetch allows 20 and the Rust tool 10. Beyond that, the pages probably refer to each other. */
@@ -14,11 +14,11 @@ export const redirectStatuses: readonly number[] = [301, 302, 303, 307, 308];
  * header, one character for each byte.
  */
 export function followRedirect(
-  request: RenderedRequest,
+  request: HttpRequest,
   status: number,
   location: string | undefined,
   originOf: OriginOf,
-): RenderedRequest | string {
+): HttpRequest | string {
   if (location === undefined) return `status ${status} without a Location header`;
   const { authority, secure } = request.origin;
   const scheme = secure ? 'https' : 'http';
@@ -28,13 +28,7 @@ export function followRedirect(
   if (url.protocol !== 'http:' && url.protocol !== 'https:')
     return `status ${status} to a ${url.protocol} address, which only an app can open; write followRedirects: false`;
 
-  const headEnd = request.bytes.indexOf('\r\n\r\n');
-  const [, ...lines] = request.bytes.toString('latin1', 0, headEnd).split('\r\n');
-  const headers = lines.map((line) => ({ line, name: line.slice(0, line.indexOf(':')).toLowerCase() }));
-  const host = headers
-    .find(({ name }) => name === 'host')!
-    .line.slice('host:'.length)
-    .trim();
+  const host = request.headers.find(({ name }) => name.toLowerCase() === 'host')!.value.trim();
   // A step may name the host in a header of its own, while the connection goes to a certain server. That server only
   // knows this name, and uses it in its redirects.
   const isOwnHost = url.origin === URL.parse(`${scheme}://${host}`)?.origin;
@@ -43,26 +37,18 @@ export function followRedirect(
 
   const method = methodAfter(status, request.method);
   const keepsBody = method === request.method;
-  const kept = headers.filter(
-    ({ name }) =>
-      name !== 'host' && (keepsBody || !describesBody.has(name)) && (isTrusted || !credentialHeader.test(name)),
-  );
-  const path = url.pathname + url.search;
-  const head = [
-    `${method} ${path} HTTP/1.1`,
-    `Host: ${origin === request.origin ? host : origin.authority}`,
-    ...kept.map(({ line }) => line),
-  ];
-  const body = keepsBody ? request.bytes.subarray(headEnd + 4) : noBody;
-  const { streamed, ...rest } = request;
+  const kept = request.headers.filter((header) => {
+    const name = header.name.toLowerCase();
+    return name !== 'host' && (keepsBody || !describesBody.test(name)) && (isTrusted || !credentialHeader.test(name));
+  });
   return {
-    ...rest,
-    ...(keepsBody && streamed && { streamed }),
     origin,
     method,
-    path,
-    bytes: Buffer.concat([Buffer.from(`${head.join('\r\n')}\r\n\r\n`, 'latin1'), body]),
-    isIdempotent: request.isIdempotent || method === 'GET',
+    path: url.pathname + url.search,
+    headers: [{ name: 'Host', value: origin === request.origin ? host : origin.authority }, ...kept],
+    body: keepsBody ? request.body : null,
+    parseOptions: request.parseOptions,
+    http1: null,
   };
 }
 
@@ -77,7 +63,4 @@ function methodAfter(status: number, method: string): string {
   return method === 'POST' && status <= 302 ? 'GET' : method;
 }
 
-const noBody = Buffer.alloc(0);
-const describesBody: ReadonlySet<string> = new Set([
-  ...['content-encoding', 'content-language', 'content-length', 'content-location', 'content-type'],
-]);
+const describesBody = /^content-(?:encoding|language|length|location|type)$/;

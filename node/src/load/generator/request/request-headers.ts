@@ -1,6 +1,8 @@
+import type { Cookie } from 'tough-cookie';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { parseTemplate, variablesOf, type Template } from '../../plan/template.ts';
 import { acceptedCodings } from '../http/content-coding.ts';
+import type { HttpRequest } from '../http/request.ts';
 import type { RequestBody } from './request-body.ts';
 
 export interface HeaderTemplate {
@@ -47,4 +49,15 @@ function extractedLater({ scenarios }: Plan, step: Step): ReadonlySet<string> {
   const later = new Set(scenarios.flatMap(({ steps }) => names(steps)));
   for (const name of names(own.slice(0, own.indexOf(step)))) later.delete(name);
   return later;
+}
+
+/** Adds cookies to a request. The request's own Cookie header takes precedence over cookies with the same names. */
+export function withCookies(request: HttpRequest, cookies: readonly Cookie[]): HttpRequest {
+  const own = request.headers.find(({ name }) => name.length === 6 && name.toLowerCase() === 'cookie');
+  const ownNames = own?.value.split(';').map((pair) => pair.split('=', 1)[0]!.trim()) ?? [];
+  const pairs = cookies.filter(({ key }) => !ownNames.includes(key)).map((cookie) => cookie.cookieString());
+  if (pairs.length === 0) return request;
+  if (own !== undefined && own.value !== '') pairs.unshift(own.value);
+  const headers = [...request.headers.filter((header) => header !== own), { name: 'Cookie', value: pairs.join('; ') }];
+  return { ...request, headers, http1: null };
 }

@@ -1,0 +1,40 @@
+import type { NameValue } from '../../plan/plan.ts';
+import type { Origin } from './origin.ts';
+import type { ParseOptions } from './parser.ts';
+
+/** A body that is too large to hold in memory. */
+export interface StreamedBody {
+  readonly length: number;
+  /** Starts to read it, each time the request is sent. If this fails, so does the request, with `local_error`. */
+  chunks(): AsyncIterable<Buffer>;
+}
+
+/** A request in any version of HTTP. */
+export interface HttpRequest {
+  readonly origin: Origin;
+  readonly method: string;
+  /** The path with the query, percent-encoded. */
+  readonly path: string;
+  /** All of them, with Host and Content-Length. Each character is one byte. */
+  readonly headers: readonly NameValue[];
+  readonly body: Buffer | StreamedBody | null;
+  readonly parseOptions: ParseOptions;
+  /** Null until `toHttp1` fills it, so that a request that is sent many times is encoded only once. */
+  http1: Buffer | null;
+}
+
+/** Returns whether the client may resend the request on its own (RFC 9110, section 9.2.2). */
+export const isIdempotent = ({ method }: HttpRequest): boolean => method !== 'POST' && method !== 'PATCH';
+
+/** Returns the request as HTTP/1.1 sends it. A streamed body is left out. */
+export function toHttp1(request: HttpRequest): Buffer {
+  if (request.http1 !== null) return request.http1;
+  let head = `${request.method} ${request.path} HTTP/1.1\r\n`;
+  for (const { name, value } of request.headers) head += `${name}: ${value}\r\n`;
+  head += '\r\n';
+  const body = request.body instanceof Buffer ? request.body : null;
+  const bytes = Buffer.allocUnsafe(head.length + (body?.length ?? 0));
+  bytes.write(head, 0, 'latin1');
+  if (body !== null) bytes.set(body, head.length);
+  return (request.http1 = bytes);
+}

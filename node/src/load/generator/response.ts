@@ -1,0 +1,15 @@
+/** The part of a body that extractions and assertions see, both before and after decompression. */
+export const keptBodyBytes = 10 * 1024 * 1024;
+
+/** A response of any protocol. It has only the headers and the body that its step has asked for. */
+export interface Response {
+  readonly status: number;
+  /** Returns all values of a header in their order. `name` must be in lower case. Each character is one byte. */
+  headers(name: string): readonly string[];
+  /** Returns the text of the body, decompressed and decoded, up to `keptBodyBytes`. */
+  bodyText(): string;
+  /** Whether the body is longer than `bodyText()`. */
+  readonly isBodyCut: boolean;
+  /** Why `bodyText()` may not be what the target meant, such as "broken gzip". Null if there is no such problem. */
+  readonly bodyProblem: string | null;
+}
