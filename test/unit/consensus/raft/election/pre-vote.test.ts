@@ -126,7 +126,10 @@ describe('pre-vote, check-quorum and stickiness', () => {
     const late = rig.propose('late');
     expect(late.proposal).toMatchObject({ accepted: false, reason: 'notLeader' });
     expect(late.events).toContainEqual({
-      ...{ kind: 'roleChanged', role: 'follower', term: 2 },
+      kind: 'roleChanged',
+      role: 'follower',
+      term: 2,
+      code: 'noQuorum',
       reason: expect.stringContaining('(1 of 2 voters)') as string,
     });
   });
