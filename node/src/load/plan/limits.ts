@@ -16,7 +16,7 @@ export const planLimits = {
   csvBytes: 1024 ** 3,
   /** JSON is parsed as a whole, which takes many times its size. */
   jsonBytes: 32 * 1024 * 1024,
-  /** A generator indexes about a million rows a second while it prepares a run. */
+  /** Checking a million rows takes a second or two. */
   rows: 10_000_000,
   /** The columns of a data file. */
   columns: 200,

@@ -41,7 +41,8 @@ function rowsOf(table: DataTable, largeFiles: readonly LargeFile[]): Rows {
   if (table.large === undefined) return new TableRows(table);
   const { location, sha256 } = largeFiles[table.large.file]!;
   const bytes = readFileSync(location!);
-  const read = createHash('sha256').update(bytes).digest('hex') === sha256 ? indexTable(bytes, table.large) : null;
+  const read =
+    createHash('sha256').update(bytes).digest('hex') === sha256 ? indexTable(bytes, table.large, true) : null;
   if (read?.ok !== true || read.value.rowCount !== table.rowCount || read.value.columns.join() !== table.columns.join())
     throw new Error(`${table.name} has changed since the plan was checked; start the run again`);
   return read.value;

@@ -20,19 +20,29 @@ const maxRowBytes = 16 * 1024 * 1024;
 
 /**
  * Reads a large CSV file in UTF-8 by the rules of `readCsv`, but keeps only its bytes and the start of each row. The
- * library cannot read a single row cheaply, and takes several times as long for a file.
+ * library cannot read a single row cheaply, and takes several times as long for a file. If the file has passed this before
+ * (`isChecked`), most rows are only skipped.
  */
-export function indexCsv(bytes: Buffer): ParseResult<IndexedTable> {
+export function indexCsv(bytes: Buffer, isChecked = false): ParseResult<IndexedTable> {
   const head = bytes.toString('utf8', 0, headBytes);
   const firstLine = head.split(/[\r\n]/, 1)[0]!;
   const declared = declaredSeparator(firstLine);
-  const split = splitter(declared ?? separatorOf(head));
+  const separator = declared ?? separatorOf(head);
+  const split = splitter(separator);
   let names: readonly string[] | null = null;
   let starts = new Uint32Array(1024);
   let rowCount = 0;
+  const add = (start: number): void => {
+    if (rowCount === starts.length) starts = doubled(starts);
+    starts[rowCount++] = start;
+  };
   for (let start = declared === null ? 0 : Buffer.byteLength(firstLine), end; start < bytes.length; start = end + 1) {
     end = endOfRow(bytes, start);
     if (end === start) continue;
+    if (isChecked && names !== null && beginsWithValue(bytes, start, separator)) {
+      add(start);
+      continue;
+    }
     if (end - start > maxRowBytes)
       return refused(`has a row of more than 16 MiB in line ${lineAt(bytes, start)}; check its quotation marks`);
     const cells = split(bytes.toString('utf8', start, end));
@@ -48,8 +58,7 @@ export function indexCsv(bytes: Buffer): ParseResult<IndexedTable> {
     if (unnamed !== -1) return refused(unnamedValue(lineAt(bytes, end), unnamed));
     if (rowCount === planLimits.rows)
       return refused(`has more than ${planLimits.rows / 1e6} million rows; remove some`);
-    if (rowCount === starts.length) starts = doubled(starts);
-    starts[rowCount++] = start;
+    add(start);
   }
   if (names === null) return refused(noHeader);
   if (rowCount === 0) return refused(noRows);
@@ -71,6 +80,12 @@ function endOfRow(bytes: Buffer, start: number): number {
     else if (!isQuoted && (byte === lineFeed || byte === carriageReturn)) return at;
   }
   return bytes.length;
+}
+
+/** Recognizes most rows that are not empty by their first character. */
+function beginsWithValue(bytes: Buffer, start: number, separator: string): boolean {
+  const first = bytes[bytes[start] === quote ? start + 1 : start]!;
+  return first > quote && first < 0x80 && first !== separator.charCodeAt(0);
 }
 
 /** Returns a function that splits a row into its values, or returns null if a quotation mark is out of place. */

@@ -5,11 +5,15 @@ import { indexCsv } from './index-csv.ts';
 import { readJson } from './read-json.ts';
 import { type IndexedTable, packTable, TableRows } from './table.ts';
 
-/** Reads a large data file. The result may keep `bytes`. */
-export function indexTable(bytes: Buffer, { format, encoding }: DataFormat): ParseResult<IndexedTable> {
+/** Reads a large data file. The result may keep `bytes`. It is faster if the file has passed this before. */
+export function indexTable(
+  bytes: Buffer,
+  { format, encoding }: DataFormat,
+  isChecked = false,
+): ParseResult<IndexedTable> {
   if (format === 'csv') {
     const utf8 = toUtf8(bytes, encoding);
-    return utf8.ok ? indexCsv(utf8.value) : utf8;
+    return utf8.ok ? indexCsv(utf8.value, isChecked) : utf8;
   }
   const text = decodeText(bytes, encoding);
   const read = text.ok ? readJson(text.value) : text;

@@ -7,7 +7,9 @@ import { readCsv } from '../../../../../node/src/load/plan/files/read-csv.ts';
 function asLarge(bytes: Buffer, encoding: string | null = null, format: 'csv' | 'json' = 'csv'): unknown {
   const read = indexTable(bytes, { format, encoding });
   if (!read.ok) return read.message;
-  const table = read.value;
+  // As a generator does, once the file has been checked.
+  const table = (indexTable(bytes, { format, encoding }, true) as typeof read).value;
+  expect(table.rowCount).toBe(read.value.rowCount);
   return { columns: table.columns, rows: Array.from({ length: table.rowCount }, (_row, index) => table.row(index)) };
 }
 
