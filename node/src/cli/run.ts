@@ -53,7 +53,8 @@ export function addRunCommands(program: Command): void {
     );
 }
 
-async function run(file: string, options: RunOptions): Promise<void> {
+/** Throws SETTINGS_INVALID, also for the settings of a cluster's node. */
+function settingsFor(options: RunOptions): ReturnType<typeof readSettings> {
   const settings = readSettings(process.env, {
     ...(options.generators === undefined ? {} : { generators: options.generators }),
     ...(options.sourceAddresses === undefined ? {} : { sourceAddresses: options.sourceAddresses }),
@@ -65,6 +66,11 @@ async function run(file: string, options: RunOptions): Promise<void> {
       'CLUSTER_ENABLED is true, but `tutti run` uses only this machine: unset it, or use `tutti node` and `tutti submit`',
     );
   }
+  return settings;
+}
+
+async function run(file: string, options: RunOptions): Promise<void> {
+  const settings = settingsFor(options);
   const { createLog } = await import('../lib/logger.ts');
   const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
   const { GeneratorLauncher } = await import('../load/run/generator-launcher.ts');
