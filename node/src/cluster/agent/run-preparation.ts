@@ -5,7 +5,13 @@ import { backoffMs, sharedServiceBackoff } from '../../lib/backoff.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext, ProvidedFiles } from './context.ts';
 import type { LargeFile } from '../../load/plan/plan.ts';
-import { seedOf, type Generators, type GeneratorsListener, type PrepareOutcome } from '../../load/run/generators.ts';
+import {
+  readingTimeMs,
+  seedOf,
+  type Generators,
+  type GeneratorsListener,
+  type PrepareOutcome,
+} from '../../load/run/generators.ts';
 
 /**
  * The leader commits an acknowledgement within a round trip or two. After this time, the acknowledgement counts as lost
@@ -66,7 +72,7 @@ export class RunPreparation {
 
   async #prepareWithFiles(run: Run, largeFiles: readonly LargeFile[]): Promise<void> {
     const { clock, log, prepareTimeoutMs, provideFiles } = this.#context;
-    const deadlineMs = clock.nowMs() + prepareTimeoutMs;
+    const deadlineMs = clock.nowMs() + prepareTimeoutMs + readingTimeMs(run.plan);
     const reading = (this.#reading = new AbortController());
     const cancel = clock.at(deadlineMs, () => reading.abort());
     log.info({ run: run.id, files: largeFiles.map(({ path }) => path) }, 'reading the large files of the plan');

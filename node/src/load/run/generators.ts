@@ -60,3 +60,8 @@ export function seedOf(runId: string): number {
   }
   return hash >>> 0;
 }
+
+/** Returns how much longer a plan may take to prepare because of its large files: the time to read them at 10 MB/s. */
+export function readingTimeMs({ largeFiles = [] }: Plan): number {
+  return Math.round(largeFiles.reduce((sum, { bytes }) => sum + bytes, 0) / 10_000);
+}

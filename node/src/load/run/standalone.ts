@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { GeneratorLauncher } from './generator-launcher.ts';
 import { createGeneratorPool } from './generator-pool.ts';
-import { seedOf, type CreateGenerators, type Generators } from './generators.ts';
+import { readingTimeMs, seedOf, type CreateGenerators, type Generators } from './generators.ts';
 import { systemClock, type Clock } from '../../lib/clock.ts';
 import { deferred } from '../../lib/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
@@ -210,7 +210,12 @@ class StandaloneRun implements RunControls {
         ...(launcher !== undefined && { launcher }),
         ...(readSecrets !== undefined && { readSecrets }),
       });
-    const job = { plan, seed: seedOf(this.id), slot: standaloneNode, prepareTimeoutMs };
+    const job = {
+      plan,
+      seed: seedOf(this.id),
+      slot: standaloneNode,
+      prepareTimeoutMs: prepareTimeoutMs + readingTimeMs(plan),
+    };
     const generators = create(job, {
       onStarted: (lateMs) => this.#result.started(lateMs),
       onInterval: (interval) => {

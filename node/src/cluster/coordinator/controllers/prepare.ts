@@ -1,5 +1,6 @@
 import { byAgent } from '../../state/by-agent.ts';
 import { agentKey, type AgentRef, type Run } from '../../state/state.ts';
+import { readingTimeMs } from '../../../load/run/generators.ts';
 import type { Controller, LeaderContext } from '../context.ts';
 import { deadBeforeStartMs, maxPrepareAttempts } from '../timings.ts';
 
@@ -44,7 +45,7 @@ export class PrepareController implements Controller {
       const remedy = 'fix the cause on that node, or raise CLUSTER_CONFIG_TIMEOUT_SECS if the step needs more time';
       return this.#retryOrAbort(run, unprepared, remedy);
     }
-    const attemptMs = configTimeoutMs / maxPrepareAttempts;
+    const attemptMs = (configTimeoutMs + readingTimeMs(run.plan)) / maxPrepareAttempts;
     if (waiting.length > 0 && clock.nowMs() - this.#sinceMs >= attemptMs) {
       const reason = `step 'acknowledge': no answer within ${Math.round(attemptMs)} ms`;
       const unprepared = waiting.map((agent) => ({ agent, reason }));
