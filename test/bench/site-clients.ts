@@ -146,8 +146,8 @@ export async function measure(client: Client, load: Load): Promise<Measurement> 
   const command = client.command((await fromSite()) as string, load);
   // Further authorities that this shell happens to name would slow down the start.
   const env = { ...process.env, SSL_CERT_FILE: undefined, NODE_EXTRA_CA_CERTS: load.isSecure ? authority : undefined };
-  // With this, vegeta has the key exchange of browsers and of Node.js 24.
-  Object.assign(env, { GODEBUG: 'tlsmlkem=1' });
+  // All clients offer the keys that browsers offer, whatever this machine configures for OpenSSL.
+  Object.assign(env, { GODEBUG: 'tlsmlkem=1', OPENSSL_CONF: '/dev/null' });
   const commandMs = Date.now();
   const child = endWithUs(
     spawn('taskset', ['--cpu-list', '1', ...command], { cwd: directory, env, stdio: ['ignore', 'pipe', 'inherit'] }),

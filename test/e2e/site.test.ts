@@ -16,11 +16,11 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const responseMs = 50;
 
 /** Starts an HTTPS site that takes its time to answer, and notes the users and the source of each connection. */
-async function startSite() {
+async function startSite(delayMs = responseMs) {
   const connections = new Map<Socket, { readonly from: string; readonly users: string[] }>();
   const server = createServer({ ...selfSigned, keepAliveTimeout: 0 }, (request, response) => {
     connections.get(request.socket)!.users.push(request.url!);
-    setTimeout(() => response.end('ok'), responseMs);
+    setTimeout(() => response.end('ok'), delayMs);
   });
   server.on('secureConnection', (socket) => connections.set(socket, { from: socket.remoteAddress!, users: [] }));
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -84,6 +84,13 @@ describe('config.connections', () => {
     expect(site.connections().map(({ users }) => [users.length, new Set(users).size])).toEqual(
       Array.from({ length: totals.requests / each }, () => [each, 1]),
     );
+  });
+
+  it('shared needs no more connections than there are virtual users', async () => {
+    const site = await startSite(0);
+    const plan = site.plan('model: concurrent', 'duration: 1s, workers: 20');
+    const { totals } = expectCompleted(await tutti(['run', plan, ...alone]));
+    expect(totals.connections).toEqual({ opened: 20, mostOpen: 20 });
   });
 
   it('perUser lets a virtual user keep its connection from one iteration to the next', async () => {

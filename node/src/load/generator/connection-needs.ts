@@ -5,7 +5,9 @@ import { arrivalsBefore, inFlightLimit } from './schedule/arrivals.ts';
 import { termsOf, usersUnder } from './schedule/load-changes.ts';
 
 /** A generator sends no request outside the plan, so before the start it has to assume how long the target takes. */
-const assumedResponseMs = 150;
+const assumedResponseMs = 300;
+/** A warning must not assume a slow target. */
+const quickResponseMs = 100;
 /** More would delay the start by seconds. The rest is opened as the load needs it. */
 const maxInAdvance = 2_000;
 
@@ -84,7 +86,7 @@ function peakConnections(plan: Plan): number {
   const { load, scenarios } = plan;
   const mean = (of: (scenario: Scenario) => number): number =>
     sum(scenarios, (scenario) => scenario.weight * of(scenario)) / sum(scenarios, ({ weight }) => weight);
-  const requestsMs = mean(({ steps }) => steps.length * assumedResponseMs);
+  const requestsMs = mean(({ steps }) => steps.length * quickResponseMs);
   const thinkMs = mean(({ steps }) =>
     sum(steps, ({ thinkTime }) => (thinkTime ? thinkTime.minMs + thinkTime.maxMs : 0) / 2),
   );

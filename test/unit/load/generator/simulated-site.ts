@@ -41,8 +41,9 @@ class Machine implements EventLoop, Network {
   cpuMs = (): number => this.#workMs;
   at = (atMs: number, callback: () => void): (() => void) => this.clock.at(Math.max(atMs, this.nowMs()), callback);
 
-  connect(_to: unknown, { buffer, callback }: OnReadOpts): Socket {
+  connect(_to: unknown, onread: OnReadOpts): Socket {
     const { responseMs, roundTripMs = 0.1, handshakeCpuMs = 2, sendCpuMs = 0.02 } = this.#site;
+    const buffer = onread.buffer as Buffer;
     let isOpen = true;
     const after = (ms: number, cpuMs: number, then: () => void): unknown =>
       this.at(this.nowMs() + ms, () => {
@@ -56,7 +57,7 @@ class Machine implements EventLoop, Network {
       write: () => {
         const second = Math.floor(this.nowMs() / 1000);
         this.requestsPerSecond[second] = (this.requestsPerSecond[second] ?? 0) + 1;
-        after(responseMs(this.nowMs()), readCpuMs, () => callback(response.copy(buffer as Buffer), buffer as Buffer));
+        after(responseMs(this.nowMs()), readCpuMs, () => onread.callback(response.copy(buffer), buffer));
         this.#work(sendCpuMs);
       },
     });

@@ -51,7 +51,8 @@ export class ArrivalRateLoad implements LoadModel {
   pump(runMs: number, limits: TimeLimits): number {
     const load = this.#load;
     const mayDecide = Math.min(limits.horizonMs, limits.endMs);
-    this.#shedder.observe(runMs, this.isBehind, this.#host.backlogMs);
+    const lagMs = this.isBehind ? runMs - this.nextDueMs(limits) : 0;
+    this.#shedder.observe(runMs, Math.max(0, lagMs) + this.#host.backlogMs);
     for (let isFirst = true; ; isFirst = false) {
       const index = this.#own.next(this.#index);
       const plannedMs = index === Infinity ? Infinity : arrivalTimeMs(load, index);

@@ -1,5 +1,9 @@
-/** A generator that stays behind for this long cannot catch up. After a pause or a short stall of the target, it can. */
+/**
+ * A generator that has been behind for this long, and still is by this much, cannot catch up. After a pause, a short
+ * stall of the target, or while V8 compiles its code, it can.
+ */
 const patienceMs = 2_000;
+const maxBehindMs = 500;
 /** The overload is over once nothing has been dropped for this long. */
 const recoveryMs = 1_000;
 /** Work that has waited no longer than this is on time. */
@@ -17,11 +21,11 @@ export class LoadShedder {
   #nowMs = 0;
   #credit = 0;
 
-  /** Call it before each round of decisions. `isBehind` says whether the last round left arrivals that were due. */
-  observe(runMs: number, isBehind: boolean, backlogMs: number): void {
+  /** Call it before each round of decisions. `behindMs` is how long the work that the last round left has waited. */
+  observe(runMs: number, behindMs: number): void {
     this.#nowMs = runMs;
-    this.#behindSinceMs = isBehind || backlogMs > onTimeMs ? Math.min(this.#behindSinceMs, runMs) : Infinity;
-    if (runMs - this.#behindSinceMs >= patienceMs) this.dropped();
+    this.#behindSinceMs = behindMs > onTimeMs ? Math.min(this.#behindSinceMs, runMs) : Infinity;
+    if (runMs - this.#behindSinceMs >= patienceMs && behindMs >= maxBehindMs) this.dropped();
   }
 
   /** Returns whether arrivals should stay in the schedule for now, where waiting costs no memory. */

@@ -44,6 +44,12 @@ export interface ExchangeObserver {
  */
 const readBuffer = Buffer.allocUnsafe(httpLimits.readBytes);
 
+/**
+ * If a target answers before it has read a large request, the next one would wait behind the rest. A small request counts
+ * as unsent only because TLS confirms a write in the next turn of the event loop.
+ */
+const maxUnsentBytes = 16 * 1024;
+
 type Phase = 'connecting' | 'handshaking' | 'open' | 'closed';
 
 /** A socket that serves one exchange at a time. */
@@ -162,7 +168,10 @@ export class Connection implements Linked<Connection> {
       const stopped = this.parser.push(readBuffer, 0, length);
       if (stopped === -1) this.#fail('protocol_error', this.parser.error);
       else if (this.parser.isDone)
-        this.#complete(exchange, stopped === length && !this.#isStreaming && this.#socket.writableLength === 0);
+        this.#complete(
+          exchange,
+          stopped === length && !this.#isStreaming && this.#socket.writableLength <= maxUnsentBytes,
+        );
     }
     return true;
   }
