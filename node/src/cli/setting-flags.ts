@@ -11,10 +11,10 @@ export class SettingOption extends Option {
     this.#schema = schema;
   }
 
-  /** Returns the values of a setting that has only a few. Its schema lists them when it refuses another one. */
+  /** Returns the values of a setting that has only a few. Its schema names them as `choices` when it refuses another. */
   values(): readonly string[] {
-    const message = this.#schema.safeParse('?').error?.issues[0]?.message ?? '';
-    return /^must be ([\w-]+(?: or [\w-]+)+)(?:, not |$)/.exec(message)?.[1]!.split(' or ') ?? [];
+    const issue = this.#schema.safeParse('?').error?.issues[0];
+    return issue?.code === 'custom' ? ((issue.params?.['choices'] as readonly string[] | undefined) ?? []) : [];
   }
 }
 

@@ -29,7 +29,10 @@ export const region = text.refine(
 );
 export const boolean = z
   .string()
-  .refine((value) => ['true', 'false', '1', '0'].includes(value.toLowerCase()), 'must be true or false')
+  .refine((value) => ['true', 'false', '1', '0'].includes(value.toLowerCase()), {
+    error: 'must be true or false',
+    params: { choices: ['true', 'false'] },
+  })
   .transform((value) => ['true', '1'].includes(value.toLowerCase()));
 export const wholeNumber = (min: number, max: number): z.ZodType<number, string> =>
   z
@@ -52,7 +55,8 @@ export const wholeRange = (min: number, max: number): z.ZodType<{ from: number; 
 export const oneOf = <const Values extends readonly string[]>(values: Values): z.ZodType<Values[number], string> =>
   z.string().transform((value, context) => {
     if (values.includes(value)) return value;
-    context.addIssue({ code: 'custom', message: `must be ${values.join(' or ')}, not '${value}'` });
+    const message = `must be ${values.join(' or ')}, not '${value}'`;
+    context.addIssue({ code: 'custom', message, params: { choices: values } });
     return z.NEVER;
   });
 const addressFrom = (minPort: 0 | 1): z.ZodType<{ host: string; port: number }, string> =>

@@ -20,8 +20,7 @@ export function isOutOfDate({ view, lost }: Connection): boolean {
 
 /** Describes the load in force. The report describes that of the plan, which still holds if only the duration changed. */
 export function loadText({ load, report }: LiveRun): string | undefined {
-  const isAsPlanned = load.hasCurve || report.run.load?.startsWith(`${load.users ?? load.ratePerSecond} `);
-  if (report.loadChanges.length === 0 || isAsPlanned) return report.run.load;
+  if (report.loadChanges.length === 0 || (load.isAsPlanned ?? load.hasCurve)) return report.run.load;
   const rate = `${Number(load.ratePerSecond?.toPrecision(6))} iterations/s`;
   return `changed to ${load.users === null ? rate : formatCounted(load.users, 'user')}`;
 }

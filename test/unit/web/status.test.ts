@@ -67,11 +67,9 @@ describe('the figures', () => {
 
 describe('the load in the heading, after a change', () => {
   it.each([
-    ['20 iterations/s', { ratePerSecond: 20 }, '20 iterations/s'],
-    ['5 concurrent users', { users: 5 }, '5 concurrent users'],
+    ['20 iterations/s', { ratePerSecond: 20, isAsPlanned: true }, '20 iterations/s'],
     ['20 iterations/s', { ratePerSecond: 2 }, 'changed to 2 iterations/s'],
     ['5 concurrent users', { users: 8 }, 'changed to 8 users'],
-    ['ramp from 2 to 20 iterations/s', { ratePerSecond: 20 }, 'changed to 20 iterations/s'],
   ])('of a plan with %s, now %o, is "%s"', (planned, now, text) => {
     const load = { ratePerSecond: null, users: null, hasCurve: false, ...now };
     expect(loadText({ load, report: { run: { load: planned }, loadChanges: [{}] } } as unknown as LiveRun)).toBe(text);

@@ -22,8 +22,9 @@ export async function shownPlan(origin: PlanOrigin, runId: string): Promise<Show
   }
 }
 
-function whyMissing({ code, message }: TuttiError): string {
+function whyMissing({ code, cause }: TuttiError): string {
   if (code === 'UNAUTHORIZED') return 'the cluster shows it only with its API token; set API_AUTH_TOKEN';
-  if (message.includes('404 NOT_FOUND')) return 'the node runs an older version of tutti, which does not serve plans';
+  if ((cause as { readonly code?: string } | undefined)?.code === 'NOT_FOUND')
+    return 'the node runs an older version of tutti, which does not serve plans';
   return `the cluster did not provide it (${code})`;
 }

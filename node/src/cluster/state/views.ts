@@ -1,5 +1,5 @@
 import { arrivalsBefore } from '../../load/generator/schedule/arrivals.ts';
-import { loadChangesIn, meanUsers } from '../../load/generator/schedule/load-changes.ts';
+import { loadChangesIn, meanUsers, termsOf } from '../../load/generator/schedule/load-changes.ts';
 import { describeLoad } from '../../load/plan/describe-load.ts';
 import type { ReportInput, ReportNode } from '../../load/results/build-report.ts';
 import { zeroCounts } from '../../load/results/measurements.ts';
@@ -67,7 +67,12 @@ export function reportInput(run: Run, isConnected: IsConnected = everyone): Repo
 
 /** Returns what the page and the terminal draw. The parameters are those of `runProgress`. */
 export function liveRun(run: Run, elapsedMs: number, isConnected: IsConnected): LiveRun {
-  return buildLiveRun(reportInput(run, isConnected), runProgress(run, elapsedMs, isConnected), currentTerms(run));
+  return buildLiveRun(
+    reportInput(run, isConnected),
+    runProgress(run, elapsedMs, isConnected),
+    currentTerms(run),
+    termsOf(run.plan),
+  );
 }
 
 function outOfContact(run: Run, isConnected: IsConnected): NonNullable<ReportInput['outOfContact']> {

@@ -12,10 +12,13 @@ interface Terms extends Pick<Plan, 'workers' | 'durationMs'> {
 }
 
 /** Returns what the page and the terminal draw. Standalone runs and clusters both use this. */
-export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: Terms): LiveRun {
+export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: Terms, planned: Terms): LiveRun {
   const { ratePerSecond, workers, durationMs, curve } = terms;
   const users = ratePerSecond === null ? workers : null;
-  const load = { ratePerSecond, users, durationMs, hasCurve: curve !== undefined };
+  const hasCurve = curve !== undefined;
+  const isSameAmount = (ratePerSecond ?? workers) === (planned.ratePerSecond ?? planned.workers);
+  const isAsPlanned = hasCurve || (planned.curve === undefined && isSameAmount);
+  const load = { ratePerSecond, users, durationMs, hasCurve, isAsPlanned };
   const { plan, settled, timeline, reportedSeconds } = input;
   const whole = buildReport({ ...input, timeline: { run: timeline.run, steps: [], regions: [] } });
   const regions = whole.regions.map((region) => ({ ...region, scenarios: [] }));

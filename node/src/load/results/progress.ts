@@ -80,6 +80,8 @@ export interface LiveRun {
     readonly users: number | null;
     readonly durationMs: number;
     readonly hasCurve: boolean;
+    /** Whether the rate or the users are those of the plan. Missing in the answers of earlier releases. */
+    readonly isAsPlanned?: boolean;
   };
 }
 

@@ -11,6 +11,7 @@ import { planHash } from '../check/plan-hash.ts';
 import type { LoadChange } from '../generator/schedule/requested-change.ts';
 import type { PlanFiles } from '../plan/files/plan-files.ts';
 import type { Plan } from '../plan/plan.ts';
+import { termsOf } from '../generator/schedule/load-changes.ts';
 import { describeThreshold } from '../plan/thresholds.ts';
 import { buildReport } from '../results/build-report.ts';
 import { buildLiveRun } from '../results/live-run.ts';
@@ -151,7 +152,12 @@ class StandaloneRun implements RunControls {
   }
 
   live(): LiveRun {
-    return buildLiveRun(this.#result.reportInput(this.#status), this.#progress(), this.#result.terms);
+    return buildLiveRun(
+      this.#result.reportInput(this.#status),
+      this.#progress(),
+      this.#result.terms,
+      termsOf(this.#options.plan),
+    );
   }
 
   changeLoad(change: LoadChange): void {

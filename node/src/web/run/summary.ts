@@ -5,10 +5,10 @@ import { formatCount, formatCounted, formatMs, formatRate, formatShare } from '.
 import { describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
 import { verdictText } from '../../load/results/text/verdict-text.ts';
 import { clockTime, eventTone, perSecond } from '../charts/series.ts';
+import { capitalized } from '../status.ts';
 
 /** The run in words and in a few figures. */
 
-const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 /** The terminal needs capitals to stand out, but the page has bold type. Only the words at the start are tutti's own. */
 const calm = (text: string): string => capitalized(text.replace(/^[^a-z]+/, (words) => words.toLowerCase()));
 

@@ -27,7 +27,13 @@ describe('the timeline of a replicated run', () => {
     expect(live.progress.recent).toMatchObject({ toMs: 2_000, started: 60, inFlight: 6 });
     expect(live.recentRegions.map((period) => period?.requests)).toEqual([40, 20]);
     expect(live.recentSteps).toMatchObject([[{ requests: 60 }]]);
-    expect(live.load).toEqual({ ratePerSecond: 50, users: null, durationMs: 6_000, hasCurve: false });
+    expect(live.load).toEqual({
+      ratePerSecond: 50,
+      users: null,
+      durationMs: 6_000,
+      hasCurve: false,
+      isAsPlanned: true,
+    });
     expect(runProgress(run, 3_200, (key) => key !== 'b/s1').recent).toMatchObject({ toMs: 3_000, started: 80 });
   });
 

@@ -3,7 +3,7 @@ import type { CommandResult } from '../../../../../node/src/cluster/state/comman
 import { currentTerms, differInLoadAlone } from '../../../../../node/src/cluster/state/reducer/load-change.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
 import { plannedArrivals } from '../../../../../node/src/cluster/state/reducer/settle.ts';
-import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
+import { liveRun, reportInput } from '../../../../../node/src/cluster/state/views.ts';
 import { termsOf } from '../../../../../node/src/load/generator/schedule/load-changes.ts';
 import type { LoadTerms } from '../../../../../node/src/load/generator/schedule/types.ts';
 import { closedPlanText, planOf, planText, Script } from './script.ts';
@@ -122,6 +122,15 @@ describe('a change of the load during a run', () => {
     script.finish();
     expect(reportInput(script.run).users).toBeCloseTo((10 * 1_500 + 40 * 4_500) / 6_000);
   });
+});
+
+it.each([
+  [{ durationMs: 9_000 }, true],
+  [{ ratePerSecond: 80 }, false],
+])('the live view says after the change %o whether the load is as planned', (changed, isAsPlanned) => {
+  const script = Script.running();
+  change(script, terms(changed));
+  expect(liveRun(script.run, 2_000, () => true).load).toMatchObject({ ...changed, isAsPlanned });
 });
 
 describe('a change of the load to or from one that changes over time', () => {
