@@ -59,12 +59,7 @@ describe('tarOf', () => {
         for (const { path, content } of all) expect(readFileSync(join(target, path)).equals(content)).toBe(true);
         rmSync(target, { recursive: true });
       }),
-      { numRuns: 15 },
+      { numRuns: 15, examples: [[[{ path: 'ä'.repeat(101), isExecutable: false, content: Buffer.from('long') }], 0]] },
     );
-  });
-
-  it('rejects a path that is too long for the format', () => {
-    const file = { path: 'a'.repeat(101), isExecutable: false, content: Buffer.alloc(0) };
-    expect(() => tarOf([file])).toThrow('path too long');
   });
 });

@@ -33,8 +33,8 @@ const decoders = new Map<protobuf.Type, Decode>();
 
 /**
  * Compiles a message type of the contract to a function with one line of JavaScript for each field. So each object gets
- * its final shape at once, and each property access has a constant name. Converting the fields by reflection instead
- * takes up to three times as long.
+ * its final shape at once, and each property access has a constant name. docs/dependencies.md compares this with
+ * the encoder of protobufjs.
  */
 export function compileEncode(type: protobuf.Type): Encode {
   const known = encoders.get(type);
