@@ -109,29 +109,17 @@ const kinds = {
 } satisfies Record<WireFrame['kind'], fc.Arbitrary<object>>;
 
 describe('codec', () => {
-  it.each(Object.entries(kinds))('decodes every %s frame that it encodes', (kind, arbitrary) => {
+  it.each(Object.entries(kinds))('decodes its %s frames, also as protobufjs rewrites them', (kind, arbitrary) => {
     fc.assert(
       fc.property(arbitrary as fc.Arbitrary<object>, (fields) => {
         const frame = { kind, ...fields } as unknown as WireFrame;
-        expect(decodeFrame(encodeFrame(frame), ends)).toEqual(frame);
+        const own = encodeFrame(frame);
+        expect(decodeFrame(own, ends)).toEqual(frame);
+        expect(decodeFrame(frameType.encode(frameType.decode(own)).finish(), ends)).toEqual(frame);
       }),
       { numRuns: 200 },
     );
   });
-
-  it.each(Object.entries(kinds))(
-    'is compatible with protobufjs for %s frames in both directions',
-    (kind, arbitrary) => {
-      fc.assert(
-        fc.property(arbitrary as fc.Arbitrary<object>, (fields) => {
-          const frame = { kind, ...fields } as unknown as WireFrame;
-          const bytes = frameType.encode(frameType.decode(encodeFrame(frame))).finish();
-          expect(decodeFrame(bytes, ends)).toEqual(frame);
-        }),
-        { numRuns: 200 },
-      );
-    },
-  );
 
   it('skips fields that a newer node may add', () => {
     // A ping with the fields 9 (varint), 10 (8 bytes), 11 (2 bytes) and 12 (4 bytes) before the sequence.
