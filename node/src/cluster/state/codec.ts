@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { invariant } from '../../lib/invariant.ts';
+import { loadCurve, planShape } from '../../load/plan/plan-shape.ts';
 import type { Command } from './commands.ts';
 import { checkReadable, firstFormat, formatOf } from './formats.ts';
-import { loadCurve, planShape } from './plan-shape.ts';
 import { packUsage, unpackUsage } from './usage-in-log.ts';
 
 const whole = z.number().int().nonnegative();

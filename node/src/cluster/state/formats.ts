@@ -1,8 +1,9 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { usesNewerSteps } from '../../load/plan/step-features.ts';
+import { formatOfPlan } from '../../load/plan/plan-shape.ts';
+import { hasNewerTemplates } from '../../load/plan/step-features.ts';
 import { secretsIn } from '../../load/plan/secrets.ts';
 import { variablesIn } from '../../load/plan/used-variables.ts';
-import { hasNewerFields } from '../../load/results/newer-fields.ts';
+import { formatOfMeasurements } from '../../load/results/newer-fields.ts';
 import type { CommandBody } from './commands.ts';
 
 /** A version of what the log and snapshots may contain. */
@@ -11,10 +12,10 @@ export interface Format {
   /** What the format added, in words that fit after "not every member can read". */
   readonly feature: string;
   /**
-   * Returns whether a command needs this format. This is called for every proposed command, several times a second, so
-   * it must be quick.
+   * Returns whether a command needs this format for another reason than a key of a plan (plan/plan-shape.ts) or a field
+   * of the measurements (results/newer-fields.ts). This is called for every proposed command, so it must be quick.
    */
-  readonly isUsedBy: (command: CommandBody) => boolean;
+  readonly isUsedBy?: (command: CommandBody) => boolean;
 }
 
 /** The format that every version can read. Commands in this format have no `format` field. */
@@ -43,39 +44,28 @@ export const laterFormats: readonly Format[] = [
   {
     number: 10,
     feature: 'the requests, extractions or assertions of this plan',
-    isUsedBy: (command) => command.kind === 'submitRun' && usesNewerSteps(command.plan),
+    isUsedBy: (command) => command.kind === 'submitRun' && hasNewerTemplates(command.plan),
   },
   {
     number: 11,
     feature: 'a load that changes over time (ramp, dailytraffic or stages)',
-    isUsedBy: (command) =>
-      (command.kind === 'submitRun' && command.plan.load.curve !== undefined) ||
-      (command.kind === 'changeLoad' && command.terms.curve !== undefined),
+    isUsedBy: (command) => command.kind === 'changeLoad' && command.terms.curve !== undefined,
   },
   {
     number: 12,
     feature: 'standby load',
-    isUsedBy: (command) =>
-      command.kind === 'endStandby' || (command.kind === 'submitRun' && command.plan.standby !== undefined),
+    isUsedBy: (command) => command.kind === 'endStandby',
   },
-  {
-    number: 13,
-    feature: 'redirects, failed assertions or reasons of errors in the measurements',
-    isUsedBy: (command) =>
-      command.kind === 'countIntervals' && command.regions.some(({ measurements }) => hasNewerFields(measurements)),
-  },
+  { number: 13, feature: 'redirects, failed assertions or reasons of errors in the measurements' },
   {
     number: 14,
     feature: 'test data, files or secrets in plans',
-    isUsedBy: (command) =>
-      command.kind === 'submitRun' &&
-      (command.plan.tables !== undefined || command.plan.files !== undefined || secretsIn(command.plan).length > 0),
+    isUsedBy: (command) => command.kind === 'submitRun' && secretsIn(command.plan).length > 0,
   },
   {
     number: 15,
     feature: 'thresholds',
     isUsedBy: (command) =>
-      (command.kind === 'submitRun' && command.plan.thresholds !== undefined) ||
       (command.kind === 'countIntervals' && command.regions.some(({ windows }) => windows !== undefined)) ||
       (command.kind === 'beginDraining' && command.stop.threshold !== undefined),
   },
@@ -83,14 +73,10 @@ export const laterFormats: readonly Format[] = [
     number: 16,
     feature: 'config.connections, or more than 10,000 workers',
     isUsedBy: (command) =>
-      (command.kind === 'submitRun' && (command.plan.connections !== undefined || hasManyWorkers(command.plan))) ||
+      (command.kind === 'submitRun' && hasManyWorkers(command.plan)) ||
       (command.kind === 'changeLoad' && hasManyWorkers(command.terms)),
   },
-  {
-    number: 17,
-    feature: 'large files that each node reads itself',
-    isUsedBy: (command) => command.kind === 'submitRun' && command.plan.largeFiles !== undefined,
-  },
+  { number: 17, feature: 'large files that each node reads itself' },
 ];
 
 /** With more, older nodes would give several iterations the same number. */
@@ -101,7 +87,14 @@ export const newestFormat = laterFormats.at(-1)?.number ?? firstFormat;
 
 /** Returns the format that a reader of the command needs, or null if every version can read it. */
 export function formatOf(command: CommandBody): Format | null {
-  return laterFormats.findLast(({ isUsedBy }) => isUsedBy(command)) ?? null;
+  const declared = declaredFormat(command);
+  return laterFormats.findLast(({ number, isUsedBy }) => number === declared || isUsedBy?.(command)) ?? null;
+}
+
+function declaredFormat(command: CommandBody): number {
+  if (command.kind === 'submitRun') return formatOfPlan(command.plan);
+  if (command.kind !== 'countIntervals') return 0;
+  return formatOfMeasurements(command.regions.flatMap(({ measurements }) => measurements));
 }
 
 /** Throws DATA_TOO_NEW if this version cannot read the format. `what` names the log entry or the snapshot. */

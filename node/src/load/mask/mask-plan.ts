@@ -12,6 +12,8 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { hideValue } from '../plan/hide-value.ts';
+import type { Mask } from '../plan/schema/fields.ts';
+import { schemaWithMasks, type JsonSchema } from '../plan/schema/json-schema.ts';
 import { readDocument } from '../plan/yaml/document.ts';
 import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
 import { hidden, isHarmlessHeader, namesCredential, ValueMask } from '../results/secrets/mask-values.ts';
@@ -19,43 +21,26 @@ import { hidden, isHarmlessHeader, namesCredential, ValueMask } from '../results
 /** Only test data have more, and names do not repeat those. Each one takes a search through the whole plan. */
 const maxCredentials = 1_000;
 
-/** What a text of the plan is. All texts below a key have its kind. */
-type Kind = 'prose' | 'url' | 'headerList' | 'header' | 'body' | 'value' | 'data' | 'expected';
-
-/** The kinds of the keys of a mapping. `*` stands for any other key. Lists have the shape of their items. */
+/** The masks of the keys of a mapping. `*` stands for any other key. Lists have the shape of their items. */
 interface Shape {
-  readonly [key: string]: Shape | Kind;
-  readonly '*': Kind;
+  readonly [key: string]: Shape | Mask;
+  readonly '*': Mask;
 }
 
-const prose = (...keys: readonly string[]): Record<string, Kind> =>
-  Object.fromEntries(keys.map((key) => [key, 'prose']));
+function shapeOf(schema: JsonSchema, inherited: Mask): Shape | Mask {
+  const mask = schema.mask ?? inherited;
+  const own = keysOf(schema)
+    .map(([key, child]) => [key, shapeOf(child, mask)] as const)
+    .filter(([, shape]) => shape !== mask);
+  return own.length === 0 ? mask : { ...Object.fromEntries(own), '*': mask };
+}
 
-const request: Shape = {
-  ...prose('method', 'bodySize', 'bodyFile'),
-  ...{ path: 'url', headers: 'header', body: 'body', '*': 'value' },
-  multipart: { ...prose('name', 'file', 'filename', 'contentType'), '*': 'value' },
-};
+function keysOf({ properties = {}, items, oneOf = [], anyOf = [] }: JsonSchema): readonly [string, JsonSchema][] {
+  return [...Object.entries(properties), ...[items ?? [], oneOf, anyOf].flat().flatMap(keysOf)];
+}
 
-const step: Shape = {
-  ...prose('name', 'extract', 'thinkTime', 'followRedirects', 'cache'),
-  ...{ request, assertions: { expected: 'expected', '*': 'prose' }, '*': 'value' },
-};
-
-/** Keys that are not listed here are hidden, so a new key of the plan is safe before anyone thinks of this table. */
-const planShape: Shape = {
-  ...prose('version', 'metadata', 'load', 'standby', 'thresholds'),
-  config: {
-    ...prose('timeout', 'workers', 'duration', 'skipTlsVerify', 'resolveTargetAddr', 'connections', 'pool'),
-    ...{ baseUrl: 'url', customHeaders: 'headerList', '*': 'value' },
-  },
-  scenarios: {
-    ...prose('name', 'weight'),
-    dataFile: { ...prose('path', 'format', 'encoding', 'strategy'), '*': 'data' },
-    ...{ steps: step, '*': 'value' },
-  },
-  '*': 'value',
-};
+/** Unknown keys are hidden. */
+const planShape = shapeOf(schemaWithMasks(), 'value');
 
 /**
  * Returns a plan as YAML that can be shared. The values of headers, bodies, queries and test data become `***` whatever
@@ -100,7 +85,7 @@ class DocumentMasker {
   }
 
   /** `name` is the key above the node, and `parent` the mapping that has this key. */
-  mask(given: unknown, shape: Shape | Kind, name: string, parent: YAMLMap | null): void {
+  mask(given: unknown, shape: Shape | Mask, name: string, parent: YAMLMap | null): void {
     const node = this.#resolved(given);
     if (isScalar(node)) this.#maskText(node, typeof shape === 'string' ? shape : shape['*'], name, parent);
     if (isSeq(node)) for (const item of node.items) this.mask(item, shape, name, parent);
@@ -133,7 +118,7 @@ class DocumentMasker {
     }
   }
 
-  #maskText(node: Scalar, kind: Kind, name: string, parent: YAMLMap | null): void {
+  #maskText(node: Scalar, kind: Mask, name: string, parent: YAMLMap | null): void {
     const written = this.#written.get(node) ?? textOf(node);
     const subject = this.#subjectOf(name, parent);
     const uses = this.#uses.get(node) ?? new Set();
@@ -154,7 +139,7 @@ class DocumentMasker {
     return name === 'value' ? beside('name') : name;
   }
 
-  #masked(text: string, kind: Kind, subject: string): string {
+  #masked(text: string, kind: Mask, subject: string): string {
     const values = this.#values;
     const name = namesCredential(subject) ? 'secret' : '';
     switch (kind) {

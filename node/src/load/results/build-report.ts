@@ -21,6 +21,7 @@ import type {
   StepReport,
 } from './report.ts';
 import { maskFailure } from './secrets/mask-assertion.ts';
+import { stepCounts } from './step-counters.ts';
 import { judgeThresholds } from './thresholds/judge.ts';
 import type { JudgedPlan, Sample } from './thresholds/sample.ts';
 import { samplesOf, type MeasuredRegion } from './thresholds/windows.ts';
@@ -225,10 +226,7 @@ function stepOf({ name, assertions = [] }: ReportedStep, step: StepMeasurements)
       failed: step.assertionsFailed,
       ...(failures.length > 0 ? { failures: failures.map((each) => failureOf(assertions, each)) } : {}),
     },
-    extractionsFailed: step.extractionsFailed,
-    resent: step.resent,
-    redirects: step.redirects,
-    cookiesRefused: step.cookiesRefused,
+    ...stepCounts((counter) => step[counter.name]),
     response: percentiles(step.responseUs),
     service: percentiles(step.serviceUs),
     lateness: percentiles(step.latenessUs),

@@ -12,10 +12,12 @@ import {
   type EncodedScenario,
   type EncodedStep,
   type Measurements,
+  type Status,
   type StepMeasurements,
 } from './measurements.ts';
 import { countNames } from './merge.ts';
 import { usageFields } from './node-usage.ts';
+import { stepCounters, stepCounts } from './step-counters.ts';
 import { noUsage, type Usage } from './usage.ts';
 
 /**
@@ -31,19 +33,17 @@ export function encodeMeasurements(measurements: Measurements): EncodedMeasureme
 }
 
 function encodeStep(step: StepMeasurements): EncodedStep {
+  const counters = stepCounters.filter(({ name, isAlwaysEncoded }) => isAlwaysEncoded ?? step[name] > 0);
   return {
     n: step.requests,
     failed: step.failed,
     ...(step.waiting > 0 ? { waiting: step.waiting } : {}),
-    statuses: Object.fromEntries(step.statuses),
+    statuses: Object.fromEntries([...step.statuses].sort(([one], [other]) => (String(one) < String(other) ? -1 : 1))),
     errors: inOrder(step.errors),
     ...(step.errorReasons.size > 0 ? { errorReasons: inOrder(step.errorReasons) } : {}),
     assertions: [step.assertionsPassed, step.assertionsFailed],
     ...(step.failedAssertions.size > 0 ? { failedAssertions: encodeFailed(step.failedAssertions) } : {}),
-    extractionsFailed: step.extractionsFailed,
-    ...(step.resent > 0 ? { resent: step.resent } : {}),
-    ...(step.redirects > 0 ? { redirects: step.redirects } : {}),
-    ...(step.cookiesRefused > 0 ? { cookiesRefused: step.cookiesRefused } : {}),
+    ...Object.fromEntries(counters.map(({ name }) => [name, step[name]])),
     bytes: [step.bytesSent, step.bytesReceived],
     response: encodeHistogram(step.responseUs),
     service: encodeHistogram(step.serviceUs),
@@ -89,27 +89,29 @@ function decodeStep(encoded: unknown, at: string): StepMeasurements {
   const errors = record(step.errors, at);
   const known = errorCategories.filter((error) => error in errors);
   if (known.length !== Object.keys(errors).length) throw unreadable(at, 'unknown error category');
-  if (!statuses.every(([status]) => /^[0-9]{3}$/.test(status))) throw unreadable(at, 'a status is not three digits');
   return {
     requests: count(step.n, at),
     failed: count(step.failed, at),
     waiting: count(step.waiting ?? 0, at),
-    statuses: new Map(statuses.map(([status, times]) => [Number(status), count(times, at)])),
+    statuses: new Map(statuses.map(([status, times]) => [decodeStatus(status, at), count(times, at)])),
     errors: new Map(known.map((error) => [error, count(errors[error], at)])),
     errorReasons: decodeReasons(step.errorReasons ?? {}, at),
     assertionsPassed: count(passed, at),
     assertionsFailed: count(failed, at),
     failedAssertions: decodeFailed(step.failedAssertions ?? {}, at),
-    extractionsFailed: count(step.extractionsFailed, at),
-    resent: count(step.resent ?? 0, at),
-    redirects: count(step.redirects ?? 0, at),
-    cookiesRefused: count(step.cookiesRefused ?? 0, at),
     bytesSent: count(sent, at),
     bytesReceived: count(received, at),
     responseUs: histogram(step.response, at),
     serviceUs: histogram(step.service, at),
     latenessUs: histogram(step.lateness, at),
+    ...stepCounts(({ name, isAlwaysEncoded }) => count(isAlwaysEncoded ? step[name] : (step[name] ?? 0), at)),
   };
+}
+
+function decodeStatus(status: string, at: string): Status {
+  if (/^\d{1,5}$/.test(status)) return Number(status);
+  if (/^[a-z]\w{0,31}$/i.test(status)) return status;
+  throw unreadable(at, 'a status is neither a number nor a short name');
 }
 
 function decodeReasons(encoded: unknown, at: string): StepMeasurements['errorReasons'] {

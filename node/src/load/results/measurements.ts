@@ -1,5 +1,6 @@
 import type { ErrorCategory } from '../plan/error-categories.ts';
 import type { Histogram } from './histogram.ts';
+import type { StepCounts } from './step-counters.ts';
 import type { Usage } from './usage.ts';
 
 export { errorCategories, type ErrorCategory } from '../plan/error-categories.ts';
@@ -21,7 +22,10 @@ export interface ScenarioMeasurements {
   readonly steps: readonly StepMeasurements[];
 }
 
-export interface StepMeasurements {
+/** A number of up to five digits, or a name of up to 32 letters, digits and `_` that begins with a letter. */
+export type Status = number | string;
+
+export interface StepMeasurements extends StepCounts {
   /** Requests that ended, either with a complete response or with an error. */
   requests: number;
   /** Requests that failed, for one of the causes in `errorCategories`. */
@@ -31,8 +35,8 @@ export interface StepMeasurements {
    * seconds spent waiting.
    */
   waiting: number;
-  /** Responses by status code. */
-  readonly statuses: Map<number, number>;
+  /** Responses by status. */
+  readonly statuses: Map<Status, number>;
   readonly errors: Map<ErrorCategory, number>;
   /** Why one of the requests failed, in words, for the categories that may have several reasons. */
   readonly errorReasons: Map<ErrorCategory, string>;
@@ -40,15 +44,6 @@ export interface StepMeasurements {
   assertionsFailed: number;
   /** The assertions that failed, by their position in the plan. */
   readonly failedAssertions: Map<number, FailedAssertion>;
-  extractionsFailed: number;
-  /**
-   * Requests that were sent again because the target had closed the kept-alive connection. `requests` counts them once.
-   */
-  resent: number;
-  /** Redirects that were followed. `requests` and `statuses` count only the last response of each request. */
-  redirects: number;
-  /** Cookies that were not kept, because a browser would refuse them. */
-  cookiesRefused: number;
   bytesSent: number;
   bytesReceived: number;
   /** From the planned start to the last byte of the response. Only for requests with a response. */
@@ -123,7 +118,7 @@ export interface EncodedScenario {
   readonly duration: string;
   readonly steps: readonly EncodedStep[];
 }
-export interface EncodedStep {
+export interface EncodedStep extends Readonly<Partial<StepCounts>> {
   readonly n: number;
   readonly failed: number;
   /** Omitted if zero. Version 0.1.0 ignores it, and loses nothing that it would report. */
@@ -135,13 +130,6 @@ export interface EncodedStep {
   readonly assertions: readonly [passed: number, failed: number];
   /** By the position of the assertion in the plan. Omitted if none failed. */
   readonly failedAssertions?: Readonly<Record<string, readonly [count: number, example: string]>>;
-  readonly extractionsFailed: number;
-  /** Omitted if zero. */
-  readonly resent?: number;
-  /** Omitted if zero. */
-  readonly redirects?: number;
-  /** Omitted if zero. */
-  readonly cookiesRefused?: number;
   readonly bytes: readonly [sent: number, received: number];
   readonly response: string;
   readonly service: string;

@@ -1,11 +1,16 @@
 import { invariant } from '../../lib/invariant.ts';
 import { Histogram } from './histogram.ts';
 import type { IterationCounts, Measurements, ScenarioMeasurements, StepMeasurements } from './measurements.ts';
+import { stepCounters, stepCounts } from './step-counters.ts';
 
 /** The part of a plan that determines the shape of its measurements. A `Plan` has this shape. */
 export interface MeasuredPlan {
   readonly scenarios: readonly { readonly steps: readonly unknown[] }[];
 }
+
+const noCounts = stepCounts(() => 0);
+const ownCounts = ['requests', 'failed', 'assertionsPassed', 'assertionsFailed', 'bytesSent', 'bytesReceived'] as const;
+const clearedCounts = [...ownCounts, ...stepCounters.map(({ name }) => name)];
 
 /** Creates empty measurements in the shape of the plan. */
 export function createMeasurements(plan: MeasuredPlan): Measurements {
@@ -30,16 +35,27 @@ export function createStep(): StepMeasurements {
     assertionsPassed: 0,
     assertionsFailed: 0,
     failedAssertions: new Map(),
-    extractionsFailed: 0,
-    resent: 0,
-    redirects: 0,
-    cookiesRefused: 0,
     bytesSent: 0,
     bytesReceived: 0,
     responseUs: new Histogram(),
     serviceUs: new Histogram(),
     latenessUs: new Histogram(),
+    // These come last, so that the fields that every request changes stay inside the object.
+    ...noCounts,
   };
+}
+
+/** Leaves `waiting` as it is, because those requests go on waiting in the next interval. */
+export function clearMeasurements({ scenarios }: Measurements): void {
+  for (const scenario of scenarios) {
+    scenario.succeeded = scenario.failed = 0;
+    scenario.durationUs.reset();
+    for (const step of scenario.steps) {
+      for (const name of clearedCounts) step[name] = 0;
+      for (const map of [step.statuses, step.errors, step.errorReasons, step.failedAssertions]) map.clear();
+      for (const histogram of [step.responseUs, step.serviceUs, step.latenessUs]) histogram.reset();
+    }
+  }
 }
 
 /**
@@ -67,8 +83,7 @@ function addScenario(into: ScenarioMeasurements, from: ScenarioMeasurements): vo
 }
 
 export function addStep(into: StepMeasurements, from: StepMeasurements): void {
-  into.requests += from.requests;
-  into.failed += from.failed;
+  for (const name of clearedCounts) into[name] += from[name];
   into.waiting += from.waiting;
   for (const [status, count] of from.statuses) into.statuses.set(status, (into.statuses.get(status) ?? 0) + count);
   for (const [error, count] of from.errors) into.errors.set(error, (into.errors.get(error) ?? 0) + count);
@@ -77,8 +92,6 @@ export function addStep(into: StepMeasurements, from: StepMeasurements): void {
     // Whatever the order of additions, the same reason remains.
     if (known === undefined || reason < known) into.errorReasons.set(error, reason);
   }
-  into.assertionsPassed += from.assertionsPassed;
-  into.assertionsFailed += from.assertionsFailed;
   for (const [index, { count, example }] of from.failedAssertions) {
     const known = into.failedAssertions.get(index);
     into.failedAssertions.set(index, {
@@ -87,12 +100,6 @@ export function addStep(into: StepMeasurements, from: StepMeasurements): void {
       example: known === undefined || example < known.example ? example : known.example,
     });
   }
-  into.extractionsFailed += from.extractionsFailed;
-  into.resent += from.resent;
-  into.redirects += from.redirects;
-  into.cookiesRefused += from.cookiesRefused;
-  into.bytesSent += from.bytesSent;
-  into.bytesReceived += from.bytesReceived;
   into.responseUs.add(from.responseUs);
   into.serviceUs.add(from.serviceUs);
   into.latenessUs.add(from.latenessUs);

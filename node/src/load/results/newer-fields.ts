@@ -1,16 +1,17 @@
 import type { EncodedMeasurements, EncodedStep } from './measurements.ts';
+import { stepCounters } from './step-counters.ts';
 
-/** The fields that version 0.1.0 ignores, so that its replica would lose them. */
-const newerFields = [
-  'redirects',
-  'cookiesRefused',
-  'failedAssertions',
-  'errorReasons',
-] as const satisfies (keyof EncodedStep)[];
+/** The fields that older versions ignore, so that their replicas would lose them, with the format that keeps each. */
+export const newerFields: ReadonlyMap<string, number> = new Map<keyof EncodedStep, number>([
+  ['failedAssertions', 13],
+  ['errorReasons', 13],
+  ...stepCounters.flatMap(({ name, since }) => (since === null ? [] : [[name, since] as const])),
+]);
 
-/** Returns whether the measurements have a field that version 0.1.0 does not keep. */
-export function hasNewerFields(measurements: EncodedMeasurements): boolean {
-  return measurements.some(({ steps }) => steps.some((step) => newerFields.some((field) => step[field] !== undefined)));
+/** Returns the format that keeps all fields of the measurements, or 0 if every version does. */
+export function formatOfMeasurements(measurements: EncodedMeasurements): number {
+  const isUsed = (field: string): boolean => measurements.some(({ steps }) => steps.some((step) => field in step));
+  return Math.max(0, ...[...newerFields].map(([field, since]) => (isUsed(field) ? since : 0)));
 }
 
 /** Returns the measurements as version 0.1.0 writes them. */
@@ -18,7 +19,7 @@ export function withoutNewerFields(measurements: EncodedMeasurements): EncodedMe
   return measurements.map((scenario) => ({
     ...scenario,
     steps: scenario.steps.map((step) =>
-      Object.fromEntries(Object.entries(step).filter(([field]) => !(newerFields as readonly string[]).includes(field))),
+      Object.fromEntries(Object.entries(step).filter(([field]) => !newerFields.has(field))),
     ) as unknown as typeof scenario.steps,
   }));
 }

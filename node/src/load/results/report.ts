@@ -1,4 +1,5 @@
 import type { IterationCounts, ErrorCategory } from './measurements.ts';
+import type { StepCounts } from './step-counters.ts';
 
 /**
  * The result of a run, from `GET /result`, `tutti result --json` and `tutti run`. It is the same for standalone runs
@@ -206,7 +207,7 @@ export interface ScenarioReport {
   readonly steps: readonly StepReport[];
 }
 
-export interface StepReport {
+export interface StepReport extends Readonly<StepCounts> {
   readonly name: string;
   readonly requests: number;
   readonly failed: number;
@@ -220,12 +221,6 @@ export interface StepReport {
     /** The assertions that failed, in the order of the plan. Omitted if none did. */
     readonly failures?: readonly AssertionFailure[];
   };
-  readonly extractionsFailed: number;
-  readonly resent: number;
-  /** The number of redirects followed. */
-  readonly redirects: number;
-  /** Cookies that were not kept, because a browser would refuse them. */
-  readonly cookiesRefused: number;
   readonly response: Percentiles;
   readonly service: Percentiles;
   readonly lateness: Percentiles;

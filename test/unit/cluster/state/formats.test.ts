@@ -7,6 +7,8 @@ import { decodeCommand, encodeCommand, initialState } from '../../../../node/src
 import { decodeSnapshot, encodeSnapshot } from '../../../../node/src/cluster/state/snapshot.ts';
 import type { ClusterState } from '../../../../node/src/cluster/state/state.ts';
 import { createReplicatedState } from '../../../../node/src/cluster/replicated-state.ts';
+import { planShape } from '../../../../node/src/load/plan/plan-shape.ts';
+import { newerFields } from '../../../../node/src/load/results/newer-fields.ts';
 import { a, agents, planOf, planText, Script } from './reducer/script.ts';
 
 const withNewUuid = planText.replace('/items', '"/items/${newUuid}"');
@@ -39,7 +41,17 @@ describe('formats', () => {
 
   it('are added for every change to the commands: add a row to formats.ts, then update the recorded schema with `vitest --update`', async () => {
     const lines = linesOf(z.toJSONSchema(command, { unrepresentable: 'any' }), 'command');
-    await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(`commands-of-format-${newestFormat}.txt`);
+    const text = lines.join('\n').replace(/,"since":\d+|"since":\d+,?/g, '');
+    await expect(`${text}\n`).toMatchFileSnapshot(`commands-of-format-${newestFormat}.txt`);
+  });
+
+  it('are named by every optional key of a plan, and each has a row and a use', () => {
+    const lines = linesOf(z.toJSONSchema(planShape), 'plan');
+    expect(lines.filter((line) => /^\S+\? /.test(line) && !line.includes('"since"'))).toEqual([]);
+    const ofKeys = lines.flatMap((line) => /"since":(\d+)/.exec(line)?.[1] ?? []).map(Number);
+    const ofCommands = laterFormats.filter(({ isUsedBy }) => isUsedBy).map(({ number }) => number);
+    const used = new Set([...ofKeys, ...newerFields.values(), ...ofCommands]);
+    expect(used).toEqual(new Set(laterFormats.map(({ number }) => number)));
   });
 
   it('find the variable wherever a plan may use it', () => {
@@ -95,6 +107,15 @@ describe('the steps of a plan', () => {
           - { type: bodyMatches, regex: '\\\${2}' }`;
     expect(formatWith(`assertions:${assertions}`)).toBeUndefined();
   });
+});
+
+it.each([
+  [{ files: [{ name: 'a', content: '' }] }, 14],
+  [{ connections: 'perUser' }, 16],
+  [{ connections: 'perUser', largeFiles: [{ path: 'a', bytes: 1, sha256: '' }] }, 17],
+] as const)('a plan with %j needs format %d', (keys, format) => {
+  const given = { ...submission(planText), plan: { ...planOf(planText), ...keys } };
+  expect(formatOf(given)?.number).toBe(format);
 });
 
 describe('a load that changes over time', () => {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { planShape } from '../../../../node/src/cluster/state/plan-shape.ts';
+import { planShape } from '../../../../node/src/load/plan/plan-shape.ts';
 import { jsonSchema, type JsonSchema } from '../../../../node/src/load/plan/schema/json-schema.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 

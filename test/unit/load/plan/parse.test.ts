@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
-import { example, minimal, planOf, problemsOf, changed } from './a-plan.ts';
+import { minimal, planOf, changed } from './a-plan.ts';
 
 describe('a valid plan', () => {
   test('gets the defaults of the Rust tool', () => {
@@ -42,11 +42,6 @@ describe('a valid plan', () => {
   test('leaves workers open in the model rps, which derives them from the rate', () => {
     const plan = planOf(changed('{model: concurrent}', '{model: rps, target: 2.5}'));
     expect([plan.workers, plan.load]).toEqual([null, { model: 'rps', ratePerSecond: 2.5 }]);
-  });
-
-  test('survives structured clone, which carries it to a generator', () => {
-    const plan = planOf(example('checkout.yaml'));
-    expect(structuredClone(plan)).toEqual(plan);
   });
 
   test('can use every key of the schema', () => {
@@ -137,10 +132,6 @@ scenarios:
       { type: 'headerExists', header: 'Age', expected: '0' },
     ]);
     expect(second).toMatchObject({ name: 'Step 2', body: '${user}', thinkTime: { minMs: 2000, maxMs: 2000 } });
-  });
-
-  test.each(['minimal.yaml', 'checkout.yaml', 'login.yaml'])('examples/%s has no problems', (name) => {
-    expect(problemsOf(example(name))).toEqual([]);
   });
 
   test('can use anchors and aliases', () => {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { jsonSchema, type JsonSchema } from '../../../../node/src/load/plan/schema/json-schema.ts';
+import { jsonSchema, schemaWithMasks, type JsonSchema } from '../../../../node/src/load/plan/schema/json-schema.ts';
 import { notSupported } from '../../../../node/src/load/plan/schema/not-supported.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { builtinVariables } from '../../../../node/src/load/plan/template.ts';
@@ -33,6 +33,16 @@ describe.each([...keysOf(jsonSchema())])('the key %s', (place, schema) => {
     expect(schema.description).toBeTruthy();
     expect(page).toContain(`| \`${name}\``);
   });
+});
+
+test('every key says how it is masked, or is below one that does', () => {
+  const keys = [...keysOf(schemaWithMasks())];
+  const masked = keys.filter(([, { mask }]) => mask !== undefined).map(([place]) => place);
+  const isAtOrBelow = (place: string, other: string): boolean =>
+    `${place.replaceAll('[]', '')}.`.startsWith(`${other.replaceAll('[]', '')}.`);
+  const isCovered = (place: string): boolean =>
+    masked.some((each) => isAtOrBelow(place, each) || isAtOrBelow(each, place));
+  expect(keys.map(([place]) => place).filter((place) => !isCovered(place))).toEqual([]);
 });
 
 test.each(builtinVariables)('the variable %s is on the page', (name) => {

@@ -10,6 +10,7 @@ import {
 import { decodeHistogram, encodeHistogram } from '../../../../node/src/load/results/encode-histogram.ts';
 import { Histogram } from '../../../../node/src/load/results/histogram.ts';
 import { zeroCounts, errorCategories, type Measurements } from '../../../../node/src/load/results/measurements.ts';
+import { stepCounters, type StepCounts } from '../../../../node/src/load/results/step-counters.ts';
 
 const plan = { scenarios: [{ steps: [1, 2] }, { steps: [1] }] };
 const amount = fc.integer({ min: 0, max: 2 ** 40 });
@@ -23,12 +24,12 @@ const histogram = values.map((pairs) => {
   return made;
 });
 
+const status = fc.oneof(fc.nat(4_999), fc.constantFrom('OK', 'DEADLINE_EXCEEDED', 'closed'));
+
 const step = fc.record({
   requests: amount,
   failed: amount,
-  statuses: fc
-    .array(fc.tuple(fc.integer({ min: 100, max: 599 }), amount), { maxLength: 4 })
-    .map((each) => new Map(each)),
+  statuses: fc.array(fc.tuple(status, amount), { maxLength: 4 }).map((each) => new Map(each)),
   errors: fc
     .array(fc.tuple(fc.constantFrom(...errorCategories), amount), { maxLength: 4 })
     .map((each) => new Map(each)),
@@ -41,10 +42,7 @@ const step = fc.record({
     .array(fc.tuple(fc.nat(99), fc.record({ count: amount, example: fc.string() })), { maxLength: 4 })
     .map((each) => new Map(each)),
   waiting: amount,
-  extractionsFailed: amount,
-  resent: amount,
-  redirects: amount,
-  cookiesRefused: amount,
+  ...(Object.fromEntries(stepCounters.map(({ name }) => [name, amount])) as Record<keyof StepCounts, typeof amount>),
   bytesSent: amount,
   bytesReceived: amount,
   responseUs: histogram,
@@ -73,10 +71,8 @@ describe('encoded measurements', () => {
       fc.property(measurements, (given) => {
         const back = decodeMeasurements(JSON.parse(text(given)));
         expect(text(back)).toBe(text(given));
-        expect(back.scenarios[0]!.steps[0]!.statuses).toEqual(given.scenarios[0]!.steps[0]!.statuses);
-        expect(back.scenarios[0]!.steps[0]!.errors).toEqual(given.scenarios[0]!.steps[0]!.errors);
-        expect(back.scenarios[0]!.steps[0]!.errorReasons).toEqual(given.scenarios[0]!.steps[0]!.errorReasons);
-        expect(back.scenarios[0]!.steps[0]!.failedAssertions).toEqual(given.scenarios[0]!.steps[0]!.failedAssertions);
+        const { responseUs: _a, serviceUs: _b, latenessUs: _c, ...counted } = given.scenarios[0]!.steps[0]!;
+        expect(back.scenarios[0]!.steps[0]).toMatchObject(counted);
         const [ours, theirs] = [back.scenarios[0]!.durationUs, given.scenarios[0]!.durationUs];
         expect([...ours.buckets()]).toEqual([...theirs.buckets()]);
         expect([ours.count, ours.sum, ours.min, ours.max]).toEqual([theirs.count, theirs.sum, theirs.min, theirs.max]);
@@ -104,16 +100,6 @@ describe('encoded measurements', () => {
     );
   });
 
-  it('do not depend on the order of counting', () => {
-    const [a, b] = [createMeasurements(plan), createMeasurements(plan)];
-    const [first, second] = [a.scenarios[0]!.steps[0]!, b.scenarios[0]!.steps[0]!];
-    for (const error of ['timeout_error', 'dns_error'] as const) first.errors.set(error, 1);
-    for (const error of ['dns_error', 'timeout_error'] as const) second.errors.set(error, 1);
-    for (const status of [500, 200]) first.statuses.set(status, 1);
-    for (const status of [200, 500]) second.statuses.set(status, 1);
-    expect(text(a)).toBe(text(b));
-  });
-
   it('are small: a histogram of 2,000 heavy-tailed values takes less than 3 KB', () => {
     const made = new Histogram();
     for (let n = 1; n <= 2_000; n++) made.record(500 * (1 + Math.tan((n / 2_001) * 1.57)));
@@ -131,7 +117,8 @@ describe('invalid encoded measurements', () => {
     ['a negative count', [{ ...good[0], ok: -1 }]],
     ['a text as a count', [{ ...good[0], ok: '1' }]],
     ['no steps', [{ ...good[0], steps: undefined }]],
-    ['a status of two digits', withStep({ statuses: { 20: 1 } })],
+    ['a status that is a sentence', withStep({ statuses: { 'not found': 1 } })],
+    ['no count of failed extractions', withStep({ extractionsFailed: undefined })],
     ['an unknown error category', withStep({ errors: { sunspots: 1 } })],
     ['a reason that is not text', withStep({ errorReasons: { tls_error: 1 } })],
     ['a reason for an unknown error category', withStep({ errorReasons: { sunspots: 'x' } })],

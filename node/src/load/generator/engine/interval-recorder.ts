@@ -1,4 +1,4 @@
-import { createMeasurements } from '../../results/merge.ts';
+import { clearMeasurements, createMeasurements } from '../../results/merge.ts';
 import { zeroCounts, type IterationCounts, type Interval, type Measurements } from '../../results/measurements.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { UsageMeter } from './usage-meter.ts';
@@ -69,32 +69,6 @@ export class IntervalRecorder {
     this.#emit({ number: this.#number, final, books: this.#counts, inFlight, measurements, ...(usage && { usage }) });
     this.#number++;
     this.#counts = zeroCounts();
-    clear(measurements);
-  }
-}
-
-/** Leaves `waiting` as it is, because those requests go on waiting in the next interval. */
-function clear(measurements: Measurements): void {
-  for (const scenario of measurements.scenarios) {
-    scenario.succeeded = 0;
-    scenario.failed = 0;
-    scenario.durationUs.reset();
-    for (const step of scenario.steps) {
-      step.requests = 0;
-      step.failed = 0;
-      step.statuses.clear();
-      step.errors.clear();
-      step.assertionsPassed = 0;
-      step.assertionsFailed = 0;
-      step.errorReasons.clear();
-      step.failedAssertions.clear();
-      step.extractionsFailed = 0;
-      step.resent = 0;
-      step.redirects = 0;
-      step.cookiesRefused = 0;
-      step.bytesSent = 0;
-      step.bytesReceived = 0;
-      for (const histogram of [step.responseUs, step.serviceUs, step.latenessUs]) histogram.reset();
-    }
+    clearMeasurements(measurements);
   }
 }

@@ -18,12 +18,12 @@ const pool = z
       max: planLimits.poolIdleTimeoutSecs,
     }).default(30),
   })
-  .meta({ title: 'a mapping', description: 'Connections kept for reuse.' });
+  .meta({ title: 'a mapping', description: 'Connections kept for reuse.', mask: 'prose' });
 
 export const configSchema = z
   .strictObject({
     baseUrl: checkedText(
-      { title: 'a URL such as "https://shop.example"', description: 'Prefix of the paths of all steps.' },
+      { title: 'a URL such as "https://shop.example"', description: 'Prefix of the paths of all steps.', mask: 'url' },
       baseUrlProblem,
     ),
     timeout: duration('Maximum time for a request, from connecting to the last byte of the response.', {
@@ -40,13 +40,14 @@ export const configSchema = z
     }).optional(),
     skipTlsVerify: z
       .boolean()
-      .meta({ title: 'true or false', description: 'Accepts any certificate for any host name.' })
+      .meta({ title: 'true or false', description: 'Accepts any certificate for any host name.', mask: 'prose' })
       .default(false),
     customHeaders: parsedText(
       {
         title: 'text such as "Name:Value,Other:Value"',
         description:
           'Headers of every request: `Name:Value` pairs separated by commas; `\\,` is a comma in a value. Template.',
+        mask: 'headerList',
       },
       parseCustomHeaders,
     ).optional(),
@@ -55,6 +56,7 @@ export const configSchema = z
         title: 'text such as "shop.example:10.0.0.7:8443"',
         description:
           '`host:address:port`: requests to the host connect to this address. IPv6 addresses go in brackets.',
+        mask: 'prose',
       },
       parseResolveTarget,
     ).optional(),
@@ -64,6 +66,7 @@ export const configSchema = z
         title: 'shared, perUser or perRequest',
         description:
           'Who uses a connection: any user (`shared`), the user that opened it, as with a browser (`perUser`), or a single request (`perRequest`).',
+        mask: 'prose',
       })
       .default('shared'),
     pool: pool.prefault({}),

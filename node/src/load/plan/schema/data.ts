@@ -10,7 +10,7 @@ const word = <const Words extends readonly string[]>(
   words: Words,
   description: string,
 ): z.ZodEnum<z.core.util.ToEnum<Words[number]>> =>
-  z.enum(words).meta({ title: `one of ${words.join(', ')}`, description });
+  z.enum(words).meta({ title: `one of ${words.join(', ')}`, description, mask: 'prose' });
 
 export const dataFileSchema = z
   .strictObject({
@@ -18,6 +18,7 @@ export const dataFileSchema = z
       {
         title: 'a path such as "users.csv"',
         description: 'The file, relative to the plan. It travels with the plan to all nodes, unless it is large.',
+        mask: 'prose',
       },
       () => null,
     ).optional(),
@@ -32,6 +33,7 @@ export const dataFileSchema = z
       {
         title: 'an encoding such as "windows-1251"',
         description: 'Only for text that is neither UTF-8 nor UTF-16.',
+        mask: 'prose',
       },
       encodingProblem,
     ).optional(),
@@ -43,4 +45,5 @@ export const dataFileSchema = z
   .meta({
     title: 'a mapping with path',
     description: `Test data. Each iteration gets one row, whose columns it uses as variables. Up to ${planLimits.columns} columns.`,
+    mask: 'data',
   });

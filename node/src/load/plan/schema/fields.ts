@@ -8,6 +8,16 @@ import {
   type ParseResult,
 } from '../units.ts';
 
+/** How a text is shown in a plan that is shared (mask/mask-plan.ts). `prose` stays, but for what looks like a secret. */
+export type Mask = 'prose' | 'url' | 'headerList' | 'header' | 'body' | 'value' | 'data' | 'expected';
+
+declare module 'zod' {
+  interface GlobalMeta {
+    /** Also applies to the keys below that have none. */
+    mask?: Mask;
+  }
+}
+
 /**
  * The two texts that describe a field. `title` names the expected value and completes "expected ..., found ..." in
  * problems. `description` says what the field does, for editors and the reference page.
@@ -15,6 +25,7 @@ import {
 export interface FieldTexts {
   readonly title: string;
   readonly description: string;
+  readonly mask?: Mask;
 }
 
 /** Text that `parse` either converts or refuses with its own message. */
@@ -33,8 +44,8 @@ export function checkedText(texts: FieldTexts, problemOf: (text: string) => stri
   });
 }
 
-export function plainText(title: string, description: string): z.ZodString {
-  return z.string().meta({ title, description });
+export function plainText(title: string, description: string, mask?: Mask): z.ZodString {
+  return z.string().meta({ title, description, ...(mask && { mask }) });
 }
 
 /** A duration in milliseconds, written as a number of seconds or as text with units. */
@@ -51,12 +62,12 @@ export function duration(
       if (!parsed.ok || isWithin) return valueOrIssue(parsed, value, context);
       return valueOrIssue({ ok: false, message: `${value} is out of range; use ${range}` }, value, context);
     })
-    .meta({ title: durationFormat, description: `${description} ${range}.` });
+    .meta({ title: durationFormat, description: `${description} ${range}.`, mask: 'prose' });
 }
 
 /** A size in bytes, written as text with a unit. */
 export function size(description: string, maxBytes: number): z.ZodType<number, string> {
-  return parsedText({ title: sizeFormat, description }, (text) => {
+  return parsedText({ title: sizeFormat, description, mask: 'prose' }, (text) => {
     const parsed = parseSizeBytes(text);
     if (!parsed.ok || (parsed.value > 0 && parsed.value <= maxBytes)) return parsed;
     return { ok: false, message: `"${text}" is out of range; use 1B to ${maxBytes / 1024 / 1024}MB` };
@@ -68,7 +79,7 @@ export function wholeNumber(
   bounds: { readonly min: number; readonly max: number },
 ): z.ZodType<number, number> {
   const title = `a whole number from ${bounds.min} to ${bounds.max}`;
-  return z.int().min(bounds.min).max(bounds.max).meta({ title, description });
+  return z.int().min(bounds.min).max(bounds.max).meta({ title, description, mask: 'prose' });
 }
 
 /** Text, or an unquoted number or boolean, which keeps its spelling in the document (`1.50` stays `1.50`). */

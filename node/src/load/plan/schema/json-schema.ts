@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Path } from '../problems.ts';
+import type { Mask } from './fields.ts';
 import { planSchema } from './schema.ts';
 
 /** The part of JSON Schema (2020-12) that zod generates for the plan. */
@@ -16,6 +17,7 @@ export interface JsonSchema {
   readonly const?: unknown;
   readonly maxLength?: number;
   readonly default?: unknown;
+  readonly mask?: Mask;
 }
 
 let generated: JsonSchema | null = null;
@@ -25,9 +27,15 @@ let generated: JsonSchema | null = null;
  * from it.
  */
 export function jsonSchema(): JsonSchema {
-  generated ??= z.toJSONSchema(planSchema, { io: 'input' }) as JsonSchema;
+  generated ??= z.toJSONSchema(planSchema, {
+    io: 'input',
+    override: (each) => delete each.jsonSchema['mask'],
+  }) as JsonSchema;
   return generated;
 }
+
+/** Returns the JSON Schema with the masks of the keys, which editors would not know. */
+export const schemaWithMasks = (): JsonSchema => z.toJSONSchema(planSchema, { io: 'input' }) as JsonSchema;
 
 /** Returns the schema of the field that `path` leads to in `root`, or null if there is none. */
 export function schemaAt(path: Path, root: unknown): JsonSchema | null {

@@ -72,7 +72,7 @@ export const loadSchema = z
       })
       .meta({ description: 'Like `rps`, with a rate that follows the hours of a day.' }),
   ])
-  .meta({ title: 'a mapping with a model', description: 'How iterations are started.' });
+  .meta({ title: 'a mapping with a model', description: 'How iterations are started.', mask: 'prose' });
 
 function amount(description: string): z.ZodNumber {
   const title = `a number from 0 to ${planLimits.ratePerSecond}`;

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { pathProblem } from '../addresses.ts';
 import { planLimits } from '../limits.ts';
-import { checkedText, plainText, scalarText, size } from './fields.ts';
+import { checkedText, plainText, scalarText, size, type FieldTexts } from './fields.ts';
 
 export const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'] as const;
 
@@ -12,32 +12,38 @@ const method = z
   .meta({
     title: `one of ${methods.join(', ')}`,
     description: 'HTTP method. Letter case does not matter.',
+    mask: 'prose',
     examples: [...methods],
   });
 
 const path = (description: string): z.ZodType<string, string> =>
-  checkedText({ title: 'a path such as "invoice.pdf"', description }, () => null);
+  checkedText({ title: 'a path such as "invoice.pdf"', description, mask: 'prose' }, () => null);
 
 const part = z
   .strictObject({
-    name: plainText('text', 'Name of the field. Template.'),
-    value: scalarText('The value, or the content of a file. Template.').optional(),
+    name: plainText('text', 'Name of the field. Template.', 'prose'),
+    value: scalarText('The value, or the content of a file. Template.').meta({ mask: 'value' }).optional(),
     file: path('Instead of `value`: the path of a file, relative to the plan, that is sent as it is.').optional(),
-    filename: plainText('text', 'Sends the part as a file with this name. Default for `file`: its own name. Template.')
+    filename: plainText(
+      'text',
+      'Sends the part as a file with this name. Default for `file`: its own name. Template.',
+      'prose',
+    )
       .min(1)
       .optional(),
     contentType: checkedText(
       {
         title: 'a media type such as "image/png"',
         description: 'Media type of the part. Default for files: `application/octet-stream`.',
+        mask: 'prose',
       },
       (text) => (/^[\x20-\x7e]+$/.test(text) ? null : 'is not a media type; write, for example, text/csv'),
     ).optional(),
   })
   .meta({ title: 'a mapping with name and value, or name and file', description: 'A field or a file of the form.' });
 
-const scalarMap = (description: string, title: string): z.ZodRecord<z.ZodString, ReturnType<typeof scalarText>> =>
-  z.record(z.string(), scalarText('The value.')).meta({ title, description });
+const scalarMap = (texts: FieldTexts): z.ZodRecord<z.ZodString, ReturnType<typeof scalarText>> =>
+  z.record(z.string(), scalarText('The value.')).meta({ ...texts });
 
 export const requestSchema = z
   .strictObject({
@@ -47,18 +53,21 @@ export const requestSchema = z
         title: 'text such as "/items/${id}"',
         description:
           'Joined to `baseUrl` by exactly one slash, or a complete URL (http:// or https://) of any host. Template.',
+        mask: 'url',
       },
       pathProblem,
     ),
-    queryParams: scalarMap(
-      'Appended to the path, percent-encoded. Templates.',
-      'a mapping of names to values',
-    ).optional(),
-    headers: scalarMap(
-      'Sent with this request; take precedence over `customHeaders`. Templates.',
-      'a mapping of header names to values',
-    ).optional(),
-    body: plainText('text', 'The request body. Template.').optional(),
+    queryParams: scalarMap({
+      title: 'a mapping of names to values',
+      description: 'Appended to the path, percent-encoded. Templates.',
+      mask: 'value',
+    }).optional(),
+    headers: scalarMap({
+      title: 'a mapping of header names to values',
+      description: 'Sent with this request; take precedence over `customHeaders`. Templates.',
+      mask: 'header',
+    }).optional(),
+    body: plainText('text', 'The request body. Template.', 'body').optional(),
     bodySize: size(
       'Instead of `body`: random letters and digits of this size, new for each request.',
       planLimits.bodyBytes,
@@ -71,6 +80,7 @@ export const requestSchema = z
         title: 'any value',
         description:
           'Instead of `body`: a value written in YAML and sent as JSON. Names and texts in it are templates.',
+        mask: 'value',
       })
       .optional(),
     form: z
@@ -81,6 +91,7 @@ export const requestSchema = z
       .meta({
         title: 'a mapping of names to values',
         description: 'Instead of `body`: a URL-encoded form. A list of values repeats the name. Templates.',
+        mask: 'value',
       })
       .optional(),
     multipart: z

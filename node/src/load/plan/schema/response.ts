@@ -19,6 +19,9 @@ const headerName = (description: string): z.ZodType<string, string> =>
     isHeaderName(name) ? null : 'is not a valid header name; write only the name, with letters, digits and -',
   );
 
+const expected = (description: string): z.ZodOptional<ReturnType<typeof scalarText>> =>
+  scalarText(description).meta({ mask: 'expected' }).optional();
+
 const name = checkedText(
   { title: 'a variable name', description: 'The variable; later steps use it as ${name}.' },
   variableNameProblem,
@@ -78,6 +81,7 @@ export const assertionSchema = z
         .meta({
           title: statusFormat,
           description: 'The expected status, or several: `2xx`, `200-299`, `*` for any, or a list of these.',
+          mask: 'expected',
         }),
     }),
     z.strictObject({
@@ -90,9 +94,9 @@ export const assertionSchema = z
     z.strictObject({
       type: z.literal('jsonPath'),
       path: jsonPath('RFC 9535. Must match exactly one node of the JSON body.'),
-      expected: scalarText(
+      expected: expected(
         'The expected value: a number is compared by value, everything else as text. Template. Without it, or with `*`, the node only has to exist.',
-      ).optional(),
+      ),
     }),
     z.strictObject({
       type: z.literal('bodyContains'),
@@ -110,9 +114,9 @@ export const assertionSchema = z
     z.strictObject({
       type: z.literal('headerExists'),
       header: headerName('The response must have this header. Letter case does not matter.'),
-      expected: scalarText(
+      expected: expected(
         'The whole value that the header must have. Template. Without it, or with `*`, the header only has to exist.',
-      ).optional(),
+      ),
     }),
   ])
   .meta({ title: 'a mapping with a type', description: 'One condition that the response must meet.' });

@@ -18,6 +18,7 @@ const thinkTime = z
   .meta({
     title: 'a duration, or a mapping with min and max',
     description: 'Pause after the step succeeds: fixed, or random between min and max.',
+    mask: 'prose',
   });
 
 const step = z
@@ -26,7 +27,11 @@ const step = z
       .string()
       .min(1)
       .max(planLimits.nameLength)
-      .meta({ title: 'text', description: 'Shown in reports, unique in the scenario. Default: Step 1, Step 2, ...' })
+      .meta({
+        title: 'text',
+        description: 'Shown in reports, unique in the scenario. Default: Step 1, Step 2, ...',
+        mask: 'prose',
+      })
       .optional(),
     request: requestSchema,
     extract: z
@@ -35,6 +40,7 @@ const step = z
       .meta({
         title: 'a list of extractions',
         description: 'Values of the response that later steps use as variables.',
+        mask: 'prose',
       })
       .prefault([]),
     assertions: z
@@ -43,6 +49,7 @@ const step = z
       .meta({
         title: 'a list of assertions',
         description: 'Conditions that the response must meet; otherwise the step fails.',
+        mask: 'prose',
       })
       .prefault([]),
     thinkTime: thinkTime.optional(),
@@ -52,6 +59,7 @@ const step = z
         title: 'true or false',
         description:
           'Whether redirects are followed, as part of the step. They never are if a `statusCode` assertion accepts their status, or if the step extracts the header `Location`.',
+        mask: 'prose',
       })
       .default(true),
     cache: z
@@ -61,6 +69,7 @@ const step = z
       .meta({
         title: 'a mapping with ttl',
         description: 'Sends the step once for each user, and then reuses its variables and cookies.',
+        mask: 'prose',
       })
       .optional(),
   })
@@ -72,7 +81,7 @@ export const scenarioSchema = z
       .string()
       .min(1)
       .max(planLimits.nameLength)
-      .meta({ title: 'text', description: 'Shown in reports, unique in the plan.' }),
+      .meta({ title: 'text', description: 'Shown in reports, unique in the plan.', mask: 'prose' }),
     weight: z
       .number()
       .positive()
@@ -80,6 +89,7 @@ export const scenarioSchema = z
       .meta({
         title: `a number above 0, at most ${planLimits.weight}`,
         description: 'Relative share of the iterations.',
+        mask: 'prose',
       })
       .default(1),
     dataFile: dataFileSchema.optional(),

@@ -25,7 +25,7 @@ const metadata = z
       .optional(),
     run_id: plainText('text', 'Your own label for the run.').max(planLimits.nameLength).optional(),
   })
-  .meta({ title: 'a mapping', description: 'Names and labels.' });
+  .meta({ title: 'a mapping', description: 'Names and labels.', mask: 'prose' });
 
 /**
  * The single description of a plan, from which validation, defaults, error messages, the JSON Schema and the reference
@@ -33,7 +33,9 @@ const metadata = z
  */
 export const planSchema = z
   .strictObject({
-    version: z.union([z.literal('1.0'), z.literal(1)]).meta({ title: '"1.0"', description: 'Version of this format.' }),
+    version: z
+      .union([z.literal('1.0'), z.literal(1)])
+      .meta({ title: '"1.0"', description: 'Version of this format.', mask: 'prose' }),
     metadata: metadata.prefault({}),
     config: configSchema,
     load: loadSchema,

@@ -18,4 +18,8 @@ export const standbySchema = z
       max: planLimits.workers,
     }).default(2),
   })
-  .meta({ title: 'a mapping', description: 'The load of a cluster from the end of the run to the next plan.' });
+  .meta({
+    title: 'a mapping',
+    description: 'The load of a cluster from the end of the run to the next plan.',
+    mask: 'prose',
+  });

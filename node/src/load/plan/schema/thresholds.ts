@@ -46,6 +46,7 @@ const threshold = z
 export const thresholdsSchema = z.array(threshold).max(planLimits.itemsPerList).meta({
   title: 'a list of thresholds',
   description: 'Conditions that the result must meet. If one fails, the exit code is 99.',
+  mask: 'prose',
 });
 
 type ThresholdInput = z.output<typeof threshold>;

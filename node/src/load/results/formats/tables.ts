@@ -4,6 +4,7 @@ import { formatCount, formatCounted, formatMs, formatRate, formatRunTime, format
 import { errorMeanings } from '../text/measurement-sections.ts';
 import { describeActual, outcomeOf } from '../text/threshold-section.ts';
 import { usageColumns } from '../text/usage-text.ts';
+import { lossCounters } from '../step-counters.ts';
 
 /** A table of plain text, which HTML and Markdown each write in their own way. */
 export interface Table {
@@ -167,11 +168,12 @@ export function problemsOf(step: StepReport): readonly Problem[] {
     const detail = step.errorReasons?.[cause] ?? statusesOf(step, cause);
     return { cause, count, meaning: [meaning, detail].filter((part) => part !== '').join(': ') };
   });
-  return [
-    ...errors,
-    { cause: 'not extracted', count: step.extractionsFailed, meaning: 'the response did not contain the value' },
-    { cause: 'cookies refused', count: step.cookiesRefused, meaning: 'a browser would not keep them either' },
-  ].filter(({ count }) => count > 0);
+  const losses = lossCounters.map(({ name, what, meaning, brief = meaning }) => ({
+    cause: what,
+    count: step[name],
+    meaning: brief,
+  }));
+  return [...errors, ...losses].filter(({ count }) => count > 0);
 }
 
 function statusesOf({ statuses }: StepReport, cause: string): string {

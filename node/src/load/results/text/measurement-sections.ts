@@ -5,6 +5,7 @@ import { isTotalFailure } from '../total-failure.ts';
 import { failedAssertions } from './failed-assertions.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
 import { connectionsText } from './usage-text.ts';
+import { lossCounters } from '../step-counters.ts';
 
 /** The sections of the text report that show the measurements: totals, steps and errors. */
 
@@ -152,24 +153,14 @@ const maxStepsNamed = 3;
  */
 function losses({ scenarios }: RunReport): { what: string; count: number; meaning: string }[] {
   const steps = scenarios.flatMap((scenario) => scenario.steps);
-  return (['extractionsFailed', 'cookiesRefused'] as const).flatMap((lost) => {
+  return lossCounters.flatMap(({ name: lost, what, meaning }) => {
     const concerned = steps.filter((step) => step[lost] > 0);
     if (concerned.length === 0) return [];
     const named = concerned.slice(0, maxStepsNamed).map((step) => `${step.name}: ${formatCount(step[lost])}`);
     const where = [...named, ...(concerned.length > maxStepsNamed ? ['…'] : [])].join(', ');
-    const { what, meaning } = lossMeanings[lost];
     return [{ what, count: concerned.reduce((sum, step) => sum + step[lost], 0), meaning: `${meaning} (${where})` }];
   });
 }
-
-const lossMeanings = {
-  extractionsFailed: { what: 'not extracted', meaning: 'the response did not contain the value' },
-  cookiesRefused: {
-    what: 'cookies refused',
-    meaning:
-      'browsers would not keep them either, because they are for another domain or, if marked Secure, need https',
-  },
-} as const;
 
 export const errorMeanings = {
   dns_error: 'the host name of the target could not be resolved',

@@ -108,5 +108,6 @@ function addRequests(into: Sample, threshold: Threshold, step: StepMeasurements)
 function matchingRequests({ status, error }: Threshold, step: StepMeasurements): number {
   if (error !== undefined) return step.errors.get(error) ?? 0;
   if (status === undefined) return step.requests;
-  return [...step.statuses].reduce((sum, [each, count]) => sum + (acceptsStatus(status, each) ? count : 0), 0);
+  const matching = [...step.statuses].filter(([each]) => typeof each === 'number' && acceptsStatus(status, each));
+  return matching.reduce((sum, [, count]) => sum + count, 0);
 }

@@ -1,0 +1,48 @@
+interface StepCounter {
+  /** The format of the log that keeps it (cluster/state/formats.ts), or null if every version does. */
+  readonly since: number | null;
+  /** Other counters are omitted if they are zero, so that they need their format only then. */
+  readonly isAlwaysEncoded?: true;
+  /** For what explains other errors but is no failed request itself. Tables show `brief` if there is one. */
+  readonly loss?: { readonly what: string; readonly meaning: string; readonly brief?: string };
+}
+
+const counters = {
+  extractionsFailed: {
+    since: null,
+    isAlwaysEncoded: true,
+    loss: { what: 'not extracted', meaning: 'the response did not contain the value' },
+  },
+  /** Requests that were sent again because the target had closed the kept-alive connection. They count as one. */
+  resent: { since: null },
+  /** Redirects that were followed. `requests` and `statuses` count only the last response of each request. */
+  redirects: { since: 13 },
+  /** Cookies that were not kept, because a browser would refuse them. */
+  cookiesRefused: {
+    since: 13,
+    loss: {
+      what: 'cookies refused',
+      meaning:
+        'browsers would not keep them either, because they are for another domain or, if marked Secure, need https',
+      brief: 'a browser would not keep them either',
+    },
+  },
+} satisfies Record<string, StepCounter>;
+
+/** What a step counts beside its requests. Measurements, their JSON and the report have each under this name. */
+export type StepCounts = { [Name in keyof typeof counters]: number };
+
+/** In the order of the JSON. */
+export const stepCounters = Object.entries(counters).map(
+  ([name, counter]): StepCounter & { readonly name: keyof StepCounts } => ({
+    name: name as keyof StepCounts,
+    ...counter,
+  }),
+);
+
+export const lossCounters = stepCounters.flatMap(({ name, loss }) => (loss ? [{ name, ...loss }] : []));
+
+/** Returns an object with a value for each counter. */
+export function stepCounts(valueOf: (counter: (typeof stepCounters)[number]) => number): StepCounts {
+  return Object.fromEntries(stepCounters.map((counter) => [counter.name, valueOf(counter)])) as StepCounts;
+}
