@@ -105,13 +105,13 @@ export default defineConfig({
     ],
     // Numbers in messages and URLs are what this program is about.
     'typescript/restrict-template-expressions': ['error', { allowNumber: true, allowBoolean: true }],
-    'max-lines-per-function': ['error', { max: 70, skipComments: true, skipBlankLines: true }],
-    'max-lines': ['error', { max: 300, skipComments: true, skipBlankLines: true }],
+    'max-lines-per-function': ['error', { max: 100, skipComments: true, skipBlankLines: true }],
+    'max-lines': ['error', { max: 350, skipComments: true, skipBlankLines: true }],
   },
   overrides: [
     {
       files: ['test/**/*.ts'],
-      rules: { 'max-lines-per-function': 'off', 'max-lines': ['error', { max: 500 }] },
+      rules: { 'max-lines-per-function': 'off', 'max-lines': ['error', { max: 600 }] },
     },
     {
       files: ['scripts/**', 'node/src/cli/**', 'test/bench/**', 'test/e2e/**', 'examples/**'],

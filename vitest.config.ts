@@ -1,8 +1,10 @@
 import { defineConfig } from 'vitest/config';
+import { depth } from './test/support/depth.ts';
 import { LongestFirst } from './test/support/longest-first.ts';
 
-/** CI and `scripts/test --all` also run the tests that take longer or need more than Node.js. */
-const all = process.env.TUTTI_TEST_ALL === '1';
+const exclude = depth === 'quick' ? ['test/**/*.long.test.ts'] : [];
+/** Chromium cancels its requests when an address of the machine changes, so these run before the tests with containers. */
+const withBrowser = 'test/e2e/{live-page,reports}.long.test.ts';
 
 // Without isolation, each worker loads a module once instead of once for each file, which halves the time of the unit
 // tests. So a test must leave nothing behind, and what several files share must set its hooks in a function that each
@@ -15,8 +17,9 @@ export default defineConfig({
       {
         test: {
           name: 'fast',
-          include: ['test/{unit,simulation}/**/*.test.ts'],
-          exclude: all ? [] : ['test/**/*.long.test.ts'],
+          include: ['test/{unit,simulation}/**/*.test.ts', withBrowser],
+          exclude,
+          setupFiles: ['test/support/fixed-seed.ts'],
           // These tests compute all the time, so more workers than cores would only slow each other down.
           maxWorkers: 2,
           isolate: false,
@@ -31,10 +34,11 @@ export default defineConfig({
         test: {
           name: 'processes',
           include: ['test/{integration,e2e}/**/*.test.ts'],
-          exclude: all ? [] : ['test/**/*.long.test.ts'],
+          exclude: [...exclude, withBrowser],
+          setupFiles: ['test/support/fixed-seed.ts'],
           // These tests mostly wait for elections and reconnects, so there are more workers than cores. The long ones
           // wait less.
-          maxWorkers: all ? 3 : 4,
+          maxWorkers: depth === 'quick' ? 4 : 3,
           isolate: false,
           // Each wait within a test ends after two minutes at most, and says what did not happen.
           testTimeout: 300_000,

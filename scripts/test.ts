@@ -3,15 +3,16 @@ import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { constants, setPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { failuresOf, type TestReport } from './lib/test-report.ts';
+import { failuresOf, slowestOf, type TestReport } from './lib/test-report.ts';
 
 /** Runs the checks and the tests at the same time. The last line counts every check and every test. */
-const all = process.argv.includes('--all');
-const unknown = process.argv.slice(2).filter((argument) => argument !== '--all');
-if (unknown.length > 0) {
-  console.error(`scripts/test: unknown argument ${unknown.join(' ')} (only --all is known)`);
+const [flag, ...more] = process.argv.slice(2);
+if (more.length > 0 || ![undefined, '--all', '--soak'].includes(flag)) {
+  console.error('usage: scripts/test [--all | --soak]');
   process.exit(2);
 }
+const depth = flag?.slice(2) ?? 'quick';
+const all = depth !== 'quick';
 
 const startedMs = performance.now();
 
@@ -29,6 +30,7 @@ const checks: readonly (readonly [name: string, ...command: string[]])[] = [
 const tally = { passed: 0, failed: 0, skipped: 0 };
 /** Printed again at the end, because a CI may keep only the last lines of a long log. */
 const failures: string[] = [];
+const slowest: string[] = [];
 
 const checked = Promise.all(checks.map(([name, ...command]) => check(name, command)));
 if (all && (await run([process.execPath, 'test/support/build-tools.ts'])) !== 0) tally.failed++;
@@ -40,6 +42,7 @@ if (!all) {
   const { length } = globSync('test/**/*.long.test.ts');
   console.log(`Not run: ${length} test files that take longer or need more than Node.js (scripts/test --all, and CI)`);
 }
+console.log(`Slowest: ${slowest.join(', ')}`);
 for (const failure of failures) console.log(`FAILED ${failure}`);
 console.log(`took ${((performance.now() - startedMs) / 60_000).toFixed(1)} min`);
 console.log(`${tally.passed} passed, ${tally.failed} failed`);
@@ -61,9 +64,10 @@ async function test(): Promise<void> {
     const reportFile = join(reportDirectory, 'report.json');
     const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default', '--reporter=json'];
     const exitCode = await run([process.execPath, ...vitest, `--outputFile.json=${reportFile}`], {
-      TUTTI_TEST_ALL: all ? '1' : '',
+      TUTTI_TEST_DEPTH: depth,
     });
     const report = JSON.parse(readFileSync(reportFile, 'utf8')) as TestReport;
+    slowest.push(...slowestOf(report));
     tally.passed += report.numPassedTests;
     tally.failed += report.numFailedTests;
     tally.skipped += report.numPendingTests;

@@ -7,6 +7,8 @@ export interface TestReport {
   readonly testResults: readonly {
     readonly name: string;
     readonly status: string;
+    readonly startTime?: number;
+    readonly endTime?: number;
     /** Why the file could not be run. Empty if only tests in it failed. */
     readonly message: string;
     readonly assertionResults: readonly {
@@ -29,4 +31,13 @@ export function failuresOf(report: TestReport): string[] {
       (test) => `${name}: ${test.fullName}\n${(test.failureMessages ?? []).join('\n').slice(0, messageLength)}`,
     );
   });
+}
+
+/** Returns the files that took longest, each with its seconds. */
+export function slowestOf({ testResults }: TestReport): string[] {
+  return testResults
+    .map(({ name, startTime = 0, endTime = 0 }) => ({ file: name.replace(/^.*\//, ''), ms: endTime - startTime }))
+    .sort((one, other) => other.ms - one.ms)
+    .slice(0, 10)
+    .map(({ file, ms }) => `${file} ${Math.round(ms / 1000)} s`);
 }

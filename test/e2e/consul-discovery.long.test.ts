@@ -5,6 +5,7 @@ import { startConsul } from './support/consul.ts';
 import { expectFiredOnce } from './support/fired-once.ts';
 import { type Recorder, startRecorder } from './support/recorder.ts';
 import { ConsulCluster, ownService } from './support/consul-cluster.ts';
+import { byDepth } from '../support/depth.ts';
 
 const plan = (baseUrl: string): string => `
 version: "1.0"
@@ -102,7 +103,7 @@ describe('DISCOVERY_MODE=consul, with a real Consul', { timeout }, () => {
 
   it('all nodes can leave at the same time and start again, and form one cluster each time', async (context) => {
     const cluster = await prepare(context, 3, {}, { CLUSTER_LEAVE_ON_STOP: 'true' });
-    for (let round = 1; round <= 3; round += 1) {
+    for (let round = 1; round <= byDepth({ all: 2, soak: 3 }); round += 1) {
       cluster.start();
       expect(await cluster.formed()).not.toBe('');
       await Promise.all(cluster.ids.map((node) => cluster.nodes.processes.kill(node, 'SIGTERM')));

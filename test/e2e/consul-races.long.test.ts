@@ -3,8 +3,9 @@ import type { ConsulAgent } from '../support/consul/agent.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
 import { startConsul } from './support/consul.ts';
 import { ConsulCluster } from './support/consul-cluster.ts';
+import { byDepth } from '../support/depth.ts';
 
-const rounds = 20;
+const rounds = byDepth({ all: 2, soak: 20 });
 /** The time of one round on a busy machine with two cores. */
 const roundMs = 40_000;
 let consul: ConsulAgent | null = null;
@@ -17,7 +18,7 @@ afterEach(async () => {
 });
 
 it(
-  'seven nodes that start at the same time, with three expected, form one cluster, 20 times in a row',
+  `seven nodes that start at the same time, with three expected, form one cluster, ${rounds} times in a row`,
   { timeout: buildTimeoutMs + rounds * roundMs },
   async (context) => {
     consul = await startConsul(context);

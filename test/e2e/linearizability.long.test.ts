@@ -12,6 +12,7 @@ import { directoryPrefix, removeLeftovers } from '../linearizability/leftovers.t
 import { nemeses } from '../linearizability/nemeses/all.ts';
 import type { Result } from '../linearizability/tally.ts';
 import { availableOrSkip } from '../support/available.ts';
+import { byDepth } from '../support/depth.ts';
 
 const program = join(import.meta.dirname, '../linearizability/run.ts');
 /** The time that a busy machine may need beyond the run: for founding, recoveries and checking the history. */
@@ -46,16 +47,18 @@ async function run(...flags: string[]): Promise<{ exitCode: number | null; resul
   return { exitCode, result: JSON.parse(printed()) as Result, said: said() };
 }
 
-for (const [transport, leases] of [
-  ['grpc', 0],
-  ['tcp', 1],
-] as const) {
+const kinds = [
+  ['grpc', 1],
+  ['tcp', 0],
+] as const;
+
+for (const [transport, leases] of kinds.slice(0, byDepth({ all: 1, soak: 2 }))) {
   it(
     `five nodes over ${transport} stay linearizable under every kind of fault, and serve again after each`,
     { timeout: 60_000 + slackMs },
     async () => {
       // Odd seeds read by lease (run-inside.ts).
-      const seed = String(2 * (Date.now() % 500_000) + leases);
+      const seed = String(2 * byDepth({ all: 1, soak: Date.now() % 500_000 }) + leases);
       const { exitCode, result, said } = await run('--seconds', '60', '--seed', seed, '--transport', transport);
       // The output names the files of a failure, and how to repeat it.
       const account = `${said}\n${JSON.stringify(result, null, 2)}`;

@@ -22,25 +22,12 @@ const token = 'correct-horse-battery';
 const markup = '<img src=x onerror=alert(1)><b>bold</b>';
 const timeout = 900_000;
 
-/**
- * Chromium cancels its requests whenever an address of this machine changes, and the tests with containers change some.
- * Only an attempt in which that happened is repeated.
- */
-let hasNetworkChanged = false;
-const options = { timeout, retry: { count: 2, condition: (): boolean => hasNetworkChanged } };
-
 /** Opens a tab. `faults` collects the errors of its scripts, what its policy refused, and alert boxes. */
 async function openTab(context: TestContext): Promise<{ page: Page; faults: string[] }> {
   const browser = await availableOrSkip(context, startBrowser);
   context.onTestFinished(() => browser.close(), browserTimeoutMs);
   const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   page.setDefaultTimeout(browserTimeoutMs);
-  hasNetworkChanged = false;
-  page.on('requestfailed', (request) => {
-    const why = request.failure()?.errorText ?? '';
-    hasNetworkChanged ||= why.includes('ERR_NETWORK_CHANGED');
-    if (request.resourceType() === 'script') console.warn(`${request.url()} was not loaded: ${why}`);
-  });
   const faults: string[] = [];
   page.on('pageerror', (error) => faults.push(error.stack ?? error.message));
   page.on('dialog', (dialog) => faults.push(`alert box: ${dialog.message()}`));
@@ -140,123 +127,127 @@ scenarios:
       - { name: "left\\u202eright", request: { method: GET, path: /missing } }
 `;
 
-it('the page starts a run, outlives its leader, changes the load, and shows the result', options, async (context) => {
-  const { page, faults } = await openTab(context);
-  const target = await startTarget(context);
-  const cluster = await TestCluster.prepare(3);
-  context.onTestFinished(() => cluster.stop(), browserTimeoutMs);
-  for (const { id } of cluster.members)
-    cluster.startNode(id, { region: id === 'a' ? 'east' : 'west' }, { API_AUTH_TOKEN: token });
-  await cluster.formed();
-  // A node that stalls on a busy machine must not move the page before the test does.
-  let mayMove = false;
-  await page.route(/icon\.svg\?/, (route) => (mayMove ? route.continue() : route.abort()));
-  const addresses: string[] = [];
-  page.on('framenavigated', (frame) => addresses.push(frame.url()));
-  const first = await cluster.leader();
-  await page.goto(`http://${cluster.member(first).api}/`);
+it(
+  'the page starts a run, outlives its leader, changes the load, and shows the result',
+  { timeout },
+  async (context) => {
+    const { page, faults } = await openTab(context);
+    const target = await startTarget(context);
+    const cluster = await TestCluster.prepare(3);
+    context.onTestFinished(() => cluster.stop(), browserTimeoutMs);
+    for (const { id } of cluster.members)
+      cluster.startNode(id, { region: id === 'a' ? 'east' : 'west' }, { API_AUTH_TOKEN: token });
+    await cluster.formed();
+    // A node that stalls on a busy machine must not move the page before the test does.
+    let mayMove = false;
+    await page.route(/icon\.svg\?/, (route) => (mayMove ? route.continue() : route.abort()));
+    const addresses: string[] = [];
+    page.on('framenavigated', (frame) => addresses.push(frame.url()));
+    const first = await cluster.leader();
+    await page.goto(`http://${cluster.member(first).api}/`);
 
-  // An invalid plan, with a wrong token first.
-  const editor = page.getByRole('textbox', { name: 'Plan' });
-  await editor.waitFor();
-  await dropFiles(page, { 'plan.yaml': clusterPlan(target.url, 'many'), 'users.csv': 'name\nfrom-file\n' });
-  await button(page, 'Remove users.csv').waitFor();
-  expect(await page.getByRole('dialog').count()).toBe(0);
-  await press(button(page, 'Check'));
-  const tokenField = page.getByRole('dialog').getByRole('textbox');
-  await tokenField.fill('wrong');
-  await page.keyboard.press('Enter');
-  await alert(page, 'refused that token').waitFor();
-  expect(await accessibilityProblems(page)).toEqual([]);
-  await tokenField.fill(token);
-  await page.keyboard.press('Enter');
-  await page.getByText('The plan has 1 problem').waitFor();
-  expect(await page.locator('.mark[data-line="4"]').textContent()).toContain('load.target: expected a number');
-  expect(await accessibilityProblems(page)).toEqual([]);
+    // An invalid plan, with a wrong token first.
+    const editor = page.getByRole('textbox', { name: 'Plan' });
+    await editor.waitFor();
+    await dropFiles(page, { 'plan.yaml': clusterPlan(target.url, 'many'), 'users.csv': 'name\nfrom-file\n' });
+    await button(page, 'Remove users.csv').waitFor();
+    expect(await page.getByRole('dialog').count()).toBe(0);
+    await press(button(page, 'Check'));
+    const tokenField = page.getByRole('dialog').getByRole('textbox');
+    await tokenField.fill('wrong');
+    await page.keyboard.press('Enter');
+    await alert(page, 'refused that token').waitFor();
+    expect(await accessibilityProblems(page)).toEqual([]);
+    await tokenField.fill(token);
+    await page.keyboard.press('Enter');
+    await page.getByText('The plan has 1 problem').waitFor();
+    expect(await page.locator('.mark[data-line="4"]').textContent()).toContain('load.target: expected a number');
+    expect(await accessibilityProblems(page)).toEqual([]);
 
-  // The problem leads to its place, where the keyboard corrects it.
-  await press(button(page, 'Line 4'));
-  for (let letters = 0; letters < 'many'.length; letters++) await page.keyboard.press('Delete');
-  await page.keyboard.type('6');
-  expect(await editor.inputValue()).toBe(clusterPlan(target.url, '6'));
-  await page.getByText('The plan is valid.').waitFor();
-  await cluster.until('the page to start the run', async () => {
-    await press(button(page, 'Start'));
-    await region(page, 'Verdict').or(page.locator('#findings .problem')).waitFor();
-    const refusals = await page.locator('#findings .problem').allTextContents();
-    if (refusals.length > 0) throw new Error(refusals.join());
-    return true;
-  });
+    // The problem leads to its place, where the keyboard corrects it.
+    await press(button(page, 'Line 4'));
+    for (let letters = 0; letters < 'many'.length; letters++) await page.keyboard.press('Delete');
+    await page.keyboard.type('6');
+    expect(await editor.inputValue()).toBe(clusterPlan(target.url, '6'));
+    await page.getByText('The plan is valid.').waitFor();
+    await cluster.until('the page to start the run', async () => {
+      await press(button(page, 'Start'));
+      await region(page, 'Verdict').or(page.locator('#findings .problem')).waitFor();
+      const refusals = await page.locator('#findings .problem').allTextContents();
+      if (refusals.length > 0) throw new Error(refusals.join());
+      return true;
+    });
 
-  // Watching: names stay text.
-  await page.getByRole('table', { name: 'Errors by cause' }).getByText('client_error').waitFor();
-  expect(target.paths).toContain('/users/from-file');
-  expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe(markup);
-  const names = (table: string): Promise<string[]> =>
-    page.getByRole('table', { name: table }).getByRole('rowheader').allTextContents();
-  expect(await names('Steps')).toEqual([markup, 'left\\u202eright']);
-  expect(await page.locator('main img').count()).toBe(0);
-  await cluster.until('both regions', async () => (await names('Regions')).sort().join() === 'east,west');
+    // Watching: names stay text.
+    await page.getByRole('table', { name: 'Errors by cause' }).getByText('client_error').waitFor();
+    expect(target.paths).toContain('/users/from-file');
+    expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe(markup);
+    const names = (table: string): Promise<string[]> =>
+      page.getByRole('table', { name: table }).getByRole('rowheader').allTextContents();
+    expect(await names('Steps')).toEqual([markup, 'left\\u202eright']);
+    expect(await page.locator('main img').count()).toBe(0);
+    await cluster.until('both regions', async () => (await names('Regions')).sort().join() === 'east,west');
 
-  // A target that stands still.
-  const resume = target.stall();
-  await alert(page, 'The target is not answering').waitFor();
-  expect(await accessibilityProblems(page)).toEqual([]);
-  resume();
-  await alert(page, 'The target is not answering').waitFor({ state: 'hidden' });
+    // A target that stands still.
+    const resume = target.stall();
+    await alert(page, 'The target is not answering').waitFor();
+    expect(await accessibilityProblems(page)).toEqual([]);
+    resume();
+    await alert(page, 'The target is not answering').waitFor({ state: 'hidden' });
 
-  // The node dies while a change of the load is half entered. At first, no other node can be reached.
-  await press(button(page, 'Change load'));
-  await page.getByLabel('Iterations per second').fill('9');
-  // On a busy machine, another node may have taken over before the run began.
-  const stillLeads = (await cluster.leader()) === first;
-  await cluster.processes.kill(first, 'SIGKILL');
-  await page.getByText(`Lost the connection to node ${first}`).waitFor();
-  await page.getByText('No other node answers').waitFor();
-  mayMove = true;
-  await page.getByText(`Node ${first} stopped answering, so this page moved to node`).waitFor();
-  mayMove = false;
-  const others = cluster.members.filter(({ id }) => id !== first);
-  expect(others.map(({ api }) => `http://${api}/`)).toContain(page.url());
-  expect(addresses.join()).toContain('#from=');
-  expect(addresses.join()).not.toMatch(new RegExp(`${token}|baseUrl`));
-  expect(await page.evaluate('window.name')).toBe('');
-  expect(await page.getByLabel('Iterations per second').inputValue()).toBe('9');
-  await confirm(page, 'Apply');
-  const events = region(page, 'Events');
-  await events.getByText('the load changed: 6/s to 9/s').waitFor();
-  if (stillLeads) await events.getByText('leader').first().waitFor();
-  await page
-    .getByRole('table', { name: 'Nodes' })
-    .getByRole('row', { name: new RegExp(`^${first} .*not connected`) })
-    .waitFor();
+    // The node dies while a change of the load is half entered. At first, no other node can be reached.
+    await press(button(page, 'Change load'));
+    await page.getByLabel('Iterations per second').fill('9');
+    // On a busy machine, another node may have taken over before the run began.
+    const stillLeads = (await cluster.leader()) === first;
+    await cluster.processes.kill(first, 'SIGKILL');
+    await page.getByText(`Lost the connection to node ${first}`).waitFor();
+    await page.getByText('No other node answers').waitFor();
+    mayMove = true;
+    await page.getByText(`Node ${first} stopped answering, so this page moved to node`).waitFor();
+    mayMove = false;
+    const others = cluster.members.filter(({ id }) => id !== first);
+    expect(others.map(({ api }) => `http://${api}/`)).toContain(page.url());
+    expect(addresses.join()).toContain('#from=');
+    expect(addresses.join()).not.toMatch(new RegExp(`${token}|baseUrl`));
+    expect(await page.evaluate('window.name')).toBe('');
+    expect(await page.getByLabel('Iterations per second').inputValue()).toBe('9');
+    await confirm(page, 'Apply');
+    const events = region(page, 'Events');
+    await events.getByText('the load changed: 6/s to 9/s').waitFor();
+    if (stillLeads) await events.getByText('leader').first().waitFor();
+    await page
+      .getByRole('table', { name: 'Nodes' })
+      .getByRole('row', { name: new RegExp(`^${first} .*not connected`) })
+      .waitFor();
 
-  // The result.
-  await press(button(page, 'Stop'));
-  await confirm(page, 'Stop the run');
-  await cluster.runReaches('finished');
-  await button(page, 'New run').waitFor();
-  const report = JSON.parse(await download(page, 'JSON')) as RunReport;
-  // Only a request with the token gets the plan.
-  expect(await download(page, 'HTML')).toContain('dataFile');
-  expect(report.run.ended).toBe('stopped');
-  expect(await events.getByRole('listitem').count()).toBe(report.events!.length);
-  const verdict = await region(page, 'Verdict').textContent();
-  expect(verdict).toContain('1 of 1 threshold failed');
-  expect(verdict).toContain(verdictText(report).meaning);
-  expect(await region(page, 'Figures').textContent()).toContain(`Requests${formatCount(report.totals.requests)}`);
-  expect(await accessibilityProblems(page)).toEqual([]);
-  await page.setViewportSize({ width: 390, height: 800 });
-  await cluster.until('the page to fit a phone', () => page.evaluate<boolean>('document.body.scrollWidth <= 390'));
+    // The result.
+    await press(button(page, 'Stop'));
+    await confirm(page, 'Stop the run');
+    await cluster.runReaches('finished');
+    await button(page, 'New run').waitFor();
+    const report = JSON.parse(await download(page, 'JSON')) as RunReport;
+    // Only a request with the token gets the plan.
+    expect(await download(page, 'HTML')).toContain('dataFile');
+    expect(report.run.ended).toBe('stopped');
+    expect(await events.getByRole('listitem').count()).toBe(report.events!.length);
+    const verdict = await region(page, 'Verdict').textContent();
+    expect(verdict).toContain('1 of 1 threshold failed');
+    expect(verdict).toContain(verdictText(report).meaning);
+    expect(await region(page, 'Figures').textContent()).toContain(`Requests${formatCount(report.totals.requests)}`);
+    expect(await accessibilityProblems(page)).toEqual([]);
+    await page.setViewportSize({ width: 390, height: 800 });
+    await cluster.until('the page to fit a phone', () => page.evaluate<boolean>('document.body.scrollWidth <= 390'));
 
-  // Without a majority, and with it again.
-  const { id: last } = others.find(({ api }) => !page.url().includes(api))!;
-  await cluster.processes.kill(last, 'SIGKILL');
-  await alert(page, 'The cluster has no leader').waitFor();
-  cluster.startNode(last, {}, { API_AUTH_TOKEN: token });
-  await alert(page, 'The cluster has no leader').waitFor({ state: 'hidden' });
-  expect(faults).toEqual([]);
-});
+    // Without a majority, and with it again.
+    const { id: last } = others.find(({ api }) => !page.url().includes(api))!;
+    await cluster.processes.kill(last, 'SIGKILL');
+    await alert(page, 'The cluster has no leader').waitFor();
+    cluster.startNode(last, {}, { API_AUTH_TOKEN: token });
+    await alert(page, 'The cluster has no leader').waitFor({ state: 'hidden' });
+    expect(faults).toEqual([]);
+  },
+);
 
 const shortPlan = (url: string): string => `version: '1.0'
 config: { baseUrl: '${url}', duration: 1s }
@@ -310,56 +301,60 @@ const bandsAt = (page: Page, share: number): Promise<number> =>
     Array.from({ length: area.offsetHeight }, (_, row) => isBlue(row) && !isBlue(row - 1)).filter(Boolean).length;
   }`);
 
-it('the page of tutti run --open takes its token, comes back, and shows two humps as two', options, async (context) => {
-  const { page, faults } = await openTab(context);
-  const plan = shortPlan((await startTarget(context)).url);
-  const address = await runWithPage(context, plan);
-  await page.goto(address);
-  await press(button(page, 'New run'));
-  expect(page.url()).toBe(address.split('#')[0]);
-  expect(await page.getByRole('textbox', { name: 'Plan' }).inputValue()).toBe(plan);
-  await press(button(page, 'Check'));
-  await page.getByText('The plan is valid.').waitFor();
-  await dropFiles(page, { 'large.csv': 'x'.repeat(4_200_000) });
-  await page.getByText('The files would have 4.20 MB in all').waitFor();
-  await press(button(page, 'Last result'));
+it(
+  'the page of tutti run --open takes its token, comes back, and shows two humps as two',
+  { timeout },
+  async (context) => {
+    const { page, faults } = await openTab(context);
+    const plan = shortPlan((await startTarget(context)).url);
+    const address = await runWithPage(context, plan);
+    await page.goto(address);
+    await press(button(page, 'New run'));
+    expect(page.url()).toBe(address.split('#')[0]);
+    expect(await page.getByRole('textbox', { name: 'Plan' }).inputValue()).toBe(plan);
+    await press(button(page, 'Check'));
+    await page.getByText('The plan is valid.').waitFor();
+    await dropFiles(page, { 'large.csv': 'x'.repeat(4_200_000) });
+    await page.getByText('The files would have 4.20 MB in all').waitFor();
+    await press(button(page, 'Last result'));
 
-  await page.route('**/live', (route) => route.abort());
-  await alert(page, 'Lost the connection to tutti run').waitFor();
-  expect(await accessibilityProblems(page)).toEqual([]);
-  await page.unroute('**/live');
-  await alert(page, 'Lost the connection').waitFor({ state: 'hidden' });
+    await page.route('**/live', (route) => route.abort());
+    await alert(page, 'Lost the connection to tutti run').waitFor();
+    expect(await accessibilityProblems(page)).toEqual([]);
+    await page.unroute('**/live');
+    await alert(page, 'Lost the connection').waitFor({ state: 'hidden' });
 
-  // The times that a busy machine measures could fill any valley, so these are made up.
-  const view = (await (await fetch(new URL('/live', address))).json()) as LiveView;
-  const { report } = view.run!;
-  const timeline = twoHumps(report.timeline![0]!);
-  const totals = { ...report.totals, histogram: timeline[0]!.histogram };
-  const run = { ...view.run, report: { ...report, timeline, totals, run: { ...report.run, durationMs: 600_000 } } };
-  await page.route('**/live', (route) => route.fulfill({ json: { ...view, run } }));
-  await region(page, 'Distribution').getByText('Peaks at about 4.5 ms and 570 ms').waitFor();
-  expect(await Promise.all([0.15, 0.45, 0.96].map((share) => bandsAt(page, share)))).toEqual([2, 0, 2]);
+    // The times that a busy machine measures could fill any valley, so these are made up.
+    const view = (await (await fetch(new URL('/live', address))).json()) as LiveView;
+    const { report } = view.run!;
+    const timeline = twoHumps(report.timeline![0]!);
+    const totals = { ...report.totals, histogram: timeline[0]!.histogram };
+    const run = { ...view.run, report: { ...report, timeline, totals, run: { ...report.run, durationMs: 600_000 } } };
+    await page.route('**/live', (route) => route.fulfill({ json: { ...view, run } }));
+    await region(page, 'Distribution').getByText('Peaks at about 4.5 ms and 570 ms').waitFor();
+    expect(await Promise.all([0.15, 0.45, 0.96].map((share) => bandsAt(page, share)))).toEqual([2, 0, 2]);
 
-  // The keyboard reads a chart: a long period and a short one have the same rate.
-  const rate = region(page, 'Rate');
-  await tabTo(rate.getByRole('img'));
-  for (const [key, period] of [
-    ['Home', '0:00 to 1:00'],
-    ['ArrowRight', '1:00 to 2:00'],
-    ['End', '9:50 to 10:00'],
-  ] as const) {
-    await page.keyboard.press(key);
-    await rate.getByText(period).waitFor();
-    expect(await rate.textContent()).toContain('Requests 100');
-  }
-  await region(page, 'Errors')
-    .locator('.u-over')
-    .hover({ position: { x: 5, y: 20 } });
-  await rate.getByText('0:00 to 1:00').waitFor();
-  await press(button(page, 'Last minute'));
-  await waitFor('the gap to leave the chart', browserTimeoutMs, async () => (await bandsAt(page, 0.45)) === 2);
-  expect(faults).toEqual([]);
-});
+    // The keyboard reads a chart: a long period and a short one have the same rate.
+    const rate = region(page, 'Rate');
+    await tabTo(rate.getByRole('img'));
+    for (const [key, period] of [
+      ['Home', '0:00 to 1:00'],
+      ['ArrowRight', '1:00 to 2:00'],
+      ['End', '9:50 to 10:00'],
+    ] as const) {
+      await page.keyboard.press(key);
+      await rate.getByText(period).waitFor();
+      expect(await rate.textContent()).toContain('Requests 100');
+    }
+    await region(page, 'Errors')
+      .locator('.u-over')
+      .hover({ position: { x: 5, y: 20 } });
+    await rate.getByText('0:00 to 1:00').waitFor();
+    await press(button(page, 'Last minute'));
+    await waitFor('the gap to leave the chart', browserTimeoutMs, async () => (await bandsAt(page, 0.45)) === 2);
+    expect(faults).toEqual([]);
+  },
+);
 
 const hangingPlan = (url: string): string => `version: '1.0'
 config: { baseUrl: '${url}', duration: 30m, timeout: 5m, workers: 5000 }
@@ -371,7 +366,7 @@ scenarios:
       - { name: detail, request: { method: POST, path: /hang, body: '{"a": 1}' } }
 `;
 
-it('the page warns of a plan, a hanging step, a past duration and old figures', options, async (context) => {
+it('the page warns of a plan, a hanging step, a past duration and old figures', { timeout }, async (context) => {
   const { page, faults } = await openTab(context);
   const { url } = await startTarget(context);
   const [address, printedToken] = (await runWithPage(context, shortPlan(url))).split('#token=');

@@ -3,8 +3,9 @@ import { availableOrSkip } from '../support/available.ts';
 import { type ProfileName, profiles } from '../support/docker/profiles.ts';
 import { rehearse } from '../support/docker/rehearsal.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
+import { byDepth } from '../support/depth.ts';
 
-const names = Object.keys(profiles) as ProfileName[];
+const names = byDepth<ProfileName[]>({ all: ['consul', 'heal'], soak: Object.keys(profiles) as ProfileName[] });
 /** The first rehearsal may have to build tools and base images. */
 const timeout = buildTimeoutMs + 600_000;
 

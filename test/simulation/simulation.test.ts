@@ -4,9 +4,10 @@ import { knownSeeds } from './known-seeds.ts';
 import { otherTimingsOf, seedsWithOtherTimings } from './faults/other-timings.ts';
 import { runSeed, runTraced } from './run-seed.ts';
 import { runSeeds } from './run-seeds.ts';
+import { byDepth } from '../support/depth.ts';
 
 /** About 50 ms each on one core; `npm run simulate` runs more. */
-const SEEDS = process.env.TUTTI_TEST_ALL === '1' ? 200 : 100;
+const SEEDS = byDepth({ quick: 50, all: 100, soak: 1_000 });
 const PER_TEST = 50;
 
 describe('a cluster of cores under faults', () => {

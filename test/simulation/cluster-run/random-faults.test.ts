@@ -7,6 +7,7 @@ import { buildReport } from '../../../node/src/load/results/build-report.ts';
 import type { RunReport } from '../../../node/src/load/results/report.ts';
 import { checkFinished } from './checks.ts';
 import { closedPlanText, planText, SimulatedCluster, withStages } from './simulated-cluster.ts';
+import { byDepth } from '../../support/depth.ts';
 
 type Fault = 'kill' | 'end' | 'restart' | 'cutOff' | 'pause' | 'depose' | 'generator';
 const kinds: readonly Fault[] = ['kill', 'end', 'restart', 'cutOff', 'pause', 'depose', 'generator'];
@@ -110,7 +111,7 @@ function strike(sim: SimulatedCluster, victim: string, fault: Fault, lastsMs: nu
   }
 }
 
-const seeds = Number(process.env['SEEDS'] ?? 120);
+const seeds = Number(process.env['SEEDS'] ?? byDepth({ quick: 25, all: 120, soak: 1_000 }));
 const first = Number(process.env['FIRST_SEED'] ?? 1);
 
 describe('a run with faults on a minority of the nodes', () => {

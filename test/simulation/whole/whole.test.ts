@@ -10,9 +10,10 @@ import type { CreateSessions } from './machine.ts';
 import type { WholeCluster } from './cluster.ts';
 import { runWholeSeeds } from './run-seeds.ts';
 import { simulate } from './simulate.ts';
+import { byDepth } from '../../support/depth.ts';
 
 /** A second each on a slow core; `npm run simulate -- --whole` runs more. */
-const SEEDS = process.env.TUTTI_TEST_ALL === '1' ? 100 : 16;
+const SEEDS = byDepth({ all: 16, soak: 200 });
 
 const digest = ({ alive, outcomes, counts, world }: WholeCluster): string =>
   createHash('sha256')

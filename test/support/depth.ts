@@ -1,0 +1,9 @@
+/** `scripts/test` is quick, CI adds the long tests (`--all`), and `--soak` repeats them with new seeds and more rounds. */
+export type Depth = 'quick' | 'all' | 'soak';
+
+export const depth: Depth = (['all', 'soak'] as const).find((each) => each === process.env.TUTTI_TEST_DEPTH) ?? 'quick';
+
+/** Returns the value for this run. Long tests need none for a quick run, which leaves them out. */
+export function byDepth<Value>(values: { readonly quick?: Value; readonly all: Value; readonly soak: Value }): Value {
+  return values[depth] ?? values.all;
+}
