@@ -24,7 +24,7 @@ async function startSite(delayMs = responseMs) {
   });
   server.on('secureConnection', (socket) => connections.set(socket, { from: socket.remoteAddress!, users: [] }));
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   const { port } = server.address() as AddressInfo;
   return {
     connections: () => [...connections.values()],
