@@ -38,7 +38,11 @@ function readSettings(): Settings {
   if (transport !== 'grpc' && transport !== 'tcp')
     throw new TypeError(`--transport: "${transport}" is not grpc or tcp`);
   return {
-    ...{ id, nodes, dataDirectory: data, http: readHttp(http), transport },
+    id,
+    nodes,
+    dataDirectory: data,
+    http: readHttp(http),
+    transport,
     ...readStorage(values.storage ?? 'wal', values['postgres-url']),
     ...(join !== undefined && { join }),
   };

@@ -61,8 +61,15 @@ const contenders: readonly Contender[] = [
     start: (directory) => EtcdCluster.start(directory, etcd),
     clients: {
       etcd: (port, inFlight, ofSeconds) => [
-        ...[put, '-endpoint', `127.0.0.1:${port}`, '-in-flight', String(inFlight)],
-        ...['-seconds', String(ofSeconds), '-warm-up-seconds', String(WARM_UP_SECONDS)],
+        put,
+        '-endpoint',
+        `127.0.0.1:${port}`,
+        '-in-flight',
+        String(inFlight),
+        '-seconds',
+        String(ofSeconds),
+        '-warm-up-seconds',
+        String(WARM_UP_SECONDS),
       ],
     },
   },
@@ -133,8 +140,11 @@ const results = [...seen.keys()].map((key) => {
   const figures = medians(key);
   const theirs = medians(`etcd/${inFlight}`);
   return {
-    ...{ client, inFlight: Number(inFlight), perSecond: Math.round(figures.perSecond) },
-    ...{ p50Ms: round2(figures.p50Ms), p99Ms: round2(figures.p99Ms) },
+    client,
+    inFlight: Number(inFlight),
+    perSecond: Math.round(figures.perSecond),
+    p50Ms: round2(figures.p50Ms),
+    p99Ms: round2(figures.p99Ms),
     throughputOfEtcds: round2(figures.perSecond / theirs.perSecond),
     medianLatencyOfEtcds: round2(figures.p50Ms / theirs.p50Ms),
   };

@@ -80,9 +80,15 @@ try {
   const { books } = await cluster.report();
   console.log(
     JSON.stringify({
-      ...{ seconds, users: USERS, requests: books.answered, booksBalanced: books.balanced, highestLoad: load },
+      seconds,
+      users: USERS,
+      requests: books.answered,
+      booksBalanced: books.balanced,
+      highestLoad: load,
       witness: { pausesOver10Ms: lost.length, longestMs: Math.round(Math.max(0, ...lost)) },
-      ...{ elections, unexcused: unexcused.length, etcdsElections },
+      elections,
+      unexcused: unexcused.length,
+      etcdsElections,
     }),
   );
   process.exitCode = unexcused.length === 0 ? 0 : 1;

@@ -83,9 +83,14 @@ try {
   const latencyToDisk = median(rounds.map(({ disk, one }) => one.latencyUsP50 / disk.latencyUsP50));
   console.log(
     JSON.stringify({
-      ...{ entryBytes: ENTRY_BYTES, disk: medians(rounds.map(({ disk }) => disk)) },
-      ...{ oneWriter: medians(rounds.map(({ one }) => one)), writers64: medians(rounds.map(({ many }) => many)) },
-      ...{ latencyToDisk: Math.round(latencyToDisk * 100) / 100, recovered, appended: index, recoverMs },
+      entryBytes: ENTRY_BYTES,
+      disk: medians(rounds.map(({ disk }) => disk)),
+      oneWriter: medians(rounds.map(({ one }) => one)),
+      writers64: medians(rounds.map(({ many }) => many)),
+      latencyToDisk: Math.round(latencyToDisk * 100) / 100,
+      recovered,
+      appended: index,
+      recoverMs,
     }),
   );
 } finally {

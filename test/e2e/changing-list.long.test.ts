@@ -69,7 +69,10 @@ function start(id: string, leavesOnStop = false): void {
   cluster.startNode(
     id,
     {
-      ...{ nodes: '', 'discovery-mode': 'gce', founders: 'gs://plans/founders.txt', 'election-priority': priority },
+      nodes: '',
+      'discovery-mode': 'gce',
+      founders: 'gs://plans/founders.txt',
+      'election-priority': priority,
       ...keysOf(id),
       ...(id === 'e' && { role: 'learner' }),
     },

@@ -43,10 +43,17 @@ afterEach(async () => {
  * machine has.
  */
 const environment = (detection: 'assume-present' | 'none'): Record<string, string> => ({
-  ...{ HOME: folder, CLOUDSDK_CONFIG: folder, GOOGLE_APPLICATION_CREDENTIALS: '', GCE_METADATA_IP: '' },
-  ...{ GCE_METADATA_HOST: detection === 'none' ? '' : google.host, METADATA_SERVER_DETECTION: detection },
-  ...{ SECRET_MANAGER_API_ENDPOINT: `http://${google.host}`, SECRET_MANAGER_API_ENDPOINT_AUTH: 'adc' },
-  ...{ CREDENTIALS_DIR: join(folder, 'kept'), CREDENTIALS_KEYS_SECRET: keysName, CREDENTIALS_TOKEN_SECRET: tokenName },
+  HOME: folder,
+  CLOUDSDK_CONFIG: folder,
+  GOOGLE_APPLICATION_CREDENTIALS: '',
+  GCE_METADATA_IP: '',
+  GCE_METADATA_HOST: detection === 'none' ? '' : google.host,
+  METADATA_SERVER_DETECTION: detection,
+  SECRET_MANAGER_API_ENDPOINT: `http://${google.host}`,
+  SECRET_MANAGER_API_ENDPOINT_AUTH: 'adc',
+  CREDENTIALS_DIR: join(folder, 'kept'),
+  CREDENTIALS_KEYS_SECRET: keysName,
+  CREDENTIALS_TOKEN_SECRET: tokenName,
 });
 const file = (name: string): string => join(folder, 'kept', 'current', name);
 

@@ -33,7 +33,9 @@ function startNode(environment: Record<string, string>): void {
     { 'config-source': 'gcs' },
     {
       ...nothing,
-      ...{ GCS_CONFIG_BUCKET: 'plans', GCS_CONFIG_OBJECT: 'plan.yaml', GCS_API_ENDPOINT: `http://${google.host}` },
+      GCS_CONFIG_BUCKET: 'plans',
+      GCS_CONFIG_OBJECT: 'plan.yaml',
+      GCS_API_ENDPOINT: `http://${google.host}`,
       ...environment,
     },
   );

@@ -43,8 +43,12 @@ describe('CLUSTER_CONFIG_SOURCE=gcs, with a real fake-gcs-server', { timeout }, 
 
   const startNode = (id: string, flags: Record<string, string> = {}): void =>
     cluster.startNode(id, {
-      ...{ 'config-source': 'gcs', 'gcs-config-bucket': 'plans', 'gcs-config-object': 'team/plan.yaml' },
-      ...{ 'gcs-api-endpoint': gcs!.endpoint, 'gcs-poll-secs': '1', 'gcs-results-bucket': 'results' },
+      'config-source': 'gcs',
+      'gcs-config-bucket': 'plans',
+      'gcs-config-object': 'team/plan.yaml',
+      'gcs-api-endpoint': gcs!.endpoint,
+      'gcs-poll-secs': '1',
+      'gcs-results-bucket': 'results',
       ...flags,
     });
   const start = async (flags?: Record<string, string>): Promise<void> => {

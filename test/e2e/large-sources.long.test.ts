@@ -69,7 +69,9 @@ describe('large plans from', { timeout: buildTimeoutMs + 240_000 }, () => {
     cluster = await TestCluster.prepare(3);
     for (const { id } of cluster.members)
       cluster.startNode(id, {
-        ...{ 'config-source': 'gcs', 'gcs-config-bucket': 'plans', 'gcs-config-object': 'plan.yaml' },
+        'config-source': 'gcs',
+        'gcs-config-bucket': 'plans',
+        'gcs-config-object': 'plan.yaml',
         'gcs-api-endpoint': server.endpoint,
       });
     await cluster.formed();

@@ -11,12 +11,22 @@ const name = 'x\u001b[2J\r\n\u009b32mVALID';
 const shown = 'x\\u001b[2J\\r\\n\\u009b32mVALID';
 
 const health = {
-  ...{ node_id: name, leader_id: name, cluster_id: name, term: 1, cluster_formed: true },
+  node_id: name,
+  leader_id: name,
+  cluster_id: name,
+  term: 1,
+  cluster_formed: true,
   members: [{ id: name, connected: false, reason: name }],
   problems: [{ address: name, reason: name }],
 };
 const progress = {
-  ...{ runId: name, state: name, elapsedMs: 0, durationMs: 1000, percent: 0, nodesFiring: 0, responseMsP50: null },
+  runId: name,
+  state: name,
+  elapsedMs: 0,
+  durationMs: 1000,
+  percent: 0,
+  nodesFiring: 0,
+  responseMsP50: null,
   iterations: { fired: 0 },
 };
 const accepted = { run_id: name, created: true, missing: [name], status: 'accepted' };

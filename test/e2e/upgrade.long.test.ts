@@ -80,7 +80,9 @@ it('a cluster of the first release can be upgraded node by node during a run, an
   await cluster.runReaches('finished');
   await expectFiredOnce(cluster, recorder, 3 * ratePerSecond);
   expect((await cluster.report()).nodes.map(({ node, state }) => `${node} ${state}`).sort()).toEqual([
-    ...['a finished', 'b finished', 'c finished'],
+    'a finished',
+    'b finished',
+    'c finished',
   ]);
   expect(await submitWhileALeads('c')).toMatchObject(refusal('the leader, node a, runs a version'));
 

@@ -29,8 +29,12 @@ it('tutti submit sends the same plan to a cluster', async () => {
     return Promise.resolve({ runId: 'run-1', created: true, missing: [] });
   };
   const server = await startApi({
-    ...{ backend: fakeBackend({ runs: { submit } }), host: '127.0.0.1', port: 0 },
-    ...{ token: () => null, ownNames: new Set<string>(), log: silentLog },
+    backend: fakeBackend({ runs: { submit } }),
+    host: '127.0.0.1',
+    port: 0,
+    token: () => null,
+    ownNames: new Set<string>(),
+    log: silentLog,
   });
   const node = `http://127.0.0.1:${server.address.port}`;
   const ended = await tutti(['submit', 'http://shop.example/a', '--users', '3', '--node', node]).finally(() =>

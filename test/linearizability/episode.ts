@@ -95,7 +95,10 @@ export class Episode {
     return Array.from({ length: clientsPerLane }, (_, at) => {
       const number = first + at;
       return new Client({
-        ...{ number, lane, nowNs: this.#nowNs, nodes: nodes.map(({ http }) => http) },
+        number,
+        lane,
+        nowNs: this.#nowNs,
+        nodes: nodes.map(({ http }) => http),
         repeats: at % 2 === 1,
         random: new Random(this.#options.seed, `client ${number}`),
         record: (operation) => this.#record(operation),
@@ -115,7 +118,9 @@ export class Episode {
     const context = { nodes, network, random: new Random(seed, 'nemesis'), leader: () => cluster.leader() };
     return runFaults(context, {
       nemeses: nemeses.filter(({ kind }) => faults.includes(kind)),
-      ...{ seconds, isOver, nowNs: this.#nowNs },
+      seconds,
+      isOver,
+      nowNs: this.#nowNs,
       recovered: (healedNs) => this.#recovered(cluster, healedNs),
       onFault: (fault) => {
         this.#faults.push(fault);

@@ -20,7 +20,11 @@ const seed = Number(values.seed);
 const episode = new Episode({
   // Voters that have promised a lease elect no leader early, so half of the runs have no leases, like tutti's own
   // nodes.
-  ...{ directory, transport, broken, seed, leases: seed % 2 === 1 },
+  directory,
+  transport,
+  broken,
+  seed,
+  leases: seed % 2 === 1,
   seconds: Number(values.seconds),
   faults: faults.split(','),
 });

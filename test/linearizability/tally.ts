@@ -28,8 +28,14 @@ export interface Result extends Run {
 }
 
 const nothing: Summary = {
-  ...{ faults: [], recoveriesMs: [], elections: 0, snapshots: { taken: 0, installed: 0 }, parts: 0 },
-  ...{ delayedSyncs: 0, leasedReads: 0, problems: [] },
+  faults: [],
+  recoveriesMs: [],
+  elections: 0,
+  snapshots: { taken: 0, installed: 0 },
+  parts: 0,
+  delayedSyncs: 0,
+  leasedReads: 0,
+  problems: [],
 };
 
 /** Combines what a run did with what was found in the parts of its history. */
@@ -66,7 +72,10 @@ export class Tally {
       operations: this.#operations,
       objects: this.#objects,
       faults: counts,
-      ...{ delayedSyncs, leasedReads, elections, snapshots },
+      delayedSyncs,
+      leasedReads,
+      elections,
+      snapshots,
       recoveriesMs: { count, median: sorted[Math.floor(count / 2)] ?? 0, max: sorted.at(-1) ?? 0 },
       problems,
       violations: this.#violations,

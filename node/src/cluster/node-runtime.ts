@@ -99,7 +99,12 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     writeUnsent,
   });
   const standby = new StandbyLoad({
-    ...{ consensus, self, state, createGenerators, clock, log },
+    consensus,
+    self,
+    state,
+    createGenerators,
+    clock,
+    log,
     prepareTimeoutMs: settings.configTimeoutMs,
   });
   const runMs = (runId: string): number | null => agent.runMs(runId);
@@ -120,7 +125,10 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
   const leading = (): LeaderContext | null => coordinator.leading;
   const calls = createLeaderCalls({ consensus, leading, clock });
   const runs = createRunService({
-    ...{ calls, runMs, checkPlan, newRunId },
+    calls,
+    runMs,
+    checkPlan,
+    newRunId,
     leaderId: () => consensus.status().leaderId,
     live: () => liveRunOf({ state, presence: coordinator.presence, runMs }),
   });

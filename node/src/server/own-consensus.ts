@@ -20,7 +20,11 @@ export function openOwnConsensus(
     protocol: settings.transport,
     apiToken: token,
     network: { bind: settings.bindAddress, listed, selfIndex, security },
-    ...{ listedSize, listedIds, joins, readmits, contacts },
+    listedSize,
+    listedIds,
+    joins,
+    readmits,
+    contacts,
     stateMachine: replicated.stateMachine,
     formats: () => replicated.formats(),
     snapshots: {

@@ -54,7 +54,11 @@ export async function runNode(settings: Settings, warnings: readonly string[]): 
   };
   const identify = (fields: () => object): void => void (about.fields = fields);
   const node = await startNode(settings, {
-    ...{ log, onFatal, identify, stopped: stopping.signal, isRestarting },
+    log,
+    onFatal,
+    identify,
+    stopped: stopping.signal,
+    isRestarting,
   }).catch((thrown: unknown) => {
     // The node was stopped while it was looking for its cluster, which is not a failure.
     if (stopping.signal.aborted && TuttiError.from(thrown).code === 'SHUTTING_DOWN') return null;

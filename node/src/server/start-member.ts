@@ -44,7 +44,15 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
   opened.push(watchUnreachable(() => consensus.peers(), cluster.origin, systemClock, log));
 
   const runtime = createNodeRuntime({
-    ...{ consensus, state, self, checkPlan, newRunId, log, clock: systemClock, unixMs: Date.now, onBug: onFatal },
+    consensus,
+    state,
+    self,
+    checkPlan,
+    newRunId,
+    log,
+    clock: systemClock,
+    unixMs: Date.now,
+    onBug: onFatal,
     createGenerators: createGeneratorPool({
       count: settings.generators,
       sourceAddresses: settings.sourceAddresses,

@@ -77,22 +77,20 @@ export async function startNode(settings: Settings, hooks: NodeHooks): Promise<R
     if (apiCertificate !== null)
       opened.push(apiCertificate.watch({ clock: systemClock, unixMs: Date.now, log: hooks.log }));
     const apiAddress = await discovery.start({
-      ...{
-        settings,
-        security,
-        token: token.source,
-        checkPlan,
-        readSecrets,
-        apiCertificate,
-        hooks,
-        directory,
-        source,
-        files,
-        writeResult,
-        self,
-        isLearner,
-        opened,
-      },
+      settings,
+      security,
+      token: token.source,
+      checkPlan,
+      readSecrets,
+      apiCertificate,
+      hooks,
+      directory,
+      source,
+      files,
+      writeResult,
+      self,
+      isLearner,
+      opened,
     });
     return { apiAddress, close: () => closeAll(opened) };
   } catch (error) {
@@ -162,8 +160,14 @@ async function startFromList(node: NodeContext, list: ClusterNodes): Promise<str
   }
 
   const backend = await startMember(node, {
-    ...{ listed: voters, selfIndex: voters.indexOf(own), joins: false, readmits: hasLearners, contacts: {} },
-    ...{ listedSize: voters.length, listedIds: voters.flatMap(({ id }) => id ?? []), origin: 'CLUSTER_NODES' },
+    listed: voters,
+    selfIndex: voters.indexOf(own),
+    joins: false,
+    readmits: hasLearners,
+    contacts: {},
+    listedSize: voters.length,
+    listedIds: voters.flatMap(({ id }) => id ?? []),
+    origin: 'CLUSTER_NODES',
     apiAddress: formatAddress(healthAddress.host, healthAddress.port),
     onConsensus: (consensus) => {
       const stop = hasLearners
@@ -187,11 +191,22 @@ function admitLearners(node: NodeContext, own: ListedPeer, list: MemberList, con
   const self = locatedSelf(node, own);
   const { settings, security, token, hooks } = node;
   const { identify } = createPreJoinListener({
-    ...{ settings, security, token, self, apiAddress: '', log: hooks.log },
-    ...{ founderCount: () => 0, onMember: () => undefined },
+    settings,
+    security,
+    token,
+    self,
+    apiAddress: '',
+    log: hooks.log,
+    founderCount: () => 0,
+    onMember: () => undefined,
   });
   const reconciler = new MembershipReconciler({
-    ...{ consensus, ownAddress: self.address, isLearner: false, identify, clock: systemClock, log: hooks.log },
+    consensus,
+    ownAddress: self.address,
+    isLearner: false,
+    identify,
+    clock: systemClock,
+    log: hooks.log,
     addresses: () => list.members()?.map(({ address }) => address) ?? [],
     createPolicy: ({ onDecision }) => new ListPolicy({ consensus, list, clock: systemClock, onAnswer: onDecision }),
   });
@@ -210,7 +225,9 @@ async function startByDiscovery(
   const { settings, hooks, directory, source, opened } = node;
   const timings = timingsOf(settings);
   const backend = new SwitchableBackend({
-    ...{ nodeId: directory.nodeId, incarnation: directory.incarnation, region: settings.region },
+    nodeId: directory.nodeId,
+    incarnation: directory.incarnation,
+    region: settings.region,
     timings: timings === 'auto' ? timingProfiles.lan : timings,
   });
   const api = await openApi(node, backend, [address.host]);
@@ -237,18 +254,26 @@ async function startByDiscovery(
   const member = await startMember(
     { ...node, source: plans },
     {
-      ...{ listed: [{ id: self.nodeId, ...address }], selfIndex: 0, joins, readmits: true, contacts, apiAddress },
-      ...{
-        listedSize: founding.founders.length,
-        listedIds: method.namesFounders ? founding.founders.map(({ id }) => id) : [],
-      },
+      listed: [{ id: self.nodeId, ...address }],
+      selfIndex: 0,
+      joins,
+      readmits: true,
+      contacts,
+      apiAddress,
+      listedSize: founding.founders.length,
+      listedIds: method.namesFounders ? founding.founders.map(({ id }) => id) : [],
       onMember: (opened) => method.control?.(opened) ?? (() => undefined),
       origin: method.origin,
       onConsensus: (consensus) => {
         departure.watch(consensus);
         reconciler = new MembershipReconciler({
-          ...{ consensus, identify, ownAddress: self.address, isLearner: node.isLearner, log: hooks.log },
-          ...{ addresses: method.addresses, clock: systemClock },
+          consensus,
+          identify,
+          ownAddress: self.address,
+          isLearner: node.isLearner,
+          log: hooks.log,
+          addresses: method.addresses,
+          clock: systemClock,
           createPolicy: (events) => method.createPolicy(consensus, founding, events),
         });
         opened.push(() => departure.leave(consensus));

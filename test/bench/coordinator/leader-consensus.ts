@@ -42,7 +42,11 @@ export class LeaderConsensus implements Used {
   constructor(ids: readonly string[], replicated: ReplicatedState, clock: Clock) {
     this.#clock = clock;
     this.#applier = new Applier({
-      ...{ stateMachine: replicated.stateMachine, clock, defer: setImmediate, restoredIndex: 0, recoveredIndex: 0 },
+      stateMachine: replicated.stateMachine,
+      clock,
+      defer: setImmediate,
+      restoredIndex: 0,
+      recoveredIndex: 0,
       hooks: {
         onEntry: ({ index }, result) => {
           this.#waiting.get(index)!(result!.value);
@@ -56,15 +60,35 @@ export class LeaderConsensus implements Used {
     });
     const voters = ids.map((id) => ({ id, incarnation: id }));
     this.#status = {
-      ...{ nodeId: ids[0]!, incarnation: ids[0]!, role: 'leader', term, leaderId: ids[0]!, snapshotIndex: 0 },
-      ...{ membershipIndex: 0, listedSize: ids.length, timings: timingProfiles.lan, leading: true, problems: [] },
+      nodeId: ids[0]!,
+      incarnation: ids[0]!,
+      role: 'leader',
+      term,
+      leaderId: ids[0]!,
+      snapshotIndex: 0,
+      membershipIndex: 0,
+      listedSize: ids.length,
+      timings: timingProfiles.lan,
+      leading: true,
+      problems: [],
       membership: initialMembership({ clusterId: 'bench', voters, unmet: 0 }),
     };
     this.#peers = ids.slice(1).map((id) => ({
-      ...{ address: `${id}:7400`, expectedId: id, state: 'connected', problem: null, lastHeardMs: 0 },
+      address: `${id}:7400`,
+      expectedId: id,
+      state: 'connected',
+      problem: null,
+      lastHeardMs: 0,
       identity: {
-        ...{ nodeId: id, incarnation: id, session: sessionOf(id), clusterId: 'bench', listedSize: ids.length },
-        ...{ region: regionOf(id), apiAddress: '', electionPriority: 0, isLearner: false },
+        nodeId: id,
+        incarnation: id,
+        session: sessionOf(id),
+        clusterId: 'bench',
+        listedSize: ids.length,
+        region: regionOf(id),
+        apiAddress: '',
+        electionPriority: 0,
+        isLearner: false,
       },
     }));
   }

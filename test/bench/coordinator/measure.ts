@@ -120,8 +120,13 @@ class BusyLeader {
       provideFiles: () => Promise.reject(new Error('these plans have no large files')),
       // The coordinator and the agent use nothing else.
       consensus: this.#consensus as unknown as Consensus<CommandResult>,
-      ...{ state: () => this.#replicated.state(), self: agentOf(ids[0]!), clock: this.#clock, log: silentLog },
-      ...{ unixMs: Date.now, newRunId: () => 'run', writeUnsent: () => Promise.reject(new Error('nothing is unsent')) },
+      state: () => this.#replicated.state(),
+      self: agentOf(ids[0]!),
+      clock: this.#clock,
+      log: silentLog,
+      unixMs: Date.now,
+      newRunId: () => 'run',
+      writeUnsent: () => Promise.reject(new Error('nothing is unsent')),
       checkPlan: () => Promise.resolve(plan),
       warmUp: () => Promise.resolve(),
       settings: { configTimeoutMs: 30_000, electionTimeoutMaxMs: () => 300 },
@@ -132,8 +137,13 @@ class BusyLeader {
         this.#ownListener = listener;
         const none = (): void => undefined;
         return {
-          ...{ start: none, setTables: none, setHorizon: none, drain: none, close: () => Promise.resolve() },
-          ...{ aliveCount: () => 1, prepare: () => Promise.resolve({ ok: true, generators: 1 }) },
+          start: none,
+          setTables: none,
+          setHorizon: none,
+          drain: none,
+          close: () => Promise.resolve(),
+          aliveCount: () => 1,
+          prepare: () => Promise.resolve({ ok: true, generators: 1 }),
         };
       },
     });
@@ -271,7 +281,9 @@ class BusyLeader {
 }
 
 const countsOf = (number: number) => ({
-  ...{ number, final: false, inFlight: 3 },
+  number,
+  final: false,
+  inFlight: 3,
   books: { ...zeroCounts(), fired: nodeRate, answered: nodeRate },
 });
 

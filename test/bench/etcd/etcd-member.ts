@@ -29,11 +29,15 @@ export function spawnEtcd(etcd: string, options: EtcdOptions, at: number): Child
   const { ids, firstPort, directory, heartbeatMs, electionTimeoutMs } = options;
   const peerUrl = (place: number): string => `http://127.0.0.1:${firstPort + place}`;
   const flags = {
-    ...{ name: ids[at]!, 'data-dir': join(directory, ids[at]!) },
-    ...{ 'initial-cluster': ids.map((id, place) => `${id}=${peerUrl(place)}`).join(',') },
-    ...{ 'listen-peer-urls': peerUrl(at), 'initial-advertise-peer-urls': peerUrl(at) },
-    ...{ 'listen-client-urls': clientUrlOf(options, at), 'advertise-client-urls': clientUrlOf(options, at) },
-    ...{ 'heartbeat-interval': String(heartbeatMs), 'election-timeout': String(electionTimeoutMs) },
+    name: ids[at]!,
+    'data-dir': join(directory, ids[at]!),
+    'initial-cluster': ids.map((id, place) => `${id}=${peerUrl(place)}`).join(','),
+    'listen-peer-urls': peerUrl(at),
+    'initial-advertise-peer-urls': peerUrl(at),
+    'listen-client-urls': clientUrlOf(options, at),
+    'advertise-client-urls': clientUrlOf(options, at),
+    'heartbeat-interval': String(heartbeatMs),
+    'election-timeout': String(electionTimeoutMs),
   };
   const words = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
   return endWithUs(spawn(etcd, words, { stdio: 'ignore' }));

@@ -11,7 +11,10 @@ import type { Lane, OnMessage } from './lane.ts';
 const [id, nodes, dataDirectory, transport, port] = process.argv.slice(2) as [string, string, string, string, string];
 const stateMachine = new KeyValueStore();
 const member = await openMember({
-  ...{ id, nodes, dataDirectory, stateMachine },
+  id,
+  nodes,
+  dataDirectory,
+  stateMachine,
   transport: transport === 'tcp' ? 'tcp' : 'grpc',
 });
 member.subscribe((event) => {

@@ -37,9 +37,15 @@ class Idle {
       voters.map((self, at) => [
         self.id,
         createRaft({
-          ...{ self, listedSize: size, proposedClusterId: 'bench', timings, limits: defaultRaftLimits },
+          self,
+          listedSize: size,
+          proposedClusterId: 'bench',
+          timings,
+          limits: defaultRaftLimits,
           random: () => (at === 0 ? 0 : 0.99),
-          ...{ snapshot: null, base: { index: 0, term: 0 }, removeDeadAfterMs: Infinity },
+          snapshot: null,
+          base: { index: 0, term: 0 },
+          removeDeadAfterMs: Infinity,
           hardState: { term: 1, votedFor: null, foundedElsewhere: false },
           entries: [entry],
         }),

@@ -70,7 +70,13 @@ export class SimulatedCloud {
     const served = servedNames.map((name) => [name, GOOGLE_APIS]);
     const hosts = { 'metadata.google.internal': METADATA, ...(Object.fromEntries(served) as Record<string, string>) };
     machines = new Machines({
-      ...{ directory: sandbox.directory, checkout, node: process.execPath, vpc, store, hosts, authority },
+      directory: sandbox.directory,
+      checkout,
+      node: process.execPath,
+      vpc,
+      store,
+      hosts,
+      authority,
       images: knownImages(join(checkout, 'Dockerfile')),
       attributesChanged: () => metadata.changed(),
     });

@@ -46,7 +46,8 @@ export class InstanceProcesses {
     const settings = value.replaceAll('=0.0.0.0:', `=${address}:`).trim().split('\n');
     const environment = {
       ...Object.fromEntries(settings.map((line) => /^(.*?)=(.*)$/.exec(line)!.slice(1) as [string, string])),
-      ...{ CLUSTER_DATA_DIR: join(this.#directory, machine.name, 'data'), GENERATORS: '1' },
+      CLUSTER_DATA_DIR: join(this.#directory, machine.name, 'data'),
+      GENERATORS: '1',
     };
     const child = endWithUs(this.#processes.start(machine.name, ['node/bin/tutti', 'node'], environment));
     child.once('exit', (code) => {

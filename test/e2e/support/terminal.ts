@@ -82,7 +82,11 @@ export class Terminal {
   async #command(...args: readonly string[]): Promise<string> {
     const env = {
       ...withoutSettings(process.env),
-      ...{ CI: '', NO_COLOR: '', LC_ALL: 'C.UTF-8', XDG_CONFIG_HOME: this.directory, XDG_DATA_HOME: this.directory },
+      CI: '',
+      NO_COLOR: '',
+      LC_ALL: 'C.UTF-8',
+      XDG_CONFIG_HOME: this.directory,
+      XDG_DATA_HOME: this.directory,
       PATH: `${resolve('node/bin')}${delimiter}${process.env.PATH ?? ''}`,
     };
     const server = ['-u', '-f', '/dev/null', '-S', join(this.directory, '.socket')];

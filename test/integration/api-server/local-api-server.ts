@@ -40,7 +40,8 @@ export class LocalApiServer {
     this.port = port;
     this.#flags = {
       apiServerDataDirectory: this.directory,
-      ...{ firstClusterPort: String(firstClusterPort), firstApiPort: String(firstApiPort) },
+      firstClusterPort: String(firstClusterPort),
+      firstApiPort: String(firstApiPort),
     };
   }
 

@@ -14,7 +14,9 @@ it('tutti scale and tutti restart change the desired state, with the token', asy
   await server.start({ environment: { API_AUTH_TOKEN: token } });
   const environment = { API_SERVER_BASE_URL: `http://127.0.0.1:${server.port}`, API_AUTH_TOKEN: token };
   expect(await tutti(['scale', '5'], environment)).toEqual({
-    ...{ code: 0, stdout: 'the cluster is to have 5 nodes\n', stderr: '' },
+    code: 0,
+    stdout: 'the cluster is to have 5 nodes\n',
+    stderr: '',
   });
   const restarted = await tutti(['restart', '--rolling', '--json'], environment);
   const { body } = await server.call('GET', '/desired_state', undefined, token);
@@ -22,10 +24,12 @@ it('tutti scale and tutti restart change the desired state, with the token', asy
   expect(JSON.parse(restarted.stdout)).toEqual(body);
 
   expect(await tutti(['scale', '1000'], environment)).toMatchObject({
-    ...{ code: 1, stderr: expect.stringContaining('must be a whole number from 1 to 64') as string },
+    code: 1,
+    stderr: expect.stringContaining('must be a whole number from 1 to 64') as string,
   });
   expect(await tutti(['scale', '5'], { ...environment, API_AUTH_TOKEN: '' })).toMatchObject({
-    ...{ code: 104, stderr: expect.stringContaining('the Authorization header is missing') as string },
+    code: 104,
+    stderr: expect.stringContaining('the Authorization header is missing') as string,
   });
 });
 

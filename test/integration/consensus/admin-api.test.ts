@@ -76,7 +76,9 @@ const asking =
   };
 
 const post = (body: unknown, headers: Record<string, string> = {}): RequestInit => ({
-  ...{ method: 'POST', headers, body: typeof body === 'string' ? body : JSON.stringify(body) },
+  method: 'POST',
+  headers,
+  body: typeof body === 'string' ? body : JSON.stringify(body),
 });
 
 describe('the admin API', () => {

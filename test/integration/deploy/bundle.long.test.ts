@@ -59,7 +59,9 @@ describe('the bundle of this checkout', () => {
    */
   const tutti = (...args: string[]): { readonly status: number | null; readonly out: string } => {
     const { status, stdout, stderr } = spawnSync('/bin/sh', [join(app, 'node/bin/tutti'), ...args], {
-      ...{ cwd: folder, encoding: 'utf8' as const, timeout: 20_000 },
+      cwd: folder,
+      encoding: 'utf8' as const,
+      timeout: 20_000,
       env: { PATH: `${bin}:/usr/bin:/bin`, HOME: folder, NODE_COMPILE_CACHE: join(folder, 'cache') },
     });
     return { status, out: stdout + stderr };

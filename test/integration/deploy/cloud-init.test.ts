@@ -19,7 +19,10 @@ const image = `ghcr.io/me/tutti@sha256:${'0'.repeat(64)}`;
 const variants: Readonly<Record<string, string>> = {
   'a complete image': cloudInit({ image, isBundled: false, registryHost: null, hasCredentials: false }),
   'a bundle and keys': cloudInit({
-    ...{ image, isBundled: true, registryHost: 'europe-docker.pkg.dev', hasCredentials: true },
+    image,
+    isBundled: true,
+    registryHost: 'europe-docker.pkg.dev',
+    hasCredentials: true,
   }),
   'a node of tutti api-server': readFileSync('examples/deploy/compute-engine/user-data.yaml', 'utf8'),
 };

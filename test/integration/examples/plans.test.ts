@@ -51,8 +51,13 @@ describe('sale.yaml', () => {
   it('lets most visitors look around, and few of them buy', () => {
     expect(succeeded(outcome)).toEqual({ browse: 63, 'fill cart': 25, buy: 12 });
     expect(arrived(outcome)).toEqual([
-      ...['GET /products', 'GET /products/p-1', 'GET /products?limit=3', 'GET /search?q=product'],
-      ...['POST /cart', 'POST /checkout', 'POST /login'],
+      'GET /products',
+      'GET /products/p-1',
+      'GET /products?limit=3',
+      'GET /search?q=product',
+      'POST /cart',
+      'POST /checkout',
+      'POST /login',
     ]);
   });
 
@@ -112,8 +117,15 @@ it('services.yaml calls four services', async () => {
   await runExample('services.yaml')();
   expect(succeeded(outcome)).toEqual({ users: 29, products: 31, orders: 28, stock: 12 });
   expect(arrived(outcome)).toEqual([
-    ...['GET /orders/ID', 'GET /products', 'GET /products/p-5', 'GET /profile', 'GET /stock/p-5'],
-    ...['POST /login', 'POST /orders', 'PUT /orders/ID', 'PUT /stock/p-5'],
+    'GET /orders/ID',
+    'GET /products',
+    'GET /products/p-5',
+    'GET /profile',
+    'GET /stock/p-5',
+    'POST /login',
+    'POST /orders',
+    'PUT /orders/ID',
+    'PUT /stock/p-5',
   ]);
   expect(new Set(to('POST /orders').map(({ headers }) => headers['x-request-id'])).size).toBe(28);
 });

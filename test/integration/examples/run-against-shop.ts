@@ -88,7 +88,10 @@ async function run(plan: Plan, onDrain?: (drain: () => void) => void): Promise<M
   const measurements = createMeasurements(plan);
   const client = await new Promise<ReturnType<typeof createEngine>['client']>((resolve) => {
     const { engine, client } = createEngine({
-      ...{ plan, seed: 1, share: { node: 'a', index: 0, of: 1 }, started: () => undefined },
+      plan,
+      seed: 1,
+      share: { node: 'a', index: 0, of: 1 },
+      started: () => undefined,
       emit(interval) {
         addMeasurements(measurements, interval.measurements);
         if (interval.final) resolve(client);

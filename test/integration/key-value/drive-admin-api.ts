@@ -51,10 +51,15 @@ export async function driveAdminApi(start: StartNode): Promise<void> {
 
   expect(await curl(follower!, '/health')).toEqual({ status: 200, body: { healthy: true, status: 'ok' } });
   await expectView(follower!, '/health/detailed', {
-    ...{ healthy: true, has_quorum: true, total_nodes: 3, checks: { leader: true, quorum: true } },
+    healthy: true,
+    has_quorum: true,
+    total_nodes: 3,
+    checks: { leader: true, quorum: true },
   });
   await expectView(follower!, '/leader', {
-    ...{ leader_id: someMember, current_role: expect.any(String) as string, term: expect.any(Number) as number },
+    leader_id: someMember,
+    current_role: expect.any(String) as string,
+    term: expect.any(Number) as number,
   });
   await expectView(follower!, '/nodes', { total: 3, active: 3, has_quorum: true });
   const listed = async (field: string): Promise<unknown> =>

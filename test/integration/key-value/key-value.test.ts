@@ -124,7 +124,10 @@ describe('three key-value nodes', () => {
       { length: 24 },
       (_, at) =>
         new Incrementer({
-          ...{ name: `client${at}`, register: `r${at % 12}`, nodes: members, firstNode: at },
+          name: `client${at}`,
+          register: `r${at % 12}`,
+          nodes: members,
+          firstNode: at,
           // Each register has one client of each kind.
           repeats: at >= 12,
         }),

@@ -105,7 +105,9 @@ export class KeyValueNode {
    */
   async ask(method: string, path: string, body?: string, headers: Record<string, string> = {}): Promise<Reply> {
     const response = await fetch(`${this.#url}${path}`, {
-      ...{ method, headers: { connection: 'close', ...headers }, signal: AbortSignal.timeout(20_000) },
+      method,
+      headers: { connection: 'close', ...headers },
+      signal: AbortSignal.timeout(20_000),
       ...(body === undefined ? {} : { body }),
     });
     return { status: response.status, body: (await response.json()) as Reply['body'] };

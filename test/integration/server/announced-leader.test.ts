@@ -71,13 +71,22 @@ async function hasWaitedForTag(): Promise<boolean> {
   const settings = readSettings(
     {},
     {
-      ...{ discoveryMode: 'consul', expectNodes: '1', configSource: 'consul-kv', nodeId: 'a', generators: '1' },
-      ...{ consulAddress: consul.address.url.host, dataDirectory: join(directory, 'data') },
-      ...{ bindAddress: `127.0.0.1:${raft}`, healthAddress: `127.0.0.1:${api}` },
+      discoveryMode: 'consul',
+      expectNodes: '1',
+      configSource: 'consul-kv',
+      nodeId: 'a',
+      generators: '1',
+      consulAddress: consul.address.url.host,
+      dataDirectory: join(directory, 'data'),
+      bindAddress: `127.0.0.1:${raft}`,
+      healthAddress: `127.0.0.1:${api}`,
     },
   );
   node = await startNode(settings, {
-    ...{ log: silentLog, identify: () => undefined, stopped: new AbortController().signal, isRestarting: () => false },
+    log: silentLog,
+    identify: () => undefined,
+    stopped: new AbortController().signal,
+    isRestarting: () => false,
     onFatal: (error) => expect.fail(String(error)),
   });
   await vi.waitFor(() => expect(hasWaited).not.toEqual([]), patience);

@@ -55,9 +55,14 @@ export class LocalNodes {
   async start(at: string, flags: Flags = {}): Promise<void> {
     const { raft, api } = this.places[at]!;
     const given: Flags = {
-      ...{ nodeId: at, nodes: this.ids.map((id) => `${id}=${this.raft(id)}`).join() },
-      ...{ bindAddress: raft, healthAddress: api, dataDirectory: join(this.directory, at) },
-      ...{ configSource: 'api', generators: '1', ...flags },
+      nodeId: at,
+      nodes: this.ids.map((id) => `${id}=${this.raft(id)}`).join(),
+      bindAddress: raft,
+      healthAddress: api,
+      dataDirectory: join(this.directory, at),
+      configSource: 'api',
+      generators: '1',
+      ...flags,
     };
     const settings = readSettings(
       {},

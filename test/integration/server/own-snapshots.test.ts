@@ -23,12 +23,21 @@ it.each([
   const [port] = (await freePorts(1)) as [number];
   const context = {
     settings: readSettings({ ...environment, ...steady, CLUSTER_BIND_ADDR: `127.0.0.1:${port}` }),
-    ...{ security: { secret: null, tls: null, keys: null }, hooks: { log: silentLog }, directory, isLearner: false },
+    security: { secret: null, tls: null, keys: null },
+    hooks: { log: silentLog },
+    directory,
+    isLearner: false,
     self: { node: 'a', session: 's', region: 'r' },
   } as unknown as NodeContext;
   const cluster = {
-    ...{ listed: [{ id: 'a', host: '127.0.0.1', port }], selfIndex: 0, listedSize: 1, listedIds: ['a'] },
-    ...{ joins: false, readmits: false, contacts: {}, apiAddress: '' },
+    listed: [{ id: 'a', host: '127.0.0.1', port }],
+    selfIndex: 0,
+    listedSize: 1,
+    listedIds: ['a'],
+    joins: false,
+    readmits: false,
+    contacts: {},
+    apiAddress: '',
   } as unknown as ClusterBootstrap;
   const consensus = await openOwnConsensus(context, cluster, { stateMachine: new Ledger() } as never);
   try {

@@ -34,7 +34,9 @@ export class Cluster {
     const network = await Network.open(names);
     const list = names.map((name) => `${name}=${network.address(name)}:${raftPort}`).join(',');
     const placeOf = (id: string): Pick<NodeOptions, 'id' | 'host' | 'on'> => ({
-      ...{ id, host: network.address(id), on: network.on(id) },
+      id,
+      host: network.address(id),
+      on: network.on(id),
     });
     const disks = new Map<string, SmallDisk>();
     for (const id of namesWithSmallDisk) {

@@ -38,7 +38,13 @@ const maxClockDriftPpm = 0;
 const text = { type: 'string' } as const;
 const { values } = parseArgs({
   options: {
-    ...{ id: text, nodes: text, data: text, 'http-port': text, transport: text, broken: text, 'segment-bytes': text },
+    id: text,
+    nodes: text,
+    data: text,
+    'http-port': text,
+    transport: text,
+    broken: text,
+    'segment-bytes': text,
     joins: { type: 'boolean' },
     leases: { type: 'boolean' },
   },
@@ -70,14 +76,21 @@ async function open(store: KeyValueStore, disk: SlowDisk): Promise<Consensus<Ans
     store: createWalStore({ directory: walDirectory, nodeId, incarnation, disk, log, ...segments }),
     transport: (self) =>
       createTransport({
-        ...{ self, ...place, clock: systemClock, log },
+        self,
+        ...place,
+        clock: systemClock,
+        log,
         bind: { host, port },
         security: { secret: null, tls: null },
       }),
     stateMachine: store,
     snapshots: { store: createFileSnapshotStore({ directory: snapshotDirectory, disk }), policy: snapshotPolicy },
     ...(leases ? { lease: { maxClockDriftPpm } } : {}),
-    ...{ timings: timingProfiles.lan, limits, clock: systemClock, random: Math.random, log },
+    timings: timingProfiles.lan,
+    limits,
+    clock: systemClock,
+    random: Math.random,
+    log,
     proposedClusterId: randomUUID(),
   });
 }
@@ -105,7 +118,8 @@ const plain = createExecute(consensus, store);
 const execute = leases ? readingByLease(plain, { consensus, store, log }) : plain;
 const { host } = parseClusterNodes(nodes, '--nodes').find((peer) => peer.id === id)!;
 await serve({
-  ...{ consensus, store },
+  consensus,
+  store,
   execute: broken === 'stale-reads' ? readingLocally(store, execute) : execute,
   http: { host, port: Number(values['http-port']) },
   onStopFailed: (error) => {

@@ -10,8 +10,15 @@ import { slowDisk } from './slow-disk.ts';
 
 /** Every kind of fault. */
 export const nemeses: readonly Nemesis[] = [
-  ...[kill, pause, cutBothWays, cutOneWay, slowDisk, fullDisk],
-  ...[members, lostDisk, rollingRestart],
+  kill,
+  pause,
+  cutBothWays,
+  cutOneWay,
+  slowDisk,
+  fullDisk,
+  members,
+  lostDisk,
+  rollingRestart,
 ];
 
 /** Faults that can accompany any fault that is neither one of them nor in `alone`. */

@@ -14,7 +14,9 @@ function acknowledge(...terms: number[]): void {
   const checks = new PromiseChecks(require, () => 'n1');
   const durable = new DurableState();
   durable.apply({
-    ...{ ticket: 1, truncateFrom: null, base: null },
+    ticket: 1,
+    truncateFrom: null,
+    base: null,
     hardState: { term: 3, votedFor: null, foundedElsewhere: false },
     entries: terms.map((term, at) => entry(at + 1, term)),
   });
@@ -22,8 +24,12 @@ function acknowledge(...terms: number[]): void {
     checks.sending({ id, incarnation: `${id}-disk` }, message, () => durable);
   const there = { from: 'n1', to: 'n2', term: 3 };
   sending('n1', {
-    ...{ kind: 'appendRequest', ...there, prevLogIndex: 1, prevLogTerm: 1 },
-    ...{ entries: [entry(2, 3)], commitIndex: 0 },
+    kind: 'appendRequest',
+    ...there,
+    prevLogIndex: 1,
+    prevLogTerm: 1,
+    entries: [entry(2, 3)],
+    commitIndex: 0,
   });
   const back = { from: 'n2', to: 'n1', term: 3 };
   sending('n2', { kind: 'appendResponse', ...back, success: true, index: 2, hintIndex: 0, hintTerm: 0 });

@@ -101,7 +101,11 @@ export class SourcedCluster {
     this.plans.set(
       id,
       new SharedDelivery({
-        ...{ clock, consensus, log, runtime, patienceMs: 30_000 },
+        clock,
+        consensus,
+        log,
+        runtime,
+        patienceMs: 30_000,
         source: this.source.at(id, this.#sourcing.isWatched ?? false),
         state: () => consensus.replicated.state(),
         newRunId: () => `run-${random.next()}`,

@@ -13,8 +13,11 @@ export type MembershipFaults = Pick<
 >;
 
 export const sameMembers: MembershipFaults = {
-  ...{ changeMeanMs: Infinity, spares: 0, removeDeadAfterMs: Infinity },
-  ...{ lateFounders: 0, namesFounders: true },
+  changeMeanMs: Infinity,
+  spares: 0,
+  removeDeadAfterMs: Infinity,
+  lateFounders: 0,
+  namesFounders: true,
 };
 
 /** Drawn from a separate stream, so that seeds without these faults behave as they did before the faults existed. */

@@ -9,6 +9,12 @@ import { snapshotMutants } from './snapshot-mutants.ts';
 
 /** All known bugs of the core that the simulator must find. */
 export const allMutants = [
-  ...[...electionMutants, ...logMutants, ...readMutants, ...membershipMutants, ...snapshotMutants],
-  ...[...boundMutants, ...messageMutants, ...leadershipMutants],
+  ...electionMutants,
+  ...logMutants,
+  ...readMutants,
+  ...membershipMutants,
+  ...snapshotMutants,
+  ...boundMutants,
+  ...messageMutants,
+  ...leadershipMutants,
 ];

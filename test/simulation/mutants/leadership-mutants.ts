@@ -90,22 +90,27 @@ function otherVoters(core: RaftCore): Member[] {
 export const leadershipMutants: readonly Mutant[] = [
   {
     name: 'grants every pre-vote (L1)',
-    ...{ withinSeeds: 20, foundAs: 'liveness' },
+    withinSeeds: 20,
+    foundAs: 'liveness',
     create: grantsEveryPreVote,
   },
   {
     name: 'asks for no pre-votes (L1)',
-    ...{ withinSeeds: 20, foundAs: 'liveness' },
+    withinSeeds: 20,
+    foundAs: 'liveness',
     create: asksForNoPreVotes,
   },
   {
     name: 'forgets that a leader is alive (L1)',
-    ...{ withinSeeds: 20, foundAs: 'liveness' },
+    withinSeeds: 20,
+    foundAs: 'liveness',
     create: forgetsThatALeaderLives,
   },
   {
     name: 'leads without a quorum (L7)',
-    ...{ withinSeeds: 10, foundAs: 'leaders hear a quorum' },
-    ...{ create: leadsWithoutAQuorum, focus: shortLogs },
+    withinSeeds: 10,
+    foundAs: 'leaders hear a quorum',
+    create: leadsWithoutAQuorum,
+    focus: shortLogs,
   },
 ];

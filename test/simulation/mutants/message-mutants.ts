@@ -65,17 +65,21 @@ function waitsForTheSnapshot(options: RaftOptions): RaftCore {
 export const messageMutants: readonly Mutant[] = [
   {
     name: 'truncates the log after an old append (R4)',
-    ...{ withinSeeds: 10, foundAs: 'committed is durable' },
-    ...{ create: cutsOffWhatFollows, focus: cutOffLeaders },
+    withinSeeds: 10,
+    foundAs: 'committed is durable',
+    create: cutsOffWhatFollows,
+    focus: cutOffLeaders,
   },
   {
     name: 'never asks whether a window was lost (R12)',
-    ...{ withinSeeds: 20, foundAs: 'liveness' },
+    withinSeeds: 20,
+    foundAs: 'liveness',
     create: neverAsksAgain,
   },
   {
     name: 'waits for the acknowledgement of a snapshot (S6)',
-    ...{ withinSeeds: 40, foundAs: 'liveness' },
+    withinSeeds: 40,
+    foundAs: 'liveness',
     create: waitsForTheSnapshot,
     focus: {
       size: 3,

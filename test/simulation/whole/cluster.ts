@@ -47,19 +47,25 @@ export class WholeCluster {
   /** Connections deliver all frames in order, and disks answer in time. */
   isHealed = false;
   readonly counts = {
-    ...{ deaths: 0, powerCuts: 0, diskErrors: 0, roomAgain: 0, faultyFrames: 0, clockJumps: 0 },
-    ...{
-      reads: 0,
-      sessions: 0,
-      copies: 0,
-      expired: 0,
-      promises: 0,
-      commits: 0,
-      segments: 0,
-      installs: 0,
-      equalSnapshots: 0,
-    },
-    ...{ changes: 0, transfers: 0, snapshots: 0, replacedDisks: 0 },
+    deaths: 0,
+    powerCuts: 0,
+    diskErrors: 0,
+    roomAgain: 0,
+    faultyFrames: 0,
+    clockJumps: 0,
+    reads: 0,
+    sessions: 0,
+    copies: 0,
+    expired: 0,
+    promises: 0,
+    commits: 0,
+    segments: 0,
+    installs: 0,
+    equalSnapshots: 0,
+    changes: 0,
+    transfers: 0,
+    snapshots: 0,
+    replacedDisks: 0,
   };
   /** For the one command in progress, what had been acknowledged when it began. */
   readonly #acknowledged: string[] = [];
@@ -106,9 +112,16 @@ export class WholeCluster {
     const disks = this.#disks.get(id)!;
     const { incarnation, joins } = disks;
     const process: MemberProcess = new MemberProcess({
-      ...{ world, network, id, listedSize: this.ids.length, session: `s${++this.#sessions}` },
-      ...{ disk: disks.disk.simulated, incarnation, joins },
-      ...{ limits: this.faults.limits, leaseDriftPpm: this.faults.leaseDriftPpm },
+      world,
+      network,
+      id,
+      listedSize: this.ids.length,
+      session: `s${++this.#sessions}`,
+      disk: disks.disk.simulated,
+      incarnation,
+      joins,
+      limits: this.faults.limits,
+      leaseDriftPpm: this.faults.leaseDriftPpm,
       frameFaults: () => (this.isHealed ? noFrameFaults : this.faults.frames),
       onFrameFault: () => (this.counts.faultyFrames += 1),
       onRepeated: (frame) => frame.kind === 'request' && this.repeatedRequests.push(Buffer.from(frame.body)),

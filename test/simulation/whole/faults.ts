@@ -58,8 +58,10 @@ export function drawWholeFaults(seed: number): WholeFaults {
     strikes: leaseDriftPpm === null ? (drawn.length > 0 ? drawn : strikes) : withoutJumps(drawn),
     maxDelayMs: random.between(1, random.chance(0.3) ? 30 : 5),
     frames: {
-      ...{ drop: maybe(0.4, 0.1), duplicate: maybe(0.4, 0.1) },
-      ...{ late: maybe(0.4, 0.1), maxLateMs: random.between(5, 200) },
+      drop: maybe(0.4, 0.1),
+      duplicate: maybe(0.4, 0.1),
+      late: maybe(0.4, 0.1),
+      maxLateMs: random.between(5, 200),
     },
     maxSyncMs: random.between(0.1, random.chance(0.3) ? 30 : 3),
     syncStall: maybe(0.5, 0.02),

@@ -88,18 +88,23 @@ export class MemberProcess {
     const bytes = (count: number): Uint8Array => Uint8Array.from({ length: count }, () => random.next() * 256);
     const log = { ...silentLog, warn: (_: object, message: string) => onWarning(message) };
     const store = createWalStore({
-      ...{ directory: '/wal', nodeId: id, incarnation, disk, segmentBytes: SEGMENT_BYTES, random: bytes, clock, log },
+      directory: '/wal',
+      nodeId: id,
+      incarnation,
+      disk,
+      segmentBytes: SEGMENT_BYTES,
+      random: bytes,
+      clock,
+      log,
     });
     const consensus = await openAround<Applied>((core) => this.parts.cores.createCore(core, () => this.isAlive), {
       self: { nodeId: id, incarnation, session, region: 'r', apiAddress: '' },
-      ...{
-        listedSize,
-        joins,
-        store,
-        stateMachine: countingCopies(this.sessions, onCopy),
-        clock,
-        log: silentLog,
-      },
+      listedSize,
+      joins,
+      store,
+      stateMachine: countingCopies(this.sessions, onCopy),
+      clock,
+      log: silentLog,
       snapshots: {
         store: reporting(
           createFileSnapshotStore({ directory: '/snapshots', disk, random: bytes }),
@@ -108,7 +113,9 @@ export class MemberProcess {
         policy,
       },
       lease: leaseDriftPpm === null ? null : { maxClockDriftPpm: leaseDriftPpm },
-      ...{ timings: timingProfiles.lan, limits: this.parts.limits, proposedClusterId: `founded-by-${session}` },
+      timings: timingProfiles.lan,
+      limits: this.parts.limits,
+      proposedClusterId: `founded-by-${session}`,
       transport: (self) => (this.#transport = this.#faulty(network.transport(self))),
       random: () => random.next(),
       defer: (callback) => void world.after(0, () => this.#ifAlive(callback)),

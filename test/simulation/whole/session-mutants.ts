@@ -81,34 +81,33 @@ const otherState = /misses|all apply the same|acknowledged and lost|the snapshot
 export const sessionMutants: readonly SessionMutant[] = [
   {
     name: 'forgets the answered sequence numbers at a snapshot',
-    ...{
-      withinSeeds: 40,
-      foundAs: /all apply the same|applied twice|refused and applied|the snapshots of/,
-    },
+    withinSeeds: 40,
+    foundAs: /all apply the same|applied twice|refused and applied|the snapshots of/,
     create: inSnapshots((sessions) => sessions.map((session) => ({ ...session, replies: new Map() }))),
   },
   {
     name: 'forgets the sessions at a snapshot',
-    ...{ withinSeeds: 5, foundAs: otherState },
+    withinSeeds: 5,
+    foundAs: otherState,
     create: inSnapshots(() => []),
   },
   {
     name: 'forgets at a snapshot which session was used last',
-    ...{ withinSeeds: 5, foundAs: otherState },
+    withinSeeds: 5,
+    foundAs: otherState,
     create: inSnapshots((sessions) => sessions.toSorted((a, b) => a.id - b.id)),
   },
   {
     name: 'runs repeated commands',
-    ...{
-      withinSeeds: 5,
-      foundAs: /applied twice|all apply the same|refused and applied|the snapshots of/,
-    },
+    withinSeeds: 5,
+    foundAs: /applied twice|all apply the same|refused and applied|the snapshots of/,
     create: runsCopies,
   },
-  { name: 'remembers only one answer', ...{ withinSeeds: 5, foundAs: /abandoned/ }, create: keepsOneAnswer },
+  { name: 'remembers only one answer', withinSeeds: 5, foundAs: /abandoned/, create: keepsOneAnswer },
   {
     name: 'expires other sessions on each member',
-    ...{ withinSeeds: 5, foundAs: otherState },
+    withinSeeds: 5,
+    foundAs: otherState,
     create: expiresElsewhere,
   },
 ];

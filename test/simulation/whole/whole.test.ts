@@ -25,25 +25,28 @@ const digest = ({ alive, outcomes, counts, world }: WholeCluster): string =>
  * is space again.
  */
 const leastOften = {
-  ...{
-    acknowledged: 1_000,
-    unknown: 100,
-    reads: 500,
-    leasedReads: 5 * SEEDS,
-    deaths: 50,
-    powerCuts: 50,
-    diskErrors: SEEDS / 4,
-    roomAgain: SEEDS / 8,
-  },
-  ...{
-    promises: 500 * SEEDS,
-    commits: 200 * SEEDS,
-    faultyFrames: 100 * SEEDS,
-    clockJumps: SEEDS / 4,
-    equalSnapshots: 10 * SEEDS,
-  },
-  ...{ installs: SEEDS / 2, sessions: SEEDS, copies: SEEDS, expired: SEEDS, segments: SEEDS },
-  ...{ changes: SEEDS, transfers: SEEDS / 4, snapshots: SEEDS, replacedDisks: SEEDS / 2 },
+  acknowledged: 1_000,
+  unknown: 100,
+  reads: 500,
+  leasedReads: 5 * SEEDS,
+  deaths: 50,
+  powerCuts: 50,
+  diskErrors: SEEDS / 4,
+  roomAgain: SEEDS / 8,
+  promises: 500 * SEEDS,
+  commits: 200 * SEEDS,
+  faultyFrames: 100 * SEEDS,
+  clockJumps: SEEDS / 4,
+  equalSnapshots: 10 * SEEDS,
+  installs: SEEDS / 2,
+  sessions: SEEDS,
+  copies: SEEDS,
+  expired: SEEDS,
+  segments: SEEDS,
+  changes: SEEDS,
+  transfers: SEEDS / 4,
+  snapshots: SEEDS,
+  replacedDisks: SEEDS / 2,
 };
 
 describe('members as in production, on a simulated disk, network and clock', () => {

@@ -57,7 +57,9 @@ export class SimulatedCluster {
       createCore,
       options: {
         listedIds: plan.namesFounders ? Array.from({ length: plan.size }, (_, at) => `n${at + 1}`) : [],
-        ...{ listedSize: plan.size, timings: plan.timings, removeDeadAfterMs: plan.removeDeadAfterMs },
+        listedSize: plan.size,
+        timings: plan.timings,
+        removeDeadAfterMs: plan.removeDeadAfterMs,
         limits: { ...plan.limits, maxTrailingBytes: plan.maxTrailingBytes },
         lease: leaseOf(plan),
       },

@@ -129,7 +129,8 @@ export class SimulatedNode {
       random: this.#random.next,
       snapshot: snapshot?.metadata ?? null,
       hardState: { ...hardState, foundedElsewhere: hardState.foundedElsewhere || this.isSpare },
-      ...{ base, entries: [...entries] },
+      base,
+      entries: [...entries],
     });
     this.#claimed = new ClaimedClusterId(this.core, { snapshot: snapshot?.metadata ?? null, entries });
     this.step({ kind: 'tick' });

@@ -124,7 +124,9 @@ export class FakeCompute {
     const given = JSON.parse(body) as FakeMachine;
     if (this.machines.some(({ name }) => name === given.name)) return refuse(409, `${given.name} already exists`);
     const machine: FakeMachine = {
-      ...{ ...properties, ...given, zone },
+      ...properties,
+      ...given,
+      zone,
       metadata: { fingerprint: 'b2xk', items: given.metadata?.items ?? [] },
       networkInterfaces: [{ networkIP: `127.0.1.${(this.#addresses += 1)}` }],
     };
@@ -158,7 +160,11 @@ export class FakeCompute {
   #operationsOf(filter: string): readonly object[] {
     const [, targetId = ''] = /targetId = "(.+)"/.exec(filter) ?? [];
     const of = (insertTime: string, operationType: string): object => ({
-      ...{ name: 'o', status: 'DONE', targetId, insertTime, operationType },
+      name: 'o',
+      status: 'DONE',
+      targetId,
+      insertTime,
+      operationType,
     });
     return [of('2026-11-22T01:00:00Z', 'start'), of('2026-11-22T05:00:00Z', this.lastOperation)];
   }

@@ -119,8 +119,11 @@ export class ConsulAgent {
     if (tls === undefined) return { CONSUL_HTTP_ADDR: address };
     const { ca, cert, key } = this.files;
     return {
-      ...{ CONSUL_HTTP_ADDR: address, CONSUL_HTTP_SSL: 'true' },
-      ...{ CONSUL_CACERT: ca, CONSUL_CLIENT_CERT: cert, CONSUL_CLIENT_KEY: key },
+      CONSUL_HTTP_ADDR: address,
+      CONSUL_HTTP_SSL: 'true',
+      CONSUL_CACERT: ca,
+      CONSUL_CLIENT_CERT: cert,
+      CONSUL_CLIENT_KEY: key,
       ...(tls.serverName !== undefined && { CONSUL_TLS_SERVER_NAME: tls.serverName }),
     };
   }

@@ -81,7 +81,8 @@ describe('the reason of an error', () => {
       for (const call of calls) expect(reasonOf(await cluster.outcome(call()))).toBe(reason);
     }
     expect(await cluster.outcome(consensus.transferLeadership('d'))).toMatchObject({
-      ...{ code: 'TRANSFER_FAILED', isRetryable: false },
+      code: 'TRANSFER_FAILED',
+      isRetryable: false,
     });
     // The target gets no entries, so it never stands for election.
     cluster.onSend = (_from, to, frame) => to !== others[0]!.id || frame.kind !== 'raft';

@@ -52,8 +52,14 @@ async function complaintsAbout(page: string): Promise<string> {
   await Promise.all(code.map((block, at) => writeFile(join(directory, `${at}.mts`), completed(block))));
   await writeFile(join(directory, 'known.d.ts'), known);
   const compilerOptions = {
-    ...{ strict: true, target: 'es2024', module: 'nodenext', allowImportingTsExtensions: true },
-    ...{ noEmit: true, skipLibCheck: true, types: ['node'], typeRoots: [join(root, 'node_modules/@types')] },
+    strict: true,
+    target: 'es2024',
+    module: 'nodenext',
+    allowImportingTsExtensions: true,
+    noEmit: true,
+    skipLibCheck: true,
+    types: ['node'],
+    typeRoots: [join(root, 'node_modules/@types')],
     paths: { 'tutti/consensus': [join(root, 'node/src/consensus/index.ts')] },
   };
   await writeFile(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions }));

@@ -59,11 +59,12 @@ export async function graphOf(
       runtime.registerStackTransformation(({ type, name, opts }) => {
         const parent = opts.parent as unknown as { readonly __pulumiType: string } | undefined;
         declared.push({
-          ...{ type, name, parent: parent?.__pulumiType ?? null, isRetained: opts.retainOnDelete === true },
-          ...{
-            ignored: opts.ignoreChanges ?? [],
-            isDeletedFirst: (opts as CustomResourceOptions).deleteBeforeReplace === true,
-          },
+          type,
+          name,
+          parent: parent?.__pulumiType ?? null,
+          isRetained: opts.retainOnDelete === true,
+          ignored: opts.ignoreChanges ?? [],
+          isDeletedFirst: (opts as CustomResourceOptions).deleteBeforeReplace === true,
         });
         return undefined;
       });

@@ -29,8 +29,11 @@ const requestId = fc.option(fc.constantFrom('r1', 'r2', 'r3'));
 const commands: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ op: fc.constant('set' as const), key: name, value: fc.string({ unit: 'binary' }), requestId }),
   fc.record({
-    ...{ op: fc.constant('compareAndSet' as const), key: name, expected: fc.option(fc.constantFrom('', 'v')) },
-    ...{ value: fc.constantFrom('', 'v'), requestId },
+    op: fc.constant('compareAndSet' as const),
+    key: name,
+    expected: fc.option(fc.constantFrom('', 'v')),
+    value: fc.constantFrom('', 'v'),
+    requestId,
   }),
   fc.record({ op: fc.constant('addToSet' as const), set: name, member: name, requestId }),
   fc.record({ op: fc.constant('get' as const), key: name }),
@@ -86,8 +89,11 @@ describe('the key-value store', () => {
     const written: fc.Arbitrary<Write> = fc.oneof(
       fc.record({ op: fc.constant('set' as const), requestId: fc.option(text), key: text, value: text }),
       fc.record({
-        ...{ op: fc.constant('compareAndSet' as const), requestId: fc.option(text), key: text },
-        ...{ expected: fc.option(text), value: text },
+        op: fc.constant('compareAndSet' as const),
+        requestId: fc.option(text),
+        key: text,
+        expected: fc.option(text),
+        value: text,
       }),
       fc.record({ op: fc.constant('addToSet' as const), requestId: fc.option(text), set: text, member: text }),
     );

@@ -19,7 +19,9 @@ function poll(answers: (string | Error)[], more: Partial<PollingOptions<string>>
       return 250;
     },
     onFailure: ({ message }) => received.push(message),
-    ...{ backoff: { firstMs: 1_000, maxMs: 4_000 }, clock, random: () => 0 },
+    backoff: { firstMs: 1_000, maxMs: 4_000 },
+    clock,
+    random: () => 0,
     ...more,
   });
   const fromMs = clock.nowMs();

@@ -40,7 +40,10 @@ it('a node that became leader again while it handed over its load hands over the
       onFatal: (error: unknown) => expect.unreachable(String(error)),
       identify: () => undefined,
     },
-    ...{ source: null, writeResult: null, self: { node: 'a', session: '1' }, opened },
+    source: null,
+    writeResult: null,
+    self: { node: 'a', session: '1' },
+    opened,
   } as unknown as NodeContext;
   await startMember(node, { onConsensus: () => undefined, origin: '' } as unknown as ClusterBootstrap);
   await closeAll(opened);

@@ -15,7 +15,9 @@ it('CLUSTER_TIMINGS selects a profile, the measured timings, or custom ones', ()
   expect(of({ timings: 'wan' })).toBe(timingProfiles.wan);
   expect(of({ timings: 'auto' })).toBe('auto');
   expect(custom('100', '600')).toMatchObject({
-    ...{ heartbeatMs: 100, electionTimeoutMinMs: 600, electionTimeoutMaxMs: 1_200 },
+    heartbeatMs: 100,
+    electionTimeoutMinMs: 600,
+    electionTimeoutMaxMs: 1_200,
   });
   expect(() => custom('100', '199')).toThrow('CLUSTER_HEARTBEAT_MS');
 });

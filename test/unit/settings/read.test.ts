@@ -29,7 +29,9 @@ describe('the settings', () => {
   it('have the same snapshot defaults as openMember', () => {
     const { snapshotIntervalSecs, snapshotThreshold, snapshotLogMib } = readSettings({});
     expect(defaultSnapshotPolicy).toMatchObject({
-      ...{ intervalMs: snapshotIntervalSecs * 1_000, entries: snapshotThreshold, logBytes: snapshotLogMib * 2 ** 20 },
+      intervalMs: snapshotIntervalSecs * 1_000,
+      entries: snapshotThreshold,
+      logBytes: snapshotLogMib * 2 ** 20,
     });
   });
 

@@ -33,7 +33,10 @@ export const keys: CloudCommand = {
     const authorities = orInputFailure(() => openAuthorities(folder, `tutti ${outputs.stack}`, step));
     context.printer.progress(`the certificate authority is in ${folder}; keep it private, the nodes do not need it`);
     const versions = await uploadKeys({
-      ...{ nodes, authorities, tokenSecret, secrets: context.secrets },
+      nodes,
+      authorities,
+      tokenSecret,
+      secrets: context.secrets,
       isNewToken: options.newToken === true,
       progress: (line) => context.printer.progress(line),
     });

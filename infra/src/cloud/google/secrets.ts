@@ -30,7 +30,10 @@ export function secretsOf(rest: GoogleRest): Secrets {
     async addVersion(secret, text) {
       const body = { payload: { data: Buffer.from(text).toString('base64') } };
       const { name } = await rest.json<{ readonly name: string }>({
-        ...{ api, method: 'POST', path: `${secret}:addVersion`, body },
+        api,
+        method: 'POST',
+        path: `${secret}:addVersion`,
+        body,
       });
       return name;
     },

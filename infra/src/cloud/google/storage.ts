@@ -83,7 +83,10 @@ async function request<Answer>(
   const inTime = AbortSignal.timeout(timeoutMs);
   const authClient = new PassThroughClient({
     transporterOptions: {
-      ...{ headers, redirect: 'error', responseType: 'json', signal: AbortSignal.any([signal, inTime]) },
+      headers,
+      redirect: 'error',
+      responseType: 'json',
+      signal: AbortSignal.any([signal, inTime]),
       // Node.js uses the proxy of the environment if NODE_USE_ENV_PROXY is set. The library would always do so.
       noProxy: [origin],
     },
@@ -106,7 +109,9 @@ async function request<Answer>(
   });
   const storage = new library.Storage({
     // The library's own retries do not end while the server answers with errors.
-    ...{ apiEndpoint: origin, authClient, retryOptions: { autoRetry: false } },
+    apiEndpoint: origin,
+    authClient,
+    retryOptions: { autoRetry: false },
     // No request needs a project, and the library would look for one.
     projectId: 'not-asked-for',
   });

@@ -11,7 +11,10 @@ export interface JoiningNode {
 
 /** Returns the settings by which a node joins the cluster. Empty ones replace settings that would contradict them. */
 export const joiningSettings = ({ id, name, baseUrl, founds }: JoiningNode): Record<string, string> => ({
-  ...{ CLUSTER_NODES: '', CLUSTER_ROLE: '', CLUSTER_SELF_ADDR: '', CLUSTER_ENABLED: '' },
+  CLUSTER_NODES: '',
+  CLUSTER_ROLE: '',
+  CLUSTER_SELF_ADDR: '',
+  CLUSTER_ENABLED: '',
   DISCOVERY_MODE: 'api-server',
   API_SERVER_BASE_URL: baseUrl,
   HOST_NAME: name,

@@ -66,8 +66,16 @@ export function checkProcesses({ settings, environment }: Pick<ProviderOptions, 
 async function openProcesses(options: ProviderOptions): Promise<OpenedProvider> {
   const { command, directory, environment, localUrl: baseUrl, log, patience, settings } = options;
   const provider = new ProcessProvider({
-    ...{ directory, baseUrl, environment, command, log, patience: patience ?? defaultPatience },
-    ...{ clock: systemClock, unixMs: Date.now, random: Math.random, apiScheme: apiScheme(settings) },
+    directory,
+    baseUrl,
+    environment,
+    command,
+    log,
+    patience: patience ?? defaultPatience,
+    clock: systemClock,
+    unixMs: Date.now,
+    random: Math.random,
+    apiScheme: apiScheme(settings),
     secretFile: needsSecret(settings) ? ownSecret(directory) : null,
     firstPorts: { clusterPort: settings.firstClusterPort, apiPort: settings.firstApiPort },
   });
@@ -87,8 +95,13 @@ async function openMachines(
     check: checkNodes,
   });
   const provider = await MachineProvider.open({
-    ...{ platform, patience: options.patience ?? patience, log, numbers: new Numbers(join(directory, 'last-host')) },
-    ...{ clock: systemClock, unixMs: Date.now, random: Math.random },
+    platform,
+    patience: options.patience ?? patience,
+    log,
+    numbers: new Numbers(join(directory, 'last-host')),
+    clock: systemClock,
+    unixMs: Date.now,
+    random: Math.random,
   });
   return { provider, baseUrl };
 }

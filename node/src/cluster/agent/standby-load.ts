@@ -142,12 +142,22 @@ function standbyPlan(plan: Plan, { ratePerSecond, workers }: StandbyOrder): Plan
   // Only what the node supplies is a variable in a base URL.
   const path = plan.baseUrl.replaceAll(/\$\{(?!(?:env|secret)\.)/g, () => '$${');
   const step: Step = {
-    ...{ name, method: 'GET', path, queryParams: [], headers: [] },
-    ...{ body: null, bodyBytes: null, extract: [], assertions: [], thinkTime: null },
+    name,
+    method: 'GET',
+    path,
+    queryParams: [],
+    headers: [],
+    body: null,
+    bodyBytes: null,
+    extract: [],
+    assertions: [],
+    thinkTime: null,
   };
   return {
     ...withoutData(plan),
-    ...{ durationMs: Infinity, workers, load: { model: 'rps', ratePerSecond } },
+    durationMs: Infinity,
+    workers,
+    load: { model: 'rps', ratePerSecond },
     scenarios: [{ name, weight: 1, steps: [step] }],
   };
 }

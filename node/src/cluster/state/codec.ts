@@ -128,7 +128,9 @@ export const command = z.discriminatedUnion('kind', [
     runId,
     stop: z
       .strictObject({
-        ...{ reason: z.enum(['completed', 'stopped']), atMs: runMs, deadlineMs: runMs },
+        reason: z.enum(['completed', 'stopped']),
+        atMs: runMs,
+        deadlineMs: runMs,
         threshold: whole.exactOptional(),
       })
       .refine((stop) => stop.deadlineMs >= stop.atMs, 'the deadline is before the end'),

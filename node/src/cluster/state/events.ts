@@ -7,11 +7,13 @@ import type { Run } from './state.ts';
 /** Returns what has happened to the run, in the order of time. Every node gets the same from its replica. */
 export function eventsOf(run: Run): readonly RunEvent[] {
   const elections = run.elections.map(({ atMs, term }): RunEvent => ({
-    ...{ atMs, kind: 'leaderElected' },
+    atMs,
+    kind: 'leaderElected',
     text: `a new leader was elected (term ${term})`,
   }));
   const standstills = run.standstills.map(({ fromMs, toMs }): RunEvent => ({
-    ...{ atMs: fromMs, kind: 'noMajority' },
+    atMs: fromMs,
+    kind: 'noMajority',
     text: `no load was sent for ${formatRunTime(toMs - fromMs)}, because no leader had a majority`,
   }));
   return [...tableEvents(run), ...elections, ...standstills, ...endEvents(run)].sort((a, b) => a.atMs - b.atMs);

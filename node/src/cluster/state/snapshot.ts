@@ -41,7 +41,11 @@ export function encodeSnapshot(state: ClusterState): Uint8Array {
 export function snapshotPieces(state: ClusterState): Iterable<Uint8Array> {
   const { format: version, run, submissions, sources, sourceProblem, hosts } = state;
   return jsonPieces({
-    ...{ version, submissions, sources, sourceProblem, run: run === null ? null : encodeRun(run) },
+    version,
+    submissions,
+    sources,
+    sourceProblem,
+    run: run === null ? null : encodeRun(run),
     ...(hosts !== null && { hosts }),
   });
 }

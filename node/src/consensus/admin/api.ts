@@ -82,7 +82,8 @@ export function createAdminApi(service: ConsensusService<unknown>, options: Admi
       for (const name of Object.keys(endpoints)) {
         const [method, path] = name.split(' ') as ['GET' | 'POST', string];
         app.route({
-          ...{ method, url: prefix + path },
+          method,
+          url: prefix + path,
           // Before fastify reads the body, and after the hooks of the program, which may check access.
           onRequest(request, reply) {
             reply.hijack();
@@ -99,7 +100,10 @@ export function createAdminApi(service: ConsensusService<unknown>, options: Admi
 function backendOf(service: ConsensusService<unknown>, { encode = asJson, query }: AdminApiOptions): AdminBackend {
   const { member } = service;
   return {
-    ...{ member, clock: systemClock, unixMs: Date.now, leader: new LeaderClient(member, systemClock) },
+    member,
+    clock: systemClock,
+    unixMs: Date.now,
+    leader: new LeaderClient(member, systemClock),
     async apply(body) {
       const command = commandOf(body);
       return service.apply(await refusing(() => encode(command)));

@@ -25,7 +25,9 @@ export function nodesView(view: View): { readonly nodes: readonly object[] } & R
   const { nodes, totalNodes, reachedNodes, hasQuorum } = clusterInfo(view.member);
   return {
     nodes: [...nodes].sort((a, b) => (a.id < b.id ? -1 : 1)).map((node) => nodeView(view, node)),
-    ...{ total: totalNodes, active: reachedNodes, has_quorum: hasQuorum },
+    total: totalNodes,
+    active: reachedNodes,
+    has_quorum: hasQuorum,
   };
 }
 
@@ -35,7 +37,10 @@ function nodeView({ member, clock, unixMs }: View, node: ClusterNode): object {
   const { host, port } = parsed === null || typeof parsed === 'string' ? { host: node.address, port: null } : parsed;
   const heardMs = node.id === nodeId ? clock.nowMs() : node.lastHeardMs;
   return {
-    ...{ id: node.id, address: host, port, term },
+    id: node.id,
+    address: host,
+    port,
+    term,
     role: node.id === nodeId ? roleName(role) : (node.role ?? 'follower'),
     status: node.isReached ? 'active' : 'inactive',
     last_heartbeat: heardMs === null ? null : new Date(unixMs() - (clock.nowMs() - heardMs)).toISOString(),
@@ -51,15 +56,27 @@ export function statusView(view: View): object {
   const { nodes } = nodesView(view);
   return {
     stats: {
-      ...{ node_id: nodeId, cluster_id: id, role: roleName(role), status: 'active', leader_id: leader },
+      node_id: nodeId,
+      cluster_id: id,
+      role: roleName(role),
+      status: 'active',
+      leader_id: leader,
       ...metrics(view),
-      ...{ has_quorum: hasQuorum, is_leader: leading },
+      has_quorum: hasQuorum,
+      is_leader: leading,
       uptime: Math.round(uptimeMs * nanosecondsPerMs),
       start_time: new Date(unixMs() - uptimeMs).toISOString(),
     },
     cluster: {
-      ...{ id, leader, term, nodes, total_nodes: totalNodes, active_nodes: reachedNodes, has_quorum: hasQuorum },
-      ...{ commit_index: commitIndex, last_applied: appliedIndex },
+      id,
+      leader,
+      term,
+      nodes,
+      total_nodes: totalNodes,
+      active_nodes: reachedNodes,
+      has_quorum: hasQuorum,
+      commit_index: commitIndex,
+      last_applied: appliedIndex,
     },
     problems: problems.map(({ address, reason }) => ({ address, reason })),
   };
@@ -73,12 +90,20 @@ export function metrics({ member }: View): Readonly<Record<string, number>> {
   const failed = proposals.refused + proposals.unknown;
   const total = proposals.committed + failed;
   return {
-    ...{ cluster_size: totalNodes, healthy_nodes: reachedNodes, has_quorum: Number(hasQuorum) },
-    ...{ is_leader: Number(leading), term, commit_index: commitIndex, last_applied: appliedIndex },
+    cluster_size: totalNodes,
+    healthy_nodes: reachedNodes,
+    has_quorum: Number(hasQuorum),
+    is_leader: Number(leading),
+    term,
+    commit_index: commitIndex,
+    last_applied: appliedIndex,
     // What a restart would read after the newest snapshot.
-    ...{ last_log_index: lastIndex, log_entries: lastIndex - snapshotIndex },
-    ...{ elections_total: elections.started, elections_failed: elections.lost },
-    ...{ operations_total: total, operations_failed: failed },
+    last_log_index: lastIndex,
+    log_entries: lastIndex - snapshotIndex,
+    elections_total: elections.started,
+    elections_failed: elections.lost,
+    operations_total: total,
+    operations_failed: failed,
     operations_per_sec: uptimeMs === 0 ? 0 : (proposals.committed / uptimeMs) * 1_000,
     average_latency_ms: proposals.latency.meanMs,
     error_rate: total === 0 ? 0 : failed / total,
@@ -113,16 +138,19 @@ export function healthView({ member, unixMs }: View): HealthView {
   const { totalNodes, reachedNodes, hasQuorum } = clusterInfo(member);
   const needed: readonly HealthCheck[] = [
     {
-      ...{ name: 'leader', healthy: leaderId !== null },
+      name: 'leader',
+      healthy: leaderId !== null,
       message: leaderId === null ? 'no leader is known' : `"${leaderId}" leads`,
     },
     {
-      ...{ name: 'quorum', healthy: hasQuorum },
+      name: 'quorum',
+      healthy: hasQuorum,
       message: hasQuorum ? 'a majority of the voters is connected' : 'too few voters are connected for a majority',
     },
   ];
   const transport: HealthCheck = {
-    ...{ name: 'transport', healthy: reachedNodes === totalNodes },
+    name: 'transport',
+    healthy: reachedNodes === totalNodes,
     message: `${reachedNodes} of ${totalNodes} members are connected`,
   };
   const healthy = needed.every((check) => check.healthy);
@@ -131,9 +159,13 @@ export function healthView({ member, unixMs }: View): HealthView {
   return {
     healthy,
     status: !healthy ? 'unhealthy' : transport.healthy && problems.length === 0 ? 'healthy' : 'degraded',
-    ...{ leader: leading, has_quorum: hasQuorum, total_nodes: totalNodes, active_nodes: reachedNodes },
+    leader: leading,
+    has_quorum: hasQuorum,
+    total_nodes: totalNodes,
+    active_nodes: reachedNodes,
     details: details.map((check) => ({ ...check, checked_at: now })),
-    ...{ last_check: now, checks: Object.fromEntries(details.map((check) => [check.name, check.healthy])) },
+    last_check: now,
+    checks: Object.fromEntries(details.map((check) => [check.name, check.healthy])),
   };
 }
 

@@ -68,8 +68,13 @@ export class DiscoveredCluster {
     consensus.subscribe(announce, ({ kind }) => kind === 'raft');
     announce();
     this.#reconciler = new MembershipReconciler({
-      ...{ consensus, ownAddress: self.address, isLearner: false, identify: listener.identify },
-      ...{ addresses: () => this.#nodes.current() ?? [], clock: systemClock, log },
+      consensus,
+      ownAddress: self.address,
+      isLearner: false,
+      identify: listener.identify,
+      addresses: () => this.#nodes.current() ?? [],
+      clock: systemClock,
+      log,
       createPolicy: ({ onAddresses }) => {
         this.#onChange = onAddresses;
         return { decide: wantedAdmissions, onLocated: () => undefined, close: () => undefined };

@@ -27,7 +27,10 @@ export function polledDiscovery(
           onNodes(addresses);
           return intervalMs;
         },
-        ...{ onFailure, backoff, clock, random },
+        onFailure,
+        backoff,
+        clock,
+        random,
       }),
   };
 }

@@ -82,19 +82,17 @@ export class LocalMember<Result> implements Consensus<Result> {
     const { id, role, term, leaderId, lastIndex, commitIndex, snapshotIndex, membership, membershipIndex } =
       core.status();
     return {
-      ...{
-        nodeId: id,
-        incarnation: options.self.incarnation,
-        // The core keeps its last role when the member ends, and that may have been leader.
-        role: this.#stopped ? 'follower' : role,
-        term,
-        leaderId: this.#stopped ? null : leaderId,
-        lastIndex,
-        commitIndex,
-        snapshotIndex,
-        membership,
-        membershipIndex,
-      },
+      nodeId: id,
+      incarnation: options.self.incarnation,
+      // The core keeps its last role when the member ends, and that may have been leader.
+      role: this.#stopped ? 'follower' : role,
+      term,
+      leaderId: this.#stopped ? null : leaderId,
+      lastIndex,
+      commitIndex,
+      snapshotIndex,
+      membership,
+      membershipIndex,
       appliedIndex: this.#components.applier.appliedIndex,
       listedSize: options.listedSize,
       ...(options.address !== undefined && { address: options.address }),

@@ -88,22 +88,41 @@ export class MemberComponents<Result> {
     this.#timings = context.timings;
     const feed: RaftDriver['feed'] = (input, settle) => this.driver.feed(input, settle);
     this.monitor = new MemberMonitor({
-      ...{ self: options.self.nodeId, core, membership: core.status().membership, log, clock, onFailed },
+      self: options.self.nodeId,
+      core,
+      membership: core.status().membership,
+      log,
+      clock,
+      onFailed,
       status: callbacks.status,
       peers: () => transport.peers(),
       missingMajority: callbacks.missingMajority,
     });
     this.applier = new Applier({
-      ...{ stateMachine, clock, defer, restoredIndex, recoveredIndex: core.status().lastIndex },
+      stateMachine,
+      clock,
+      defer,
+      restoredIndex,
+      recoveredIndex: core.status().lastIndex,
       hooks: this.#applierHooks(onFailed),
     });
     this.#appendGate = this.#createAppendGate();
     this.driver = new RaftDriver({
-      ...{ core, store, transport, timings: () => this.#timings, clock, defer, log, stats: this.monitor.stats },
+      core,
+      store,
+      transport,
+      timings: () => this.#timings,
+      clock,
+      defer,
+      log,
+      stats: this.monitor.stats,
       hooks: this.#driverHooks(clusterId, onFailed),
     });
     this.proposals = new Proposals({
-      ...{ clock, defer, limits, feed },
+      clock,
+      defer,
+      limits,
+      feed,
       isWriting: () => this.driver.isWriting,
       committedIndex: () => this.applier.committedIndex,
       isBehind: () => this.applier.isFull && core.status().role === 'leader',
@@ -112,7 +131,10 @@ export class MemberComponents<Result> {
     this.membershipChanges = new MembershipChanges(core, feed, clock, (id) => refusalOf(id, transport.peers()));
     this.requestClient = new RequestClient(clock, transport);
     this.peerMonitor = new PeerMonitor({
-      ...{ transport, log, clock, feed },
+      transport,
+      log,
+      clock,
+      feed,
       emit: (event) => this.monitor.observers.emit(event),
       onLost: (id, reason) => {
         this.requestClient.peerLost(id, reason);
@@ -120,16 +142,25 @@ export class MemberComponents<Result> {
       },
     });
     this.requestServer = new RequestServer({
-      ...{ self: self.nodeId, transport, log },
+      self: self.nodeId,
+      transport,
+      log,
       sessionOf: (id) => this.peerMonitor.sessionOf(id),
     });
     this.transfers = new TransferTracker({
-      ...{ self: self.nodeId, clock, core, feed },
+      self: self.nodeId,
+      clock,
+      core,
+      feed,
       heartbeatMs: () => this.#timings.heartbeatMs,
       isLeading: () => this.leadership.leading,
     });
     this.reads = new ReadQueue({
-      ...{ core, clock, feed, defer, hasLease: options.lease != null },
+      core,
+      clock,
+      feed,
+      defer,
+      hasLease: options.lease != null,
       timeoutMs: () => 2 * this.#timings.electionTimeoutMaxMs,
       request: callbacks.request,
       appliedIndex: () => this.applier.readableIndex,
@@ -232,7 +263,9 @@ export class MemberComponents<Result> {
   #createAppendGate(): AppendGate {
     const { options, core } = this.#context;
     return new AppendGate({
-      ...{ applier: this.applier, clock: options.clock, lastIndex: () => core.status().lastIndex },
+      applier: this.applier,
+      clock: options.clock,
+      lastIndex: () => core.status().lastIndex,
       patienceMs: () => this.#timings.electionTimeoutMaxMs,
     });
   }

@@ -88,9 +88,17 @@ async function build<Result>(
       self: { id: self.nodeId, incarnation: self.incarnation },
       priority: electionPriority,
       lease: options.lease ?? null,
-      ...{ listedSize, listedIds, proposedClusterId, timings, random, limits },
+      listedSize,
+      listedIds,
+      proposedClusterId,
+      timings,
+      random,
+      limits,
       removeDeadAfterMs: options.removeDeadAfterMs ?? Infinity,
-      ...{ snapshot, hardState, base: recovered.base, entries: recovered.entries },
+      snapshot,
+      hardState,
+      base: recovered.base,
+      entries: recovered.entries,
     });
     const clusterId = new ClaimedClusterId(core, { snapshot, entries: recovered.entries });
     // A joining member founds no cluster, so its list need not match the others'.
@@ -98,10 +106,15 @@ async function build<Result>(
     const identity = (): PeerIdentity => {
       const formats = options.formats?.();
       return {
-        ...{ ...self, electionPriority, isLearner },
-        ...{ listedSize, listedHash, clusterId: clusterId.value },
+        ...self,
+        electionPriority,
+        isLearner,
+        listedSize,
+        listedHash,
+        clusterId: clusterId.value,
         timings: options.timings === 'auto' ? null : timings,
-        ...{ readableFormat: formats?.readable ?? null, neededFormat: formats?.needed ?? null },
+        readableFormat: formats?.readable ?? null,
+        neededFormat: formats?.needed ?? null,
       };
     };
     const transport = options.transport(identity);

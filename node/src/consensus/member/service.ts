@@ -105,8 +105,15 @@ export function clusterInfo(consensus: Consensus<unknown>): ClusterInfo {
       ? reachedNodes >= majority(listedSize)
       : hasMajority(electorateOf(membership), ({ id }) => isReached(id));
   return {
-    ...{ id: membership?.clusterId ?? null, leader: leaderId, term, nodes, totalNodes, reachedNodes, hasQuorum },
-    ...{ commitIndex, appliedIndex },
+    id: membership?.clusterId ?? null,
+    leader: leaderId,
+    term,
+    nodes,
+    totalNodes,
+    reachedNodes,
+    hasQuorum,
+    commitIndex,
+    appliedIndex,
   };
 }
 
@@ -126,9 +133,13 @@ function clusterNodes(consensus: Consensus<unknown>): ClusterNode[] {
     const peer = peers.find(({ identity, expectedId }) => (identity?.nodeId ?? expectedId) === id);
     const hasDisk = disk === null || peer?.identity?.incarnation === disk;
     return {
-      ...{ id, address: peer?.address ?? null, region: peer?.identity?.region ?? null },
-      ...{ role: id === leaderId ? 'leader' : null, isVoter },
-      ...{ isReached: peer?.state === 'connected' && hasDisk, lastHeardMs: peer?.lastHeardMs ?? null },
+      id,
+      address: peer?.address ?? null,
+      region: peer?.identity?.region ?? null,
+      role: id === leaderId ? 'leader' : null,
+      isVoter,
+      isReached: peer?.state === 'connected' && hasDisk,
+      lastHeardMs: peer?.lastHeardMs ?? null,
     };
   });
 }

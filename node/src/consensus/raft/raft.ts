@@ -59,7 +59,9 @@ class Raft implements RaftCore {
     this.#state = {
       options,
       effects: new EffectsBuilder(),
-      ...{ log, memberships, snapshot },
+      log,
+      memberships,
+      snapshot,
       knownPeers: new Map(),
       refusedPeers: new Set(),
       reportedIncarnations: new Map(),

@@ -71,7 +71,9 @@ export async function readService(consul: ConsulAddress, id: string): Promise<Re
   const { Service, Checks } = parseAnswer(consul, registered, text);
   const failing = Checks.find(({ Status }) => Status === 'critical');
   return {
-    ...{ address: Service.Address, port: Service.Port, tags: Service.Tags },
+    address: Service.Address,
+    port: Service.Port,
+    tags: Service.Tags,
     failure: failing === undefined ? null : failing.Output.trim().slice(0, maxOutputChars),
   };
 }

@@ -63,7 +63,9 @@ export function watchConsul<Value>(options: WatchOptions<Value>): () => void {
       known = 0;
       onFailure(error);
     },
-    ...{ backoff: sharedServiceBackoff, clock, random },
+    backoff: sharedServiceBackoff,
+    clock,
+    random,
   });
 }
 

@@ -41,8 +41,16 @@ const response = Buffer.from(
 );
 
 const common: Step = {
-  ...{ name, method: 'GET', path: '/', queryParams: [], headers: [], body: null, bodyBytes: null },
-  ...{ extract: [], assertions: [], thinkTime: null },
+  name,
+  method: 'GET',
+  path: '/',
+  queryParams: [],
+  headers: [],
+  body: null,
+  bodyBytes: null,
+  extract: [],
+  assertions: [],
+  thinkTime: null,
 };
 
 /** The features that most scenarios use. */
@@ -77,8 +85,12 @@ export async function warmUp(given: Plan): Promise<number> {
   try {
     const small: Plan = {
       ...plan,
-      ...{ baseUrl: `http://${name}`, resolve: { host: name, address: path, port: 0 }, headers: [] },
-      ...{ durationMs, timeoutMs: deadlineMs, workers: users },
+      baseUrl: `http://${name}`,
+      resolve: { host: name, address: path, port: 0 },
+      headers: [],
+      durationMs,
+      timeoutMs: deadlineMs,
+      workers: users,
       load: load.model === 'rps' ? { model: 'rps', ratePerSecond } : { model: 'concurrent' },
       scenarios: [{ name, weight: 1, steps }],
     };
@@ -129,7 +141,9 @@ function fire(plan: Plan, withinMs: number): Promise<number> {
   return new Promise((resolve) => {
     let answered = 0;
     const { engine } = createEngine({
-      ...{ plan, seed: 0, share: { node: name, index: 0, of: 1 } },
+      plan,
+      seed: 0,
+      share: { node: name, index: 0, of: 1 },
       started: () => undefined,
       emit: (interval) => {
         intervalToJson(interval);

@@ -5,8 +5,18 @@ import { clip } from './units.ts';
 
 /** Those that make sense in a page that nobody looks at. css-select knows them all. */
 const pseudoClasses = [
-  ...['first-child', 'last-child', 'only-child', 'first-of-type', 'last-of-type', 'only-of-type', 'empty', 'root'],
-  ...['checked', 'disabled', 'enabled', 'selected'],
+  'first-child',
+  'last-child',
+  'only-child',
+  'first-of-type',
+  'last-of-type',
+  'only-of-type',
+  'empty',
+  'root',
+  'checked',
+  'disabled',
+  'enabled',
+  'selected',
 ];
 const withPosition = ['nth-child', 'nth-last-child', 'nth-of-type', 'nth-last-of-type'];
 const withText = ['contains', 'icontains'];

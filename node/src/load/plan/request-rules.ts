@@ -8,7 +8,9 @@ const bodies = ['body', 'bodySize', 'bodyFile', 'json', 'form', 'multipart'];
 export function requestFindings(request: unknown, path: Path): readonly Finding[] {
   const [first, ...others] = bodies.filter((key) => at(request, key) !== undefined);
   const findings = others.map((key): Finding => ({
-    ...{ path: [...path, key], at: 'key', message: `cannot be combined with ${first!}; remove one of them` },
+    path: [...path, key],
+    at: 'key',
+    message: `cannot be combined with ${first!}; remove one of them`,
   }));
   listAt(request, 'multipart').forEach((part, index) => {
     const hasFile = at(part, 'file') !== undefined;

@@ -59,8 +59,14 @@ function notRendered(why: string, cause?: unknown): TuttiError {
 const sliceLength = 30_000;
 /** The lists that make a report large. Each of their elements is small, or consists of such lists. */
 const longLists: ReadonlySet<string> = new Set([
-  ...['scenarios', 'regions', 'steps', 'nodes'],
-  ...['timeline', 'events', 'firedPerSecond', 'endedPerSecond'],
+  'scenarios',
+  'regions',
+  'steps',
+  'nodes',
+  'timeline',
+  'events',
+  'firedPerSecond',
+  'endedPerSecond',
 ]);
 
 /** Returns the report as indented JSON, in memory of its own. Lets other work run between the slices. */

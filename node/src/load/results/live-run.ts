@@ -26,7 +26,9 @@ export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: T
   if (settled) return { progress, report, load, recentSteps: [], recentRegions: [] };
   let position = 0;
   return {
-    ...{ progress, report, load },
+    progress,
+    report,
+    load,
     recentSteps: plan.scenarios.map(({ steps }) =>
       // A single step has no series of its own.
       steps.map(() => recentPeriod(timeline.steps[position++] ?? timeline.run, reportedSeconds)),

@@ -58,8 +58,11 @@ type Labels = Readonly<Record<string, string>>;
 function runMetrics(report: RunReport): readonly Metric[] {
   const run = { run_id: label(report.run.id), tenant: label(report.run.tenant ?? '') };
   const counter = (name: string, help: string, labelNames: readonly string[], samples: Iterable<Sample>): Metric => ({
-    ...{ type: 'counter', name: `tutti_${name}`, help },
-    ...{ labelNames: [...Object.keys(run), ...labelNames], samples },
+    type: 'counter',
+    name: `tutti_${name}`,
+    help,
+    labelNames: [...Object.keys(run), ...labelNames],
+    samples,
   });
   const byStep = (
     name: string,
@@ -170,7 +173,9 @@ function* executions({ regions }: RunReport, run: Labels): IterableIterator<Samp
 
 function durations(report: RunReport, run: Labels): readonly Metric[] {
   const gauge = (name: string, help: string, percentilesOf: (step: StepReport) => Percentiles): Metric => ({
-    ...{ type: 'gauge', name: `tutti_${name}`, help },
+    type: 'gauge',
+    name: `tutti_${name}`,
+    help,
     labelNames: [...Object.keys(run), 'scenario', 'step', 'quantile'],
     samples: quantiles(report, run, percentilesOf),
   });

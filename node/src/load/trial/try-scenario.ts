@@ -52,7 +52,9 @@ export async function tryScenario(
       const index = current++;
       const { name, assertions } = steps[index]!;
       onStep({
-        ...{ name, exchanges: exchanges[index]!, extracted: extracted[index]! },
+        name,
+        exchanges: exchanges[index]!,
+        extracted: extracted[index]!,
         ...outcomeOf(measured[index]!, (position) => describeAssertion(assertions[position]!)),
       });
     }
@@ -78,15 +80,13 @@ export async function tryScenario(
   return new Promise((resolve) => {
     const runner = new ScenarioRunner(
       {
-        ...{
-          scenarios,
-          data: compileData(plan),
-          protocols,
-          sources,
-          measurements,
-          random: Math.random,
-          nowMs: monotonicMs,
-        },
+        scenarios,
+        data: compileData(plan),
+        protocols,
+        sources,
+        measurements,
+        random: Math.random,
+        nowMs: monotonicMs,
         isClosedModel: plan.load.model === 'concurrent',
       },
       {

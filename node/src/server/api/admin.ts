@@ -17,7 +17,8 @@ export function adminRoutes(
     const [method, path] = name.split(' ') as ['GET' | 'POST', string];
     const changes = method === 'POST' && path !== '/read';
     server.route({
-      ...{ method, url: adminPrefix + path },
+      method,
+      url: adminPrefix + path,
       ...(method === 'POST' && { onRequest: [authorize, requireJson] }),
       async handler(request, reply) {
         const { accept = '' } = request.headers;

@@ -19,7 +19,8 @@ export function liveCluster(backend: ApiBackend, scheme: string): LiveCluster {
   }));
   const members = [{ id: nodeId, region: backend.region, url: null, connected: true }, ...others];
   return {
-    ...{ isStandalone: false, leaderId },
+    isStandalone: false,
+    leaderId,
     members: members.sort((one, other) => (one.id < other.id ? -1 : 1)),
     problems: problems.map(({ address, reason }) => `${address}: ${reason}`),
   };

@@ -180,7 +180,9 @@ function stopRequestOf(body: unknown): StopRequest {
 const loadRequest = z
   .strictObject({
     run_id: z.string().min(1),
-    ...{ rate: z.number().exactOptional(), users: z.number().exactOptional(), duration_ms: z.number().exactOptional() },
+    rate: z.number().exactOptional(),
+    users: z.number().exactOptional(),
+    duration_ms: z.number().exactOptional(),
   })
   .refine((fields) => Object.keys(fields).length > 1);
 

@@ -72,16 +72,35 @@ function formingBackend(node: FormingNode, reason: () => string): ApiBackend {
     },
     metrics: () =>
       renderMetrics(null, {
-        ...{ nodeId, region, state: 'forming', isLeader: false },
-        ...{ term: 0, commitIndex: 0, appliedIndex: 0, members: 0, connectedPeers: 0 },
+        nodeId,
+        region,
+        state: 'forming',
+        isLeader: false,
+        term: 0,
+        commitIndex: 0,
+        appliedIndex: 0,
+        members: 0,
+        connectedPeers: 0,
       }),
   };
 }
 
 function formingStatus({ nodeId, incarnation, timings }: FormingNode): ConsensusStatus {
   return {
-    ...{ nodeId, incarnation, timings },
-    ...{ role: 'follower', term: 0, leaderId: null, membership: null, listedSize: 0, leading: false },
-    ...{ lastIndex: 0, commitIndex: 0, appliedIndex: 0, snapshotIndex: 0, membershipIndex: 0, problems: [] },
+    nodeId,
+    incarnation,
+    timings,
+    role: 'follower',
+    term: 0,
+    leaderId: null,
+    membership: null,
+    listedSize: 0,
+    leading: false,
+    lastIndex: 0,
+    commitIndex: 0,
+    appliedIndex: 0,
+    snapshotIndex: 0,
+    membershipIndex: 0,
+    problems: [],
   };
 }

@@ -34,7 +34,12 @@ export async function findCluster(options: FindClusterOptions): Promise<KnownClu
   const known = readFounding(settings.dataDirectory);
   const admitted = deferred<PeerIdentity>();
   const listener = createPreJoinListener({
-    ...{ settings, security, token, self, apiAddress, log: hooks.log },
+    settings,
+    security,
+    token,
+    self,
+    apiAddress,
+    log: hooks.log,
     founderCount: () => method.founderCount(),
     onMember: admitted.resolve,
   });
@@ -43,7 +48,11 @@ export async function findCluster(options: FindClusterOptions): Promise<KnownClu
   await listener.listen();
   try {
     const { founding, joins } = await method.findCluster({
-      ...{ self, known, identify, admitted: admitted.promise, signal: hooks.stopped },
+      self,
+      known,
+      identify,
+      admitted: admitted.promise,
+      signal: hooks.stopped,
       onWaiting: (reason) => {
         if (reason === waitsFor) return;
         waitsFor = reason;

@@ -29,13 +29,24 @@ export function createPreJoinListener(options: OwnPreJoinListenerOptions): PreJo
   return new PreJoinListener({
     protocol: settings.transport,
     self: () => ({
-      ...{ nodeId, incarnation, session, region: settings.region, apiAddress },
-      ...{ clusterId: null, electionPriority: 0, isLearner, listedSize: founderCount() },
+      nodeId,
+      incarnation,
+      session,
+      region: settings.region,
+      apiAddress,
+      clusterId: null,
+      electionPriority: 0,
+      isLearner,
+      listedSize: founderCount(),
       readableFormat: newestFormat,
     }),
     // It answers programs outside the cluster that the node does not serve yet.
     services: new ClientServices({ token, clock: systemClock }).addTo,
     bind: settings.bindAddress,
-    ...{ address, security, clock: systemClock, log, onMember },
+    address,
+    security,
+    clock: systemClock,
+    log,
+    onMember,
   });
 }

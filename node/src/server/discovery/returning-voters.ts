@@ -15,9 +15,14 @@ export function promoteReturningVoters(consensus: Consensus<unknown>, ownAddress
     return wantedAdmissions(situation).filter(({ kind, id }) => kind === 'promote' && isReturning(id));
   };
   const reconciler = new MembershipReconciler({
-    ...{ consensus, ownAddress, isLearner: false, clock: systemClock, log },
+    consensus,
+    ownAddress,
+    isLearner: false,
+    clock: systemClock,
+    log,
     // The members of a static list find each other without a search.
-    ...{ addresses: () => [], identify: () => Promise.resolve(null) },
+    addresses: () => [],
+    identify: () => Promise.resolve(null),
     createPolicy: () => ({ decide, onLocated: () => undefined, close: () => undefined }),
   });
   return () => reconciler.close();

@@ -80,7 +80,10 @@ export class KeyFiles<Keys extends ParsedKeys> {
     });
     const settings = this.#files.slice(0, 2).map(({ setting }) => setting);
     const stopWarning = watchExpiry({
-      ...{ clock, unixMs, log, settings: settings.join(' and ') },
+      clock,
+      unixMs,
+      log,
+      settings: settings.join(' and '),
       validToMs: () => this.#keys.validToMs,
     });
     return () => {

@@ -8,7 +8,9 @@ import { TuttiError } from '../../lib/errors.ts';
 /** Serves the admin API of a node's own consensus. Call this once for each member. */
 export function createAdminBackend(consensus: Consensus<unknown>, state: () => ClusterState): AdminBackend {
   return {
-    ...{ member: consensus, clock: systemClock, unixMs: Date.now },
+    member: consensus,
+    clock: systemClock,
+    unixMs: Date.now,
     leader: new LeaderClient(consensus, systemClock),
     apply() {
       const message =

@@ -36,7 +36,11 @@ export function gcsSource({ address, pollMs, clock, random }: GcsOptions): PlanS
         ? null
         : (since, { onPlan, onFailure }) =>
             pollObject({
-              ...{ address, everyMs: pollMs, clock, random, onFailure },
+              address,
+              everyMs: pollMs,
+              clock,
+              random,
+              onFailure,
               known: generationOf(since, name),
               onText: (stored) => onPlan(planOf(stored)),
             }),

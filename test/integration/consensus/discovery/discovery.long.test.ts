@@ -106,8 +106,10 @@ describe('the founder', () => {
     for (const node of [...nodes]) await stop(node);
     const down = new TuttiError('TIMEOUT', 'down');
     const discovery: Discovery = {
-      ...{ register: () => Promise.reject(down), unregister: () => Promise.reject(down) },
-      ...{ getNodes: () => Promise.reject(down), watch: () => () => undefined },
+      register: () => Promise.reject(down),
+      unregister: () => Promise.reject(down),
+      getNodes: () => Promise.reject(down),
+      watch: () => () => undefined,
     };
     for (const [at, id] of ['a', 'b', 'c'].entries()) await discover(id, { address: addresses[at]!, discovery });
     await expectCluster('abc');

@@ -51,8 +51,14 @@ export async function open(
 ): Promise<Node> {
   const ledger = new Ledger();
   const consensus = await openMember<number>({
-    ...{ id, nodes: list, transport, dataDirectory: dataOf(id), stateMachine: ledger, secret: 'between friends' },
-    ...{ ...options, ...(at !== undefined && { join: at }) },
+    id,
+    nodes: list,
+    transport,
+    dataDirectory: dataOf(id),
+    stateMachine: ledger,
+    secret: 'between friends',
+    ...options,
+    ...(at !== undefined && { join: at }),
   });
   return track(id, consensus, ledger);
 }

@@ -87,7 +87,11 @@ export async function openRealNode({
     store: createWalStore({ directory: walDirectory, nodeId: id, incarnation, segmentBytes }),
     transport: (self) =>
       createGrpcTransport({
-        ...{ self, listed, selfIndex, clock: systemClock, log },
+        self,
+        listed,
+        selfIndex,
+        clock: systemClock,
+        log,
         bind: { host: '127.0.0.1', port: listed[selfIndex]!.port },
         security: { secret: 'between friends', tls: null },
       }),
@@ -95,7 +99,10 @@ export async function openRealNode({
       ? {}
       : { snapshots: { store: createFileSnapshotStore({ directory: snapshotDirectory }), policy: snapshots } }),
     limits: { ...defaultRaftLimits, maxTrailingBytes: 0 },
-    ...{ stateMachine: ledger, timings, clock: systemClock, log },
+    stateMachine: ledger,
+    timings,
+    clock: systemClock,
+    log,
     random: Math.random,
     proposedClusterId: randomUUID(),
   });
@@ -103,7 +110,10 @@ export async function openRealNode({
   consensus.subscribe((event) => events.push(event));
   consensus.handle('echo', (body) => Promise.resolve(body));
   return {
-    ...{ id, consensus, ledger, events },
+    id,
+    consensus,
+    ledger,
+    events,
     close: async () => {
       await consensus.close();
       directory.close();

@@ -17,14 +17,21 @@ import { numbered } from '../transport/support/transport-contract.ts';
 const HEARTBEAT_MS = 50;
 const membership = initialMembership({ clusterId: 'c', voters: [{ id: 'a', incarnation: '1' }], unmet: 0 });
 const snapshot: StoredSnapshot = {
-  ...{ metadata: { index: 9, term: 1, membership, membershipIndex: 1 }, fileBytes: 100 * CHUNK_BYTES, checksum: 7 },
+  metadata: { index: 9, term: 1, membership, membershipIndex: 1 },
+  fileBytes: 100 * CHUNK_BYTES,
+  checksum: 7,
 };
 
 function sendingBy(transport: Transport, onEnded: () => void): SnapshotSender {
   const read = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(CHUNK_BYTES));
   const store = { newest: () => snapshot, keep: () => undefined, read } as unknown as SnapshotStore;
   return new SnapshotSender({
-    ...{ store, transport, clock: systemClock, log: silentLog, maxBytesPerSecond: Infinity, onEnded },
+    store,
+    transport,
+    clock: systemClock,
+    log: silentLog,
+    maxBytesPerSecond: Infinity,
+    onEnded,
     recipients: new SnapshotRecipients(new ScriptedCore(), store, systemClock),
     onDoubted: () => expect.unreachable('nobody refuses it'),
     onFailed: (error) => expect.unreachable(String(error)),

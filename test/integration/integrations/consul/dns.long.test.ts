@@ -23,7 +23,13 @@ it(
   async (context) => {
     agent = await ConsulAgent.start(await availableOrSkip(context, findConsul));
     const consul: ConsulAddress = {
-      ...{ url: agent.url, token: null, ca: null, cert: null, key: null, serverName: null, verify: true },
+      url: agent.url,
+      token: null,
+      ca: null,
+      cert: null,
+      key: null,
+      serverName: null,
+      verify: true,
     };
     const instances = Array.from({ length: size }, (_, at) => ({
       host: at === 0 ? 'node-0.example' : at === 1 ? 'fd00::1' : `10.0.0.${at}`,
@@ -32,7 +38,13 @@ it(
     for (const { host, port } of instances) {
       const check = { name: 'c', http: `http://127.0.0.1:${port}`, interval: '1h', timeout: '1s', status: 'passing' };
       await registerService(consul, {
-        ...{ id: `${port}`, name: 'svc', address: host, port, tags: ['cluster-c'], meta: {}, check },
+        id: `${port}`,
+        name: 'svc',
+        address: host,
+        port,
+        tags: ['cluster-c'],
+        meta: {},
+        check,
       });
     }
     const server = parseAddress(agent.dnsAddress, 0) as { readonly host: string; readonly port: number };

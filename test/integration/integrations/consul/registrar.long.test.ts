@@ -38,12 +38,20 @@ it(
     const clock = new ManualClock();
     const warned: string[] = [];
     registrar = new Registrar({
-      consul: { ...{ token: null, ca: null, cert: null, key: null, serverName: null, verify: true }, url: agent.url },
+      consul: { token: null, ca: null, cert: null, key: null, serverName: null, verify: true, url: agent.url },
       node: {
-        ...{ serviceName: name, cluster: 'c', nodeId: 'a "node"', incarnation: '0123456789', region: 'north' },
-        ...{ host: '10.0.0.1', port: 7000, apiAddress, healthUrl: `https://${apiAddress}/health/cluster` },
+        serviceName: name,
+        cluster: 'c',
+        nodeId: 'a "node"',
+        incarnation: '0123456789',
+        region: 'north',
+        host: '10.0.0.1',
+        port: 7000,
+        apiAddress,
+        healthUrl: `https://${apiAddress}/health/cluster`,
       },
-      ...{ clock, random: () => 0 },
+      clock,
+      random: () => 0,
       log: { ...silentLog, warn: (_fields, message) => void warned.push(message) },
     });
     registrar.set('forming');
@@ -52,7 +60,9 @@ it(
       expect(JSON.parse(await agent!.get(`/v1/health/service/${name}?passing`))).toMatchObject([
         {
           Service: {
-            ...{ Address: '10.0.0.1', Port: 7000, Tags: ['forming', 'cluster-c'] },
+            Address: '10.0.0.1',
+            Port: 7000,
+            Tags: ['forming', 'cluster-c'],
             Meta: { node_id: 'a "node"', region: 'north', cluster_id: 'c', api: apiAddress },
           },
           Checks: [{ CheckID: 'serfHealth' }, { Type: 'http', Interval: '5s', Timeout: '2s' }],

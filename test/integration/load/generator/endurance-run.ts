@@ -60,7 +60,10 @@ const steps = [
 ];
 const plan = aPlan({
   baseUrl: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-  ...{ durationMs: 600_000, timeoutMs: 30_000, workers: users, load: { model: 'concurrent' } },
+  durationMs: 600_000,
+  timeoutMs: 30_000,
+  workers: users,
+  load: { model: 'concurrent' },
   pool: { maxIdlePerHost: users, idleTimeoutMs: 30_000 },
   scenarios: [{ name: 'all', weight: 1, steps }],
 });
@@ -68,7 +71,10 @@ let [sent, failed, early, late] = [0, 0, 0, 0];
 const client = await new Promise<ReturnType<typeof createEngine>['client']>((resolve) => {
   const startMs = monotonicMs();
   const created = createEngine({
-    ...{ plan, seed: 1, share: { node: 'a', index: 0, of: 1 }, started: () => undefined },
+    plan,
+    seed: 1,
+    share: { node: 'a', index: 0, of: 1 },
+    started: () => undefined,
     emit({ measurements, final }) {
       for (const step of measurements.scenarios[0]!.steps) {
         sent += step.requests;

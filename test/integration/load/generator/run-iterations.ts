@@ -46,7 +46,11 @@ export async function runIterations(
   let finish = (): void => undefined;
   const runner = new ScenarioRunner(
     {
-      ...{ protocols, measurements, nowMs, random: Math.random, sources: { unixMs: Date.now, uuid: () => 'uuid' } },
+      protocols,
+      measurements,
+      nowMs,
+      random: Math.random,
+      sources: { unixMs: Date.now, uuid: () => 'uuid' },
       scenarios: compileScenarios(plan, protocols),
       isClosedModel: plan.load.model === 'concurrent',
     },

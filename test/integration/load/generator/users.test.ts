@@ -56,8 +56,12 @@ describe('a user', () => {
     const { seen, respond } = shop();
     const measured = await runIterations(planOf(await target(respond), visit), [[0], [1]]);
     expect(seen).toEqual([
-      ...['POST /login -', 'GET /account 1', 'POST /order 1'],
-      ...['POST /login -', 'GET /account 2', 'POST /order 2'],
+      'POST /login -',
+      'GET /account 1',
+      'POST /order 1',
+      'POST /login -',
+      'GET /account 2',
+      'POST /order 2',
     ]);
     expect(measured).toMatchObject({ succeeded: 2, failed: 0 });
     expect(measured.steps).toMatchObject([
@@ -70,7 +74,9 @@ describe('a user', () => {
     const { seen, respond } = shop();
     await runIterations(planOf(await target(respond), visit, closed), [[0], [1], [0]]);
     expect(seen.filter((line) => line.startsWith('POST /login'))).toEqual([
-      ...['POST /login -', 'POST /login -', 'POST /login 1'],
+      'POST /login -',
+      'POST /login -',
+      'POST /login 1',
     ]);
   });
 

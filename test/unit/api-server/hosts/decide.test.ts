@@ -11,7 +11,11 @@ const patience: Patience = { failures: 3, recoveredAfterMs: 10_000, pauses: { fi
 const nowMs = 100_000;
 const healthy = (id: string): HostHealth => ({ id, isRunning: true, startedMs: 0, failures: 0, dueMs: Infinity });
 const ended = (id: string, failures: number, dueMs: number): HostHealth => ({
-  ...{ id, isRunning: false, startedMs: nowMs - 10, failures, dueMs },
+  id,
+  isRunning: false,
+  startedMs: nowMs - 10,
+  failures,
+  dueMs,
 });
 const nothing = { start: [], replace: [], create: 0, againMs: Infinity };
 

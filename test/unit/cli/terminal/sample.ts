@@ -9,8 +9,17 @@ const noResponse = { count: 0, min: 0, mean: 0, p50: 0, p90: 0, p95: 0, p99: 0, 
 /** A second in which 100 requests succeeded. */
 export function period(second: number, change: Partial<RunPeriod> = {}): RunPeriod {
   return {
-    ...{ fromMs: second * 1_000, toMs: (second + 1) * 1_000, requests: 100, failed: 0, errors: {}, response },
-    ...{ waiting: 1, started: 100, dropped: 0, inFlight: 2, histogram: { first: 44, counts: [10, 60, 0, 30] } },
+    fromMs: second * 1_000,
+    toMs: (second + 1) * 1_000,
+    requests: 100,
+    failed: 0,
+    errors: {},
+    response,
+    waiting: 1,
+    started: 100,
+    dropped: 0,
+    inFlight: 2,
+    histogram: { first: 44, counts: [10, 60, 0, 30] },
     ...change,
   };
 }
@@ -24,10 +33,22 @@ export function recent(change: Partial<RecentFigures> = {}): RecentFigures {
 /** Half-way through a run on two nodes, as a node of the first release reports it. */
 export function progress(change: Partial<RunProgress> = {}): RunProgress {
   return {
-    ...{ runId: 'r-1', state: 'running', reason: null, planHash: 'h', planName: 'checkout', tenant: null },
-    ...{ elapsedMs: 10_200, durationMs: 20_000, percent: 51, requests: 1_000, failedRequests: 0 },
+    runId: 'r-1',
+    state: 'running',
+    reason: null,
+    planHash: 'h',
+    planName: 'checkout',
+    tenant: null,
+    elapsedMs: 10_200,
+    durationMs: 20_000,
+    percent: 51,
+    requests: 1_000,
+    failedRequests: 0,
     iterations: { fired: 1_000, answered: 998, failed: 0, dropped: 0, inFlight: 2 },
-    ...{ iterationsPerSecond: 100, nodesFiring: 2, responseMsP50: 4, responseMsP99: 22 },
+    iterationsPerSecond: 100,
+    nodesFiring: 2,
+    responseMsP50: 4,
+    responseMsP99: 22,
     nodes: ['a', 'b'].map((node) => ({ node, region: 'eu', acknowledged: true, lastInterval: 9, inStripes: true })),
     ...change,
   };

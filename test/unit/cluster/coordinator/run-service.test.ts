@@ -33,10 +33,13 @@ function nodeWithoutLeader(): { readonly service: ReturnType<typeof createRunSer
     live: () => null,
     checkPlan: checkPlanHere,
     calls: createLeaderCalls({
-      ...{ consensus, clock: systemClock },
+      consensus,
+      clock: systemClock,
       leading: () => (isLeading ? ({ state } as unknown as LeaderContext) : null),
     }),
-    ...{ leaderId: () => null, runMs: () => null, newRunId: () => 'run-1' },
+    leaderId: () => null,
+    runMs: () => null,
+    newRunId: () => 'run-1',
   });
   const lead = (): number => {
     isLeading = true;
@@ -100,7 +103,9 @@ describe('a change that is forwarded', () => {
       live: () => null,
       checkPlan: checkPlanHere,
       calls: createLeaderCalls({ consensus, clock, leading: () => null }),
-      ...{ leaderId: () => 'b', runMs: () => null, newRunId: () => `run-${++runs}` },
+      leaderId: () => 'b',
+      runMs: () => null,
+      newRunId: () => `run-${++runs}`,
     });
     const stop = (runId: string | null): Promise<unknown> =>
       service.stop({ tenant: null, runId }).catch((error: unknown) => error);
@@ -141,7 +146,9 @@ it('asks for an upgrade of the leader if only the leader rejects a plan', async 
     live: () => null,
     checkPlan: checkPlanHere,
     calls: createLeaderCalls({ consensus, clock: systemClock, leading: () => null }),
-    ...{ leaderId: () => 'b', runMs: () => null, newRunId: () => 'run-1' },
+    leaderId: () => 'b',
+    runMs: () => null,
+    newRunId: () => 'run-1',
   });
   const planText = readFileSync('examples/minimal.yaml', 'utf8');
   await expect(service.submit({ planText, submissionId: 'one' })).rejects.toMatchObject({
@@ -167,7 +174,9 @@ describe('a stop that names no run', () => {
       live: () => null,
       checkPlan: checkPlanHere,
       calls: createLeaderCalls({ consensus, clock: systemClock, leading: () => null }),
-      ...{ leaderId: () => 'b', runMs: () => null, newRunId: never },
+      leaderId: () => 'b',
+      runMs: () => null,
+      newRunId: never,
     });
   };
 

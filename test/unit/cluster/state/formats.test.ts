@@ -18,8 +18,17 @@ const versionOf = (state: ClusterState): unknown =>
   (JSON.parse(textOf(encodeSnapshot(state))) as { readonly version: unknown }).version;
 
 const submission = (text: string): Command => ({
-  ...{ kind: 'submitRun', term: 1, runId: 'run-1', submissionId: 'one', source: null, planText: text },
-  ...{ plan: planOf(text), planHash: 'hash', expected: agents, missing: [], submittedAtUnixMs: 1 },
+  kind: 'submitRun',
+  term: 1,
+  runId: 'run-1',
+  submissionId: 'one',
+  source: null,
+  planText: text,
+  plan: planOf(text),
+  planHash: 'hash',
+  expected: agents,
+  missing: [],
+  submittedAtUnixMs: 1,
 });
 
 /** Lists a schema with one line for each value, so that a diff shows which one changed. */
@@ -196,7 +205,11 @@ describe('the replicated state', () => {
     expect(script.state.format).toBe(firstFormat);
     expect(versionOf(script.state)).toBe(6);
     expect(Object.keys(JSON.parse(textOf(encodeSnapshot(script.state))) as object)).toEqual([
-      ...['run', 'sourceProblem', 'sources', 'submissions', 'version'],
+      'run',
+      'sourceProblem',
+      'sources',
+      'submissions',
+      'version',
     ]);
   });
 

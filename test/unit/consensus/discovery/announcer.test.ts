@@ -18,7 +18,9 @@ function announcerWith(register: () => Promise<void>) {
       unregister: (id) => Promise.resolve(void calls.push(`unregister ${id}`)),
     },
     log: { ...silentLog, warn: (_fields, message) => void warned.push(message) },
-    ...{ node, clock, random: () => 0 },
+    node,
+    clock,
+    random: () => 0,
   });
   return { announcer, calls, warned, clock };
 }

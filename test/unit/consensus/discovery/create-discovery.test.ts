@@ -11,8 +11,12 @@ import { NameServer } from './name-server.ts';
 
 const patience = { timeout: 30_000, interval: 5 };
 const node: Registration = {
-  ...{ nodeId: 'a', incarnation: '0123456789', address: '127.0.0.9:7009' },
-  ...{ role: 'forming', region: '', apiAddress: '' },
+  nodeId: 'a',
+  incarnation: '0123456789',
+  address: '127.0.0.9:7009',
+  role: 'forming',
+  region: '',
+  apiAddress: '',
 };
 
 /** Returns a function that gives the last list or error code that the discovery has reported. */

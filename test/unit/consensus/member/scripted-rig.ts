@@ -47,8 +47,16 @@ export async function openRig(
       electionPriority: 0,
       isLearner: false,
     },
-    ...{ listedSize: 3, store, stateMachine: machine, timings: timingProfiles.lan, limits: defaultRaftLimits },
-    ...{ clock: time.clock, defer: time.defer, random: () => 0.5, log: silentLog, proposedClusterId: 'c' },
+    listedSize: 3,
+    store,
+    stateMachine: machine,
+    timings: timingProfiles.lan,
+    limits: defaultRaftLimits,
+    clock: time.clock,
+    defer: time.defer,
+    random: () => 0.5,
+    log: silentLog,
+    proposedClusterId: 'c',
     transport: (self) => {
       identity = self;
       return transport;

@@ -20,7 +20,9 @@ it('the service reports what the member reports, and acts through it', async () 
         return machines.get(id) as unknown as StateMachine<string>;
       },
     },
-    ...['a', 'b', 'c'],
+    'a',
+    'b',
+    'c',
   );
   for (const { id, consensus } of cluster.members.values()) machines.get(id)!.serve(consensus);
   const leader = await cluster.leader();
@@ -35,7 +37,11 @@ it('the service reports what the member reports, and acts through it', async () 
   expect(await cluster.outcome(service.read(() => [...leader.machine.applied]))).toEqual(['x']);
   expect(service.getStats().proposals.committed).toBe(2);
   expect(service.getClusterInfo()).toMatchObject({
-    ...{ id: `founded-by-${leader.id}`, leader: leader.id, totalNodes: 3, reachedNodes: 3, hasQuorum: true },
+    id: `founded-by-${leader.id}`,
+    leader: leader.id,
+    totalNodes: 3,
+    reachedNodes: 3,
+    hasQuorum: true,
   });
   const [away] = cluster.others(leader);
   cluster.isolate(away!.id);

@@ -35,9 +35,23 @@ export class ScriptedCore implements RaftCore {
   next: Partial<Effects> | null = null;
   respond: (input: RaftInput) => Partial<Effects> = () => ({});
   state: RaftStatus = {
-    ...{ id: 'a', role: 'follower', term: 1, votedFor: null, leaderId: null, lastIndex: 0, commitIndex: 0 },
-    ...{ baseIndex: 0, snapshotIndex: 0, membershipIndex: 0, membership: null, committedInTerm: false, peers: [] },
-    ...{ leaderCommitIndex: 0, diskTimeoutMs: 300, transferTimeoutMs: 300, isTransferring: false },
+    id: 'a',
+    role: 'follower',
+    term: 1,
+    votedFor: null,
+    leaderId: null,
+    lastIndex: 0,
+    commitIndex: 0,
+    baseIndex: 0,
+    snapshotIndex: 0,
+    membershipIndex: 0,
+    membership: null,
+    committedInTerm: false,
+    peers: [],
+    leaderCommitIndex: 0,
+    diskTimeoutMs: 300,
+    transferTimeoutMs: 300,
+    isTransferring: false,
   };
 
   step(input: RaftInput): Effects {
@@ -181,11 +195,24 @@ export class RecordingTransport implements Transport {
 }
 
 export const heartbeat = (round: number): Heartbeat => ({
-  ...{ kind: 'heartbeat', from: 'a', to: 'b', term: 1, commitIndex: 0, round, leaseMs: 0 },
+  kind: 'heartbeat',
+  from: 'a',
+  to: 'b',
+  term: 1,
+  commitIndex: 0,
+  round,
+  leaseMs: 0,
 });
 
 export const ack = (index: number): AppendResponse => ({
-  ...{ kind: 'appendResponse', from: 'a', to: 'b', term: 1, success: true, index, hintIndex: 0, hintTerm: 0 },
+  kind: 'appendResponse',
+  from: 'a',
+  to: 'b',
+  term: 1,
+  success: true,
+  index,
+  hintIndex: 0,
+  hintTerm: 0,
 });
 
 export const batch = (ticket: number): PersistBatch => ({
@@ -197,21 +224,22 @@ export const batch = (ticket: number): PersistBatch => ({
 });
 
 export const entry = (index: number, text: string | null = null, term = 1): Entry => ({
-  ...{ index, term, kind: text === null ? 'noop' : 'command', data: Buffer.from(text ?? '') },
+  index,
+  term,
+  kind: text === null ? 'noop' : 'command',
+  data: Buffer.from(text ?? ''),
 });
 
 export const peer = (nodeId: string, session = `${nodeId}-1`): PeerIdentity => ({
-  ...{
-    nodeId,
-    incarnation: `disk-of-${nodeId}`,
-    session,
-    clusterId: null,
-    listedSize: 3,
-    region: 'r',
-    apiAddress: '',
-    electionPriority: 0,
-    isLearner: false,
-  },
+  nodeId,
+  incarnation: `disk-of-${nodeId}`,
+  session,
+  clusterId: null,
+  listedSize: 3,
+  region: 'r',
+  apiAddress: '',
+  electionPriority: 0,
+  isLearner: false,
 });
 
 /** Remembers the commands that it applied, and returns each in capitals. */

@@ -48,7 +48,12 @@ export function logOf(
 ): Entry[] {
   const joint = outgoing === undefined ? null : { voters: outgoing.map(memberOf), unmet: 0 };
   const founding = encodeMembership({
-    ...{ clusterId: 'c1', voters: voters.map(memberOf), unmet, awaited, learners, outgoing: joint },
+    clusterId: 'c1',
+    voters: voters.map(memberOf),
+    unmet,
+    awaited,
+    learners,
+    outgoing: joint,
   });
   return terms.map((term, at) =>
     at === 0
@@ -291,5 +296,8 @@ export const trio: Membership = initialMembership({
 });
 
 export const snapshotAt = (index: number, term: number, membership = trio, membershipIndex = 1): SnapshotMetadata => ({
-  ...{ index, term, membership, membershipIndex },
+  index,
+  term,
+  membership,
+  membershipIndex,
 });

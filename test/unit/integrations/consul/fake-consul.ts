@@ -51,7 +51,8 @@ export class FakeConsul {
   #take(request: IncomingMessage, response: ServerResponse, body: string): void {
     const url = new URL(request.url!, 'http://consul');
     const received: ReceivedRequest = {
-      ...{ method: request.method!, body },
+      method: request.method!,
+      body,
       path: url.pathname,
       query: url.searchParams,
       token: request.headers['x-consul-token'] as string | undefined,

@@ -11,8 +11,11 @@ export interface Stage {
 }
 
 const dayRatios = {
-  ...{ morningRampRatio: 0.2, peakSustainRatio: 0.1, midDeclineRatio: 0.2 },
-  ...{ midSustainRatio: 0.1, eveningDeclineRatio: 0.2 },
+  morningRampRatio: 0.2,
+  peakSustainRatio: 0.1,
+  midDeclineRatio: 0.2,
+  midSustainRatio: 0.1,
+  eveningDeclineRatio: 0.2,
 };
 
 /** The load of a plan with these fields, which lasts a minute unless its stages say otherwise. */

@@ -31,13 +31,23 @@ function problemsOf(text: string): readonly string[] {
 describe('a threshold', () => {
   it('has only what the plan uses, in base units', () => {
     expect(thresholdOf('{ metric: responseTime, expect: p95 < 1.5s }')).toEqual({
-      ...{ metric: 'responseTime', statistic: 'p95', operator: '<', limit: 1_500 },
+      metric: 'responseTime',
+      statistic: 'p95',
+      operator: '<',
+      limit: 1_500,
     });
     const full =
       '{ metric: responseTime, expect: mean <= 500ms, step: Log in, region: eu, from: 1m, to: 5m, abortOnFail: true }';
     expect(thresholdOf(full)).toEqual({
-      ...{ metric: 'responseTime', statistic: 'mean', operator: '<=', limit: 500, step: 'Log in', region: 'eu' },
-      ...{ fromMs: 60_000, toMs: 300_000, abortOnFail: true },
+      metric: 'responseTime',
+      statistic: 'mean',
+      operator: '<=',
+      limit: 500,
+      step: 'Log in',
+      region: 'eu',
+      fromMs: 60_000,
+      toMs: 300_000,
+      abortOnFail: true,
     });
     expect(parsePlan(planWith(''))).toMatchObject({
       ok: true,

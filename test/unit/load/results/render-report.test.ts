@@ -158,7 +158,10 @@ describe('the text report', () => {
     expect(lines[at + 1]).toBe('    assertion 3 failed 10 times: $.status is "active"; found "Active"');
     expect(lines[at + 6]).toBe('    2 more assertions failed');
     expect(buildReport(given).scenarios[0]!.steps[0]!.assertions.failures?.[0]).toEqual({
-      ...{ number: 1, expected: 'the status is 200', failed: 1, example: 'status 500' },
+      number: 1,
+      expected: 'the status is 200',
+      failed: 1,
+      example: 'status 500',
     });
     expect(buildReport(input()).scenarios[0]!.steps[0]!.assertions).not.toHaveProperty('failures');
   });

@@ -128,7 +128,12 @@ describe('the figures of now', () => {
     const slow = { second: 0, responsesUs: times(50, 900_000), timeouts: 7 };
     expect(now([slow, ...[1, 2, 3, 4].map(healthy)])).toMatchObject({ failed: 7, response: { max: 900 } });
     expect(now([slow, ...[1, 2, 3, 4, 5].map(healthy)])).toMatchObject({
-      ...{ fromMs: 1_000, toMs: 6_000, started: 250, failed: 0, waiting: 1, silentMs: 0 },
+      fromMs: 1_000,
+      toMs: 6_000,
+      started: 250,
+      failed: 0,
+      waiting: 1,
+      silentMs: 0,
       response: { max: 20 },
     });
   });

@@ -29,7 +29,12 @@ const place = ({ cert, key }: Pick<typeof first, 'cert' | 'key'>): { cert: strin
 };
 const listen = (host: string, requestTimeoutMs = 300): Promise<ApiServer> =>
   startApi({
-    ...{ backend: fakeBackend(), host, port: 0, token: () => null, ownNames: new Set(['localhost']), log: silentLog },
+    backend: fakeBackend(),
+    host,
+    port: 0,
+    token: () => null,
+    ownNames: new Set(['localhost']),
+    log: silentLog,
     certificate: keys,
     limits: { requestTimeoutMs, timeoutCheckMs: 50 },
   });

@@ -13,7 +13,11 @@ const json = { 'content-type': 'application/json' };
 describe('GET /live', () => {
   it('answers without a leader and without the token, and says where a browser finds the other nodes', async () => {
     const peer = (nodeId: string, address: string, apiAddress: string) => ({
-      ...{ address, expectedId: nodeId, state: 'connected', problem: null, lastHeardMs: 0 },
+      address,
+      expectedId: nodeId,
+      state: 'connected',
+      problem: null,
+      lastHeardMs: 0,
       identity: { nodeId, region: 'us', apiAddress },
     });
     const peers = [
@@ -27,8 +31,12 @@ describe('GET /live', () => {
     const view = JSON.parse((await call(server, 'GET', '/live')).body) as LiveView;
     expect(view).toMatchObject({ nodeId: 'a', leaderId: null, needsToken: true, isStandalone: false, run: null });
     expect(view.members.map(({ url }) => url)).toEqual([
-      ...[null, 'http://192.0.2.2:8080', null],
-      ...['http://127.0.0.1:8084', 'http://[2001:db8::5]:8080', null],
+      null,
+      'http://192.0.2.2:8080',
+      null,
+      'http://127.0.0.1:8084',
+      'http://[2001:db8::5]:8080',
+      null,
     ]);
   });
 });

@@ -9,14 +9,29 @@ type Membership = NonNullable<ConsensusStatus['membership']>;
 
 async function membersIn(membership: Membership | null): Promise<string | undefined> {
   const status: ConsensusStatus = {
-    ...{ nodeId: 'a', incarnation: '01', timings: timingProfiles.lan, role: 'follower', term: 1, leaderId: null },
-    ...{ membership, listedSize: 3, leading: false, problems: [] },
-    ...{ lastIndex: 1, commitIndex: 1, appliedIndex: 1, snapshotIndex: 0, membershipIndex: 0 },
+    nodeId: 'a',
+    incarnation: '01',
+    timings: timingProfiles.lan,
+    role: 'follower',
+    term: 1,
+    leaderId: null,
+    membership,
+    listedSize: 3,
+    leading: false,
+    problems: [],
+    lastIndex: 1,
+    commitIndex: 1,
+    appliedIndex: 1,
+    snapshotIndex: 0,
+    membershipIndex: 0,
   };
   const backend = createBackend({
     consensus: { status: () => status, peers: () => [] } as never,
     runtime: { runs: null } as never,
-    ...{ state: () => initialState, region: 'eu', delivery: null, admin: null as never },
+    state: () => initialState,
+    region: 'eu',
+    delivery: null,
+    admin: null as never,
   });
   return /^tutti_cluster_members\{.*\} (\d+)$/m.exec((await backend.metrics()).text)?.[1];
 }

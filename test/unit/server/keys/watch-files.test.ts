@@ -44,7 +44,10 @@ beforeEach(() => {
     },
   };
   stop = watchFiles({
-    ...{ files, initially: files.map((file) => readFileSync(file)), clock: counted, take },
+    files,
+    initially: files.map((file) => readFileSync(file)),
+    clock: counted,
+    take,
     onProblem: ({ message }) => void problems.push(message),
   });
 });

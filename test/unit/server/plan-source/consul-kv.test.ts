@@ -23,7 +23,7 @@ describe('a plan in Consul’s KV', () => {
 
   let clock: ManualClock;
   const source = (key = 'loadtest/config', token: string | null = null): PlanSource =>
-    consulKvSource({ consul: { ...consul.address, token }, ...{ key, isWatched: true, clock, random: () => 0 } });
+    consulKvSource({ consul: { ...consul.address, token }, key, isWatched: true, clock, random: () => 0 });
 
   it('is read as text, with the token and a consistent read', async () => {
     consul.onRequest = (request) => request.answer(200, 7, kvBody('version: "1.0" # ü', 7));

@@ -7,7 +7,10 @@ import type { PlanSource } from '../../../../node/src/server/plan-source/source.
 const checkPlan = (): Promise<never> => Promise.reject(new Error('there is no plan to check'));
 /** Stands for a pipe that no program writes to, or for a file system that hangs, which does not obey the signal. */
 const silent: PlanSource = {
-  ...{ kind: 'file', sharedBy: 'node', name: '/run/plan', watch: null },
+  kind: 'file',
+  sharedBy: 'node',
+  name: '/run/plan',
+  watch: null,
   fetch: () => new Promise(() => undefined),
 };
 

@@ -41,7 +41,9 @@ it('a watched plan is delivered with its files, even if they can be read only la
   let listener!: SourceListener;
   let watchedSince: string | null = '';
   const source: PlanSource = {
-    ...{ kind: 'gcs', sharedBy: 'cluster', name: 'gs://a/b' },
+    kind: 'gcs',
+    sharedBy: 'cluster',
+    name: 'gs://a/b',
     fetch: () => Promise.reject(new Error('not asked')),
     watch: (since, given) => {
       watchedSince = since;

@@ -108,7 +108,11 @@ export class DockerPlatform implements Platform {
     const isRunning = found?.State.Running ?? false;
     const hasStarted = found !== null && found.State.Status !== 'created';
     return {
-      ...{ id, isFounder, isRunning, number: Number(/\d+$/.exec(id)?.[0]), name: nodeName(id) },
+      id,
+      isFounder,
+      isRunning,
+      number: Number(/\d+$/.exec(id)?.[0]),
+      name: nodeName(id),
       apiUrl: isInside ? network : (published ?? network),
       publishedUrl: published,
       startedAt: hasStarted ? new Date(found.State.StartedAt).toISOString() : null,

@@ -92,7 +92,9 @@ export class GcePlatform implements Platform {
     // Within its network, the name of an instance leads to its address.
     const host = networkInterfaces?.[0]?.networkIP ?? id;
     return {
-      ...{ id, number: Number(/\d+$/.exec(id)?.[0]), isFounder: isFounding(instance) },
+      id,
+      number: Number(/\d+$/.exec(id)?.[0]),
+      isFounder: isFounding(instance),
       name: formatAddress(host, clusterPort),
       apiUrl: `${this.#template.apiScheme}://${formatAddress(host, apiPort)}`,
       publishedUrl: null,

@@ -24,7 +24,8 @@ export function instanceEnvironment(
     CLUSTER_CONFIG_SOURCE: 'api',
     ...environment,
     // Paths on this machine say nothing about the others.
-    ...{ CLUSTER_DATA_DIR: '', GOOGLE_APPLICATION_CREDENTIALS: '' },
+    CLUSTER_DATA_DIR: '',
+    GOOGLE_APPLICATION_CREDENTIALS: '',
     // Without a name, the node announces the address from which it reaches the api-server, which Google assigns.
     ...joiningSettings({ id, name: '', baseUrl, founds }),
     CLUSTER_BIND_ADDR: `0.0.0.0:${clusterPort}`,

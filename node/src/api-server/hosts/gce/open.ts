@@ -60,7 +60,10 @@ async function open({ apiScheme, check, environment, settings }: PlatformOptions
     );
   }
   const template: InstanceTemplate = {
-    ...{ name, properties, apiScheme, settings: shared },
+    name,
+    properties,
+    apiScheme,
+    settings: shared,
     cluster: hostsClusterName ?? 'tutti',
   };
   return { platform: new GcePlatform(instances, template), baseUrl, patience };

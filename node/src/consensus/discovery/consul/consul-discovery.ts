@@ -69,7 +69,10 @@ export function consulDiscovery(source: ConsulSource): Discovery {
       if (dns === null) {
         return watchConsul<readonly Instance[]>({
           ask: (asked) => healthyInstances(consul, service, asked),
-          ...{ fromIndex: 0, onValue, onFailure, ...timing },
+          fromIndex: 0,
+          onValue,
+          onFailure,
+          ...timing,
         });
       }
       return startPolling({
@@ -78,7 +81,9 @@ export function consulDiscovery(source: ConsulSource): Discovery {
           onValue(instances);
           return dnsIntervalMs;
         },
-        ...{ onFailure, backoff: sharedServiceBackoff, ...timing },
+        onFailure,
+        backoff: sharedServiceBackoff,
+        ...timing,
       });
     },
   };
@@ -93,7 +98,10 @@ function createRegistrar(
   if (typeof address === 'string') throw new TuttiError('SETTINGS_INVALID', `address: ${address}`);
   return new Registrar({
     node: { nodeId, incarnation, region, apiAddress, serviceName, cluster, healthUrl, ...address },
-    ...{ consul, log, clock: systemClock, random: Math.random },
+    consul,
+    log,
+    clock: systemClock,
+    random: Math.random,
   });
 }
 

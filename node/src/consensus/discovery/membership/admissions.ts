@@ -156,8 +156,13 @@ export class Admissions {
     this.#away.update(away, nowMs);
     this.#waiting.update(waiting, nowMs);
     const changes = decide({
-      ...{ status, isLearner, peers, located: this.#located, answeringMs: this.#answering.durationsMs(nowMs) },
-      ...{ awayMs: this.#away.durationsMs(nowMs), waitingMs: this.#waiting.durationsMs(nowMs) },
+      status,
+      isLearner,
+      peers,
+      located: this.#located,
+      answeringMs: this.#answering.durationsMs(nowMs),
+      awayMs: this.#away.durationsMs(nowMs),
+      waitingMs: this.#waiting.durationsMs(nowMs),
     });
     if (changes.length === 0) return;
     this.#isChanging = true;

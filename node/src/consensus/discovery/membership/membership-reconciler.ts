@@ -51,11 +51,16 @@ export class MembershipReconciler {
       onDecision: () => this.#admissions.act(),
     });
     this.#admissions = new Admissions({
-      ...{ consensus, isLearner, clock, log },
+      consensus,
+      isLearner,
+      clock,
+      log,
       decide: (situation) => this.#policy.decide(situation),
     });
     this.#prober = new AddressProber({
-      ...{ addresses, clock, identify },
+      addresses,
+      clock,
+      identify,
       explained: () => this.#explained(),
       onLocated: (nodes) => this.#located(nodes),
     });

@@ -89,7 +89,10 @@ export class RaftDriver {
     });
     const { core, clock, hooks, log, timings } = options;
     this.#diskWatch = new DiskWatch({
-      ...{ core, clock, log, timings },
+      core,
+      clock,
+      log,
+      timings,
       oldestSinceMs: () => this.#durability.oldestSinceMs(),
       onStalled: (isStalled) => hooks.onStalled(isStalled),
     });

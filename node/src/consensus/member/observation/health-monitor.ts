@@ -104,7 +104,9 @@ function reachedFrom({ nodeId, membership, listedSize }: ConsensusStatus, peers:
   const voters = votersOf(electorate);
   const ids = voters.filter(isReached).map(({ id }) => id);
   return {
-    ...{ has: hasMajority(electorate, isReached), ids, needed: votesNeeded(electorate) },
+    has: hasMajority(electorate, isReached),
+    ids,
+    needed: votesNeeded(electorate),
     missing: voters.length - ids.length + membership.unmet,
   };
 }

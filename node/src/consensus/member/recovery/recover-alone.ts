@@ -44,7 +44,9 @@ export async function recoverAlone(files: MemberFiles, options: RecoveryOptions)
   const pieces = piecesOf(stateMachine.snapshot());
   const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
   await writeSnapshot(metadata, pieces, {
-    ...{ store, maxBytes: MAX_SNAPSHOT_BYTES, turn },
+    store,
+    maxBytes: MAX_SNAPSHOT_BYTES,
+    turn,
     onDisk: (action) => action(),
   }).finally(() => pieces.close());
 }

@@ -59,7 +59,10 @@ export function decodeEnvelope(data: Uint8Array): SessionEnvelope | null {
   if (bytes[0] !== commandKind || bytes.byteLength < headBytes) return null;
   const [session, sequence, firstPending] = [1, 9, 17].map((at) => Number(bytes.readBigUInt64BE(at)));
   return {
-    ...{ kind: 'command', session: session!, sequence: sequence!, firstPending: firstPending! },
+    kind: 'command',
+    session: session!,
+    sequence: sequence!,
+    firstPending: firstPending!,
     command: bytes.subarray(headBytes),
   };
 }

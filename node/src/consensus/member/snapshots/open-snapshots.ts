@@ -63,7 +63,14 @@ export function openSnapshots<Result>(
   const { snapshots, stateMachine, clock, log } = options;
   if (snapshots === undefined) return null;
   const opened = new Snapshots({
-    ...{ ...snapshots, core, transport, clock, log, defer, feed, onFailed },
+    ...snapshots,
+    core,
+    transport,
+    clock,
+    log,
+    defer,
+    feed,
+    onFailed,
     emit: (event) => monitor.observers.emit(event),
     onArriving: (index) => monitor.health.snapshotArrives(index),
     appliedIndex: () => applier.readableIndex,

@@ -64,7 +64,13 @@ export class SnapshotSender {
     this.#forget(to);
     if (snapshot === null) return this.#options.onEnded(to);
     const transfer: SnapshotTransfer = {
-      ...{ to, snapshot, acknowledged: 0, sent: 0, isOpen: false, isRefused: false, isPumping: false },
+      to,
+      snapshot,
+      acknowledged: 0,
+      sent: 0,
+      isOpen: false,
+      isRefused: false,
+      isPumping: false,
       window: new SendWindow(),
       retryMs: RETRY_MS,
       cancelRetry: () => undefined,

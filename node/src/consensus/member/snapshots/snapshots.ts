@@ -44,19 +44,39 @@ export class Snapshots {
     const { appliedIndex, snapshotOf, restore, emit } = options;
     const recipients = new SnapshotRecipients(core, store, clock);
     this.#taker = new SnapshotTaker({
-      ...{ core, store, policy, clock, log, defer, appliedIndex, snapshotOf, emit, onFailed },
+      core,
+      store,
+      policy,
+      clock,
+      log,
+      defer,
+      appliedIndex,
+      snapshotOf,
+      emit,
+      onFailed,
       maxBytes: MAX_SNAPSHOT_BYTES,
       onSaved: (snapshot, maxTrailingBytes) =>
         feed({ kind: 'snapshotSaved', snapshot, sent: recipients.needed(snapshot.index), maxTrailingBytes }),
     });
     this.#sender = new SnapshotSender({
-      ...{ store, recipients, transport, clock, log, maxBytesPerSecond: policy.maxBytesPerSecond, onFailed },
+      store,
+      recipients,
+      transport,
+      clock,
+      log,
+      maxBytesPerSecond: policy.maxBytesPerSecond,
+      onFailed,
       onDoubted: (snapshot) => void this.#taker.examine(snapshot).catch(onFailed),
       onEnded: (id) => feed({ kind: 'snapshotEnded', id }),
     });
     this.#onArriving = options.onArriving;
     this.#receiver = new SnapshotReceiver({
-      ...{ core, store, transport, log, restore, onFailed },
+      core,
+      store,
+      transport,
+      log,
+      restore,
+      onFailed,
       onInstalled: (snapshot) => feed({ kind: 'snapshotInstalled', snapshot }),
     });
   }

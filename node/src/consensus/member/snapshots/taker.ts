@@ -185,7 +185,8 @@ export class SnapshotTaker {
     const startedMs = clock.nowMs();
     const pieces = piecesOf(snapshotOf());
     const stored = await writeSnapshot(metadata, pieces, {
-      ...{ store, maxBytes },
+      store,
+      maxBytes,
       turn: () => this.#turn(),
       onDisk: (action) => this.#disk(action),
     }).finally(() => pieces.close());

@@ -41,8 +41,13 @@ class WarmUpPeer {
   constructor(createTransport: CreateTransport, listed: readonly ListedPeer[], selfIndex: number, secret: string) {
     const self = identityOf(listed[selfIndex]!.id!);
     this.#transport = createTransport({
-      ...{ self: () => self, bind: listed[selfIndex]!, listed, selfIndex },
-      ...{ security: { secret, tls: null }, clock: systemClock, log: silentLog },
+      self: () => self,
+      bind: listed[selfIndex]!,
+      listed,
+      selfIndex,
+      security: { secret, tls: null },
+      clock: systemClock,
+      log: silentLog,
     });
   }
 
@@ -51,8 +56,12 @@ class WarmUpPeer {
     return this.#transport.start({
       onPeerUp: () => this.#seen.emit('up'),
       onPeerEnded: () => this.#seen.emit('ended'),
-      ...{ onFrame: nothing, onArriving: nothing, onPeerDown: nothing },
-      ...{ onMismatch: nothing, onMismatchAgain: nothing, onStranger: nothing },
+      onFrame: nothing,
+      onArriving: nothing,
+      onPeerDown: nothing,
+      onMismatch: nothing,
+      onMismatchAgain: nothing,
+      onStranger: nothing,
     });
   }
 

@@ -115,9 +115,16 @@ class WarmUpCluster {
 
 function createCore(self: Member): RaftCore {
   return createRaft({
-    ...{ self, listedSize: members.length, proposedClusterId: clusterId, timings: timingProfiles.lan },
-    ...{ removeDeadAfterMs: Infinity, random: () => 0.5, snapshot: null, limits: defaultRaftLimits },
-    ...{ hardState: { term: 1, votedFor: null, foundedElsewhere: true }, base: { index: 0, term: 0 } },
+    self,
+    listedSize: members.length,
+    proposedClusterId: clusterId,
+    timings: timingProfiles.lan,
+    removeDeadAfterMs: Infinity,
+    random: () => 0.5,
+    snapshot: null,
+    limits: defaultRaftLimits,
+    hardState: { term: 1, votedFor: null, foundedElsewhere: true },
+    base: { index: 0, term: 0 },
     entries: [
       { index: 1, term: 1, kind: 'membership', data: encodeMembership({ clusterId, voters: members, unmet: 0 }) },
     ],

@@ -78,7 +78,9 @@ export function encodeMembership(membership: FoundingMembership & Partial<Member
   const { addresses = {}, removed = [] } = membership;
   const plain = (members: readonly Member[]): Member[] => members.map(({ id, incarnation }) => ({ id, incarnation }));
   const value = {
-    ...{ clusterId, voters: plain(voters), unmet },
+    clusterId,
+    voters: plain(voters),
+    unmet,
     ...(awaited.length > 0 && { awaited }),
     ...(learners.length > 0 && { learners }),
     ...(outgoing !== null && { outgoing: { voters: plain(outgoing.voters), unmet: outgoing.unmet } }),

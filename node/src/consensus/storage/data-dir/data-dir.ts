@@ -94,7 +94,13 @@ export async function openDataDirectory(
       await removeContents(directory);
     };
     return {
-      ...{ nodeId, incarnation, storage, walDirectory, snapshotDirectory, database, forget },
+      nodeId,
+      incarnation,
+      storage,
+      walDirectory,
+      snapshotDirectory,
+      database,
+      forget,
       holdFor: (log) => lock.holdFor(log),
       isLogOpen: () => lock.isLogOpen,
       close: () => lock.release(),

@@ -43,8 +43,12 @@ export async function openExternalStorage(
   const lock = new HeldLock({ release: () => undefined });
   const remedy = howToEmpty(nodeId) + (directory === null ? '' : `, empty ${directory} if it exists`);
   return {
-    ...{ nodeId, incarnation, storage: kind, database },
-    ...{ walDirectory: database.location, snapshotDirectory: database.location },
+    nodeId,
+    incarnation,
+    storage: kind,
+    database,
+    walDirectory: database.location,
+    snapshotDirectory: database.location,
     async forget() {
       // The marker goes first, because with it an empty database is refused.
       if (directory !== null) removeMarker(directory, nodeId);

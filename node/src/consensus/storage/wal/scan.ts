@@ -47,7 +47,11 @@ export function scanSegment(bytes: Buffer, seed: number, firstSequence: number):
   let sequence = firstSequence;
   let sealedFor: string | null = null;
   const stop = (tail: ScanResult['tail']): ScanResult => ({
-    ...{ batches, sealedFor, lastFrame, end, tail },
+    batches,
+    sealedFor,
+    lastFrame,
+    end,
+    tail,
     nextSequence: sequence,
   });
   for (;;) {

@@ -83,7 +83,10 @@ class WalStore implements LogStore {
       directory: options.directory,
       usualBytes: this.#segmentBytes,
       newId: () => this.#newId(),
-      ...{ fullDiskRetry: this.#fullDiskRetry, clock, log, onFailure },
+      fullDiskRetry: this.#fullDiskRetry,
+      clock,
+      log,
+      onFailure,
     });
     this.#retained = new RetainedSegments(this.#disk, options.directory, onFailure, () => this.#preallocator.retry());
   }

@@ -78,7 +78,8 @@ export class Acceptor {
     const { clock, services, tls } = this.#options;
     const isMismatch = wire !== this.#options.wire || (tls !== null && !isSecure);
     wire.accept(socket, {
-      ...{ clock, services },
+      clock,
+      services,
       client: {
         isLoopback: isLoopback(socket.remoteAddress ?? ''),
         hasCertificate: isSecure,

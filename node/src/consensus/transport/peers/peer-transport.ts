@@ -146,7 +146,8 @@ export class PeerTransport implements Transport {
     const { clock, security } = this.#options;
     return new Acceptor(
       {
-        ...{ wire: this.#wire, wires },
+        wire: this.#wire,
+        wires,
         tls: security.tls,
         clock,
         handshake: () => this.#handshake(),

@@ -48,6 +48,8 @@ export function watchAttribute({ host, name, onValue, onFailure, clock, random }
       known = null;
       onFailure(error);
     },
-    ...{ backoff, clock, random },
+    backoff,
+    clock,
+    random,
   });
 }

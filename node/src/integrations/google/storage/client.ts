@@ -32,7 +32,9 @@ export async function loadStorageClient({ endpoint, credentials }: GoogleAccess)
       return attempt({ credentials, about, timeoutMs, signal }, async (headers, inTime) => {
         const authClient = new PassThroughClient({
           transporterOptions: {
-            ...{ headers, params, signal: inTime },
+            headers,
+            params,
+            signal: inTime,
             // This API never redirects, and following a redirect could send the token to another server.
             redirect: 'error',
             // Node.js uses the proxy of the environment if NODE_USE_ENV_PROXY is set. The library would always do so,
@@ -41,7 +43,9 @@ export async function loadStorageClient({ endpoint, credentials }: GoogleAccess)
           },
         });
         const storage = new library.Storage({
-          ...{ apiEndpoint: origin, authClient, retryOptions: { autoRetry: false } },
+          apiEndpoint: origin,
+          authClient,
+          retryOptions: { autoRetry: false },
           // No request needs a project, and the library would look for one.
           projectId: 'not-asked-for',
         });

@@ -41,6 +41,9 @@ export function pollObject({
       known = null;
       onFailure(error);
     },
-    ...{ backoff: sharedServiceBackoff, minPauseMs: everyMs, clock, random },
+    backoff: sharedServiceBackoff,
+    minPauseMs: everyMs,
+    clock,
+    random,
   });
 }

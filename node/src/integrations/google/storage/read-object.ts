@@ -58,7 +58,10 @@ export async function readObjectBytes(
 ): Promise<StoredBytes | null> {
   const about = `gs://${bucket}/${object}`;
   const request: StorageRequest = {
-    ...{ about, timeoutMs, signal, missingCode: 'SOURCE_FAILED' },
+    about,
+    timeoutMs,
+    signal,
+    missingCode: 'SOURCE_FAILED',
     missing: `${about} does not exist; upload a plan with: gcloud storage cp config.yaml ${about}`,
     allow: allowOn(bucket, 'roles/storage.objectViewer'),
     ...(known !== null && { query: { ifGenerationNotMatch: known } }),

@@ -25,12 +25,16 @@ export async function writeNewObject(
 ): Promise<boolean> {
   const about = `gs://${bucket}/${object}`;
   const request: StorageRequest = {
-    ...{ about, timeoutMs: requestTimeoutMs, signal, missingCode: 'SOURCE_FAILED' },
+    about,
+    timeoutMs: requestTimeoutMs,
+    signal,
+    missingCode: 'SOURCE_FAILED',
     missing: `there is no bucket gs://${bucket}; create it with: gcloud storage buckets create gs://${bucket}`,
     allow: allowOn(bucket, replaces === undefined ? 'roles/storage.objectCreator' : 'roles/storage.objectUser'),
   };
   const options = {
-    ...{ contentType, resumable: false },
+    contentType,
+    resumable: false,
     // After an upload with another checksum, the library would try to delete the object, which the role does not allow.
     validation: false,
     preconditionOpts: { ifGenerationMatch: replaces ?? 0 },

@@ -26,8 +26,15 @@ const wideSpace = new RegExp(`^[${wide}]|[${wide}]$`);
 /** A run is taken as a whole, because a search for its end from each of its characters could take minutes. */
 const spaceRuns = new RegExp(`[ ${wide}]+`, 'g');
 const syntaxBefore: ReadonlySet<string | undefined> = new Set([
-  ...[undefined, '\ufeff', '\n'],
-  ...[':', ',', '-', '?', '{', '['],
+  undefined,
+  '\ufeff',
+  '\n',
+  ':',
+  ',',
+  '-',
+  '?',
+  '{',
+  '[',
 ]);
 const syntaxAfter: ReadonlySet<string | undefined> = new Set([undefined, '\r', '\n', '#', '}', ']']);
 

@@ -56,7 +56,16 @@ function cellsOf(row: CsvRow, run: RunReport['run']): readonly (string | number 
   const { requests, failed, errors, response } = row;
   const perSecond = toMs > fromMs ? (requests * 1_000) / (toMs - fromMs) : undefined;
   return [
-    ...[run.id, scope, region, scenario, name, rounded(fromMs), rounded(toMs), requests, failed, rounded(perSecond)],
+    run.id,
+    scope,
+    region,
+    scenario,
+    name,
+    rounded(fromMs),
+    rounded(toMs),
+    requests,
+    failed,
+    rounded(perSecond),
     ...times.map((time) => (response?.count === 0 ? null : rounded(response?.[time]))),
     ...errorCategories.map((cause) => errors[cause] ?? 0),
   ];

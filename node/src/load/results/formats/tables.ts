@@ -208,7 +208,10 @@ export function nodeTable({ nodes }: RunReport): Table {
       .toSorted((a, b) => Number(b.state === 'lost') - Number(a.state === 'lost'))
       .map((node) => ({
         cells: [
-          ...[node.node, node.region, stateOf(node), formatRunTime(node.countedMs)],
+          node.node,
+          node.region,
+          stateOf(node),
+          formatRunTime(node.countedMs),
           node.startedLateMs === null ? '-' : formatMs(Math.max(0, node.startedLateMs)),
           ...[node.books.fired, node.books.failed, node.books.dropped, node.books.notFired].map(formatCount),
         ],

@@ -36,15 +36,19 @@ export function heatMap(axis: TimeAxis, periods: readonly RunPeriod[]): Markup |
     const most = highest([...counts.values()]);
     for (const [bin, count] of counts) {
       cells[Math.ceil(Math.sqrt(count / most) * shades) - 1]!.push({
-        ...{ left: xOf(x, fromMs), right: xOf(x, toMs) },
-        ...{ bottom: yOf(y, binStartMs(bin)), top: yOf(y, binStartMs(bin + 1)) },
+        left: xOf(x, fromMs),
+        right: xOf(x, toMs),
+        bottom: yOf(y, binStartMs(bin)),
+        top: yOf(y, binStartMs(bin + 1)),
       });
     }
   }
   return chart({
     title: 'Heat map of response times',
     note: 'The stronger the colour, the more of the responses at that time took this long.',
-    ...{ ...axis, x, y },
+    ...axis,
+    x,
+    y,
     shapes: cells.map((each, shade) => boxes(each, 'blue', (shade + 1) / shades)),
   });
 }
@@ -58,11 +62,14 @@ export function histogramChart(histogram: Bins, response: Percentiles): Markup |
   const bars = [...counts].map(([bin, count]) => ({ from: binStartMs(bin), to: binStartMs(bin + 1), count }));
   return chart({
     title: 'Responses by response time',
-    ...{ x, y },
+    x,
+    y,
     shapes: boxes(
       bars.map(({ from, to, count }) => ({
-        ...{ left: xOf(x, from) + 1, right: xOf(x, to) - 1 },
-        ...{ bottom: yOf(y, 0), top: yOf(y, count) },
+        left: xOf(x, from) + 1,
+        right: xOf(x, to) - 1,
+        bottom: yOf(y, 0),
+        top: yOf(y, count),
       })),
       'blue',
     ),
@@ -72,7 +79,8 @@ export function histogramChart(histogram: Bins, response: Percentiles): Markup |
       tip: `${label} ${formatMs(response[label])}`,
     })),
     tips: bars.map(({ from, to, count }) => ({
-      ...{ from, to },
+      from,
+      to,
       text: `${formatMs(from)} to ${formatMs(to)}: ${formatCounted(count, 'response')} (${formatShare(count, response.count)})`,
     })),
   });

@@ -49,7 +49,11 @@ function lineChart<Part extends Span>(axis: TimeAxis, periods: readonly Part[], 
   const pointsOf = ({ value }: Series<Part>): Parameters<typeof line>[0] =>
     columns.map((column) => ({ ...column, value: value(column) }));
   return chart({
-    ...{ ...lines, ...axis, x, y, legend: series },
+    ...lines,
+    ...axis,
+    x,
+    y,
+    legend: series,
     // The first series is the most important one, so it is drawn on top.
     shapes: series.toReversed().map((each) => line(pointsOf(each), x, y, each.color)),
     tips: axis.isSmall === true ? [] : tipsOf(columnsOf(periods, axis.endMs / tipColumns), series, lines.unit),
@@ -114,8 +118,10 @@ export function inFlightChart(axis: TimeAxis, periods: readonly RunPeriod[]): Ma
 /** Draws the only figures over time that the report of an older node has. */
 export function olderRateChart(axis: TimeAxis, { firedPerSecond, endedPerSecond }: RunReport): Markup {
   const seconds = Array.from({ length: Math.max(firedPerSecond.length, endedPerSecond.length) }, (_, second) => ({
-    ...{ fromMs: second * 1_000, toMs: (second + 1) * 1_000 },
-    ...{ fired: firedPerSecond[second] ?? 0, ended: endedPerSecond[second] ?? 0 },
+    fromMs: second * 1_000,
+    toMs: (second + 1) * 1_000,
+    fired: firedPerSecond[second] ?? 0,
+    ended: endedPerSecond[second] ?? 0,
   }));
   return lineChart(axis, seconds, {
     title: 'Iterations per second',
@@ -182,8 +188,10 @@ export function errorChart(axis: TimeAxis, periods: readonly Period[], errors: S
       columns
         .filter((column) => value(column) !== null)
         .map((column) => ({
-          ...{ left: xOf(x, column.fromMs), right: xOf(x, column.toMs) },
-          ...{ bottom: yOf(y, stacked(column, index)), top: yOf(y, stacked(column, index + 1)) },
+          left: xOf(x, column.fromMs),
+          right: xOf(x, column.toMs),
+          bottom: yOf(y, stacked(column, index)),
+          top: yOf(y, stacked(column, index + 1)),
         })),
       color,
     ),

@@ -71,8 +71,14 @@ export function percentilesOf({ first, counts, sum, min, max }: LogHistogram): P
     return toMs(Math.min(max, Math.max(min, 2 ** ((first + at + 0.5) / bucketsPerOctave))));
   };
   return {
-    ...{ count, min: toMs(min), mean: toMs(sum / count) },
-    ...{ p50: quantileMs(0.5), p90: quantileMs(0.9), p95: quantileMs(0.95), p99: quantileMs(0.99), max: toMs(max) },
+    count,
+    min: toMs(min),
+    mean: toMs(sum / count),
+    p50: quantileMs(0.5),
+    p90: quantileMs(0.9),
+    p95: quantileMs(0.95),
+    p99: quantileMs(0.99),
+    max: toMs(max),
   };
 }
 

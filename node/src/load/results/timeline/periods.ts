@@ -38,7 +38,9 @@ function periodOf(span: Span): Period {
   if (known !== undefined) return known;
   const { from, to, requests, errors, waiting, responseUs } = span;
   const period = {
-    ...{ fromMs: from * 1_000, toMs: to * 1_000, requests },
+    fromMs: from * 1_000,
+    toMs: to * 1_000,
+    requests,
     failed: Object.values(errors).reduce((sum, count) => sum + count, 0),
     errors,
     waiting: perSecond(waiting, span),
@@ -54,7 +56,10 @@ function runPeriodOf(span: Span): RunPeriod {
   const { started = 0, dropped = 0, inFlight = 0 } = span.iterations ?? {};
   const period = {
     ...periodOf(span),
-    ...{ started, dropped, inFlight: perSecond(inFlight, span), histogram: binsOf(span.responseUs) },
+    started,
+    dropped,
+    inFlight: perSecond(inFlight, span),
+    histogram: binsOf(span.responseUs),
   };
   runPeriods.set(span, period);
   return period;

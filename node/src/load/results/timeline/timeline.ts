@@ -98,7 +98,10 @@ export function mergeSpans(spans: readonly Span[]): Span {
 
 function spanOf({ requests, errors, waiting, responseUs }: StepMeasurements, second: number): Span {
   return {
-    ...{ from: second, to: second + 1, requests, waiting },
+    from: second,
+    to: second + 1,
+    requests,
+    waiting,
     errors: countErrors((error) => errors.get(error) ?? 0),
     responseUs: coarsen(responseUs),
   };

@@ -106,7 +106,12 @@ export class ApiServerDiscovery implements DiscoveryMethod {
   control({ consensus, runtime, state }: DiscoveredMember): Close {
     this.#restarting = () => state().hosts?.restarting ?? null;
     const controller = new HostsController({
-      ...{ consensus, runtime, state, client: this.#client, clock: systemClock, log: this.#node.hooks.log },
+      consensus,
+      runtime,
+      state,
+      client: this.#client,
+      clock: systemClock,
+      log: this.#node.hooks.log,
       ownAddress: this.#self.address,
       session: this.#self.session,
       hosts: () => this.#hosts.fresh(freshMs),

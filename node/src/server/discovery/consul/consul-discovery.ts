@@ -96,7 +96,9 @@ export class ConsulDiscovery implements DiscoveryMethod {
     this.#role = 'forming';
     void this.#register();
     this.#addresses = new NodeList({
-      ...{ discovery: this.#discovery, clock: systemClock, log: node.hooks.log },
+      discovery: this.#discovery,
+      clock: systemClock,
+      log: node.hooks.log,
       onChange: () => this.#onAddresses(),
     });
     const founding = known ?? (await this.#electFounders(search));
@@ -189,8 +191,14 @@ export class ConsulDiscovery implements DiscoveryMethod {
   async #electFounders({ identify, onWaiting, self, signal }: ClusterSearch): Promise<Founding> {
     const { consul, node } = this.#options;
     const election = new FoundersElection({
-      ...{ consul, key: this.#names.foundingKey, self, identify, onWaiting, log: node.hooks.log },
-      ...{ addresses: this.addresses, expectedNodes: this.#expectedNodes },
+      consul,
+      key: this.#names.foundingKey,
+      self,
+      identify,
+      onWaiting,
+      log: node.hooks.log,
+      addresses: this.addresses,
+      expectedNodes: this.#expectedNodes,
     });
     this.#onAddresses = () => election.retry();
     try {

@@ -59,7 +59,8 @@ export class FoundersElection {
       fromIndex: 0,
       onValue: (value) => this.#written(value),
       onFailure: (error) => this.#wait(error.message),
-      ...{ clock: systemClock, random: Math.random },
+      clock: systemClock,
+      random: Math.random,
     });
     this.retry();
   }

@@ -71,7 +71,9 @@ export class FoundingRecord {
     this.#options = options;
     const { consul, key } = options;
     this.#endWatch = watchConsul<KvEntry | null>({
-      ...{ clock: systemClock, random: Math.random, fromIndex: 0 },
+      clock: systemClock,
+      random: Math.random,
+      fromIndex: 0,
       ask: (asked) => readKey(consul, key, asked),
       onValue: (value) => this.#changed(value),
       // The watch of the addresses uses the same Consul and reports its failures.

@@ -38,7 +38,10 @@ export function watchListAttribute(options: AttributeListOptions): MemberList {
     if (isChanged) onChange();
   };
   const close = watchAttribute({
-    ...{ host, name: listAttribute, clock, random },
+    host,
+    name: listAttribute,
+    clock,
+    random,
     onValue: (text) => {
       try {
         if (text === null) throw new TuttiError('METADATA_FAILED', `this machine has no attribute ${listAttribute}`);

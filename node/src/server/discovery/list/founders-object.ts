@@ -36,7 +36,12 @@ export function readFounders(
 ): Founders {
   let known: readonly Founder[] | null = null;
   const close = pollObject({
-    ...{ address, everyMs: pollEveryMs, known: null, clock: systemClock, random: Math.random, onFailure },
+    address,
+    everyMs: pollEveryMs,
+    known: null,
+    clock: systemClock,
+    random: Math.random,
+    onFailure,
     onText: ({ text }) => {
       try {
         known = foundersOf(parseMembers(text.trim(), `gs://${address.bucket}/${address.object}`));

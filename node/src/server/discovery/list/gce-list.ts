@@ -50,7 +50,8 @@ export function openGceList(
   const list = watchListAttribute({
     host: settings.gceMetadataHost ?? defaultMetadataHost,
     parse: (text) => parseMembers(text, origin),
-    ...{ clock: systemClock, random: Math.random },
+    clock: systemClock,
+    random: Math.random,
     onChange: () => {
       lastFailure.list = '';
       log.info({ nodes: list.members()?.map(({ id }) => id) }, 'the list of nodes has changed');
@@ -64,7 +65,8 @@ export function openGceList(
       ? readFounders(founders, { onKnown: onChange, onFailure: (error) => failed('founders', error) })
       : { known: () => null, close: () => undefined };
   return {
-    ...{ origin, members: list },
+    origin,
+    members: list,
     founders: () => object.known(),
     foundersProblem: () => (lastFailure.founders === '' ? null : lastFailure.founders),
     close: () => {

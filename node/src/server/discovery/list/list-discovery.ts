@@ -31,8 +31,11 @@ export interface KnownList {
 export function staticList(members: readonly ListedMember[]): KnownList {
   const founders = foundersOf(members);
   return {
-    ...{ origin: 'CLUSTER_NODES', members: fixedList(members) },
-    ...{ founders: () => founders, foundersProblem: () => null, close: () => undefined },
+    origin: 'CLUSTER_NODES',
+    members: fixedList(members),
+    founders: () => founders,
+    foundersProblem: () => null,
+    close: () => undefined,
   };
 }
 

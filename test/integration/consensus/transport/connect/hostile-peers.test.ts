@@ -248,7 +248,11 @@ describe('grpc transport: streams of the gRPC library', () => {
 function helloOf(identity: PeerIdentity, port: number): WireFrame {
   const nonce = new Uint8Array(NONCE_BYTES);
   return {
-    ...{ kind: 'hello', protocolVersion: PROTOCOL_VERSION, identity },
-    ...{ address: `127.0.0.1:${port}`, expectedId: null, nonce },
+    kind: 'hello',
+    protocolVersion: PROTOCOL_VERSION,
+    identity,
+    address: `127.0.0.1:${port}`,
+    expectedId: null,
+    nonce,
   };
 }

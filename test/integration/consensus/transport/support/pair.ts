@@ -56,7 +56,8 @@ async function connectInMemory(): Promise<Pair> {
   const memory = new MemoryNetwork({ clock: systemClock });
   const [a, b] = [memory.transport(() => identityOf('a')), memory.transport(() => identityOf('b'))];
   const pair: Pair = await connected({
-    ...{ a, b },
+    a,
+    b,
     hang: () => {
       memory.cutOneWay('a', 'b');
       memory.cutOneWay('b', 'a');

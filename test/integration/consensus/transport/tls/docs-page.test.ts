@@ -40,7 +40,12 @@ describe('the keys of docs/operation.md', () => {
   it('also serve the API, whose clients need only ca.pem', async () => {
     const file = (name: string): string => join(folder, 'a', name);
     const api = await startApi({
-      ...{ backend: fakeBackend(), host: '127.0.0.1', port: 0, token: () => null, ownNames: new Set(), log: silentLog },
+      backend: fakeBackend(),
+      host: '127.0.0.1',
+      port: 0,
+      token: () => null,
+      ownNames: new Set(),
+      log: silentLog,
       certificate: new ApiKeys({ cert: file('node.pem'), key: file('node.key') }),
     });
     const request = { method: 'GET', path: '/health', headers: {}, body: null } as const;

@@ -59,9 +59,15 @@ describe('nodes in containers', () => {
     expect(created!.Env).toEqual(expect.arrayContaining(settings));
     expect(await platform.list()).toEqual([
       {
-        ...{ id: 'shop-node-1', number: 1, name: 'shop-node-1:7000', isFounder: true, isRunning: true },
-        ...{ apiUrl: 'http://shop-node-1:8080', publishedUrl: 'http://127.0.0.1:8081' },
-        ...{ startedAt: '2026-01-31T12:00:00.123Z', exitCode: null },
+        id: 'shop-node-1',
+        number: 1,
+        name: 'shop-node-1:7000',
+        isFounder: true,
+        isRunning: true,
+        apiUrl: 'http://shop-node-1:8080',
+        publishedUrl: 'http://127.0.0.1:8081',
+        startedAt: '2026-01-31T12:00:00.123Z',
+        exitCode: null,
       },
     ]);
   });

@@ -41,7 +41,10 @@ export class FakeEngine {
   /** Adds a container that runs. */
   add(name: string, labels: Labels, more: Partial<ContainerInfo> = {}): void {
     this.containers.set(name, {
-      ...{ Id: name, Name: `/${name}`, Image: 'sha256:1', Mounts: [] },
+      Id: name,
+      Name: `/${name}`,
+      Image: 'sha256:1',
+      Mounts: [],
       State: { Status: 'running', Running: true, StartedAt: '2026-01-31T12:00:00.123456789Z', ...ended(0) },
       Config: { Hostname: name, Labels: labels },
       NetworkSettings: { Networks: { shop_tutti: {} }, Ports: { '8080/tcp': [{ HostPort: '8081' }] } },
@@ -113,5 +116,7 @@ export class FakeEngine {
 }
 
 const ended = (ExitCode: number): Pick<ContainerInfo['State'], 'ExitCode' | 'OOMKilled' | 'Error'> => ({
-  ...{ ExitCode, OOMKilled: false, Error: '' },
+  ExitCode,
+  OOMKilled: false,
+  Error: '',
 });

@@ -74,8 +74,15 @@ describe('nodes on instances of Compute Engine', () => {
     const { lastStartTimestamp } = google.machines[0]!;
     expect(await platform.list()).toEqual([
       {
-        ...{ id: 'tutti-node-1', number: 1, name: '127.0.1.1:7000', apiUrl: 'http://127.0.1.1:8080' },
-        ...{ publishedUrl: null, isFounder: true, isRunning: true, startedAt: lastStartTimestamp, exitCode: null },
+        id: 'tutti-node-1',
+        number: 1,
+        name: '127.0.1.1:7000',
+        apiUrl: 'http://127.0.1.1:8080',
+        publishedUrl: null,
+        isFounder: true,
+        isRunning: true,
+        startedAt: lastStartTimestamp,
+        exitCode: null,
       },
     ]);
   });

@@ -25,7 +25,11 @@ afterEach(() => rmSync(directory, { recursive: true }));
 async function open(): Promise<MachineProvider> {
   const say = (_fields: object, message: string): void => void log.push(message);
   return MachineProvider.open({
-    ...{ platform, clock, numbers: new Numbers(join(directory, 'last')), unixMs: () => clock.nowMs(), random: () => 0 },
+    platform,
+    clock,
+    numbers: new Numbers(join(directory, 'last')),
+    unixMs: () => clock.nowMs(),
+    random: () => 0,
     patience: { failures: 3, recoveredAfterMs, pauses: { firstMs: 100, maxMs: 1_000 } },
     log: { ...silentLog, info: say, warn: say, error: say },
   });

@@ -6,7 +6,7 @@ const host = { id: 'node-2', clusterPort: 7102, apiPort: 8081 };
 const place = { baseUrl: 'http://127.0.0.1:7070', directory: '/hosts/node-2', founds: false, secretFile: null };
 
 it('a node gets the settings of the api-server, except those that it needs for itself', () => {
-  const given = { ...{ CLUSTER_REGION: 'eu', GENERATORS: '2', CLUSTER_CONFIG_SOURCE: '', LOG_LEVEL: 'warn' } };
+  const given = { CLUSTER_REGION: 'eu', GENERATORS: '2', CLUSTER_CONFIG_SOURCE: '', LOG_LEVEL: 'warn' };
   const others = {
     CLUSTER_NODES: 'a,b',
     CLUSTER_NODE_ID: 'x',
@@ -16,8 +16,15 @@ it('a node gets the settings of the api-server, except those that it needs for i
   const environment = nodeEnvironment({ ...given, ...others }, host, place);
   const read = readSettings(environment);
   expect(read).toMatchObject({
-    ...{ region: 'eu', generators: 2, configSource: 'api', logLevel: 'warn', nodes: null, nodeId: 'node-2' },
-    ...{ discoveryMode: 'api-server', bindAddress: { host: '127.0.0.1', port: 7102 }, bootstrapHost: false },
+    region: 'eu',
+    generators: 2,
+    configSource: 'api',
+    logLevel: 'warn',
+    nodes: null,
+    nodeId: 'node-2',
+    discoveryMode: 'api-server',
+    bindAddress: { host: '127.0.0.1', port: 7102 },
+    bootstrapHost: false,
   });
   expect(checkNodeSettings(read, environment)).toEqual([]);
 });

@@ -102,8 +102,13 @@ describe('the end of a run', () => {
     } else script.abort();
     const before = script.state;
     const results = [
-      ...[script.acknowledge({ ...a, session: 's2' }), script.schedule(), script.extend(99_000)],
-      ...[script.count(interval(a, 0)), script.drain(), script.finish(), script.abort()],
+      script.acknowledge({ ...a, session: 's2' }),
+      script.schedule(),
+      script.extend(99_000),
+      script.count(interval(a, 0)),
+      script.drain(),
+      script.finish(),
+      script.abort(),
       script.do({ kind: 'markRunning', runId: 'run-1' }),
       script.do({ kind: 'assignStripes', runId: 'run-1', slots: ['a/s1'], reason: '' }),
       script.do({ kind: 'retryPrepare', runId: 'run-1', attempt: 2, expected: agents }),

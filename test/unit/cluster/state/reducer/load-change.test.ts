@@ -9,7 +9,9 @@ import type { LoadTerms } from '../../../../../node/src/load/generator/schedule/
 import { closedPlanText, planOf, planText, Script } from './script.ts';
 
 const terms = (changed: Partial<LoadTerms> = {}): LoadTerms => ({
-  ...{ ratePerSecond: 50, workers: null, durationMs: 6_000 },
+  ratePerSecond: 50,
+  workers: null,
+  durationMs: 6_000,
   ...changed,
 });
 

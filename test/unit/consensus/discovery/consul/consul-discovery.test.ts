@@ -32,7 +32,12 @@ describe('the addresses of the other nodes', () => {
   const watch = async (consulDns: FakeDns['address'] | null, count: number): Promise<readonly string[]> => {
     const log = { ...silentLog, warn: (_fields: object, message: string) => void warned.push(message) };
     const discovery = consulDiscovery({
-      ...{ dns: consulDns, consul: consul.address, serviceName: 'svc', cluster: 'c', healthUrl: null, log },
+      dns: consulDns,
+      consul: consul.address,
+      serviceName: 'svc',
+      cluster: 'c',
+      healthUrl: null,
+      log,
       lookup: (host, _options, callback) =>
         host === 'known'
           ? callback(null, '10.0.0.3', 4)
@@ -50,8 +55,15 @@ describe('the addresses of the other nodes', () => {
 
   it('do not suffer from bad entries beside them, each of which is logged once', async () => {
     const entries = [
-      ...[entry('10.0.0.1'), entry(''), entry('fd00::1'), entry('known'), entry('unknown')],
-      ...[entry('10.0.0.2', 0), entry('no address'), entry(7), null],
+      entry('10.0.0.1'),
+      entry(''),
+      entry('fd00::1'),
+      entry('known'),
+      entry('unknown'),
+      entry('10.0.0.2', 0),
+      entry('no address'),
+      entry(7),
+      null,
     ];
     consul.onRequest = (request) => request.answer(200, 1, JSON.stringify(entries));
     expect(await watch(null, 2)).toEqual([

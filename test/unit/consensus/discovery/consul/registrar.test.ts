@@ -9,8 +9,15 @@ const patience = { timeout: 10_000, interval: 5 };
 const register = '/v1/agent/service/register';
 const own = 'svc-c-a-01234567';
 const node = {
-  ...{ serviceName: 'svc', cluster: 'c', nodeId: 'a', incarnation: '0123456789', region: 'north' },
-  ...{ host: '10.0.0.1', port: 7000, apiAddress: '10.0.0.1:8080', healthUrl: 'http://10.0.0.1:8080/health/cluster' },
+  serviceName: 'svc',
+  cluster: 'c',
+  nodeId: 'a',
+  incarnation: '0123456789',
+  region: 'north',
+  host: '10.0.0.1',
+  port: 7000,
+  apiAddress: '10.0.0.1:8080',
+  healthUrl: 'http://10.0.0.1:8080/health/cluster',
 };
 
 /** Returns the answer of Consul's agent for a service. */

@@ -27,26 +27,40 @@ const founded = (more: Partial<Membership> = {}): Membership => ({
   ...more,
 });
 const newcomer = (nodeId: string, more: Partial<LocatedNode> = {}): LocatedNode => ({
-  ...{ nodeId, incarnation: `${nodeId}1`, session: 's', clusterId: null, isLearner: false, address: `${nodeId}:7000` },
+  nodeId,
+  incarnation: `${nodeId}1`,
+  session: 's',
+  clusterId: null,
+  isLearner: false,
+  address: `${nodeId}:7000`,
   ...more,
 });
 const connected = (nodeId: string): PeerStatus => ({
-  ...{ address: `${nodeId}:7000`, expectedId: nodeId, state: 'connected', problem: null, lastHeardMs: 0 },
+  address: `${nodeId}:7000`,
+  expectedId: nodeId,
+  state: 'connected',
+  problem: null,
+  lastHeardMs: 0,
   identity: {
-    ...{ nodeId, incarnation: `${nodeId}1`, session: 's', clusterId: 'x' },
-    ...{ listedSize: 3, region: '', apiAddress: '', electionPriority: 0, isLearner: false },
+    nodeId,
+    incarnation: `${nodeId}1`,
+    session: 's',
+    clusterId: 'x',
+    listedSize: 3,
+    region: '',
+    apiAddress: '',
+    electionPriority: 0,
+    isLearner: false,
   },
 });
 const situation = (membership: Membership | null, more: Partial<Situation> = {}): Situation => ({
   status: { leading: true, membership, nodeId: 'a' },
-  ...{
-    isLearner: false,
-    peers: [connected('b'), connected('c')],
-    located: [],
-    answeringMs: new Map(),
-    awayMs: new Map(),
-  },
-  ...{ waitingMs: new Map() },
+  isLearner: false,
+  peers: [connected('b'), connected('c')],
+  located: [],
+  answeringMs: new Map(),
+  awayMs: new Map(),
+  waitingMs: new Map(),
   ...more,
 });
 
@@ -101,7 +115,9 @@ describe('a leader', () => {
           await new Promise(() => undefined);
         },
       },
-      ...{ isLearner: false, decide: wantedAdmissions, clock: time.clock },
+      isLearner: false,
+      decide: wantedAdmissions,
+      clock: time.clock,
       log: { ...silentLog, warn: (_fields, line) => void warnings.push(line) },
     });
     for (let ms = 0; ms < voteDueAfterMs; ms += 1_000) {
@@ -154,7 +170,8 @@ describe('a leader', () => {
       },
       isLearner: false,
       decide: (seen) => (made.length > 0 ? [] : wantedAdmissions(seen)),
-      ...{ clock: time.clock, log: silentLog },
+      clock: time.clock,
+      log: silentLog,
     });
     admissions.found([newcomer('c', { incarnation: 'c2' })]);
     for (let ms = 0; ms < certainAfterMs; ms += 1_000) {
@@ -215,7 +232,8 @@ describe('a membership change that is refused', () => {
       },
       isLearner: false,
       decide: wantedAdmissions,
-      ...{ clock: new ManualTime().clock, log: { ...silentLog, warn: (_fields, line) => void warnings.push(line) } },
+      clock: new ManualTime().clock,
+      log: { ...silentLog, warn: (_fields, line) => void warnings.push(line) },
     });
     for (let look = 0; look < 3; look++) {
       admissions.found(more.located ?? []);

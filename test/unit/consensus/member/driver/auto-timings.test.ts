@@ -18,7 +18,12 @@ function watch(
     transport: {
       peers: () =>
         Object.keys(roundTrips).map((id) => ({
-          ...{ address: id, expectedId: id, identity: peer(id), state: 'connected', problem: null, lastHeardMs: 0 },
+          address: id,
+          expectedId: id,
+          identity: peer(id),
+          state: 'connected',
+          problem: null,
+          lastHeardMs: 0,
         })),
       clockOffset: (id) => {
         const roundTripMs = roundTrips[id] ?? null;

@@ -5,8 +5,14 @@ import type { LogStore } from '../../../../../node/src/consensus/storage/log-sto
 import { batch, entry } from '../../storage/wal/log-model.ts';
 
 const acknowledgement = (index: number, term = 1): Message => ({
-  ...{ kind: 'appendResponse', from: 'n1', to: 'n2', term, success: true },
-  ...{ index, hintIndex: 0, hintTerm: 0 },
+  kind: 'appendResponse',
+  from: 'n1',
+  to: 'n2',
+  term,
+  success: true,
+  index,
+  hintIndex: 0,
+  hintTerm: 0,
 });
 
 /** Returns the messages that are sent once a hanging disk responds. */
@@ -32,8 +38,14 @@ it('keeps one answer for a leader that keeps asking while the disk hangs (W8)', 
 
 it('keeps messages to other peers or in other terms', async () => {
   const vote: Message = {
-    ...{ kind: 'voteResponse', from: 'n1', to: 'n3', term: 2, requestTerm: 2 },
-    ...{ granted: true, preVote: false, reason: '' },
+    kind: 'voteResponse',
+    from: 'n1',
+    to: 'n3',
+    term: 2,
+    requestTerm: 2,
+    granted: true,
+    preVote: false,
+    reason: '',
   };
   const promised = [acknowledgement(1), vote, acknowledgement(1, 2), { ...acknowledgement(2, 2), to: 'n3' }];
   expect(await heldBack([promised])).toEqual(promised);

@@ -20,7 +20,10 @@ const withD: Membership = { ...trio, learners: ['d'], addresses: { d: 'host-d:70
 const joint: Membership = { ...trio, outgoing: { voters: trio.voters, unmet: 0 } };
 
 const entryOf = (index: number, membership: Membership, term = 1): Entry => ({
-  ...{ index, term, kind: 'membership', data: encodeMembership(membership) },
+  index,
+  term,
+  kind: 'membership',
+  data: encodeMembership(membership),
 });
 
 /** A leader that accepts every change as entry 2 of term 1. */

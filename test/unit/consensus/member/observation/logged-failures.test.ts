@@ -18,7 +18,8 @@ function plainPino(): { readonly log: Log; readonly lines: { msg: string; err?: 
 }
 
 const toldWithStack = (msg: string): object => ({
-  ...{ msg, err: { stack: expect.stringContaining('logged-failures.test.ts') as string } },
+  msg,
+  err: { stack: expect.stringContaining('logged-failures.test.ts') as string },
 });
 
 it('the failure of a request handler is logged with its stack by any logger', async () => {

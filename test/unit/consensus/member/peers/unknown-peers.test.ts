@@ -13,12 +13,23 @@ const trio = initialMembership({
 });
 
 const identity = (nodeId: string, clusterId: string | null): PeerIdentity => ({
-  ...{ nodeId, clusterId, incarnation: '1', session: 's', listedSize: 3, region: '', apiAddress: '' },
-  ...{ electionPriority: 0, isLearner: false },
+  nodeId,
+  clusterId,
+  incarnation: '1',
+  session: 's',
+  listedSize: 3,
+  region: '',
+  apiAddress: '',
+  electionPriority: 0,
+  isLearner: false,
 });
 const connected = (id: string, clusterId: string | null): PeerStatus => ({
-  ...{ address: `${id}:7000`, expectedId: id, identity: identity(id, clusterId) },
-  ...{ state: 'connected', problem: null, lastHeardMs: 0 },
+  address: `${id}:7000`,
+  expectedId: id,
+  identity: identity(id, clusterId),
+  state: 'connected',
+  problem: null,
+  lastHeardMs: 0,
 });
 
 let clock: ManualClock;

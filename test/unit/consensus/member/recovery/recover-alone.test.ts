@@ -22,7 +22,11 @@ const before = {
 const texts = ['one', 'two', 'three'];
 
 const filesOn = (disk: SimulatedDisk): MemberFiles => ({
-  ...{ nodeId: 'c', incarnation: 'disk c', walDirectory: '/wal', snapshotDirectory: '/snapshots', disk },
+  nodeId: 'c',
+  incarnation: 'disk c',
+  walDirectory: '/wal',
+  snapshotDirectory: '/snapshots',
+  disk,
 });
 
 /** The disk of member c, whose log has the founding and a command for each text, in term 3. */

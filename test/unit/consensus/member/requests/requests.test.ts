@@ -14,7 +14,10 @@ import { peer } from '../test-doubles.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 const request = (requestId: number, method: string, body = ''): PeerFrame => ({
-  ...{ kind: 'request', requestId, method, body: bytes(body) },
+  kind: 'request',
+  requestId,
+  method,
+  body: bytes(body),
 });
 const response = (requestId: number, body: string): PeerFrame => ({ kind: 'response', requestId, body: bytes(body) });
 const outcomeOf = (promise: Promise<unknown>): Promise<unknown> => promise.catch((error: unknown) => error);
@@ -132,7 +135,9 @@ it('to itself returns and logs a failing handler as for another member, and noth
   const { consensus, time } = await openRig({ log });
   consensus.handle('mine', () => Promise.reject(new TypeError('no such user')));
   expect(await time.settled(outcomeOf(consensus.request('a', 'mine', bytes(''), 100)))).toMatchObject({
-    ...{ code: 'PEER_FAILED', isFatal: false, message: '"a" failed at mine: INTERNAL: no such user' },
+    code: 'PEER_FAILED',
+    isFatal: false,
+    message: '"a" failed at mine: INTERNAL: no such user',
   });
   expect(errors).toEqual(['a request handler failed: no such user']);
   consensus.handle('full', () => Promise.reject(new TuttiError('BUSY', 'later')));

@@ -17,7 +17,9 @@ it('a session on a member that does not serve sessions is refused at once, with 
   const { consensus } = await cluster.leader();
   const opening = machines.get('a')!.open(consensus, { clock: cluster.time.clock });
   await expect(opening).rejects.toMatchObject({
-    ...{ code: 'NOT_SET_UP', isFatal: false, message: expect.stringContaining('`serve(member)`') as string },
+    code: 'NOT_SET_UP',
+    isFatal: false,
+    message: expect.stringContaining('`serve(member)`') as string,
   });
 });
 
@@ -35,7 +37,9 @@ it('a leader that does not serve sessions is reported, even if the last attempt 
   expect(await open(24)).toMatchObject({ code: 'NOT_SET_UP', message });
   expect(asked).toHaveBeenCalledTimes(2);
   expect(await open(25)).toMatchObject({
-    ...{ code: 'TIMEOUT', isRetryable: true, message: `no session was opened within 25 ms: ${message}` },
+    code: 'TIMEOUT',
+    isRetryable: true,
+    message: `no session was opened within 25 ms: ${message}`,
     cause: { code: 'NOT_SET_UP' },
   });
 });

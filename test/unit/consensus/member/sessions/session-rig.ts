@@ -22,7 +22,9 @@ export async function open(limits?: SessionLimits): Promise<Client> {
         return sessions as unknown as StateMachine<string>;
       },
     },
-    ...['a', 'b', 'c'],
+    'a',
+    'b',
+    'c',
   );
   for (const { id, consensus } of cluster.members.values()) machines.get(id)!.serve(consensus);
   const session = async ({ id, consensus }: MemoryMember, timeoutMs = 4_000): Promise<Session<string>> => {

@@ -41,7 +41,9 @@ function receivingWith(store: SnapshotStore = new MemorySnapshotStore()): Scene 
   const answers: { to: string; frame: PeerFrame }[] = [];
   const installed: number[] = [];
   const receiving = new SnapshotReceiver({
-    ...{ core, store, log: silentLog },
+    core,
+    store,
+    log: silentLog,
     transport: { send: (to, frame) => answers.push({ to, frame }) > 0 },
     restore: () => Promise.resolve(),
     onInstalled: ({ index }) => {

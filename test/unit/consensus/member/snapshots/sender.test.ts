@@ -11,7 +11,9 @@ import { ScriptedCore } from '../test-doubles.ts';
 
 const membership = initialMembership({ clusterId: 'c', voters: [{ id: 'a', incarnation: '1' }], unmet: 0 });
 const snapshot: StoredSnapshot = {
-  ...{ metadata: { index: 9, term: 1, membership, membershipIndex: 1 }, fileBytes: 80 * CHUNK_BYTES, checksum: 7 },
+  metadata: { index: 9, term: 1, membership, membershipIndex: 1 },
+  fileBytes: 80 * CHUNK_BYTES,
+  checksum: 7,
 };
 const inAll = snapshot.fileBytes / CHUNK_BYTES;
 const answer = (offset: number, refusal: string | null = null): SnapshotAck => {
@@ -33,13 +35,11 @@ async function begun(): Promise<Begun> {
   const read = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(CHUNK_BYTES));
   const store = { newest: () => snapshot, keep: () => undefined, read } as unknown as SnapshotStore;
   const sending = new SnapshotSender({
-    ...{
-      store,
-      clock,
-      log: silentLog,
-      maxBytesPerSecond: Infinity,
-      recipients: new SnapshotRecipients(new ScriptedCore(), store, clock),
-    },
+    store,
+    clock,
+    log: silentLog,
+    maxBytesPerSecond: Infinity,
+    recipients: new SnapshotRecipients(new ScriptedCore(), store, clock),
     transport: { send: (_to, frame) => chunks.push(frame as SnapshotChunk) > 0 },
     onEnded: (to) => ended.push(to),
     onDoubted: () => expect.unreachable('who refuses it in the middle has not seen what is in it'),

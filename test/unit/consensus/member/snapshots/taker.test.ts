@@ -31,10 +31,15 @@ function takingWith(
   const clock = new ManualClock();
   const saved: number[] = [];
   const taking = new SnapshotTaker({
-    ...{ core, maxBytes, policy: defaultSnapshotPolicy, clock, log: silentLog },
+    core,
+    maxBytes,
+    policy: defaultSnapshotPolicy,
+    clock,
+    log: silentLog,
     store: createFileSnapshotStore({ directory: '/snapshots', disk }),
     defer: queueMicrotask,
-    ...{ appliedIndex, snapshotOf },
+    appliedIndex,
+    snapshotOf,
     onSaved: ({ index }) => saved.push(index),
     emit: () => undefined,
     onFailed: (error) => expect.unreachable(String(error)),

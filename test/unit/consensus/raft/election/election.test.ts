@@ -43,7 +43,9 @@ describe('elections and votes', () => {
     rig.grant('n2', false);
     expect(rig.status.role).toBe('candidate');
     expect(rig.tick().events).toContainEqual({
-      ...{ kind: 'roleChanged', role: 'preCandidate', term: 2 },
+      kind: 'roleChanged',
+      role: 'preCandidate',
+      term: 2,
       reason: 'too few votes within one election timeout (2 of 3)',
     });
   });

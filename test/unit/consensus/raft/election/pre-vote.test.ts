@@ -36,7 +36,13 @@ describe('pre-vote, check-quorum and stickiness', () => {
     rig.campaign();
     const refuse = (from: string, reason: string): Effects =>
       rig.receive({
-        ...{ kind: 'voteResponse', from, term: 2, preVote: false, requestTerm: 2, granted: false, reason },
+        kind: 'voteResponse',
+        from,
+        term: 2,
+        preVote: false,
+        requestTerm: 2,
+        granted: false,
+        reason,
       });
     refuse('n2', 'voted for n3');
     const { events } = refuse('n3', `${'long'.repeat(25)} beyond the bound`);

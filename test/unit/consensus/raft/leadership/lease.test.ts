@@ -133,7 +133,8 @@ describe('a voter that has promised a lease', () => {
       rig.step({ kind: 'peerEnded', id: 'n2' });
       rig.nowMs += leaseMs - 1;
       expect(voteOf(rig.voteRequest('n3', 2, [1, 1], { preVote }))).toMatchObject({
-        ...{ granted: false, reason: 'a read lease is promised to n2' },
+        granted: false,
+        reason: 'a read lease is promised to n2',
       });
       expect(rig.status.term).toBe(1);
       rig.nowMs += 1;

@@ -50,7 +50,10 @@ describe('a leader of a lower priority', () => {
     rig.nowMs += steadyMs;
     expect(rig.receive({ kind: 'heartbeatResponse', from: 'n2', term: 2, round: 9, leaseMs: 0 }).events).toContainEqual(
       {
-        ...{ kind: 'transferStarted', to: 'n2', term: 2, reason: "its priority is 1, this node's is 0" },
+        kind: 'transferStarted',
+        to: 'n2',
+        term: 2,
+        reason: "its priority is 1, this node's is 0",
       },
     );
   });

@@ -43,7 +43,10 @@ describe('a transfer', () => {
 
   it('without a named target goes to the most up-to-date voter', () => {
     expect(transfer(leader(), null).events).toContainEqual({
-      ...{ kind: 'transferStarted', to: 'n2', term: 2, reason: 'requested' },
+      kind: 'transferStarted',
+      to: 'n2',
+      term: 2,
+      reason: 'requested',
     });
   });
 

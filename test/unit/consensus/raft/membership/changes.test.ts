@@ -150,8 +150,13 @@ describe('a learner', () => {
     const { term, lastIndex } = rig.status;
     rig.receive(
       {
-        ...{ kind: 'appendResponse', from: 'n3', term, success: true, index: lastIndex },
-        ...{ hintIndex: 0, hintTerm: 0 },
+        kind: 'appendResponse',
+        from: 'n3',
+        term,
+        success: true,
+        index: lastIndex,
+        hintIndex: 0,
+        hintTerm: 0,
       },
       'a new disk',
     );

@@ -144,15 +144,15 @@ describe('a start from a snapshot, even after a crash that left only the snapsho
   ): ReturnType<typeof createRaft> =>
     createRaft({
       self: { id: 'n1', incarnation: 'n1-disk' },
-      ...{
-        listedSize: 3,
-        proposedClusterId: 'c',
-        removeDeadAfterMs: Infinity,
-        timings,
-        random: () => 0.5,
-        limits: roomyLimits,
-      },
-      ...{ snapshot, base: { index: 0, term: 0 }, hardState: { ...emptyHardState, term: 3, votedFor } },
+      listedSize: 3,
+      proposedClusterId: 'c',
+      removeDeadAfterMs: Infinity,
+      timings,
+      random: () => 0.5,
+      limits: roomyLimits,
+      snapshot,
+      base: { index: 0, term: 0 },
+      hardState: { ...emptyHardState, term: 3, votedFor },
       entries: logOf(log, ['n1', 'n2', 'n3']),
     });
 });

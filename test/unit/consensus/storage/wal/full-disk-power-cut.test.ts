@@ -72,7 +72,8 @@ function isStored(recovered: RecoveredLog, acknowledged: number, { batches, last
     for (const kept of new Set([entries, entries.filter(({ index }) => index < goneFrom)])) {
       if (base.index + kept.length < recovered.base.index) continue;
       const later = {
-        ...{ hardState, base: base.index > recovered.base.index ? base : recovered.base },
+        hardState,
+        base: base.index > recovered.base.index ? base : recovered.base,
         entries: kept.filter(({ index }) => index > recovered.base.index),
       };
       if (printLog(later) === printLog(recovered)) return true;

@@ -6,8 +6,14 @@ import { errno, SimulatedDisk, type DiskOperation } from '../disk/simulated-disk
 const segment = (ordinal: number): { path: string; header: SegmentHeader } => ({
   path: `/wal/${ordinal}.wal`,
   header: {
-    ...{ id: `${ordinal}`, previousId: `${ordinal - 1}`, ordinal, baseIndex: 10 * ordinal },
-    ...{ firstSequence: 1, segmentBytes: 2048, nodeId: 'a', incarnation: 'a1' },
+    id: `${ordinal}`,
+    previousId: `${ordinal - 1}`,
+    ordinal,
+    baseIndex: 10 * ordinal,
+    firstSequence: 1,
+    segmentBytes: 2048,
+    nodeId: 'a',
+    incarnation: 'a1',
   },
 });
 

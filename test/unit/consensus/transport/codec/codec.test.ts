@@ -54,11 +54,18 @@ const kinds = {
   response: fc.record({ requestId: count, body: bytes }),
   failure: fc.record({ requestId: count, code: text, message: text }),
   snapshotChunk: fc.record({
-    ...{ index: count, term: count, fileBytes: count, checksum: fc.nat({ max: 2 ** 32 - 1 }), offset: count },
+    index: count,
+    term: count,
+    fileBytes: count,
+    checksum: fc.nat({ max: 2 ** 32 - 1 }),
+    offset: count,
     data: bytes,
   }),
   snapshotAck: fc.record({
-    ...{ index: count, checksum: fc.nat({ max: 2 ** 32 - 1 }), offset: count, isDone: fc.boolean() },
+    index: count,
+    checksum: fc.nat({ max: 2 ** 32 - 1 }),
+    offset: count,
+    isDone: fc.boolean(),
     refusal: fc.option(text),
   }),
   raft: fc.record({
@@ -173,12 +180,22 @@ describe('codec', () => {
   it('reuses the bytes of an append request only for an equal one', () => {
     const entries = [1, 2].map((index) => ({ index, term: 3, kind: 'command', data: Buffer.from([index]) }) as const);
     const append: AppendRequest = {
-      ...{ kind: 'appendRequest', from: 'a', to: 'b', term: 3 },
-      ...{ prevLogIndex: 0, prevLogTerm: 0, commitIndex: 0, entries },
+      kind: 'appendRequest',
+      from: 'a',
+      to: 'b',
+      term: 3,
+      prevLogIndex: 0,
+      prevLogTerm: 0,
+      commitIndex: 0,
+      entries,
     };
     const others: readonly Partial<AppendRequest>[] = [
       { to: 'c' },
-      ...[{ term: 4 }, { prevLogIndex: 7 }, { prevLogTerm: 2 }, { commitIndex: 1 }, { entries: entries.slice(1) }],
+      { term: 4 },
+      { prevLogIndex: 7 },
+      { prevLogTerm: 2 },
+      { commitIndex: 1 },
+      { entries: entries.slice(1) },
       { entries: [entries[0]!, { ...entries[1]!, data: Buffer.from([9]) }] },
     ];
     for (const change of others) {

@@ -4,8 +4,15 @@ import { PeerEntry } from '../../../../../node/src/consensus/transport/peers/pee
 const newEntry = (): PeerEntry => new PeerEntry({ id: 'b', host: '::1', port: 7000 });
 
 const identity = {
-  ...{ nodeId: 'b', incarnation: 'disk', session: 's1', clusterId: null },
-  ...{ listedSize: 2, region: '', apiAddress: '', electionPriority: 0, isLearner: false },
+  nodeId: 'b',
+  incarnation: 'disk',
+  session: 's1',
+  clusterId: null,
+  listedSize: 2,
+  region: '',
+  apiAddress: '',
+  electionPriority: 0,
+  isLearner: false,
 };
 
 describe('peer entry', () => {

@@ -4,7 +4,9 @@ import { classifyError } from '../../../../../node/src/consensus/transport/strea
 it('a failed lookup is not a TLS failure, whatever the host name', () => {
   for (const host of ['load-tls-b.internal', 'ssl.example', 'certificate']) {
     const error = Object.assign(new Error(`getaddrinfo ENOTFOUND ${host}`), {
-      ...{ code: 'ENOTFOUND', syscall: 'getaddrinfo', hostname: host },
+      code: 'ENOTFOUND',
+      syscall: 'getaddrinfo',
+      hostname: host,
     });
     expect(classifyError(error)).toEqual({ reason: `reset: getaddrinfo ENOTFOUND ${host}`, cause: 'lost' });
   }

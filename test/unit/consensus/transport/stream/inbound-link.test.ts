@@ -22,7 +22,11 @@ beforeEach(() => {
   const stream = new PeerStream(connection, clock, { onFrame: ignore, onEnd: ignore });
   const peer = { nodeId: 'a' } as PeerIdentity;
   new InboundLink(stream, { peer, notice: null }, { remote: '', address: null }, clock, {
-    ...{ onFrame: ignore, onArriving: ignore, onClosed: ignore, onRefused: ignore, onTick: ignore },
+    onFrame: ignore,
+    onArriving: ignore,
+    onClosed: ignore,
+    onRefused: ignore,
+    onTick: ignore,
   });
 });
 

@@ -53,7 +53,12 @@ describe('peer stream', () => {
 
   it('queues a limited number of snapshot chunks, and sends one only when nothing else is queued (S11)', () => {
     const chunk = (offset: number): WireFrame => ({
-      ...{ kind: 'snapshotChunk', index: 1, term: 1, fileBytes: 1e9, checksum: 7, offset },
+      kind: 'snapshotChunk',
+      index: 1,
+      term: 1,
+      fileBytes: 1e9,
+      checksum: 7,
+      offset,
       data: new Uint8Array(60_000),
     });
     let taken = 0;

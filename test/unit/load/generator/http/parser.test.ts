@@ -139,9 +139,20 @@ describe('response parser (RFC 9112), wherever the bytes are split', () => {
     ['no headers', HeaderSelection.none, [], []],
   ])('keeps %s by name, in any case, and forgets those of an interim response', (_, selection, cookies, locations) => {
     const text = [
-      ...['HTTP/1.1 103 X', 'Set-Cookie: early=1', ''],
-      ...['HTTP/1.1 302 Found', 'SET-COOKIE:a=1; Path=/ ', 'Set-Cookiex: 1', 'Location:', ' /next', 'Sat-Cookie: 1'],
-      ...['set-cookie: b=\u00e9', '\t c', 'Content-Length: 0', '', ''],
+      'HTTP/1.1 103 X',
+      'Set-Cookie: early=1',
+      '',
+      'HTTP/1.1 302 Found',
+      'SET-COOKIE:a=1; Path=/ ',
+      'Set-Cookiex: 1',
+      'Location:',
+      ' /next',
+      'Sat-Cookie: 1',
+      'set-cookie: b=\u00e9',
+      '\t c',
+      'Content-Length: 0',
+      '',
+      '',
     ].join('\r\n');
     const parser = new ResponseParser();
     for (const bytesAtOnce of [1000, 1]) {

@@ -21,7 +21,10 @@ const status = (expected: number): Assertion => ({ type: 'statusCode', expected 
 describe('a step', () => {
   it('succeeds with status 2xx or 3xx if all assertions pass', () => {
     expect([200, 302, 404, 503].map((code) => check([], code).failure)).toEqual([
-      ...[null, null, 'client_error', 'server_error'],
+      null,
+      null,
+      'client_error',
+      'server_error',
     ]);
   });
 

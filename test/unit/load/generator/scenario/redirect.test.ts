@@ -60,10 +60,19 @@ describe('the request after a redirect', () => {
 
   it('has no body if the method changes, and otherwise the same one', () => {
     expect(follow(post, 302, '/next')).toEqual([
-      ...['http://shop.example', 'GET /next HTTP/1.1', 'Host: shop.example', 'X-Trace: 1', '', ''],
+      'http://shop.example',
+      'GET /next HTTP/1.1',
+      'Host: shop.example',
+      'X-Trace: 1',
+      '',
+      '',
     ]);
     expect(follow(post, 307, '/next').slice(3)).toEqual([
-      ...['Content-Type: text/plain', 'X-Trace: 1', 'Content-Length: 2', '', 'hi'],
+      'Content-Type: text/plain',
+      'X-Trace: 1',
+      'Content-Length: 2',
+      '',
+      'hi',
     ]);
   });
 
@@ -92,13 +101,19 @@ describe('the request after a redirect', () => {
   it('stays at its server if the plan names the host in a header', () => {
     const request = aRequest('GET', 'http://10.0.0.1:8080/', ['Host: shop.example']);
     expect(follow(request, 302, '/x').slice(0, 3)).toEqual([
-      ...['http://10.0.0.1:8080', 'GET /x HTTP/1.1', 'Host: shop.example'],
+      'http://10.0.0.1:8080',
+      'GET /x HTTP/1.1',
+      'Host: shop.example',
     ]);
     expect(follow(request, 302, 'http://shop.example/x').slice(0, 3)).toEqual([
-      ...['http://10.0.0.1:8080', 'GET /x HTTP/1.1', 'Host: shop.example'],
+      'http://10.0.0.1:8080',
+      'GET /x HTTP/1.1',
+      'Host: shop.example',
     ]);
     expect(follow(request, 302, 'http://other.example/x').slice(0, 3)).toEqual([
-      ...['http://other.example', 'GET /x HTTP/1.1', 'Host: other.example'],
+      'http://other.example',
+      'GET /x HTTP/1.1',
+      'Host: other.example',
     ]);
   });
 });

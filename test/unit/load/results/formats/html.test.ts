@@ -26,8 +26,11 @@ it('has every section and chart', () => {
   );
   expect(find(eventfulReport(), '#charts figure')).toHaveLength(7);
   expect(texts(eventfulReport(), 'details:has(figure) summary')).toEqual([
-    ...['browse / list products', 'browse / show one product', 'buy / log in'],
-    ...['europe-west1', 'us-east1'],
+    'browse / list products',
+    'browse / show one product',
+    'buy / log in',
+    'europe-west1',
+    'us-east1',
   ]);
 });
 
@@ -51,7 +54,9 @@ it('marks the events with their numbers in the story', () => {
 
 it('draws periods of different lengths at their rates, and joins none across a gap', () => {
   const period = (from: number, to: number): { fromMs: number; toMs: number; requests: number } => ({
-    ...{ fromMs: from * 1_000, toMs: to * 1_000, requests: 10 * (to - from) },
+    fromMs: from * 1_000,
+    toMs: to * 1_000,
+    requests: 10 * (to - from),
   });
   const columns = columnsOf([period(0, 8), period(8, 9), period(9, 10), period(11, 12)], 4_000);
   expect(columns.map((each) => [each.fromMs, each.toMs, perSecond(each, ({ requests }) => requests)])).toEqual([

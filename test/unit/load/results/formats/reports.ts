@@ -5,8 +5,11 @@ import { emptyTimeline, withSecond } from '../../../../../node/src/load/results/
 import { degradedInput, input, plan } from '../sample.ts';
 
 export const threshold = (text: string, actual: number | null, passed: boolean | null): ThresholdReport => ({
-  ...{ text, actual, passed },
-  ...{ unit: 'ms', limit: 500 },
+  text,
+  actual,
+  passed,
+  unit: 'ms',
+  limit: 500,
 });
 
 /**
@@ -50,7 +53,9 @@ export function eventfulReport(): RunReport {
   }
   const report = buildReport({
     ...degradedInput(),
-    ...{ regions, timeline, reportedSeconds: 60 },
+    regions,
+    timeline,
+    reportedSeconds: 60,
     run: { ...input().run, durationMs: 60_000, plannedDurationMs: 60_000 },
     events: [
       { atMs: 40_000, kind: 'nodeLost', text: 'node b was lost' },
@@ -71,7 +76,8 @@ export function largestReport(): RunReport {
   const day = <Part extends Period>(periods: readonly Part[], count: number): readonly Part[] =>
     Array.from({ length: count }, (_, index) => ({
       ...periods[index % periods.length]!,
-      ...{ fromMs: (index * 86_400_000) / count, toMs: ((index + 1) * 86_400_000) / count },
+      fromMs: (index * 86_400_000) / count,
+      toMs: ((index + 1) * 86_400_000) / count,
     }));
   const step = small.scenarios[1]!.steps[0]!;
   const scenarios = Array.from({ length: 5 }, (_, scenario) => ({
@@ -79,7 +85,8 @@ export function largestReport(): RunReport {
     name: long('scenario', scenario),
     steps: Array.from({ length: 100 }, (_, index) => ({
       ...step,
-      ...{ name: long('step', index), timeline: day(step.timeline!, 12) },
+      name: long('step', index),
+      timeline: day(step.timeline!, 12),
       failed: scenario === 4 && index === 99 ? 999 : step.failed,
     })),
   }));
@@ -96,7 +103,8 @@ export function largestReport(): RunReport {
     })),
     timeline: day(small.timeline!, 600),
     events: Array.from({ length: 1_000 }, (_, index) => ({ atMs: index * 80_000, kind: 'nodeLost', text: 'lost' })),
-    ...{ firedPerSecond: Array<number>(86_400).fill(100), endedPerSecond: Array<number>(86_400).fill(100) },
+    firedPerSecond: Array<number>(86_400).fill(100),
+    endedPerSecond: Array<number>(86_400).fill(100),
   };
 }
 
@@ -145,7 +153,8 @@ export const reports = {
   aborted: () =>
     buildReport(
       input({
-        ...{ ...nothing, neverBegan: true },
+        ...nothing,
+        neverBegan: true,
         run: { ...run, state: 'aborted', startedAt: null, durationMs: 0, ended: 'node b could not prepare the run' },
       }),
     ),

@@ -34,7 +34,10 @@ function start(): HostsController {
     return { nodeId: 'a', membership } as unknown as ConsensusStatus;
   };
   const consensus = {
-    ...{ status, peers: () => [peer], handle: () => undefined, transferLeadership: () => Promise.resolve() },
+    status,
+    peers: () => [peer],
+    handle: () => undefined,
+    transferLeadership: () => Promise.resolve(),
     request: (node: string) => {
       log.push(`restart ${node}`);
       return Promise.resolve(new Uint8Array());
@@ -45,7 +48,11 @@ function start(): HostsController {
     },
   } as unknown as HostsControllerOptions['consensus'];
   return new HostsController({
-    ...{ consensus, clock, ownAddress: 'a:7000', session: 'a1', hosts: () => ['a:7000', 'b:7000'] },
+    consensus,
+    clock,
+    ownAddress: 'a:7000',
+    session: 'a1',
+    hosts: () => ['a:7000', 'b:7000'],
     runtime: { leading: () => (isLeading ? context : null) },
     state: () => ({ hosts, run }) as ClusterState,
     client: {

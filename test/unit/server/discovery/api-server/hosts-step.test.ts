@@ -9,12 +9,18 @@ import {
 
 const address = (id: string): string => `${id}:7000`;
 const member = (id: string, changes: Partial<ClusterMember> = {}): ClusterMember => ({
-  ...{ id, address: address(id), isVoter: true, session: `${id}1`, isPreparing: false },
+  id,
+  address: address(id),
+  isVoter: true,
+  session: `${id}1`,
+  isPreparing: false,
   ...changes,
 });
 
 const stateOf = (numberReplicas: number, changes: Partial<HostsState> = {}): HostsState => ({
-  ...{ desired: { numberReplicas, runningSince: null }, restarting: null, awaitingRestart: [] },
+  desired: { numberReplicas, runningSince: null },
+  restarting: null,
+  awaitingRestart: [],
   ...changes,
 });
 
@@ -22,8 +28,12 @@ const stateOf = (numberReplicas: number, changes: Partial<HostsState> = {}): Hos
 function viewOf(changes: Partial<HostsView> = {}): HostsView {
   const members = changes.members ?? ['a', 'b', 'c'].map((id) => member(id));
   return {
-    ...{ desired: { numberReplicas: 3, runningSince: null }, state: stateOf(3), members, leaderId: 'a' },
-    ...{ hosts: members.map(({ id }) => address(id)), isStuck: false },
+    desired: { numberReplicas: 3, runningSince: null },
+    state: stateOf(3),
+    members,
+    leaderId: 'a',
+    hosts: members.map(({ id }) => address(id)),
+    isStuck: false,
     ...changes,
   };
 }

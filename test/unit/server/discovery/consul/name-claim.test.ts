@@ -49,7 +49,9 @@ describe('the claim of a node id', () => {
 
   const claim = (): Promise<void> =>
     claimName({
-      ...{ consul: consul.address, key: 'k', self },
+      consul: consul.address,
+      key: 'k',
+      self,
       identify: (address) => Promise.resolve(alive.get(address) ?? null),
     });
 

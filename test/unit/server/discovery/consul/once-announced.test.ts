@@ -6,7 +6,9 @@ const plan = { text: 'a plan', submissionId: '1' };
 
 function source(calls: string[]): PlanSource {
   return {
-    ...{ kind: 'consul-kv', sharedBy: 'cluster', name: 'it' },
+    kind: 'consul-kv',
+    sharedBy: 'cluster',
+    name: 'it',
     fetch: () => {
       calls.push('fetch');
       return Promise.resolve(plan);

@@ -24,7 +24,9 @@ describe('the list in an attribute of the machine', () => {
 
   const watch = (host = google.host): MemberList =>
     (list = watchListAttribute({
-      ...{ host, clock: systemClock, random: () => 0 },
+      host,
+      clock: systemClock,
+      random: () => 0,
       parse: (text) => parseMembers(text, 'the attribute'),
       onChange: () => look(),
       onFailure: ({ message }) => {

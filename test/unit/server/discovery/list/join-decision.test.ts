@@ -9,8 +9,12 @@ const listed = (...ids: string[]): ListedMember[] =>
 const founders = (...ids: string[]): { id: string; address: string }[] =>
   ids.map((id) => ({ id, address: `${id}:7000` }));
 const answers = (nodeId: string, clusterId: string | null = null): LocatedNode => ({
-  ...{ nodeId, incarnation: `${nodeId}1`, session: nodeId, isLearner: false },
-  ...{ clusterId, address: `${nodeId}:7000` },
+  nodeId,
+  incarnation: `${nodeId}1`,
+  session: nodeId,
+  isLearner: false,
+  clusterId,
+  address: `${nodeId}:7000`,
 });
 const self = { nodeId: 'a', isLearner: false };
 
@@ -87,8 +91,10 @@ describe('a node without a log', () => {
       fc.property(subset, fc.array(subset, { minLength: 5, maxLength: 5 }), subset, (chosen, lists, here) => {
         const steps = ids.map((nodeId, index): ReturnType<typeof decideJoin> =>
           decideJoin({
-            ...{ self: { nodeId, isLearner: false }, founders: founders(...chosen) },
-            ...{ list: listed(...lists[index]!), located: here.map((id) => answers(id)) },
+            self: { nodeId, isLearner: false },
+            founders: founders(...chosen),
+            list: listed(...lists[index]!),
+            located: here.map((id) => answers(id)),
           }),
         );
         const found = steps.flatMap((step, index) => (step.kind === 'found' ? [{ step, id: ids[index]! }] : []));

@@ -26,26 +26,39 @@ const members = (voters: readonly string[], learners: readonly string[] = []): M
   learners,
 });
 const newcomer = (nodeId: string): LocatedNode => ({
-  ...{ nodeId, incarnation: `${nodeId}1`, session: nodeId, clusterId: null, isLearner: false },
+  nodeId,
+  incarnation: `${nodeId}1`,
+  session: nodeId,
+  clusterId: null,
+  isLearner: false,
   address: `${nodeId}:7000`,
 });
 const connected = (nodeId: string): PeerStatus => ({
-  ...{ address: `${nodeId}:7000`, expectedId: nodeId, state: 'connected', problem: null, lastHeardMs: 0 },
+  address: `${nodeId}:7000`,
+  expectedId: nodeId,
+  state: 'connected',
+  problem: null,
+  lastHeardMs: 0,
   identity: {
-    ...{ nodeId, incarnation: `${nodeId}1`, session: 's', clusterId: 'x', listedSize: 3 },
-    ...{ region: '', apiAddress: '', electionPriority: 0, isLearner: false },
+    nodeId,
+    incarnation: `${nodeId}1`,
+    session: 's',
+    clusterId: 'x',
+    listedSize: 3,
+    region: '',
+    apiAddress: '',
+    electionPriority: 0,
+    isLearner: false,
   },
 });
 const situation = (membership: Membership, more: Partial<Situation> = {}): Situation => ({
   status: { leading: true, membership, nodeId: 'a' },
-  ...{
-    isLearner: false,
-    peers: ['b', 'c', 'd'].map(connected),
-    located: [],
-    answeringMs: new Map(),
-    awayMs: new Map(),
-  },
-  ...{ waitingMs: new Map() },
+  isLearner: false,
+  peers: ['b', 'c', 'd'].map(connected),
+  located: [],
+  answeringMs: new Map(),
+  awayMs: new Map(),
+  waitingMs: new Map(),
   ...more,
 });
 /** Decides by a list that has long named the nodes that are still missing. */

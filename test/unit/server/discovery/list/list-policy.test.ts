@@ -26,10 +26,21 @@ it('a leader removes no voter for five minutes while the machine of a new voter 
   let ids = 'abc';
   const made: MemberChange[] = [];
   const peers = ['b', 'c'].map((nodeId) => ({
-    ...{ address: `${nodeId}:7000`, expectedId: nodeId, state: 'connected' as const, problem: null, lastHeardMs: 0 },
+    address: `${nodeId}:7000`,
+    expectedId: nodeId,
+    state: 'connected' as const,
+    problem: null,
+    lastHeardMs: 0,
     identity: {
-      ...{ nodeId, incarnation: `${nodeId}1`, session: 's', clusterId: 'x', listedSize: 3 },
-      ...{ region: '', apiAddress: '', electionPriority: 0, isLearner: false },
+      nodeId,
+      incarnation: `${nodeId}1`,
+      session: 's',
+      clusterId: 'x',
+      listedSize: 3,
+      region: '',
+      apiAddress: '',
+      electionPriority: 0,
+      isLearner: false,
     },
   }));
   const consensus: MembershipReconcilerOptions['consensus'] & ListPolicyOptions['consensus'] = {
@@ -48,7 +59,11 @@ it('a leader removes no voter for five minutes while the machine of a new voter 
   const list = { members: () => listed(ids), isFresh: () => true, problem: () => null, close: () => undefined };
   const { clock } = time;
   reconciler = new MembershipReconciler({
-    ...{ consensus, clock, log: silentLog, ownAddress: 'a:7000', isLearner: false },
+    consensus,
+    clock,
+    log: silentLog,
+    ownAddress: 'a:7000',
+    isLearner: false,
     addresses: () => listed(ids).map(({ address }) => address),
     identify: () => Promise.resolve(null),
     createPolicy: ({ onDecision }) => new ListPolicy({ consensus, list, clock, onAnswer: onDecision }),
