@@ -1,4 +1,4 @@
-import { IAP_RANGE } from '../src/plan/addresses.ts';
+import { iapRange } from '../src/plan/addresses.ts';
 
 /** A resource that the engine is about to create or update. */
 export interface Resource {
@@ -74,10 +74,10 @@ export const rules: readonly Rule[] = [
       if (props.direction === 'EGRESS' || listOf(props.allows).length === 0) return null;
       if (listOf(props.sourceTags).length > 0) return 'uses sourceTags, which anyone can set who can edit a machine';
       const ranges = listOf(props.sourceRanges);
-      const isProxy = ranges.length > 0 && ranges.every((range) => range === IAP_RANGE);
+      const isProxy = ranges.length > 0 && ranges.every((range) => range === iapRange);
       return isProxy || listOf(props.sourceServiceAccounts).length > 0
         ? null
-        : `must name sourceServiceAccounts, or only the range ${IAP_RANGE}`;
+        : `must name sourceServiceAccounts, or only the range ${iapRange}`;
     },
   ),
   rule(

@@ -5,15 +5,15 @@ import { StackConfigError } from './config/parse.ts';
 import { type Egress, egressOf } from './plan/egress.ts';
 
 /** The largest object that a node reads (node/src/integrations/google/storage). */
-const MAX_BYTES = 1_048_576;
+const maxBytes = 1_048_576;
 
 /**
  * Reads the plan file; the path is relative to the folder in which Pulumi runs the program. Throws StackConfigError.
  */
 export function readPlanFile(path: string): string {
   const bytes = read(path);
-  if (bytes.length === 0 || bytes.length > MAX_BYTES)
-    throw new StackConfigError([`tutti:plan: ${path} has ${bytes.length} bytes; a plan must have 1 to ${MAX_BYTES}`]);
+  if (bytes.length === 0 || bytes.length > maxBytes)
+    throw new StackConfigError([`tutti:plan: ${path} has ${bytes.length} bytes; a plan must have 1 to ${maxBytes}`]);
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch {

@@ -1,11 +1,11 @@
 import { type Input, interpolate } from '@pulumi/pulumi';
 import { cloudInit } from './boot/cloud-init.ts';
-import { NODE_IMAGE } from './boot/node-image.ts';
+import { nodeImageName } from './boot/node-image.ts';
 import { nodeSettings } from './boot/settings.ts';
 import type { Bundle } from './bundle/bundle.ts';
-import { ConfigBucket, PLAN_OBJECT, ResultsBucket } from './components/buckets.ts';
+import { ConfigBucket, planObject, ResultsBucket } from './components/buckets.ts';
 import { Firewall } from './components/firewall.ts';
-import { Founding, FOUNDERS_OBJECT } from './components/founding.ts';
+import { Founding, foundersObject } from './components/founding.ts';
 import { Identity } from './components/identity.ts';
 import { ImageReaders } from './components/image-readers.ts';
 import { Network } from './components/network.ts';
@@ -56,7 +56,7 @@ export function deploy(config: StackConfig, planText: string, makeBundle: () => 
     const settings = results.bucketName.apply((name) =>
       nodeSettings(
         node,
-        { config: bucketName, planObject: PLAN_OBJECT, foundersObject: FOUNDERS_OBJECT, results: name },
+        { config: bucketName, planObject: planObject, foundersObject: foundersObject, results: name },
         credentials !== null,
       ),
     );
@@ -88,7 +88,7 @@ export function deploy(config: StackConfig, planText: string, makeBundle: () => 
   });
   new Founding(`${prefix}-founding`, { bucket: plans.bucketName, founders: cluster.founders, machines });
   const where = {
-    plan: interpolate`gs://${plans.bucketName}/${PLAN_OBJECT}`,
+    plan: interpolate`gs://${plans.bucketName}/${planObject}`,
     results: interpolate`gs://${results.bucketName}`,
   };
   return describeStack(config, cluster, { ...where, nodes: outputs, egress });
@@ -102,7 +102,7 @@ function prepareBoot(
   hasCredentials: boolean,
 ): { readonly userData: string; readonly readers: readonly ImageReaders[] } {
   const isBundled = deploy.kind === 'bundle';
-  const image = isBundled ? NODE_IMAGE : deploy.image;
+  const image = isBundled ? nodeImageName : deploy.image;
   const registry = registryOf(image);
   return {
     userData: cloudInit({ image, isBundled, registryHost: registry?.host ?? null, hasCredentials }),

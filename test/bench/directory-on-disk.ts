@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /** TMPFS_MAGIC of Linux (statfs(2)). */
-const TMPFS = 0x01021994;
+const tmpfs = 0x01021994;
 
 /**
  * Returns a new temporary directory on a real disk, because syncs do nothing on a tmpfs. It is deleted when this
@@ -11,7 +11,7 @@ const TMPFS = 0x01021994;
  */
 export function directoryOnDisk(prefix: string): string {
   const parent = tmpdir();
-  if (statfsSync(parent).type === TMPFS) {
+  if (statfsSync(parent).type === tmpfs) {
     throw new Error(
       `${parent} is a tmpfs, which syncs nothing: set TMPDIR to a directory on a disk, as TMPDIR=/var/tmp`,
     );

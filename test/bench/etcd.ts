@@ -19,14 +19,14 @@ import { missedTargets } from './targets.ts';
 import type { Target } from './targets.ts';
 
 const run = promisify(execFile);
-const WARM_UP_SECONDS = 1;
+const warmUpSeconds = 1;
 /**
  * Each cluster serves writes for this long before it is measured, because V8 takes that long to compile all frequent
  * code.
  */
-const SERVED_SECONDS = 15;
-const IN_FLIGHT = [256, 64, 1];
-const MAX_REPEATED = 5;
+const servedSeconds = 15;
+const inFlightLevels = [256, 64, 1];
+const maxRepeated = 5;
 
 const rounds = Number(process.argv[2] ?? 5);
 const seconds = Number(process.argv[3] ?? 3);
@@ -50,7 +50,7 @@ const put = await goTool('etcd-put', join(import.meta.dirname, 'etcd/put'));
 
 const ours = (transport: string): Contender => {
   const client = (mode: string) => (port: number, inFlight: number, ofSeconds: number) => {
-    const words = [transport, port, inFlight, ofSeconds, WARM_UP_SECONDS, mode].map(String);
+    const words = [transport, port, inFlight, ofSeconds, warmUpSeconds, mode].map(String);
     return [process.execPath, join(import.meta.dirname, 'etcd/client.ts'), ...words];
   };
   const clients = { [`${transport}, together`]: client('together'), [`${transport}, single`]: client('single') };
@@ -69,7 +69,7 @@ const contenders: readonly Contender[] = [
         '-seconds',
         String(ofSeconds),
         '-warm-up-seconds',
-        String(WARM_UP_SECONDS),
+        String(warmUpSeconds),
       ],
     },
   },
@@ -90,7 +90,7 @@ async function measure({ start, clients }: Contender): Promise<void> {
     for (; typeof figures === 'string'; figures = await attempt(start, commandOf)) {
       process.stderr.write(`${name}: ${figures}\n`);
       repeated++;
-      if (repeated > MAX_REPEATED) throw new Error(`${repeated} measurements failed, the last one: ${figures}`);
+      if (repeated > maxRepeated) throw new Error(`${repeated} measurements failed, the last one: ${figures}`);
     }
     for (const [inFlight, of] of figures) {
       const key = `${name}/${inFlight}`;
@@ -112,9 +112,9 @@ async function attempt(
     return JSON.parse((await run(file!, args)).stdout) as Figures;
   };
   try {
-    await write(IN_FLIGHT[0]!, SERVED_SECONDS);
+    await write(inFlightLevels[0]!, servedSeconds);
     const figures = new Map<number, Figures>();
-    for (const inFlight of IN_FLIGHT) figures.set(inFlight, await write(inFlight, seconds));
+    for (const inFlight of inFlightLevels) figures.set(inFlight, await write(inFlight, seconds));
     return figures;
   } catch (error) {
     return (error as { stderr?: string }).stderr?.trim() ?? String(error);

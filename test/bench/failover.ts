@@ -17,14 +17,14 @@ import { EtcdMembers } from './failover/etcd.ts';
 import { OurMembers } from './failover/ours.ts';
 import { missedTargets } from './targets.ts';
 
-const RETRY_MS = 2;
-const PATIENCE_MS = 20_000;
+const retryMs = 2;
+const patienceMs = 20_000;
 /** etcd takes part only in every fourth round, because its two clusters take twice as long as tutti's. */
-const ROUNDS_PER_ETCDS = 4;
+const roundsPerEtcds = 4;
 /** Each member serves this many writes before the fault, from `WRITERS` clients. */
-const WRITES_BEFORE = 400;
-const WRITERS = 4;
-const TARGETS_MS: Readonly<Record<string, { readonly p50: number; readonly p99: number }>> = {
+const writesBefore = 400;
+const writerCount = 4;
+const targetsMs: Readonly<Record<string, { readonly p50: number; readonly p99: number }>> = {
   SIGKILL: { p50: 25, p99: 300 },
   SIGSTOP: { p50: 300, p99: 600 },
   SIGTERM: { p50: 30, p99: 30 },
@@ -47,11 +47,11 @@ async function untilWritten(survivors: readonly Member[], value: string): Promis
   const fromMs = performance.now();
   const tookMs: number[] = [];
   for (let attempt = 0; tookMs.length === 0; attempt += 1) {
-    if (performance.now() - fromMs > PATIENCE_MS) throw new Error(`no write succeeded within ${PATIENCE_MS} ms`);
+    if (performance.now() - fromMs > patienceMs) throw new Error(`no write succeeded within ${patienceMs} ms`);
     void survivors[attempt % survivors.length]!.write(value).then((isWritten) => {
       if (isWritten) tookMs.push(performance.now() - fromMs);
     });
-    await delay(RETRY_MS);
+    await delay(retryMs);
   }
   return tookMs[0]!;
 }
@@ -60,9 +60,9 @@ async function untilWritten(survivors: readonly Member[], value: string): Promis
 async function inUse(members: readonly Member[]): Promise<void> {
   for (const member of members) {
     const writer = async (): Promise<void> => {
-      for (let write = 0; write < WRITES_BEFORE / WRITERS; write += 1) await member.write('before');
+      for (let write = 0; write < writesBefore / writerCount; write += 1) await member.write('before');
     };
-    await Promise.all(Array.from({ length: WRITERS }, writer));
+    await Promise.all(Array.from({ length: writerCount }, writer));
   }
 }
 
@@ -115,7 +115,7 @@ try {
   for (const fault of faults) {
     for (let number = 0; number < rounds; number += 1) {
       const line: number[] = [];
-      for (const contender of number % ROUNDS_PER_ETCDS === 0 ? contenders : [ours]) {
+      for (const contender of number % roundsPerEtcds === 0 ? contenders : [ours]) {
         const key = `${contender.name}/${fault}`;
         line.push(await round(contender, fault, number));
         tookMs.set(key, [...(tookMs.get(key) ?? []), line.at(-1)!]);
@@ -131,12 +131,12 @@ try {
     results
       .filter(({ contender }) => contender === ours.name)
       .flatMap(({ fault, p50Ms, p99Ms }) => [
-        { what: `${fault}, median`, is: p50Ms, atMost: TARGETS_MS[fault]!.p50 },
-        { what: `${fault}, p99`, is: p99Ms, atMost: TARGETS_MS[fault]!.p99 },
+        { what: `${fault}, median`, is: p50Ms, atMost: targetsMs[fault]!.p50 },
+        { what: `${fault}, p99`, is: p99Ms, atMost: targetsMs[fault]!.p99 },
       ]),
   );
   const loads = { loadBefore, loadAfter: loadavg()[0] };
-  console.log(JSON.stringify({ retryMs: RETRY_MS, ...loads, results, missedTargets: missed }));
+  console.log(JSON.stringify({ retryMs: retryMs, ...loads, results, missedTargets: missed }));
 } finally {
   await Promise.all(contenders.map((contender) => contender.stop()));
 }

@@ -11,8 +11,8 @@ import { startEtcdRaft } from './heartbeats/etcd.ts';
 import type { Cost } from './heartbeats/ours.ts';
 import { measureOurs } from './heartbeats/ours.ts';
 
-const SIZES = [3, 5, 7, 13, 25, 50];
-const ROUNDS = 5;
+const clusterSizes = [3, 5, 7, 13, 25, 50];
+const roundCount = 5;
 const { heartbeatMs } = timingProfiles.lan;
 
 const seconds = Number(process.argv[2] ?? 60);
@@ -32,11 +32,11 @@ function summary(rounds: readonly Cost[]): Readonly<Record<string, number>> {
 
 exitOnSignals();
 const etcd = await startEtcdRaft();
-const costs = SIZES.map((size) => ({ size, tutti: [] as Cost[], etcd: [] as Cost[] }));
+const costs = clusterSizes.map((size) => ({ size, tutti: [] as Cost[], etcd: [] as Cost[] }));
 // What is compiled and grown on the way is not a heartbeat's.
-measureOurs(SIZES.at(-1)!, seconds);
-await etcd.measure(SIZES.at(-1)!, seconds, heartbeatMs);
-for (let round = 0; round < ROUNDS; round += 1) {
+measureOurs(clusterSizes.at(-1)!, seconds);
+await etcd.measure(clusterSizes.at(-1)!, seconds, heartbeatMs);
+for (let round = 0; round < roundCount; round += 1) {
   for (const of of costs) {
     of.tutti.push(measureOurs(of.size, seconds));
     of.etcd.push(await etcd.measure(of.size, seconds, heartbeatMs));
@@ -44,4 +44,4 @@ for (let round = 0; round < ROUNDS; round += 1) {
 }
 etcd.stop();
 const sizes = costs.map((of) => ({ size: of.size, tutti: summary(of.tutti), etcd: summary(of.etcd) }));
-console.log(JSON.stringify({ seconds, heartbeatMs, rounds: ROUNDS, load: loadavg()[0], sizes }, null, 2));
+console.log(JSON.stringify({ seconds, heartbeatMs, rounds: roundCount, load: loadavg()[0], sizes }, null, 2));

@@ -17,14 +17,14 @@ import { missedTargets } from './targets.ts';
 import { directoryOnDisk } from './directory-on-disk.ts';
 
 /** By then a node has compiled its modules and collected its first garbage. */
-const STARTED_MS = 10_000;
+const startedMs = 10_000;
 /**
  * V8 takes minutes to optimise code that runs only 20 times a second. A follower's share falls by a third within the
  * first five.
  */
-const SETTLED_MS = 300_000;
+const settledMs = 300_000;
 /** USER_HZ: the same on every Linux that Node.js runs on. */
-const TICKS_PER_SECOND = 100;
+const ticksPerSecond = 100;
 
 const seconds = Number(process.argv[2] ?? 60);
 if (!Number.isInteger(seconds) || seconds < 1) throw new Error('usage: idle.ts [seconds, at least 1]');
@@ -40,7 +40,7 @@ function cpuMs(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
   // The name in parentheses may hold spaces; the fields behind it begin with the third (proc_pid_stat(5)).
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return ((Number(fields[11]) + Number(fields[12])) * 1_000) / TICKS_PER_SECOND;
+  return ((Number(fields[11]) + Number(fields[12])) * 1_000) / ticksPerSecond;
 }
 
 interface Pids {
@@ -97,8 +97,8 @@ async function measure(directory: string): Promise<Round> {
       { leader: leader.pid, followers: running.filter((node) => node !== leader).map(({ pid }) => pid) },
       { leader: etcd.leader.pid!, followers: etcd.followers.map(({ pid }) => pid!) },
     ];
-    const started = await sharesFrom(formedMs + STARTED_MS, pids);
-    const settled = await sharesFrom(formedMs + SETTLED_MS, pids);
+    const started = await sharesFrom(formedMs + startedMs, pids);
+    const settled = await sharesFrom(formedMs + settledMs, pids);
     return { started, settled, elections: (await termOf(running)) - termBefore };
   } finally {
     await Promise.all([etcd.stop(), ...running.map((node) => node.kill())]);

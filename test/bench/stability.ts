@@ -14,17 +14,17 @@ import { EtcdCluster } from './etcd/clusters.ts';
 import { findEtcd } from './etcd/etcd-member.ts';
 import { longestBetween, startWitness } from './witness.ts';
 
-const EXCUSED_LOST_MS = 50;
+const excusedLostMs = 50;
 /** The longest time that a node waits for a silent leader. Earlier pauses of the machine do not explain an election. */
-const LOOK_BACK_MS = timingProfiles.lan.electionTimeoutMaxMs;
-const USERS = 200;
+const lookBackMs = timingProfiles.lan.electionTimeoutMaxMs;
+const userCount = 200;
 
 const seconds = Number(process.argv[2] ?? 600);
 if (!Number.isInteger(seconds) || seconds < 5) throw new Error('usage: stability.ts [seconds, at least 5]');
 
 const plan = (baseUrl: string): string => `
 version: "1.0"
-config: { baseUrl: "${baseUrl}", duration: ${seconds}s, workers: ${USERS} }
+config: { baseUrl: "${baseUrl}", duration: ${seconds}s, workers: ${userCount} }
 load: { model: concurrent }
 scenarios:
   - name: as fast as it goes
@@ -70,9 +70,9 @@ try {
     .map((each) => ({
       ...each,
       atMs: Math.round(each.atMs - fromMs),
-      witnessLostMs: Math.round(longestBetween(pauses, each.atMs - LOOK_BACK_MS, each.atMs)),
+      witnessLostMs: Math.round(longestBetween(pauses, each.atMs - lookBackMs, each.atMs)),
     }));
-  const unexcused = elections.filter(({ witnessLostMs }) => witnessLostMs <= EXCUSED_LOST_MS);
+  const unexcused = elections.filter(({ witnessLostMs }) => witnessLostMs <= excusedLostMs);
   const lost = pauses
     .flat()
     .filter(({ atMs }) => atMs >= fromMs)
@@ -81,7 +81,7 @@ try {
   console.log(
     JSON.stringify({
       seconds,
-      users: USERS,
+      users: userCount,
       requests: books.answered,
       booksBalanced: books.balanced,
       highestLoad: load,

@@ -12,14 +12,14 @@ import { directoryOnDisk } from './directory-on-disk.ts';
 // Compares durable appends of 256 bytes to the log in each CLUSTER_STORAGE, and reading the log back at a start:
 //   scripts/with-node test/bench/storage.ts      # needs Debian's postgresql
 // Takes about 30 seconds. Prints medians of interleaved rounds as JSON, one line for each storage.
-const ENTRY_BYTES = 256;
-const MEASURED_MS = 1_000;
-const ROUNDS = 3;
+const entryBytes = 256;
+const measuredMs = 1_000;
+const roundCount = 3;
 
 const parent = directoryOnDisk('storage-bench-');
 const server = await PostgresServer.start();
 const identity = { nodeId: 'bench', incarnation: 'bench' };
-const data = new Uint8Array(ENTRY_BYTES).fill(0x61);
+const data = new Uint8Array(entryBytes).fill(0x61);
 
 class Subject {
   readonly kind: StorageKind;
@@ -54,7 +54,7 @@ class Subject {
   /** Runs this many writers, each of which waits for one append before the next. Returns the times in ms. */
   async measure(writers: number): Promise<number[]> {
     const timesMs: number[] = [];
-    const end = performance.now() + MEASURED_MS;
+    const end = performance.now() + measuredMs;
     const writeOn = async (): Promise<void> => {
       for (let start = performance.now(); start < end; start = performance.now()) {
         await this.append();
@@ -69,12 +69,12 @@ class Subject {
 const round = (value: number): number => Math.round(value * 100) / 100;
 const subjects = (['wal', ...Object.keys(databases), 'postgres'] as StorageKind[]).map((kind) => new Subject(kind));
 for (const { log } of subjects) await log.open();
-for (let count = 0; count < ROUNDS; count += 1) {
+for (let count = 0; count < roundCount; count += 1) {
   for (const subject of subjects) {
     subject.one.push(quantile(await subject.measure(1), 0.5));
     const many = await subject.measure(64);
     subject.many.push(quantile(many, 0.5));
-    subject.perSecond.push(many.length / (MEASURED_MS / 1_000));
+    subject.perSecond.push(many.length / (measuredMs / 1_000));
   }
 }
 for (const subject of subjects) {

@@ -9,11 +9,11 @@ import { LoopbackCluster, networkTransports } from '../integration/consensus/tra
 import { Recorder } from '../integration/consensus/transport/support/recorder.ts';
 import { median, quantile } from '../support/quantile.ts';
 
-const ROUNDS = 5;
-const ROUND_TRIPS = 3_000;
-const WARM_UP = 1_000;
-const FRAMES = 30_000;
-const WINDOW = 64;
+const roundCount = 5;
+const roundTrips = 3_000;
+const warmUp = 1_000;
+const frameCount = 30_000;
+const windowFrames = 64;
 
 const request: PeerFrame = { kind: 'request', requestId: 1, method: 'echo', body: new Uint8Array(256) };
 const script = fileURLToPath(new URL('../integration/consensus/transport/support/echo-process.ts', import.meta.url));
@@ -35,14 +35,14 @@ async function measure(name: string, create: (typeof networkTransports)[number][
   const child = spawn(process.execPath, [script, ...words], { stdio: ['pipe', 'ignore', 'inherit'] });
   try {
     await seen.until(() => seen.up.length === 1);
-    const roundTripsUs = (await inFlight(transport, seen, 1, WARM_UP + ROUND_TRIPS)).slice(WARM_UP);
+    const roundTripsUs = (await inFlight(transport, seen, 1, warmUp + roundTrips)).slice(warmUp);
     const startedMs = performance.now();
-    await inFlight(transport, seen, WINDOW, FRAMES);
+    await inFlight(transport, seen, windowFrames, frameCount);
     const seconds = (performance.now() - startedMs) / 1_000;
     return {
       roundTripUsP50: quantile(roundTripsUs, 0.5),
       roundTripUsP99: quantile(roundTripsUs, 0.99),
-      framesPerSecond: (2 * FRAMES) / seconds,
+      framesPerSecond: (2 * frameCount) / seconds,
       clockErrorUs: (transport.clockOffset('b')?.errorMs ?? Number.NaN) * 1_000,
     };
   } finally {
@@ -73,7 +73,7 @@ function inFlight(transport: Transport, seen: Recorder, window: number, frames: 
 }
 
 const rounds = new Map<string, Figures[]>(networkTransports.map(([name]) => [name, []]));
-for (let round = 0; round < ROUNDS; round += 1) {
+for (let round = 0; round < roundCount; round += 1) {
   for (const [name, create] of networkTransports) rounds.get(name)?.push(await measure(name, create));
 }
 const medianOf = (figures: readonly Figures[], key: keyof Figures): number =>
@@ -87,5 +87,11 @@ const transports = [...rounds].map(([name, figures]) => [
     clockErrorUs: medianOf(figures, 'clockErrorUs'),
   },
 ]);
-const run = { bodyBytes: 256, window: WINDOW, rounds: ROUNDS, roundTrips: ROUND_TRIPS, frames: 2 * FRAMES };
+const run = {
+  bodyBytes: 256,
+  window: windowFrames,
+  rounds: roundCount,
+  roundTrips: roundTrips,
+  frames: 2 * frameCount,
+};
 console.log(JSON.stringify({ ...run, transports: Object.fromEntries(transports) as unknown }));

@@ -10,16 +10,16 @@ import { median, quantile } from '../support/quantile.ts';
 //   scripts/with-node test/bench/wal.ts [directory]
 // Takes about 15 seconds. Prints medians of interleaved rounds as JSON. The directory must be on a real disk, since a
 // tmpfs syncs nothing.
-const ENTRY_BYTES = 256;
-const WARM_UP_MS = 200;
-const MEASURED_MS = 1_000;
-const ROUNDS = 4;
-const FILLED_BYTES = 16 * 1024 * 1024;
+const entryBytes = 256;
+const warmUpMs = 200;
+const measuredMs = 1_000;
+const roundCount = 4;
+const filledBytes = 16 * 1024 * 1024;
 
 const directory = mkdtempSync(join(process.argv[2] ?? tmpdir(), 'wal-bench-'));
 const options = { directory, nodeId: 'bench', incarnation: 'bench' };
 const store = createWalStore(options);
-const data = new Uint8Array(ENTRY_BYTES).fill(0x61);
+const data = new Uint8Array(entryBytes).fill(0x61);
 let index = 0;
 
 interface Round {
@@ -31,8 +31,8 @@ interface Round {
 /** Runs this many writers, each of which waits for one write before the next. */
 async function measure(writers: number, write: () => Promise<void>): Promise<Round> {
   const latenciesUs: number[] = [];
-  const begin = performance.now() + WARM_UP_MS;
-  const end = begin + MEASURED_MS;
+  const begin = performance.now() + warmUpMs;
+  const end = begin + measuredMs;
   const writeOn = async (): Promise<void> => {
     for (let start = performance.now(); start < end; start = performance.now()) {
       await write();
@@ -41,7 +41,7 @@ async function measure(writers: number, write: () => Promise<void>): Promise<Rou
   };
   await Promise.all(Array.from({ length: writers }, writeOn));
   return {
-    perSecond: Math.round(latenciesUs.length / (MEASURED_MS / 1_000)),
+    perSecond: Math.round(latenciesUs.length / (measuredMs / 1_000)),
     latencyUsP50: Math.round(quantile(latenciesUs, 0.5)),
     latencyUsP99: Math.round(quantile(latenciesUs, 0.99)),
   };
@@ -61,17 +61,17 @@ const medians = (rounds: readonly Round[]): Round => ({
 
 try {
   const plain = await open(join(directory, 'plain'), 'w');
-  await plain.write(new Uint8Array(FILLED_BYTES));
+  await plain.write(new Uint8Array(filledBytes));
   await plain.sync();
   let position = 0;
   const writePlain = async (): Promise<void> => {
-    await plain.write(data, 0, ENTRY_BYTES, position);
+    await plain.write(data, 0, entryBytes, position);
     await plain.datasync();
-    position = (position + ENTRY_BYTES) % FILLED_BYTES;
+    position = (position + entryBytes) % filledBytes;
   };
   await store.open();
   const rounds: { readonly disk: Round; readonly one: Round; readonly many: Round }[] = [];
-  for (let round = 0; round < ROUNDS; round += 1) {
+  for (let round = 0; round < roundCount; round += 1) {
     rounds.push({ disk: await measure(1, writePlain), one: await measure(1, append), many: await measure(64, append) });
   }
   await Promise.all([store.close(), plain.close()]);
@@ -83,7 +83,7 @@ try {
   const latencyToDisk = median(rounds.map(({ disk, one }) => one.latencyUsP50 / disk.latencyUsP50));
   console.log(
     JSON.stringify({
-      entryBytes: ENTRY_BYTES,
+      entryBytes: entryBytes,
       disk: medians(rounds.map(({ disk }) => disk)),
       oneWriter: medians(rounds.map(({ one }) => one)),
       writers64: medians(rounds.map(({ many }) => many)),

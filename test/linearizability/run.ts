@@ -15,7 +15,7 @@ import type { RunOptions } from './runner.ts';
  * The clients' sets only grow. At the rate of their writes, the store cannot be full before that (maxStoredBytes in
  * store.ts).
  */
-const MAX_SECONDS = 10_800;
+const maxSeconds = 10_800;
 
 const kinds = nemeses.map(({ kind }) => kind);
 const usage =
@@ -31,8 +31,8 @@ function readOptions(): RunOptions {
   const seconds = Number(values.seconds ?? 120);
   const seed = Number(values.seed ?? Date.now() % 1_000_000);
   if (!(seconds > 0) || !Number.isSafeInteger(seed)) throw new TypeError('--seconds and --seed must be numbers');
-  if (seconds > MAX_SECONDS)
-    throw new TypeError(`--seconds must be at most ${MAX_SECONDS}; for more, run it again with another seed`);
+  if (seconds > maxSeconds)
+    throw new TypeError(`--seconds must be at most ${maxSeconds}; for more, run it again with another seed`);
   if (transport !== 'grpc' && transport !== 'tcp') throw new TypeError('--transport must be grpc or tcp');
   // A store that is broken on purpose, to check that the checker refuses its history.
   if (broken !== null && broken !== 'stale-reads') throw new TypeError('--broken must be stale-reads');

@@ -4,10 +4,10 @@ import { focusOf, focusPlans, seedsOf } from './faults/focus-plans.ts';
 import { runSeed } from './run-seed.ts';
 
 /** About 150 ms each on average, on one core. */
-const SEEDS_PER_PLAN = 4;
+const seedsPerPlan = 4;
 
 it.each(focusPlans)('the core itself passes where the simulator finds one that $finds', (plan) => {
-  for (const seed of seedsOf(plan, SEEDS_PER_PLAN)) {
+  for (const seed of seedsOf(plan, seedsPerPlan)) {
     // Otherwise, the command that replays a failure would run another plan.
     expect(focusOf(seed)).toBe(plan);
     expect(runSeed(seed, createRaft, plan.focus).committed).toBeGreaterThan(0);

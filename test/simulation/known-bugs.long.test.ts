@@ -8,7 +8,7 @@ import type { CreateCore } from './world/node.ts';
 import { replayCommand, runSeed, SeedFailure } from './run-seed.ts';
 
 /** Most bugs are found within this many seeds. */
-const CONTROL_SEEDS = 5;
+const controlSeeds = 5;
 
 function signOf(foundAs: Mutant['foundAs']): string | RegExp {
   if (foundAs instanceof RegExp) return foundAs;
@@ -26,14 +26,14 @@ const unchanged: readonly CreateCore[] = [
 ];
 
 it('the wrappers do not change what the core does, so whatever is found in a mutant is its bug', () => {
-  for (let seed = 1; seed <= CONTROL_SEEDS; seed += 1) {
+  for (let seed = 1; seed <= controlSeeds; seed += 1) {
     const alone = runSeed(seed);
     for (const create of unchanged) expect(runSeed(seed, create)).toEqual(alone);
   }
 });
 
 it('constant membership changes break nothing if memberships are rewritten unchanged', () => {
-  for (let seed = 1; seed <= CONTROL_SEEDS; seed += 1) {
+  for (let seed = 1; seed <= controlSeeds; seed += 1) {
     expect(runSeed(seed, seesThemAsTheyAre, restless).changes).toBeGreaterThan(5);
   }
 });

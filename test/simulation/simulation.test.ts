@@ -7,12 +7,12 @@ import { runSeeds } from './run-seeds.ts';
 import { byDepth } from '../support/depth.ts';
 
 /** About 50 ms each on one core; `npm run simulate` runs more. */
-const SEEDS = byDepth({ quick: 50, all: 100, soak: 1_000 });
-const PER_TEST = 50;
+const seedCount = byDepth({ quick: 50, all: 100, soak: 1_000 });
+const perTest = 50;
 
 describe('a cluster of cores under faults', () => {
-  it.each(Array.from({ length: SEEDS / PER_TEST }, (_, at) => 1 + at * PER_TEST))(
-    `keeps every invariant, and recovers once healed: ${PER_TEST} seeds from %i`,
+  it.each(Array.from({ length: seedCount / perTest }, (_, at) => 1 + at * perTest))(
+    `keeps every invariant, and recovers once healed: ${perTest} seeds from %i`,
     (from) => {
       let committed = 0;
       let reads = 0;
@@ -21,7 +21,7 @@ describe('a cluster of cores under faults', () => {
       let told = 0;
       let besideBroken = 0;
       let withDead = 0;
-      for (let seed = from; seed < from + PER_TEST; seed += 1) {
+      for (let seed = from; seed < from + perTest; seed += 1) {
         const result = runSeed(seed);
         committed += result.committed;
         reads += result.reads;
@@ -32,12 +32,12 @@ describe('a cluster of cores under faults', () => {
         withDead += Math.sign(result.leftDead);
       }
       // A simulation in which nothing is ever committed, read or sent as a snapshot would keep every invariant too.
-      expect(committed).toBeGreaterThan(PER_TEST * 20);
-      expect(reads).toBeGreaterThan(PER_TEST * 5);
-      expect(installs).toBeGreaterThan(PER_TEST / 5);
+      expect(committed).toBeGreaterThan(perTest * 20);
+      expect(reads).toBeGreaterThan(perTest * 5);
+      expect(installs).toBeGreaterThan(perTest / 5);
       expect(Math.min(givenUp, told)).toBeGreaterThan(0);
       // In a third of the seeds a quorum continues without the others; in the rest it consists of all members.
-      expect(Math.min(besideBroken, withDead)).toBeGreaterThan(PER_TEST / 10);
+      expect(Math.min(besideBroken, withDead)).toBeGreaterThan(perTest / 10);
     },
   );
 

@@ -1,20 +1,20 @@
 import { createServer } from 'node:net';
 
-const FIRST_PORT = 20_000;
+const lowestPort = 20_000;
 /** For each worker. All ranges together end below the system's own ephemeral ports (32768). */
-const PORTS = 3_000;
+const portCount = 3_000;
 /** The highest `maxWorkers` in vitest.config.ts. */
-const WORKERS = 4;
-const firstPort = FIRST_PORT + (Number(process.env.VITEST_POOL_ID ?? 0) % WORKERS) * PORTS;
+const workerCount = 4;
+const firstPort = lowestPort + (Number(process.env.VITEST_POOL_ID ?? 0) % workerCount) * portCount;
 /** Depends on the process, so that two runs of the suite on one machine rarely use the same ports. */
-let nextPort = (process.pid * 101) % PORTS;
+let nextPort = (process.pid * 101) % portCount;
 
 /**
  * Returns the next port of this worker's range. Each test uses new ports, so that lingering connections of earlier
  * tests do not matter.
  */
 export function takePort(): number {
-  nextPort = (nextPort + 1) % PORTS;
+  nextPort = (nextPort + 1) % portCount;
   return firstPort + nextPort;
 }
 
@@ -22,7 +22,7 @@ export function takePort(): number {
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];
   for (let tries = 0; ports.length < count; tries += 1) {
-    if (tries === PORTS) throw new Error(`fewer than ${count} free ports from ${firstPort} on`);
+    if (tries === portCount) throw new Error(`fewer than ${count} free ports from ${firstPort} on`);
     const port = takePort();
     if (await isFree(port)) ports.push(port);
   }
@@ -42,7 +42,7 @@ export async function freeNodes(...ids: readonly string[]): Promise<string> {
 
 /** Returns the first of `count` consecutive free ports of this worker's range. */
 export async function freePortRange(count: number): Promise<number> {
-  for (let tries = 0; tries < PORTS; tries += 1) {
+  for (let tries = 0; tries < portCount; tries += 1) {
     const first = takePort();
     // Taking each port keeps later calls from handing it out again.
     const range = [first, ...Array.from({ length: count - 1 }, takePort)];

@@ -1,6 +1,6 @@
 import { stringify } from 'yaml';
-import { CREDENTIALS_FOLDER, CREDENTIALS_MOUNT, credentialsFiles } from './credentials.ts';
-import { BUNDLE_LINK, bundleScript, DATA_MOUNT, firewallScript, mountScript, settingsScript } from './scripts.ts';
+import { credentialsFolder, credentialsMount, credentialsFiles } from './credentials.ts';
+import { bundleLink, bundleScript, dataMount, firewallScript, mountScript, settingsScript } from './scripts.ts';
 
 export interface CloudInitInput {
   /** The image by its digest: host/path@sha256:... */
@@ -20,7 +20,7 @@ export interface CloudInitInput {
  * The time that a node has to hand over its load and its results when it stops (docs/operation.md). systemd waits longer
  * than Docker.
  */
-const STOP_SECS = 30;
+const stopSecs = 30;
 
 /**
  * Builds the `user-data` for Container-Optimized OS. All nodes have the same text; what differs is in their instance
@@ -80,7 +80,7 @@ ExecStart=/bin/sh /etc/tutti/${script}.sh
  */
 function tuttiCommand(image: string, isBundled: boolean): readonly string[] {
   // `sh` runs the launcher, since the disk with the bundle may be mounted noexec.
-  return isBundled ? [`--volume=${BUNDLE_LINK}:/app:ro`, image, 'sh /app/node/bin/tutti'] : [image];
+  return isBundled ? [`--volume=${bundleLink}:/app:ro`, image, 'sh /app/node/bin/tutti'] : [image];
 }
 
 /** The unit of the node. Exit code 104 reports a wrong setting, which a restart would not fix. */
@@ -88,8 +88,8 @@ function nodeUnit(image: string, isBundled: boolean, hasCredentials: boolean): s
   const run = [
     '/usr/bin/docker run --rm --init --name=tutti --network=host --read-only --tmpfs=/tmp',
     '--cap-drop=ALL --security-opt=no-new-privileges --ulimit=nofile=65536:65536',
-    `--stop-timeout=${STOP_SECS} --env-file=/run/tutti/node.env --volume=${DATA_MOUNT}:/data`,
-    ...(hasCredentials ? [`--volume=${CREDENTIALS_FOLDER}:${CREDENTIALS_MOUNT}:ro`] : []),
+    `--stop-timeout=${stopSecs} --env-file=/run/tutti/node.env --volume=${dataMount}:/data`,
+    ...(hasCredentials ? [`--volume=${credentialsFolder}:${credentialsMount}:ro`] : []),
     ...(isBundled ? ['--user=1000:1000 --env=NODE_ENV=production --env=CLUSTER_DATA_DIR=/data'] : []),
     ...tuttiCommand(image, isBundled),
     'node',
@@ -103,30 +103,30 @@ After=network-online.target docker.service tutti-disk.service tutti-firewall.ser
 [Service]
 ExecStartPre=/bin/sh /etc/tutti/settings.sh
 ${isBundled ? 'ExecStartPre=/bin/sh /etc/tutti/bundle.sh\n' : ''}# Remove a container that a crash of systemd or Docker left behind. The data is on the disk, not in the container.
-ExecStartPre=-/usr/bin/docker stop --time=${STOP_SECS} tutti
+ExecStartPre=-/usr/bin/docker stop --time=${stopSecs} tutti
 ExecStartPre=-/usr/bin/docker rm tutti
 ExecStart=${run.join(' \\\n  ')}
-ExecStop=/usr/bin/docker stop --time=${STOP_SECS} tutti
+ExecStop=/usr/bin/docker stop --time=${stopSecs} tutti
 Restart=always
 RestartSec=5
 RestartPreventExitStatus=104
 TimeoutStartSec=600
-TimeoutStopSec=${STOP_SECS + 15}
+TimeoutStopSec=${stopSecs + 15}
 `;
 }
 
-const DOCKER_CONFIG_FOLDER = '/etc/tutti/docker';
+const dockerConfigFolder = '/etc/tutti/docker';
 
 /**
  * The files that let Docker pull the image of these units with the service account of the machine, by the credential
  * helper of Container-Optimized OS (cloud.google.com/container-optimized-os/docs/how-to/run-container-instance).
  */
 function registryFiles(host: string, units: readonly string[]): Readonly<Record<string, string>> {
-  const dropIn = `[Service]\nEnvironment=DOCKER_CONFIG=${DOCKER_CONFIG_FOLDER}\n`;
+  const dropIn = `[Service]\nEnvironment=DOCKER_CONFIG=${dockerConfigFolder}\n`;
   const dropIns = units.map((unit) => [`/etc/systemd/system/${unit}.d/registry.conf`, dropIn]);
   const config = `${JSON.stringify({ credHelpers: { [host]: 'gcr' } })}\n`;
   return {
-    [`${DOCKER_CONFIG_FOLDER}/config.json`]: config,
+    [`${dockerConfigFolder}/config.json`]: config,
     ...(Object.fromEntries(dropIns) as Record<string, string>),
   };
 }

@@ -1,12 +1,12 @@
-import { BUNDLE_LINK, IMAGE_USER } from './scripts.ts';
+import { bundleLink, imageUser } from './scripts.ts';
 
 /** The folder with the keys on the machine, which is in memory, and where containers mount it. */
-export const CREDENTIALS_FOLDER = '/run/tutti/credentials';
-export const CREDENTIALS_MOUNT = '/credentials';
-const ENVIRONMENT_FILE = '/run/tutti/credentials.env';
+export const credentialsFolder = '/run/tutti/credentials';
+export const credentialsMount = '/credentials';
+const environmentFile = '/run/tutti/credentials.env';
 /** How often a node checks for new keys and a new token. */
-const WATCH_SECS = 300;
-const STOP_SECS = 5;
+const watchSecs = 300;
+const stopSecs = 5;
 
 /** The full names of the secrets of a node. */
 export interface SecretNames {
@@ -20,20 +20,20 @@ export interface SecretNames {
  */
 export function credentialsSettings({ keys, token }: SecretNames): string {
   return [
-    `CREDENTIALS_DIR=${CREDENTIALS_MOUNT}`,
+    `CREDENTIALS_DIR=${credentialsMount}`,
     `CREDENTIALS_KEYS_SECRET=${keys}`,
     `CREDENTIALS_TOKEN_SECRET=${token}`,
-    `CREDENTIALS_WATCH_SECS=${WATCH_SECS}`,
+    `CREDENTIALS_WATCH_SECS=${watchSecs}`,
     '',
   ].join('\n');
 }
 
 /** The settings of a node that name the files written by `tutti credentials sync`. */
 export const keySettings = {
-  CLUSTER_TLS_CERT_FILE: `${CREDENTIALS_MOUNT}/current/node.pem`,
-  CLUSTER_TLS_KEY_FILE: `${CREDENTIALS_MOUNT}/current/node.key`,
-  CLUSTER_TLS_CA_FILE: `${CREDENTIALS_MOUNT}/current/ca.pem`,
-  API_AUTH_TOKEN_FILE: `${CREDENTIALS_MOUNT}/current/api-token`,
+  CLUSTER_TLS_CERT_FILE: `${credentialsMount}/current/node.pem`,
+  CLUSTER_TLS_KEY_FILE: `${credentialsMount}/current/node.key`,
+  CLUSTER_TLS_CA_FILE: `${credentialsMount}/current/ca.pem`,
+  API_AUTH_TOKEN_FILE: `${credentialsMount}/current/api-token`,
 } as const;
 
 /**
@@ -58,16 +58,16 @@ set -eu
 umask 077
 settings=$(curl --fail --silent --show-error --max-time 10 --retry 10 --retry-connrefused --header 'Metadata-Flavor: Google' \\
   "http://metadata.google.internal/computeMetadata/v1/instance/attributes/tutti-credentials")
-mkdir -p ${CREDENTIALS_FOLDER}
-chown ${IMAGE_USER} ${CREDENTIALS_FOLDER}
-printf '%s\\n' "$settings" >${ENVIRONMENT_FILE}
+mkdir -p ${credentialsFolder}
+chown ${imageUser} ${credentialsFolder}
+printf '%s\\n' "$settings" >${environmentFile}
 `;
 
 /** systemd stops it at the start timeout of the node and tries again. */
 const awaitScript = `#!/bin/sh
 set -eu
-test -e ${CREDENTIALS_FOLDER}/current/node.pem || echo 'waiting for the keys of this node; to see why they are missing: journalctl -u tutti-credentials'
-until test -e ${CREDENTIALS_FOLDER}/current/node.pem; do
+test -e ${credentialsFolder}/current/node.pem || echo 'waiting for the keys of this node; to see why they are missing: journalctl -u tutti-credentials'
+until test -e ${credentialsFolder}/current/node.pem; do
   sleep 1
 done
 `;
@@ -75,7 +75,7 @@ done
 /** Waits for the bundle, which the unit of the node fetches. */
 const awaitBundleScript = `#!/bin/sh
 set -eu
-until test -e ${BUNDLE_LINK}/node/bin/tutti; do
+until test -e ${bundleLink}/node/bin/tutti; do
   sleep 1
 done
 `;
@@ -84,8 +84,8 @@ done
 function credentialsUnit(command: readonly string[], isBundled: boolean): string {
   const run = [
     '/usr/bin/docker run --rm --init --name=tutti-credentials --network=host --read-only --tmpfs=/tmp --no-healthcheck',
-    `--user=${IMAGE_USER} --cap-drop=ALL --security-opt=no-new-privileges --stop-timeout=${STOP_SECS}`,
-    `--env-file=${ENVIRONMENT_FILE} --volume=${CREDENTIALS_FOLDER}:${CREDENTIALS_MOUNT}`,
+    `--user=${imageUser} --cap-drop=ALL --security-opt=no-new-privileges --stop-timeout=${stopSecs}`,
+    `--env-file=${environmentFile} --volume=${credentialsFolder}:${credentialsMount}`,
     ...command,
     'credentials sync',
   ];
@@ -98,15 +98,15 @@ After=network-online.target docker.service
 [Service]
 ExecStartPre=/bin/sh /etc/tutti/credentials.sh
 ${isBundled ? 'ExecStartPre=/bin/sh /etc/tutti/await-bundle.sh\n' : ''}# Remove a container that a crash of systemd or Docker left behind.
-ExecStartPre=-/usr/bin/docker stop --time=${STOP_SECS} tutti-credentials
+ExecStartPre=-/usr/bin/docker stop --time=${stopSecs} tutti-credentials
 ExecStartPre=-/usr/bin/docker rm tutti-credentials
 ExecStart=${run.join(' \\\n  ')}
-ExecStop=/usr/bin/docker stop --time=${STOP_SECS} tutti-credentials
+ExecStop=/usr/bin/docker stop --time=${stopSecs} tutti-credentials
 Restart=always
 RestartSec=10
 RestartPreventExitStatus=104
 TimeoutStartSec=600
-TimeoutStopSec=${STOP_SECS + 10}
+TimeoutStopSec=${stopSecs + 10}
 `;
 }
 

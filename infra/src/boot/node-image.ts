@@ -5,5 +5,5 @@
  * Docker refuses an image with another digest. To see the current one: `docker buildx imagetools inspect
  * docker.io/library/node:24.21.0-bookworm-slim`.
  */
-export const NODE_IMAGE =
+export const nodeImageName =
   'docker.io/library/node:24.21.0-bookworm-slim@sha256:0e0ff40c39bc087845bfb27465a0df4ea419520094bc35842ff83dd8cbe6f9b6';

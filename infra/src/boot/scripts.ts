@@ -1,14 +1,14 @@
-import { CLUSTER_RANGE } from '../plan/addresses.ts';
-import { RAFT_PORT } from '../plan/cluster-plan.ts';
+import { clusterRange } from '../plan/addresses.ts';
+import { raftPort } from '../plan/cluster-plan.ts';
 
 /** The name under which the data disk is attached. The machine has a link with this name in /dev/disk/by-id. */
-export const DATA_DEVICE_NAME = 'tutti-data';
-export const DATA_MOUNT = '/mnt/disks/tutti';
+export const dataDeviceName = 'tutti-data';
+export const dataMount = '/mnt/disks/tutti';
 /** The user in the image (../../../Dockerfile). */
-export const IMAGE_USER = '1000:1000';
+export const imageUser = '1000:1000';
 
 /** The output of sha256sum for 16 MiB of zeros. */
-const EMPTY = '080acf35a507ac9849cfcba47dc2ad83e01b75663a516279c8b9d243b719643e  -';
+const emptyDigest = '080acf35a507ac9849cfcba47dc2ad83e01b75663a516279c8b9d243b719643e  -';
 
 /**
  * Mounts the data disk. It creates a file system only if the first 16 MiB are zeros, as on a new disk from Google.
@@ -17,13 +17,13 @@ const EMPTY = '080acf35a507ac9849cfcba47dc2ad83e01b75663a516279c8b9d243b719643e 
  */
 export const mountScript = `#!/bin/sh
 set -eu
-device=/dev/disk/by-id/google-${DATA_DEVICE_NAME}
-if [ "$(head -c 16777216 "$device" | sha256sum)" = "${EMPTY}" ]; then
-  mkfs.ext4 -q -L ${DATA_DEVICE_NAME} "$device"
+device=/dev/disk/by-id/google-${dataDeviceName}
+if [ "$(head -c 16777216 "$device" | sha256sum)" = "${emptyDigest}" ]; then
+  mkfs.ext4 -q -L ${dataDeviceName} "$device"
 fi
-mkdir -p ${DATA_MOUNT}
-mountpoint -q ${DATA_MOUNT} || mount -o nodev,nosuid,noexec "$device" ${DATA_MOUNT}
-chown ${IMAGE_USER} ${DATA_MOUNT}
+mkdir -p ${dataMount}
+mountpoint -q ${dataMount} || mount -o nodev,nosuid,noexec "$device" ${dataMount}
+chown ${imageUser} ${dataMount}
 `;
 
 /**
@@ -32,15 +32,15 @@ chown ${IMAGE_USER} ${DATA_MOUNT}
  */
 export const firewallScript = `#!/bin/sh
 set -eu
-rule="INPUT --protocol tcp --source ${CLUSTER_RANGE} --dport ${RAFT_PORT} --jump ACCEPT"
+rule="INPUT --protocol tcp --source ${clusterRange} --dport ${raftPort} --jump ACCEPT"
 # shellcheck disable=SC2086 # several words on purpose
 iptables --wait --check $rule 2>/dev/null || iptables --wait --append $rule
 `;
 
 /** A link to the unpacked bundle that the instance attribute names. Containers mount it. */
-export const BUNDLE_LINK = '/run/tutti/app';
+export const bundleLink = '/run/tutti/app';
 /** On the boot disk, which survives reboots, so that each bundle is fetched once. It is mounted noexec. */
-const BUNDLES = '/var/lib/tutti';
+const bundlesFolder = '/var/lib/tutti';
 
 /** A shell function that reads a value from the metadata server, such as an instance attribute. */
 const metadata = `metadata() {
@@ -67,13 +67,13 @@ export const bundleScript = `#!/bin/sh
 set -eu
 umask 022
 ${metadata}
-mkdir -p /run/tutti ${BUNDLES}
+mkdir -p /run/tutti ${bundlesFolder}
 bundle=$(metadata attributes/tutti-bundle)
 bucket=\${bundle%%/*}
 object=\${bundle#*/}
 digest=\${object#bundle-}
 digest=\${digest%.tar.gz}
-target=${BUNDLES}/$digest
+target=${bundlesFolder}/$digest
 if [ ! -d "$target" ]; then
   endpoint=$(metadata attributes/tutti-settings | sed -n 's/^GCS_API_ENDPOINT=//p')
   token=$(metadata service-accounts/default/token | sed 's/.*"access_token" *: *"\\([^"]*\\)".*/\\1/')
@@ -90,5 +90,5 @@ if [ ! -d "$target" ]; then
   sync
   mv "$target.part" "$target"
 fi
-ln -sfn "$target" ${BUNDLE_LINK}
+ln -sfn "$target" ${bundleLink}
 `;

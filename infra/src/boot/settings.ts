@@ -1,5 +1,5 @@
 import { keySettings } from './credentials.ts';
-import { RAFT_PORT, type PlannedNode } from '../plan/cluster-plan.ts';
+import { raftPort, type PlannedNode } from '../plan/cluster-plan.ts';
 
 /** The buckets of a stack and the names of their objects. */
 export interface Buckets {
@@ -11,7 +11,7 @@ export interface Buckets {
 }
 
 /** How often the leader checks for a new plan. It is short, since a user who uploads one is waiting. */
-const POLL_SECS = 10;
+const pollSecs = 10;
 
 /**
  * Returns the settings of one node as lines `NAME=value` (docs/settings.md), for its instance attribute
@@ -27,7 +27,7 @@ export function nodeSettings(node: PlannedNode, buckets: Buckets, hasCredentials
     DISCOVERY_MODE: 'gce',
     CLUSTER_FOUNDERS: `gs://${buckets.config}/${buckets.foundersObject}`,
     CLUSTER_REGION: node.region,
-    CLUSTER_BIND_ADDR: `${node.internalIp}:${RAFT_PORT}`,
+    CLUSTER_BIND_ADDR: `${node.internalIp}:${raftPort}`,
     CLUSTER_TIMINGS: 'auto',
     CLUSTER_ELECTION_PRIORITY: String(node.electionPriority),
     // With `keys: none`, only the firewall protects the nodes.
@@ -35,7 +35,7 @@ export function nodeSettings(node: PlannedNode, buckets: Buckets, hasCredentials
     CLUSTER_CONFIG_SOURCE: 'gcs',
     GCS_CONFIG_BUCKET: buckets.config,
     GCS_CONFIG_OBJECT: buckets.planObject,
-    GCS_POLL_SECS: String(POLL_SECS),
+    GCS_POLL_SECS: String(pollSecs),
     // A plan that is uploaded during a run starts after it, so that users need not wait before they upload.
     CLUSTER_ON_RELOAD: 'next',
     GCS_RESULTS_BUCKET: buckets.results,

@@ -2,12 +2,12 @@ import { ComponentResource, type ComponentResourceOptions, type Output } from '@
 import { PrivateKey } from '@pulumi/tls/privateKey.js';
 import { SelfSignedCert } from '@pulumi/tls/selfSignedCert.js';
 
-const YEAR_HOURS = 365 * 24;
+const yearHours = 365 * 24;
 /** Longer than any stack should live, since all nodes would have to switch to a new authority at once. */
-const VALID_HOURS = 10 * YEAR_HOURS;
+const validHours = 10 * yearHours;
 
 /** Keys on this curve are small and fast, and every TLS library supports them. */
-export const KEY_KIND = { algorithm: 'ECDSA', ecdsaCurve: 'P256' } as const;
+export const keyKind = { algorithm: 'ECDSA', ecdsaCurve: 'P256' } as const;
 
 /**
  * The certificate authority of one cluster. A node accepts any peer with a certificate of this authority, under the
@@ -19,15 +19,15 @@ export class Authority extends ComponentResource {
 
   constructor(name: string, args: { readonly stack: string }, options?: ComponentResourceOptions) {
     super('tutti:infra:Authority', name, {}, options);
-    const key = new PrivateKey(name, KEY_KIND, { parent: this });
+    const key = new PrivateKey(name, keyKind, { parent: this });
     const certificate = new SelfSignedCert(
       name,
       {
         privateKeyPem: key.privateKeyPem,
         isCaCertificate: true,
         subject: { commonName: `tutti ${args.stack}` },
-        validityPeriodHours: VALID_HOURS,
-        earlyRenewalHours: YEAR_HOURS,
+        validityPeriodHours: validHours,
+        earlyRenewalHours: yearHours,
         allowedUses: ['cert_signing', 'crl_signing', 'digital_signature'],
         setSubjectKeyId: true,
       },

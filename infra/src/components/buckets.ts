@@ -5,8 +5,8 @@ import { asset, ComponentResource, type ComponentResourceOptions, type Input, ty
 import type { Bundle } from '../bundle/bundle.ts';
 
 /** The name of the plan in the config bucket. */
-export const PLAN_OBJECT = 'plan.yaml';
-const WEEK_SECS = 604_800;
+export const planObject = 'plan.yaml';
+const weekSecs = 604_800;
 
 export interface BucketComponentArgs {
   readonly location: string;
@@ -45,7 +45,7 @@ export class ConfigBucket extends ComponentResource {
       `${name}-plan`,
       {
         bucket: bucket.name,
-        name: PLAN_OBJECT,
+        name: planObject,
         content: args.planText,
         contentType: 'application/yaml',
         cacheControl: 'no-store',
@@ -82,7 +82,7 @@ export class ResultsBucket extends ComponentResource {
     options?: ComponentResourceOptions,
   ) {
     super('tutti:infra:ResultsBucket', name, {}, options);
-    const softDelete = { softDeletePolicy: { retentionDurationSeconds: args.keep ? WEEK_SECS : 0 } };
+    const softDelete = { softDeletePolicy: { retentionDurationSeconds: args.keep ? weekSecs : 0 } };
     const bucket = new Bucket(
       name,
       { ...privateBucket(args), ...softDelete, forceDestroy: !args.keep },

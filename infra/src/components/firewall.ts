@@ -1,7 +1,7 @@
 import { Firewall as Rule } from '@pulumi/gcp/compute/firewall.js';
 import { ComponentResource, type ComponentResourceOptions, type Input } from '@pulumi/pulumi';
-import { IAP_RANGE } from '../plan/addresses.ts';
-import { RAFT_PORT } from '../plan/cluster-plan.ts';
+import { iapRange } from '../plan/addresses.ts';
+import { raftPort } from '../plan/cluster-plan.ts';
 
 export interface FirewallArgs {
   readonly network: Input<string>;
@@ -13,7 +13,7 @@ export interface FirewallArgs {
  * The number of service accounts that one rule may name
  * (cloud.google.com/firewall/docs/firewalls#service-accounts-vs-tags).
  */
-const MAX_ACCOUNTS = 10;
+const maxAccounts = 10;
 
 /**
  * Lets nodes reach each other on one port, identified by their service accounts (anyone who can edit a machine can set
@@ -33,12 +33,12 @@ export class Firewall extends ComponentResource {
     for (const [index, sources] of inChunks(accounts).entries())
       new Rule(
         index === 0 ? `${name}-raft` : `${name}-raft-${index + 1}`,
-        { ...common, allows: [{ protocol: 'tcp', ports: [String(RAFT_PORT)] }], sourceServiceAccounts: sources },
+        { ...common, allows: [{ protocol: 'tcp', ports: [String(raftPort)] }], sourceServiceAccounts: sources },
         parent,
       );
     new Rule(
       `${name}-iap-ssh`,
-      { ...common, allows: [{ protocol: 'tcp', ports: ['22'] }], sourceRanges: [IAP_RANGE] },
+      { ...common, allows: [{ protocol: 'tcp', ports: ['22'] }], sourceRanges: [iapRange] },
       parent,
     );
     this.registerOutputs();
@@ -46,6 +46,6 @@ export class Firewall extends ComponentResource {
 }
 
 function inChunks<T>(all: readonly T[]): readonly T[][] {
-  const count = Math.ceil(all.length / MAX_ACCOUNTS);
-  return Array.from({ length: count }, (_, index) => all.slice(index * MAX_ACCOUNTS, (index + 1) * MAX_ACCOUNTS));
+  const count = Math.ceil(all.length / maxAccounts);
+  return Array.from({ length: count }, (_, index) => all.slice(index * maxAccounts, (index + 1) * maxAccounts));
 }

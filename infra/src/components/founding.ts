@@ -2,7 +2,7 @@ import { BucketObject } from '@pulumi/gcp/storage/bucketObject.js';
 import { ComponentResource, type ComponentResourceOptions, type Input, type Resource } from '@pulumi/pulumi';
 
 /** The name of the list of founders in the config bucket. */
-export const FOUNDERS_OBJECT = 'founders.txt';
+export const foundersObject = 'founders.txt';
 
 export interface FoundingArgs {
   readonly bucket: Input<string>;
@@ -22,7 +22,7 @@ export class Founding extends ComponentResource {
     super('tutti:infra:Founding', name, {}, options);
     new BucketObject(
       `${name}-list`,
-      { bucket, name: FOUNDERS_OBJECT, content: `${founders}\n`, contentType: 'text/plain', cacheControl: 'no-store' },
+      { bucket, name: foundersObject, content: `${founders}\n`, contentType: 'text/plain', cacheControl: 'no-store' },
       { parent: this, dependsOn: [...machines], ignoreChanges: ['content'] },
     );
     this.registerOutputs();

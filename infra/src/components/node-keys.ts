@@ -7,12 +7,12 @@ import { LocallySignedCert } from '@pulumi/tls/locallySignedCert.js';
 import { PrivateKey } from '@pulumi/tls/privateKey.js';
 import type { PlannedNode } from '../plan/cluster-plan.ts';
 import { keysSecretOf } from '../plan/secrets.ts';
-import { type Authority, KEY_KIND } from './authority.ts';
+import { type Authority, keyKind } from './authority.ts';
 
-const DAY_HOURS = 24;
-const VALID_HOURS = 365 * DAY_HOURS;
+const dayHours = 24;
+const validHours = 365 * dayHours;
 /** An `up` in this period before the certificate expires creates a new one, which the node loads without a restart. */
-const RENEWAL_HOURS = 90 * DAY_HOURS;
+const renewalHours = 90 * dayHours;
 
 export interface NodeKeysArgs {
   readonly node: PlannedNode;
@@ -46,7 +46,7 @@ export class NodeKeys extends ComponentResource {
    */
   #payload(name: string, node: PlannedNode, authority: Authority): Output<string> {
     const parent = { parent: this };
-    const { privateKeyPem } = new PrivateKey(name, KEY_KIND, parent);
+    const { privateKeyPem } = new PrivateKey(name, keyKind, parent);
     const request = new CertRequest(
       name,
       { privateKeyPem, subject: { commonName: node.id }, dnsNames: [node.id], ipAddresses: [node.internalIp] },
@@ -58,8 +58,8 @@ export class NodeKeys extends ComponentResource {
         certRequestPem: request.certRequestPem,
         caPrivateKeyPem: authority.keyPem,
         caCertPem: authority.certificatePem,
-        validityPeriodHours: VALID_HOURS,
-        earlyRenewalHours: RENEWAL_HOURS,
+        validityPeriodHours: validHours,
+        earlyRenewalHours: renewalHours,
         allowedUses: ['digital_signature', 'server_auth', 'client_auth'],
       },
       parent,

@@ -1,10 +1,10 @@
 import { Disk } from '@pulumi/gcp/compute/disk.js';
 import { Instance } from '@pulumi/gcp/compute/instance.js';
 import { ComponentResource, type ComponentResourceOptions, type Input, type Output } from '@pulumi/pulumi';
-import { DATA_DEVICE_NAME } from '../boot/scripts.ts';
-import { BOOT_DISK_GIB } from '../plan/cost.ts';
+import { dataDeviceName } from '../boot/scripts.ts';
+import { bootDiskGib } from '../plan/cost.ts';
 import type { PlannedNode } from '../plan/cluster-plan.ts';
-import { DISK_TYPE } from '../plan/disks.ts';
+import { diskType } from '../plan/disks.ts';
 
 export interface NodeVmArgs {
   readonly node: PlannedNode;
@@ -39,7 +39,7 @@ export class NodeVm extends ComponentResource {
     const { zone, labels } = node;
     const disk = new Disk(
       `${name}-data`,
-      { name: `${node.name}-data`, zone, labels, size: args.dataDiskGib, type: DISK_TYPE },
+      { name: `${node.name}-data`, zone, labels, size: args.dataDiskGib, type: diskType },
       { parent: this },
     );
     const machine = new Instance(
@@ -52,11 +52,11 @@ export class NodeVm extends ComponentResource {
         bootDisk: {
           initializeParams: {
             image: 'projects/cos-cloud/global/images/family/cos-stable',
-            size: BOOT_DISK_GIB,
-            type: DISK_TYPE,
+            size: bootDiskGib,
+            type: diskType,
           },
         },
-        attachedDisks: [{ source: disk.selfLink, deviceName: DATA_DEVICE_NAME }],
+        attachedDisks: [{ source: disk.selfLink, deviceName: dataDeviceName }],
         networkInterfaces: [
           { subnetwork: args.subnet, networkIp: args.internalIp, accessConfigs: [{ natIp: args.externalIp }] },
         ],

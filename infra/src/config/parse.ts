@@ -26,10 +26,10 @@ export interface RawConfig {
  * With fewer voters, the cluster does not survive the loss of one. More of them slow down every write and add no
  * capacity.
  */
-const MIN_VOTERS = 3;
-const MAX_VOTERS = 7;
+const minVoters = 3;
+const maxVoters = 7;
 /** The default quota of service accounts in a project (cloud.google.com/iam/quotas). Each node needs one. */
-const MAX_NODES = 100;
+const maxNodes = 100;
 
 /** Parses and checks the configuration of a stack and fills in the defaults. Throws StackConfigError. Pure. */
 export function parseStackConfig({ project, stack, values }: RawConfig): StackConfig {
@@ -66,23 +66,23 @@ function sizeProblems({ regions, nodesPerRegion, loadNodesPerRegion }: StackConf
     problems.push(`tutti:regions: lists ${region} more than once; remove the duplicate`);
   const voters = regions.length * nodesPerRegion;
   const size = `the stack has ${count(voters, 'voting node')}`;
-  if (voters < MIN_VOTERS) {
-    const enough = Math.ceil(MIN_VOTERS / regions.length);
+  if (voters < minVoters) {
+    const enough = Math.ceil(minVoters / regions.length);
     problems.push(
-      `tutti:nodesPerRegion: ${size}, but needs at least ${MIN_VOTERS} to survive the loss of one; run \`pulumi config set tutti:nodesPerRegion ${enough}\`, or add regions`,
+      `tutti:nodesPerRegion: ${size}, but needs at least ${minVoters} to survive the loss of one; run \`pulumi config set tutti:nodesPerRegion ${enough}\`, or add regions`,
     );
   }
-  if (voters > MAX_VOTERS) {
-    const most = Math.floor(MAX_VOTERS / regions.length);
+  if (voters > maxVoters) {
+    const most = Math.floor(maxVoters / regions.length);
     const remedy =
       most === 0 ? 'remove regions' : `run \`pulumi config set tutti:nodesPerRegion ${most}\`, or remove regions`;
-    problems.push(`tutti:nodesPerRegion: ${size}, but may have at most ${MAX_VOTERS}; ${remedy}`);
+    problems.push(`tutti:nodesPerRegion: ${size}, but may have at most ${maxVoters}; ${remedy}`);
   }
   const nodes = voters + regions.length * loadNodesPerRegion;
-  if (nodes > MAX_NODES) {
-    const most = Math.max(0, Math.floor((MAX_NODES - voters) / regions.length));
+  if (nodes > maxNodes) {
+    const most = Math.max(0, Math.floor((maxNodes - voters) / regions.length));
     problems.push(
-      `tutti:loadNodesPerRegion: the stack has ${nodes} nodes in total, but may have at most ${MAX_NODES}, since each needs a service account; run \`pulumi config set tutti:loadNodesPerRegion ${most}\``,
+      `tutti:loadNodesPerRegion: the stack has ${nodes} nodes in total, but may have at most ${maxNodes}, since each needs a service account; run \`pulumi config set tutti:loadNodesPerRegion ${most}\``,
     );
   }
   return problems;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { DISK_TYPE, supportsNodeDisks } from '../plan/disks.ts';
+import { diskType, supportsNodeDisks } from '../plan/disks.ts';
 import { machineTypes } from '../plan/prices.ts';
 import { regions } from '../plan/regions.ts';
 
@@ -25,7 +25,7 @@ const gce = z.strictObject({
         const type = String(input);
         return supportsNodeDisks(type)
           ? known
-          : `${type} does not support ${DISK_TYPE} disks, which every node uses; ${known}`;
+          : `${type} does not support ${diskType} disks, which every node uses; ${known}`;
       },
     })
     .default('e2-standard-2'),

@@ -1,17 +1,17 @@
 import { regionOf } from './regions.ts';
 
 /** The range of all subnets. */
-export const CLUSTER_RANGE = '10.64.0.0/10';
+export const clusterRange = '10.64.0.0/10';
 /** The source addresses of tunnels through Identity-Aware Proxy (cloud.google.com/iap/docs/using-tcp-forwarding). */
-export const IAP_RANGE = '35.235.240.0/20';
+export const iapRange = '35.235.240.0/20';
 /**
  * Nodes start at address 10 of a subnet. Google reserves the first two and the last two, and the others are free for
  * manual use.
  */
-const FIRST_HOST = 9;
+const firstHost = 9;
 
 /** The number of regions for which 10.64.0.0/10 has room. */
-export const MAX_REGIONS = 64;
+export const maxRegions = 64;
 
 /**
  * Returns the subnet of a region, a /20. It depends only on the region, so it never overlaps another subnet and never
@@ -23,11 +23,11 @@ export function subnetOf(region: string): string {
 
 /** Returns the internal address of a node. `ordinal` counts the nodes of a region from 1. */
 export function addressOf(region: string, ordinal: number): string {
-  return `10.${64 + rangeIndexOf(region)}.0.${FIRST_HOST + ordinal}`;
+  return `10.${64 + rangeIndexOf(region)}.0.${firstHost + ordinal}`;
 }
 
 function rangeIndexOf(region: string): number {
   const { slot } = regionOf(region);
-  if (slot >= MAX_REGIONS) throw new Error(`no address range is left for ${region}`);
+  if (slot >= maxRegions) throw new Error(`no address range is left for ${region}`);
   return slot;
 }

@@ -3,9 +3,9 @@ import { codeOf, regionOf } from './regions.ts';
 import { estimateTimings, type Timings } from './timings.ts';
 
 /** The port on which nodes accept connections from each other. */
-export const RAFT_PORT = 7000;
+export const raftPort = 7000;
 /** Load-only nodes count their addresses from here, so that they never collide with voters. */
-const FIRST_LEARNER = 40;
+const firstLearner = 40;
 
 /** The part of the configuration that determines the nodes. */
 export interface ClusterPlanInput {
@@ -91,7 +91,7 @@ export function planCluster(wanted: ClusterPlanInput): ClusterPlan {
  */
 export function clusterNodesOf(nodes: readonly Pick<PlannedNode, 'id' | 'internalIp' | 'role'>[]): string {
   return nodes
-    .map(({ id, internalIp, role }) => `${id}=${internalIp}:${RAFT_PORT}${role === 'learner' ? '/learner' : ''}`)
+    .map(({ id, internalIp, role }) => `${id}=${internalIp}:${raftPort}${role === 'learner' ? '/learner' : ''}`)
     .sort()
     .join(',');
 }
@@ -111,7 +111,7 @@ function locateVoter(prefix: string, region: string, ordinal: number): NodeLocat
 function locateLearner(prefix: string, region: string, ordinal: number): NodeLocation {
   // Only two of the 30 characters are left here. Voters have a hyphen and a digit there, so two letters are unique.
   const accountId = `${prefix}-${codeOf(region)}${lettersOf(ordinal)}`;
-  const internalIp = addressOf(region, FIRST_LEARNER + ordinal);
+  const internalIp = addressOf(region, firstLearner + ordinal);
   return { ...locateNode(prefix, region, `load-${ordinal}`, ordinal), accountId, role: 'learner', internalIp };
 }
 

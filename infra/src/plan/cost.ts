@@ -1,14 +1,8 @@
-import {
-  ADDRESS_USD_PER_HOUR,
-  DISK_USD_PER_GIB_HOUR,
-  EGRESS_USD_PER_GB,
-  type MachineType,
-  machineUsdPerHour,
-} from './prices.ts';
+import { addressUsdPerHour, diskUsdPerGibHour, egressUsdPerGb, type MachineType, machineUsdPerHour } from './prices.ts';
 import type { Egress } from './egress.ts';
 
 /** Size of the boot disk in GiB, the least that Container-Optimized OS needs. */
-export const BOOT_DISK_GIB = 10;
+export const bootDiskGib = 10;
 
 export interface CostInput {
   readonly nodes: number;
@@ -35,14 +29,14 @@ export function estimateCost(
   { nodes, machineType, dataDiskGib, maxRunHours }: CostInput,
   { gb, usd, usdPerHour }: Pick<Egress, 'gb' | 'usd' | 'usdPerHour'>,
 ): CostEstimate {
-  const kept = nodes * ((BOOT_DISK_GIB + dataDiskGib) * DISK_USD_PER_GIB_HOUR + ADDRESS_USD_PER_HOUR);
+  const kept = nodes * ((bootDiskGib + dataDiskGib) * diskUsdPerGibHour + addressUsdPerHour);
   const perHour = nodes * machineUsdPerHour[machineType] + kept;
   const gbPerHour = 3600 / 8;
   return {
     usdPerHour: cents(perHour),
     usdUntilStopped: cents(perHour * maxRunHours),
     usdPerDayStopped: cents(kept * 24),
-    egressUsdPerHourAtOneGbitPerNode: cents(nodes * gbPerHour * EGRESS_USD_PER_GB),
+    egressUsdPerHourAtOneGbitPerNode: cents(nodes * gbPerHour * egressUsdPerGb),
     egressOfPlan:
       gb === null || usd === null || usdPerHour === null
         ? null

@@ -1,5 +1,5 @@
 import type { Plan, Step } from '../../../node/src/load/plan/plan.ts';
-import { EGRESS_USD_PER_GB } from './prices.ts';
+import { egressUsdPerGb } from './prices.ts';
 
 /** The traffic that a plan sends to its target. Google does not charge for responses. */
 export interface Egress {
@@ -16,14 +16,14 @@ export interface Egress {
 /**
  * The bytes of a request that do not depend on the plan: request line, Host and the two headers that every request has.
  */
-const FIXED_BYTES = ' HTTP/1.1\r\n'.length + 'Host: \r\n\r\n'.length + 'content-length: 12345\r\n'.length + 40;
+const fixedBytes = ' HTTP/1.1\r\n'.length + 'Host: \r\n\r\n'.length + 'content-length: 12345\r\n'.length + 40;
 /** The headers of IPv4 and TCP with timestamps, per packet. */
-const PACKET_HEADER_BYTES = 52;
-const PACKET_PAYLOAD_BYTES = 1448;
+const packetHeaderBytes = 52;
+const packetPayloadBytes = 1448;
 /** Packets that acknowledge a typical response of a few packets. */
-const ANSWER_ACKS = 2;
+const answerAcks = 2;
 /** Header, content type and tag of a TLS 1.3 record. */
-const TLS_BYTES = 22;
+const tlsBytes = 22;
 
 /**
  * Estimates the traffic of a plan, assuming that every iteration completes all steps on persistent connections. Failed
@@ -50,8 +50,8 @@ export function egressOf(plan: Plan): Egress {
     requestsPerSecond: ratePerSecond * requestsPerIteration,
     bytesPerRequest,
     gb: gbPerSecond * (plan.durationMs / 1000),
-    usd: gbPerSecond * (plan.durationMs / 1000) * EGRESS_USD_PER_GB,
-    usdPerHour: gbPerSecond * 3600 * EGRESS_USD_PER_GB,
+    usd: gbPerSecond * (plan.durationMs / 1000) * egressUsdPerGb,
+    usdPerHour: gbPerSecond * 3600 * egressUsdPerGb,
   };
 }
 
@@ -68,15 +68,15 @@ export function describeEgress({ bytesPerRequest, gb, requestsPerSecond, usd, us
 }
 
 function onTheWire(bytes: number, isTls: boolean): number {
-  const sent = bytes + (isTls ? TLS_BYTES : 0);
-  return sent + (Math.ceil(sent / PACKET_PAYLOAD_BYTES) + ANSWER_ACKS) * PACKET_HEADER_BYTES;
+  const sent = bytes + (isTls ? tlsBytes : 0);
+  return sent + (Math.ceil(sent / packetPayloadBytes) + answerAcks) * packetHeaderBytes;
 }
 
 function stepBytes({ method, path, queryParams, headers, body, bodyBytes }: Step): number {
   const query = queryParams.reduce((sum, { name, value }) => sum + name.length + value.length + 2, 0);
   const own = headers.reduce((sum, { name, value }) => sum + headerBytes(name, value), 0);
   const content = bodyBytes ?? (body === null ? 0 : new TextEncoder().encode(body).length);
-  return method.length + 1 + path.length + query + own + content + FIXED_BYTES;
+  return method.length + 1 + path.length + query + own + content + fixedBytes;
 }
 
 const headerBytes = (name: string, value: string): number => name.length + value.length + 4;

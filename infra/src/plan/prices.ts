@@ -19,8 +19,8 @@ export type MachineType = keyof typeof machineUsdPerHour;
 export const machineTypes = Object.keys(machineUsdPerHour) as [MachineType, ...MachineType[]];
 
 /** A balanced persistent disk. */
-export const DISK_USD_PER_GIB_HOUR = 0.1 / 730;
+export const diskUsdPerGibHour = 0.1 / 730;
 /** An external IPv4 address in use. */
-export const ADDRESS_USD_PER_HOUR = 0.005;
+export const addressUsdPerHour = 0.005;
 /** Traffic to the internet, at the price of the first tier and the most expensive common destination. */
-export const EGRESS_USD_PER_GB = 0.12;
+export const egressUsdPerGb = 0.12;

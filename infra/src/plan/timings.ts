@@ -1,17 +1,17 @@
 import { type Region, regionOf } from './regions.ts';
 
-const EARTH_RADIUS_KM = 6371;
+const earthRadiusKm = 6371;
 /**
  * Round trip time per kilometre of the great circle. Light in fibre takes 0.01 ms, and cables are longer than the
  * circle, by a factor of up to two and a half (Belgium to Tokyo).
  */
-const MS_PER_KM = 0.025;
+const msPerKm = 0.025;
 /** The round trip time between zones of one region. */
-const LOCAL_MS = 2;
+const localMs = 2;
 
 /** Estimates the round trip time between two regions from their distance. The estimate errs on the long side. */
 export function estimateRoundTripMs(from: string, to: string): number {
-  return LOCAL_MS + Math.round(distanceKm(regionOf(from), regionOf(to)) * MS_PER_KM);
+  return localMs + Math.round(distanceKm(regionOf(from), regionOf(to)) * msPerKm);
 }
 
 export interface Timings {
@@ -57,5 +57,5 @@ function distanceKm(from: Region, to: Region): number {
   const chord =
     half(from.latitude, to.latitude) +
     Math.cos(from.latitude * rad) * Math.cos(to.latitude * rad) * half(from.longitude, to.longitude);
-  return 2 * EARTH_RADIUS_KM * Math.asin(Math.min(1, Math.sqrt(chord)));
+  return 2 * earthRadiusKm * Math.asin(Math.min(1, Math.sqrt(chord)));
 }

@@ -4,7 +4,7 @@ import { markAsUntransferable } from 'node:worker_threads';
  * Copies of up to half this size share a pool, because a separate allocation costs more than the bytes of a small
  * entry.
  */
-const POOL_BYTES = 8 * 1024;
+const poolBytes = 8 * 1024;
 let pool = Buffer.alloc(0);
 let pooledBytes = 0;
 
@@ -15,13 +15,13 @@ let pooledBytes = 0;
  */
 export function copyBytes(bytes: Uint8Array): Buffer {
   const { length } = bytes;
-  if (length > POOL_BYTES / 2) {
+  if (length > poolBytes / 2) {
     const own = Buffer.allocUnsafeSlow(length);
     own.set(bytes);
     return own;
   }
   if (pooledBytes + length > pool.length) {
-    pool = Buffer.alloc(POOL_BYTES);
+    pool = Buffer.alloc(poolBytes);
     // If a state machine could transfer its command to a worker, the other copies in the pool would go with it.
     markAsUntransferable(pool.buffer);
     pooledBytes = 0;

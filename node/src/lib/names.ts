@@ -7,12 +7,12 @@ export function nodeIdProblem(id: string): string | null {
 }
 
 /** The longest name in a cluster. The limit keeps an unknown peer from flooding logs and memory. */
-const MAX_NAME_LENGTH = 255;
+const maxNameLength = 255;
 // Letters with their marks, digits, punctuation and symbols only, because texts from peers end up in logs and on
 // terminals.
 const plainText = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
 
 /** Returns whether nodes accept the text from each other: a single line without control characters. */
-export function isPlainText(text: string, maxLength = MAX_NAME_LENGTH): boolean {
+export function isPlainText(text: string, maxLength = maxNameLength): boolean {
   return text.length <= maxLength && plainText.test(text);
 }

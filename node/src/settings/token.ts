@@ -7,10 +7,10 @@ export const tokenPattern = /^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/;
 export const tokenPatternMessage =
   'must be one line of visible ASCII characters, because clients send it in an HTTP header';
 
-export const MIN_TOKEN_LENGTH = 16;
+export const minTokenLength = 16;
 
 /** Returns why the text cannot be a token, beginning with "must", or null if it can. */
 export function tokenProblem(text: string): string | null {
-  if (text.length < MIN_TOKEN_LENGTH) return `must have at least ${MIN_TOKEN_LENGTH} characters`;
+  if (text.length < minTokenLength) return `must have at least ${minTokenLength} characters`;
   return tokenPattern.test(text) ? null : tokenPatternMessage;
 }

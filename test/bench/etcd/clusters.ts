@@ -8,8 +8,8 @@ import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { nodeOptions } from '../../integration/key-value/node.ts';
 import { clientPortOf, clientUrlOf, etcdStatus, spawnEtcd } from './etcd-member.ts';
 
-const PATIENCE_MS = 30_000;
-const FIRST_PORT = 17_780;
+const patienceMs = 30_000;
+const lowestPort = 17_780;
 const ids = ['a', 'b', 'c'];
 
 export interface BenchCluster {
@@ -40,21 +40,21 @@ export class OurCluster implements BenchCluster {
   }
 
   static async start(directory: string, transport: string): Promise<OurCluster> {
-    const nodes = ids.map((id, at) => `${id}=127.0.0.1:${FIRST_PORT + at}`).join(',');
+    const nodes = ids.map((id, at) => `${id}=127.0.0.1:${lowestPort + at}`).join(',');
     const said = ids.map(() => new Set<string>());
     const children = ids.map((id, at) => {
-      const words = [id, nodes, join(directory, id), transport, String(FIRST_PORT + 10 + at)];
+      const words = [id, nodes, join(directory, id), transport, String(lowestPort + 10 + at)];
       const command = [...nodeOptions, join(import.meta.dirname, 'member.ts'), ...words];
       const child = endWithUs(spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'inherit'] }));
       createInterface({ input: child.stdout }).on('line', (line) => said[at]!.add(line));
       return child;
     });
     try {
-      const leader = await waitFor('a leader', PATIENCE_MS, () => {
+      const leader = await waitFor('a leader', patienceMs, () => {
         const at = said.findIndex((lines) => lines.has('leads'));
         return Promise.resolve(said.every((lines) => lines.has('listens')) && at >= 0 && { at });
       });
-      return new OurCluster(children, FIRST_PORT + 10 + leader.at);
+      return new OurCluster(children, lowestPort + 10 + leader.at);
     } catch (error) {
       await kill(children);
       throw error;
@@ -90,11 +90,11 @@ export class EtcdCluster implements BenchCluster {
   }
 
   static async start(directory: string, etcd: string): Promise<EtcdCluster> {
-    const options = { ids, firstPort: FIRST_PORT, directory, heartbeatMs: 50, electionTimeoutMs: 300 };
+    const options = { ids, firstPort: lowestPort, directory, heartbeatMs: 50, electionTimeoutMs: 300 };
     const children = ids.map((_, at) => spawnEtcd(etcd, options, at));
     const urls = ids.map((_, at) => clientUrlOf(options, at));
     try {
-      const leader = await waitFor('etcd to lead', PATIENCE_MS, async () => {
+      const leader = await waitFor('etcd to lead', patienceMs, async () => {
         const all = await Promise.all(urls.map(etcdStatus));
         const at = all.findIndex(({ leads }) => leads);
         return at >= 0 && { at };

@@ -6,7 +6,7 @@ import { clientUrlOf, etcdStatus, spawnEtcd } from '../etcd/etcd-member.ts';
 import type { EtcdOptions } from '../etcd/etcd-member.ts';
 import type { Contender, Member } from './contender.ts';
 
-const PATIENCE_MS = 30_000;
+const patienceMs = 30_000;
 const ids = ['a', 'b', 'c'];
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
@@ -35,7 +35,7 @@ export class EtcdMembers implements Contender {
   }
 
   settled(): Promise<Member> {
-    return waitFor(`${this.name} to agree`, PATIENCE_MS, async () => {
+    return waitFor(`${this.name} to agree`, patienceMs, async () => {
       const all = await Promise.all(ids.map((_, at) => etcdStatus(clientUrlOf(this.#options, at))));
       const leading = ids.filter((_, at) => all[at]!.leads);
       const isEven = new Set(all.map(({ raftIndex }) => raftIndex)).size === 1;
@@ -70,7 +70,7 @@ export class EtcdMembers implements Contender {
 
 function put(url: string, value: string, agent: Agent): Promise<boolean> {
   return new Promise((resolve) => {
-    const sent = request(`${url}/v3/kv/put`, { method: 'POST', agent, timeout: PATIENCE_MS }, (answer) => {
+    const sent = request(`${url}/v3/kv/put`, { method: 'POST', agent, timeout: patienceMs }, (answer) => {
       answer.resume().on('end', () => resolve(answer.statusCode === 200));
     });
     sent.on('error', () => resolve(false)).end(JSON.stringify({ key: base64('failover'), value: base64(value) }));

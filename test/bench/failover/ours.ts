@@ -3,7 +3,7 @@ import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { KeyValueNode, type Status } from '../../integration/key-value/node.ts';
 import type { Contender, Member } from './contender.ts';
 
-const PATIENCE_MS = 20_000;
+const patienceMs = 20_000;
 const ids = ['a', 'b', 'c'];
 const nodes = ids.map((id, at) => `${id}=127.0.0.1:${17_760 + at}`).join(',');
 
@@ -29,7 +29,7 @@ export class OurMembers implements Contender {
   }
 
   settled(): Promise<Member> {
-    return waitFor('three nodes to agree', PATIENCE_MS, async () => {
+    return waitFor('three nodes to agree', patienceMs, async () => {
       const all: Status[] = await Promise.all([...this.#running.values()].map((node) => node.status()));
       const isWhole =
         all.every(({ membership }) => membership?.unmet === 0) && [...this.#running.values()].every(reachesBoth);
@@ -70,7 +70,7 @@ function reachesBoth({ output }: KeyValueNode): boolean {
 
 function write(url: string, value: string, agent: Agent): Promise<boolean> {
   return new Promise((resolve) => {
-    const sent = request(`${url}/keys/failover`, { method: 'PUT', agent, timeout: PATIENCE_MS }, (answer) => {
+    const sent = request(`${url}/keys/failover`, { method: 'PUT', agent, timeout: patienceMs }, (answer) => {
       answer.resume().on('end', () => resolve(answer.statusCode === 200));
     });
     sent.on('error', () => resolve(false)).end(value);

@@ -6,7 +6,7 @@ import { timingProfiles } from '../../../node/src/consensus/raft/types.ts';
 import { decodeFrame, encodeFrame } from '../../../node/src/consensus/transport/codec/codec.ts';
 import { defaultRaftLimits } from '../../../node/src/consensus/member/options.ts';
 
-const HOP_MS = 1;
+const hopMs = 1;
 const timings = timingProfiles.lan;
 
 /** The figures of an idle cluster over the measured time. */
@@ -103,7 +103,7 @@ class Idle {
     this.messages += 1;
     this.bytes += bytes.length;
     if (message.kind === 'heartbeat') this.heartbeats += 1;
-    this.#inFlight.push({ atMs: this.#nowMs + HOP_MS, bytes, from: message.from, to: message.to });
+    this.#inFlight.push({ atMs: this.#nowMs + hopMs, bytes, from: message.from, to: message.to });
   }
 }
 

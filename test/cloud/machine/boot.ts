@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline';
 import { applyCloudConfig, parseCloudConfig } from './cloud-config.ts';
 import { UnitManager } from './unit-manager.ts';
 
-const JOURNALS = '/var/log/journal';
-export const SOCKET = '/run/systemd/fake-systemd.sock';
+const journals = '/var/log/journal';
+export const socketFile = '/run/systemd/fake-systemd.sock';
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -62,11 +62,11 @@ async function systemctl(units: UnitManager, args: readonly string[]): Promise<s
   }
 }
 
-mkdirSync(JOURNALS, { recursive: true });
+mkdirSync(journals, { recursive: true });
 mkdirSync('/run/systemd', { recursive: true });
-const units = new UnitManager('/etc/systemd/system', JOURNALS, say);
+const units = new UnitManager('/etc/systemd/system', journals, say);
 const server = createServer((socket) => serveSystemctl(socket, units));
-server.listen(SOCKET);
+server.listen(socketFile);
 createInterface({ input: process.stdin }).on('line', (line) => {
   if (line !== 'poweroff') return;
   say('shutting down');
@@ -74,5 +74,5 @@ createInterface({ input: process.stdin }).on('line', (line) => {
 });
 // The process that controls the instance has ended, which acts like a power failure.
 process.stdin.on('close', () => process.exit(1));
-await applyCloudConfig(parseCloudConfig(await userData()), say, openSync(`${JOURNALS}/cloud-init.log`, 'a'));
+await applyCloudConfig(parseCloudConfig(await userData()), say, openSync(`${journals}/cloud-init.log`, 'a'));
 say('cloud-init: done');

@@ -8,13 +8,13 @@ import { containerScript } from './container.ts';
 import { parseRun } from './docker-command.ts';
 import { imageOf } from './images.ts';
 
-const STATE = '/run/docker-containers';
-const pidFile = (name: string): string => `${STATE}/${name}`;
+const stateFolder = '/run/docker-containers';
+const pidFile = (name: string): string => `${stateFolder}/${name}`;
 const [verb, ...args] = process.argv.slice(2);
 
 async function run(): Promise<number> {
   const command = parseRun(args);
-  mkdirSync(STATE, { recursive: true });
+  mkdirSync(stateFolder, { recursive: true });
   if (existsSync(pidFile(command.name)))
     throw new Error(`Conflict. The container name "/${command.name}" is already in use`);
   const script = containerScript(command, imageOf(command.image), (path) => readFileSync(path, 'utf8'));

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { commandOf, durationMs, lastOf, listOf, type UnitCommand, type UnitFile } from './unit-file.ts';
 
 /** systemd-system.conf(5): DefaultTimeoutStartSec and DefaultTimeoutStopSec, DefaultRestartSec. */
-const DEFAULT_TIMEOUT = '90';
-const DEFAULT_RESTART = '100ms';
+const defaultTimeout = '90';
+const defaultRestart = '100ms';
 
 export interface ServiceOptions {
   readonly name: string;
@@ -57,7 +57,7 @@ export class Service {
     }
     this.#become('deactivating');
     const exited = once(main, 'exit');
-    const timer = setTimeout(() => main.kill('SIGKILL'), this.#duration('TimeoutStopSec', DEFAULT_TIMEOUT));
+    const timer = setTimeout(() => main.kill('SIGKILL'), this.#duration('TimeoutStopSec', defaultTimeout));
     for (const command of this.#commands('ExecStop')) await this.#runToEnd(command);
     if (this.#main !== null) main.kill('SIGTERM');
     await exited;
@@ -108,7 +108,7 @@ export class Service {
         // The failing command has already reported the reason.
         this.start().catch(() => say(`${name}: did not start`));
       },
-      this.#duration('RestartSec', DEFAULT_RESTART),
+      this.#duration('RestartSec', defaultRestart),
     );
   }
 
@@ -119,7 +119,7 @@ export class Service {
 
   async #runToEnd(command: UnitCommand): Promise<number | string> {
     const child = await this.#spawn(command);
-    const limitMs = this.#duration('TimeoutStartSec', DEFAULT_TIMEOUT);
+    const limitMs = this.#duration('TimeoutStartSec', defaultTimeout);
     const timer = limitMs === Infinity ? null : setTimeout(() => child.kill('SIGKILL'), limitMs);
     if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
     if (timer !== null) clearTimeout(timer);

@@ -1,4 +1,4 @@
-import { isList, isMap, UNKNOWN, type Value, type Values } from './values.ts';
+import { isList, isMap, unknownMarker, type Value, type Values } from './values.ts';
 
 /**
  * Returns the dotted paths at which two sets of inputs differ, without list indexes. If a list has another length,
@@ -17,7 +17,7 @@ export function changedPaths(before: Values, after: Values, unordered: readonly 
       const [first, second] = unordered.includes(path) ? [sorted(left), sorted(right)] : [left, right];
       if (first.length !== second.length) found.add(`${path}.#`);
       for (let at = 0; at < Math.max(first.length, second.length); at += 1) compare(path, first[at], second[at]);
-    } else if (right === UNKNOWN || left !== right) found.add(path);
+    } else if (right === unknownMarker || left !== right) found.add(path);
   };
   compare('', before, after);
   return [...found].sort();

@@ -1,7 +1,7 @@
 import { changedPaths, overlaps } from './changes.ts';
 import type { ResourceKind, Rule } from './resource-kind.ts';
 import { type ObjectShape, type Problem, problemsOf } from './shape.ts';
-import { unwrapAllSecrets, textsAt, UNKNOWN, type Values, valuesAt } from './values.ts';
+import { unwrapAllSecrets, textsAt, unknownMarker, type Values, valuesAt } from './values.ts';
 
 /** Returns the problems that the provider would report before it creates a resource. */
 export function checkInputs(kind: ResourceKind, shape: ObjectShape, inputs: Values): readonly Problem[] {
@@ -21,7 +21,7 @@ function problemsOfRule(rule: Rule, inputs: Values): readonly Problem[] {
     return [{ path: rule.oneOf[0]!, reason: `exactly one of ${rule.oneOf.join(', ')} must be given (${rule.docs})` }];
   }
   if ('matches' in rule) {
-    const wrong = textsAt(inputs, rule.at).filter((text) => text !== UNKNOWN && !rule.matches.test(text));
+    const wrong = textsAt(inputs, rule.at).filter((text) => text !== unknownMarker && !rule.matches.test(text));
     return wrong.map((text) => ({
       path: rule.at,
       reason: `"${text}" does not match ${rule.matches.source} (${rule.docs})`,

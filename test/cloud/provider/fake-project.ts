@@ -1,5 +1,5 @@
 import type { ResourceKind } from './resource-kind.ts';
-import { UNKNOWN, type Value, type Values } from './values.ts';
+import { unknownMarker, type Value, type Values } from './values.ts';
 
 /** An existing resource. */
 export interface Resource {
@@ -109,7 +109,7 @@ export class FakeProject {
 /** Returns the outputs that a preview shows for a new resource. */
 export function previewOutputs(kind: ResourceKind, inputs: Values): Values {
   const unknown = Object.keys(kind.computed).filter((name) => !Object.hasOwn(inputs, name));
-  return { ...inputs, ...Object.fromEntries(unknown.map((name): [string, Value] => [name, UNKNOWN])) };
+  return { ...inputs, ...Object.fromEntries(unknown.map((name): [string, Value] => [name, unknownMarker])) };
 }
 
 function withoutInputs({ inputs, outputs }: Resource): Values {

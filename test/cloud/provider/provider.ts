@@ -32,7 +32,7 @@ export interface State {
 }
 
 /** The input in which real providers store which names they have generated. */
-const GENERATED_NAMES = '__defaults';
+const generatedNamesKey = '__defaults';
 
 /** The logic of a resource provider, without the protocol (serve-provider.ts). */
 export class FakeProvider {
@@ -123,16 +123,16 @@ function withName({ autonamed }: ResourceKind, urn: string, before: Values, give
   if (autonamed === undefined || given[autonamed] !== undefined) return given;
   const kept = generatedNames(before).includes(autonamed) ? before[autonamed] : undefined;
   const name = kept ?? `${urn.split('::').at(-1)!}-${randomBytes(4).toString('hex').slice(0, 7)}`;
-  return { ...given, [autonamed]: name, [GENERATED_NAMES]: [autonamed] };
+  return { ...given, [autonamed]: name, [generatedNamesKey]: [autonamed] };
 }
 
 function generatedNames(inputs: Values): readonly string[] {
-  const names = inputs[GENERATED_NAMES];
+  const names = inputs[generatedNamesKey];
   return Array.isArray(names) ? (names as readonly string[]) : [];
 }
 
 function withoutGeneratedNames(inputs: Values): Values {
-  return Object.fromEntries(Object.entries(inputs).filter(([name]) => name !== GENERATED_NAMES));
+  return Object.fromEntries(Object.entries(inputs).filter(([name]) => name !== generatedNamesKey));
 }
 
 /** Marks outputs as secret if the input was. */

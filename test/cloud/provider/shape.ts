@@ -1,4 +1,4 @@
-import { isAsset, isList, isMap, UNKNOWN, type Value } from './values.ts';
+import { isAsset, isList, isMap, unknownMarker, type Value } from './values.ts';
 
 /** The type of a property, derived from the declarations of a Pulumi package (derive-shapes.ts). */
 export type Shape =
@@ -25,7 +25,7 @@ export interface Problem {
 /** Checks a value against its type and returns all problems. Unknown values are always valid. */
 export function problemsOf(value: Value | undefined, shape: Shape, path = ''): readonly Problem[] {
   const wrong = (): readonly Problem[] => [{ path, reason: `expected ${nameOf(shape)}, got ${JSON.stringify(value)}` }];
-  if (value === undefined || value === null || value === UNKNOWN) return [];
+  if (value === undefined || value === null || value === unknownMarker) return [];
   switch (shape.kind) {
     case 'asset':
       return isAsset(value) ? [] : wrong();

@@ -4,7 +4,7 @@ import type { Context, ResourceKind, Rule } from './resource-kind.ts';
 import { textOf, textsAt, type Value, type Values } from './values.ts';
 
 const registry = 'https://registry.terraform.io/providers/hashicorp/tls/latest/docs/resources';
-const HOUR_MS = 3_600_000;
+const hourMs = 3_600_000;
 
 /** The names that openssl has for the key uses of the provider, as far as the program needs them. */
 const keyUses: Readonly<Record<string, string>> = {
@@ -95,7 +95,7 @@ function certificate(make: (context: Context) => string): ResourceKind['computed
     certPem: once,
     keyAlgorithm: () => 'ECDSA',
     readyForRenewal: (context) =>
-      Date.parse(new X509Certificate(once(context)).validTo) - Number(context.inputs.earlyRenewalHours ?? 0) * HOUR_MS <
+      Date.parse(new X509Certificate(once(context)).validTo) - Number(context.inputs.earlyRenewalHours ?? 0) * hourMs <
       Date.now(),
     validityStartTime: (context) => date(context, 'validFrom'),
     validityEndTime: (context) => date(context, 'validTo'),

@@ -5,10 +5,10 @@ export interface Values {
 }
 
 /** Marks a value that a preview cannot know (sdk/go/common/resource/plugin/rpc.go of pulumi/pulumi). */
-export const UNKNOWN = '04da6b54-80e4-46f7-96ec-b56ff0331ba9';
-const SIGNATURE = '4dabf18193072939515e22adb298388d';
-const SECRET = '1b47061264138c4ac30d75fd1eb44270';
-const ASSET = 'c44067f5952c0a294b673a41bacd8c17';
+export const unknownMarker = '04da6b54-80e4-46f7-96ec-b56ff0331ba9';
+const signature = '4dabf18193072939515e22adb298388d';
+const secretMarker = '1b47061264138c4ac30d75fd1eb44270';
+const asset = 'c44067f5952c0a294b673a41bacd8c17';
 
 export function isMap(value: Value | undefined): value is Values {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -18,9 +18,9 @@ export function isList(value: Value | undefined): value is readonly Value[] {
   return Array.isArray(value);
 }
 
-export const isSecret = (value: Value | undefined): boolean => isMap(value) && value[SIGNATURE] === SECRET;
-export const isAsset = (value: Value | undefined): boolean => isMap(value) && value[SIGNATURE] === ASSET;
-export const secret = (value: Value): Value => ({ [SIGNATURE]: SECRET, value });
+export const isSecret = (value: Value | undefined): boolean => isMap(value) && value[signature] === secretMarker;
+export const isAsset = (value: Value | undefined): boolean => isMap(value) && value[signature] === asset;
+export const secret = (value: Value): Value => ({ [signature]: secretMarker, value });
 
 /** Replaces secrets at any depth by their plain values. */
 export function unwrapSecrets(value: Value): Value {
@@ -35,7 +35,7 @@ export const unwrapAllSecrets = (values: Values): Values => unwrapSecrets(values
 /** Whether it is or contains an unknown value. */
 export function hasUnknown(value: Value): boolean {
   if (isList(value)) return value.some(hasUnknown);
-  return isMap(value) ? Object.values(value).some(hasUnknown) : value === UNKNOWN;
+  return isMap(value) ? Object.values(value).some(hasUnknown) : value === unknownMarker;
 }
 
 /** Returns the values at a dotted path. A list contributes the values of all its elements. */

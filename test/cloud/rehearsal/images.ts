@@ -1,31 +1,31 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { NODE_IMAGE } from '../../../infra/src/boot/node-image.ts';
+import { nodeImageName } from '../../../infra/src/boot/node-image.ts';
 import type { Image } from '../machine/images.ts';
 
 /** The reference of the image that this repository's Dockerfile builds. */
-export const OWN_IMAGE = `ghcr.io/me/tutti@sha256:${'0'.repeat(64)}`;
+export const ownImageName = `ghcr.io/me/tutti@sha256:${'0'.repeat(64)}`;
 
-const AUTHORITY = '/etc/ssl/rehearsal.pem';
+const authority = '/etc/ssl/rehearsal.pem';
 /** Makes Node.js trust the authority of the rehearsal, which has issued the certificate for Google's host names. */
 const trustingAuthority = {
-  env: { NODE_EXTRA_CA_CERTS: AUTHORITY },
-  files: { [AUTHORITY]: '/etc/ssl/certs/ca-certificates.crt' },
+  env: { NODE_EXTRA_CA_CERTS: authority },
+  files: { [authority]: '/etc/ssl/certs/ca-certificates.crt' },
 };
 
 /** Returns the images that instances of the rehearsal can pull. */
 export function knownImages(dockerfile: string): Readonly<Record<string, Image>> {
-  return { [OWN_IMAGE]: ownImage(readFileSync(dockerfile, 'utf8')), [NODE_IMAGE]: nodeImage };
+  return { [ownImageName]: ownImage(readFileSync(dockerfile, 'utf8')), [nodeImageName]: nodeImage };
 }
 
 /** The compile cache, within the checkout. The cache is portable, so the path of the checkout does not matter. */
-const COMPILED = 'node_modules/.cache/tutti-rehearsal';
+const compiled = 'node_modules/.cache/tutti-rehearsal';
 const compileSettings = { NODE_COMPILE_CACHE_PORTABLE: '1' };
 
 /** Compiles the code of a node, like the build of the image, so that nodes start as fast as with the real image. */
 export async function compileOnce(checkout: string): Promise<void> {
-  const env = { ...process.env, ...compileSettings, NODE_COMPILE_CACHE: `${checkout}/${COMPILED}` };
+  const env = { ...process.env, ...compileSettings, NODE_COMPILE_CACHE: `${checkout}/${compiled}` };
   await promisify(execFile)(`${checkout}/node/bin/tutti`, ['precompile'], { env });
 }
 
@@ -53,7 +53,7 @@ function ownImage(dockerfile: string): Image {
       .map((pair) => pair.split('=') as [string, string]),
   );
   return {
-    env: { ...env, ...trustingAuthority.env, ...compileSettings, NODE_COMPILE_CACHE: `/app/${COMPILED}` },
+    env: { ...env, ...trustingAuthority.env, ...compileSettings, NODE_COMPILE_CACHE: `/app/${compiled}` },
     entrypoint: JSON.parse(one('ENTRYPOINT')) as readonly string[],
     command: JSON.parse(one('CMD')) as readonly string[],
     user: one('USER'),

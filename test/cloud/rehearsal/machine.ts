@@ -6,7 +6,7 @@ import { makeRoot, mountScript, type RootOptions } from '../machine/root.ts';
 import type { Namespace } from './network/vpc.ts';
 
 /** The time that Compute Engine gives an instance to shut down. */
-const SHUTDOWN_MS = 90_000;
+const shutdownMs = 90_000;
 
 /** The default rules of Container-Optimized OS: they admit SSH, ICMP and replies. */
 const hostFilter = `*filter
@@ -101,7 +101,7 @@ export class Machine {
     this.#isEndExpected = true;
     const exited = once(this.#child!, 'exit');
     this.#child!.stdin!.write('poweroff\n');
-    const timer = setTimeout(() => this.#child!.kill('SIGKILL'), SHUTDOWN_MS);
+    const timer = setTimeout(() => this.#child!.kill('SIGKILL'), shutdownMs);
     await exited;
     clearTimeout(timer);
   }

@@ -12,8 +12,8 @@ import type { FirewallRule } from './network/packet-filter.ts';
 import { run } from './run-command.ts';
 import type { Vpc } from './network/vpc.ts';
 
-const GIB = 1024 ** 3;
-const LAST_LINES = 15;
+const gib = 1024 ** 3;
+const lastLines = 15;
 
 export interface MachinesOptions {
   readonly directory: string;
@@ -144,7 +144,7 @@ export class Machines implements ResourceHooks {
   lastOutput(): string {
     const last = (path: string): string => {
       if (!existsSync(path)) return '(nothing)';
-      return readFileSync(path, 'utf8').trimEnd().split('\n').slice(-LAST_LINES).join('\n');
+      return readFileSync(path, 'utf8').trimEnd().split('\n').slice(-lastLines).join('\n');
     };
     const ofMachine = (name: string): readonly string[] => {
       const home = join(this.#options.directory, 'machines', name);
@@ -211,7 +211,7 @@ export class Machines implements ResourceHooks {
     const file = this.#diskFile(textOf(inputs, 'name'));
     writeFileSync(file, '');
     // A new disk contains zeros, which take no space in a sparse file.
-    truncateSync(file, Number(inputs.size) * GIB);
+    truncateSync(file, Number(inputs.size) * gib);
   }
 
   #diskFile(name: string): string {

@@ -8,7 +8,7 @@ import { Stack, type Step } from '../engine/stack.ts';
 import { outputsSchema } from '../../../infra/src/outputs.ts';
 import { operateCluster } from './operate-cluster.ts';
 import { ClusterClient } from './cluster-client.ts';
-import { PROJECT, type Programs, targetUrl, SimulatedCloud } from './simulated-cloud.ts';
+import { project, type Programs, targetUrl, SimulatedCloud } from './simulated-cloud.ts';
 
 type Report = (line: string) => void;
 
@@ -60,7 +60,7 @@ async function prepare(world: SimulatedCloud): Promise<Stack> {
   const stack = await Stack.init(world.sandbox.workspace, 'dev');
   writeFileSync(join(world.sandbox.directory, 'plan.yaml'), plan('first', firstSecs));
   const config = {
-    'gcp:project': PROJECT,
+    'gcp:project': project,
     'tutti:plan': '../plan.yaml',
     ...Object.fromEntries(regions.map((region, at) => [`tutti:regions[${at}]`, region])),
   };

@@ -13,10 +13,10 @@ import { GoogleApis, permissionsOf, type SecretVersion, servedNames } from './go
 import { compileOnce, knownImages } from './images.ts';
 import { Machines } from './machines.ts';
 import { MetadataServer } from './google/metadata-server.ts';
-import { GOOGLE_APIS, METADATA, TARGET, Vpc } from './network/vpc.ts';
+import { googleApis, metadataAddress, targetAddress, Vpc } from './network/vpc.ts';
 
-export const PROJECT = 'rehearsal';
-export const targetUrl = `http://${TARGET}:8080`;
+export const project = 'rehearsal';
+export const targetUrl = `http://${targetAddress}:8080`;
 const checkout = join(import.meta.dirname, '../../..');
 
 export interface Programs {
@@ -59,7 +59,7 @@ export class SimulatedCloud {
     const sandbox = await PulumiSandbox.open(pulumi, later);
     await makeCertificates(sandbox.directory);
     const authority = readFileSync(join(sandbox.directory, 'ca.pem'), 'utf8');
-    const metadata = new MetadataServer((address) => machines!.identityOf(PROJECT, address));
+    const metadata = new MetadataServer((address) => machines!.identityOf(project, address));
     const apis = new GoogleApis({
       certificates: sandbox.directory,
       storagePort: Number(new URL(storage.endpoint).port),
@@ -67,8 +67,11 @@ export class SimulatedCloud {
       may: (email, permission, resource) => mayUse(sandbox.project.resources, email, permission, resource),
       newestVersion: (secret) => newestVersion(sandbox.project.resources, secret),
     });
-    const served = servedNames.map((name) => [name, GOOGLE_APIS]);
-    const hosts = { 'metadata.google.internal': METADATA, ...(Object.fromEntries(served) as Record<string, string>) };
+    const served = servedNames.map((name) => [name, googleApis]);
+    const hosts = {
+      'metadata.google.internal': metadataAddress,
+      ...(Object.fromEntries(served) as Record<string, string>),
+    };
     machines = new Machines({
       directory: sandbox.directory,
       checkout,
@@ -80,8 +83,8 @@ export class SimulatedCloud {
       images: knownImages(join(checkout, 'Dockerfile')),
       attributesChanged: () => metadata.changed(),
     });
-    await metadata.listen(METADATA);
-    await apis.listen(GOOGLE_APIS);
+    await metadata.listen(metadataAddress);
+    await apis.listen(googleApis);
     const made = machines;
     return new SimulatedCloud(sandbox, made, store, [
       () => made.powerOffAll(),

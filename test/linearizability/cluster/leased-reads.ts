@@ -5,7 +5,7 @@ import type { Execute } from '../../../examples/key-value/leader.ts';
 import type { KeyValueStore } from '../../../examples/key-value/store.ts';
 
 const line = 'more reads were answered by lease';
-const READS_PER_LINE = 20;
+const readsPerLine = 20;
 
 interface Member {
   readonly consensus: Consensus<Answer>;
@@ -23,10 +23,10 @@ export function readingByLease(execute: Execute, { consensus, store, log }: Memb
     if (isWrite(command) || Math.random() > 1 / 3) return execute(command);
     const answer = await consensus.read(() => store.look(command), { consistency: 'lease' });
     answered += 1;
-    if (answered % READS_PER_LINE === 0) log.info({ answered }, line);
+    if (answered % readsPerLine === 0) log.info({ answered }, line);
     return answer;
   };
 }
 
 /** Returns how many reads used a lease, according to the logs. `said` counts their lines that begin with a text. */
-export const leasedReads = (said: (message: string) => number): number => READS_PER_LINE * said(line);
+export const leasedReads = (said: (message: string) => number): number => readsPerLine * said(line);

@@ -1,12 +1,12 @@
 import type { LogPosition } from '../../../node/src/consensus/raft/types.ts';
-import { LINK_REFRESH_MS } from '../faults/chaos.ts';
+import { linkRefreshMs } from '../faults/chaos.ts';
 import type { SimulatedCluster } from '../world/cluster.ts';
 import { heal, healingBoundMs, membersOf, pickCore } from './healing.ts';
 import type { Random } from '../world/random.ts';
 
 /** How many longest election timeouts a term must then last, and how many terms may end earlier before one does. */
-const STABLE_TIMEOUTS = 5;
-const RESTLESS_TERMS = 20;
+const stableTimeouts = 5;
+const restlessTerms = 20;
 
 /**
  * Repairs a quorum and leaves the other members alive, with half of their links cut, each in one direction. A leader
@@ -37,15 +37,15 @@ export function progressBesideBroken(cluster: SimulatedCluster, random: Random):
     cluster.refreshLinks();
     for (const node of nodes)
       if (node.core?.status().role === 'leader' && cluster.propose(node)) proposed.push(node.mirror.last);
-    scheduler.run(scheduler.nowMs + LINK_REFRESH_MS);
+    scheduler.run(scheduler.nowMs + linkRefreshMs);
   }
   const isStable = (): boolean => {
     const term = termOf(cluster);
-    scheduler.run(scheduler.nowMs + STABLE_TIMEOUTS * cluster.plan.timings.electionTimeoutMaxMs);
+    scheduler.run(scheduler.nowMs + stableTimeouts * cluster.plan.timings.electionTimeoutMaxMs);
     return termOf(cluster) === term;
   };
   for (let ended = 0; !isStable(); ended += 1) {
-    if (ended === RESTLESS_TERMS) throw new Error('liveness: no term lasts beside nodes with broken links');
+    if (ended === restlessTerms) throw new Error('liveness: no term lasts beside nodes with broken links');
     cluster.refreshLinks();
   }
   return membersOf(others, cluster.leader).length;

@@ -12,7 +12,7 @@ export type BoundedNode = Pick<SimulatedNode, 'id' | 'core' | 'mirror'>;
  * For peers that are receiving a snapshot, a leader keeps at most this many usual trails, or as much as the snapshot's
  * file is long.
  */
-const HELD_TRAILS = 4;
+const heldTrails = 4;
 
 /**
  * Appends with entries that a leader has sent to one peer and that are neither acknowledged nor given up, oldest first.
@@ -26,7 +26,7 @@ interface UnderWay {
  * The maximum number of appends with entries in flight to one peer, whatever their size. If one is lost or overtaken,
  * all later ones are sent again, which once turned 400 entries into three million messages.
  */
-const MOST_APPENDS = 64;
+const mostAppends = 64;
 
 type SnapshotSaved = RaftInput & { readonly kind: 'snapshotSaved' };
 
@@ -84,7 +84,7 @@ export class BoundChecks {
       `${from} sends more to ${to}, which has not acknowledged ${waiting} bytes`,
     );
     this.#require(
-      appends.length < MOST_APPENDS,
+      appends.length < mostAppends,
       'appends under way are bounded',
       `${from} has ${appends.length} under way to ${to}, and sends on`,
     );
@@ -110,7 +110,7 @@ export class BoundChecks {
     // An older snapshot that arrived after a newer one.
     if (index < core!.status().snapshotIndex) return;
     const bytes = bytesOf(mirror.entries.filter((entry) => entry.index <= index));
-    const mostBytes = Math.max(HELD_TRAILS * this.#limits.maxTrailingBytes, ...sent.map(({ fileBytes }) => fileBytes));
+    const mostBytes = Math.max(heldTrails * this.#limits.maxTrailingBytes, ...sent.map(({ fileBytes }) => fileBytes));
     this.#require(bytes <= mostBytes, 'logs are bounded', `${id} keeps ${bytes} bytes before its snapshot of ${index}`);
   }
 }

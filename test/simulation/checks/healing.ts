@@ -8,13 +8,13 @@ import type { SimulatedNode } from '../world/node.ts';
 import type { Random } from '../world/random.ts';
 
 /** How many longest election timeouts a healed quorum has to elect a leader, commit and catch up. */
-const CONVERGE_TIMEOUTS = 15;
+const convergeTimeouts = 15;
 
 /**
  * The additional time for each entry that a peer lacks at the healing. With the smallest window and append size, each
  * entry costs a round trip.
  */
-const CATCH_UP_MS_PER_ENTRY = 20;
+const catchUpMsPerEntry = 20;
 
 /**
  * Returns a random quorum that can decide, whichever log's membership comes to count, or else everyone. Also returns
@@ -41,7 +41,7 @@ export function heal(cluster: SimulatedCluster, core: readonly SimulatedNode[]):
 export function healingBoundMs({ nodes, plan }: SimulatedCluster, core: readonly SimulatedNode[]): number {
   const lengths = core.map(({ mirror }) => mirror.last.index);
   const backlog = Math.max(...lengths) - Math.min(...nodes.map(({ committed }) => committed.length));
-  return CONVERGE_TIMEOUTS * plan.timings.electionTimeoutMaxMs + backlog * CATCH_UP_MS_PER_ENTRY;
+  return convergeTimeouts * plan.timings.electionTimeoutMaxMs + backlog * catchUpMsPerEntry;
 }
 
 /** Returns the members of the core that count for the leader or receive its log. */

@@ -1,21 +1,21 @@
 import type { LogPosition } from '../../../node/src/consensus/raft/types.ts';
-import { LINK_REFRESH_MS } from '../faults/chaos.ts';
+import { linkRefreshMs } from '../faults/chaos.ts';
 import type { SimulatedCluster } from '../world/cluster.ts';
 import { dispensable, heal, healingBoundMs, isConverged, isPreferred, membersOf, pickCore, untold } from './healing.ts';
-import { STRAGGLE_FACTOR } from '../world/network.ts';
+import { straggleFactor } from '../world/network.ts';
 import type { Random } from '../world/random.ts';
 
 /**
  * How many longest election timeouts the leader must then stay. For half of them, one dispensable voter does not hear
  * it.
  */
-const STABLE_TIMEOUTS = 10;
+const stableTimeouts = 10;
 
 /**
  * How many longest election timeouts the preferred leader has to take over, however often it was lost before
  * (raft/leadership/priority.ts).
  */
-const PREFERENCE_TIMEOUTS = 10 * 2 ** 6;
+const preferenceTimeouts = 10 * 2 ** 6;
 
 export interface Recovery {
   /** From the healing until there is a leader, a commit on the whole core, and equal logs. */
@@ -44,7 +44,7 @@ export function liveness(cluster: SimulatedCluster, random: Random): Recovery {
     // A proposal may be lost with its leader, so it is repeated in each term until the core has converged.
     const term = leader?.core?.status().term;
     if (leader !== undefined && proposed?.term !== term && cluster.propose(leader)) proposed = leader.mirror.last;
-    scheduler.in(LINK_REFRESH_MS, look);
+    scheduler.in(linkRefreshMs, look);
   };
   look();
   const boundMs = healingBoundMs(cluster, core);
@@ -56,10 +56,10 @@ export function liveness(cluster: SimulatedCluster, random: Random): Recovery {
   const [ignorant] = untold(cluster, core);
   if (ignorant !== undefined) throw new Error(`liveness: ${ignorant.id} was removed and does not know it`);
   // Messages that the dead nodes sent may still arrive and cause one more term.
-  scheduler.run(healedMs + STRAGGLE_FACTOR * cluster.plan.network.maxDelayMs);
+  scheduler.run(healedMs + straggleFactor * cluster.plan.network.maxDelayMs);
   scheduler.run(scheduler.nowMs + boundMs, converged);
   const hasPreferred = (): boolean => isPreferred(core, cluster.leader);
-  scheduler.run(scheduler.nowMs + PREFERENCE_TIMEOUTS * timeoutMs, hasPreferred);
+  scheduler.run(scheduler.nowMs + preferenceTimeouts * timeoutMs, hasPreferred);
   if (!hasPreferred())
     throw new Error(`liveness: ${cluster.leader?.id ?? 'nobody'} leads, although another is preferred`);
   const term = cluster.leader!.core!.status().term;
@@ -70,9 +70,9 @@ export function liveness(cluster: SimulatedCluster, random: Random): Recovery {
     cluster.network.cut(away.id, cluster.leader!.id);
     cluster.network.cut(cluster.leader!.id, away.id);
   }
-  scheduler.run(scheduler.nowMs + (STABLE_TIMEOUTS / 2) * timeoutMs);
+  scheduler.run(scheduler.nowMs + (stableTimeouts / 2) * timeoutMs);
   cluster.network.healAll();
-  scheduler.run(scheduler.nowMs + (STABLE_TIMEOUTS / 2) * timeoutMs);
+  scheduler.run(scheduler.nowMs + (stableTimeouts / 2) * timeoutMs);
   for (const node of membersOf(core, cluster.leader)) {
     const now = node.core!.status().term;
     if (now !== term)

@@ -6,18 +6,18 @@ import { retime } from './other-timings.ts';
 import { Random } from '../world/random.ts';
 
 /** After a crash that follows a promise, the node must return while that promise still matters. */
-const QUICK_RESTART_MS = 20;
+const quickRestartMs = 20;
 
 /** Long enough for some of a new leader's appends to arrive, and short enough for others not to. */
-const DEAD_LEADER_MS = 15;
+const deadLeaderMs = 15;
 
 /** The average delay of a late founder: about as long as the faults last. */
-const LATE_FOUNDER_MS = 3_000;
+const lateFounderMs = 3_000;
 
 /** The average delay before a removed member restarts: its name may be added again before or after. */
-const SUPERVISED_RESTART_MS = 300;
+const supervisedRestartMs = 300;
 
-export const LINK_REFRESH_MS = 40;
+export const linkRefreshMs = 40;
 
 export function chaos(cluster: SimulatedCluster, seed: number, random: Random): void {
   const { plan, scheduler } = cluster;
@@ -34,12 +34,12 @@ export function chaos(cluster: SimulatedCluster, seed: number, random: Random): 
   const lateRandom = new Random(seed, 'late founders');
   const late = cluster.nodes.slice(plan.size - Math.min(plan.lateFounders, Math.floor((plan.size - 1) / 2)), plan.size);
   for (const node of cluster.nodes) {
-    const lateMs = late.includes(node) ? lateRandom.exponential(LATE_FOUNDER_MS) : 0;
+    const lateMs = late.includes(node) ? lateRandom.exponential(lateFounderMs) : 0;
     scheduler.in(random.between(0, 200) + lateMs, () => {
       if (!node.isUp && scheduler.nowMs < plan.chaosMs) node.start();
     });
   }
-  whileChaos(LINK_REFRESH_MS, () => cluster.refreshLinks());
+  whileChaos(linkRefreshMs, () => cluster.refreshLinks());
   whileChaos(plan.crashMeanMs, () => crashSome(cluster, random));
   whileChaos(plan.cutMeanMs, () => cutSome(cluster, random));
   whileChaos(plan.cutMeanMs + plan.cutForMeanMs, () => cluster.network.healAll());
@@ -122,14 +122,14 @@ export function chaos(cluster: SimulatedCluster, seed: number, random: Random): 
       crashSoon(cluster, node, random, 0);
   };
   cluster.onElection = (node) => {
-    if (random.chance(plan.crashAtElection)) crashSoon(cluster, node, random, random.between(0, DEAD_LEADER_MS));
+    if (random.chance(plan.crashAtElection)) crashSoon(cluster, node, random, random.between(0, deadLeaderMs));
   };
   const campaignRandom = new Random(seed, 'campaigns');
   cluster.onCampaign = (candidate) => {
     if (campaignRandom.chance(plan.restartAtCampaign)) restartVoter(cluster, candidate, campaignRandom);
   };
   const supervisorRandom = new Random(seed, 'supervisors');
-  cluster.onRemoved = (node) => restartIn(cluster, node, supervisorRandom.exponential(SUPERVISED_RESTART_MS));
+  cluster.onRemoved = (node) => restartIn(cluster, node, supervisorRandom.exponential(supervisedRestartMs));
   scheduler.run(plan.chaosMs);
   cluster.onPromise = () => undefined;
   cluster.onElection = () => undefined;
@@ -179,7 +179,7 @@ function loseUnboundDisk(cluster: SimulatedCluster, node: SimulatedNode, random:
     cluster.crash(node);
     cluster.trace(`${node.id} loses its disk before it is bound`);
     node.replaceDisk();
-    scheduler.in(random.exponential(DEAD_LEADER_MS), () => {
+    scheduler.in(random.exponential(deadLeaderMs), () => {
       if (!node.isUp) node.start();
       cluster.refreshLinks();
     });
@@ -190,7 +190,7 @@ function crashSoon(cluster: SimulatedCluster, node: SimulatedNode, random: Rando
   cluster.scheduler.in(afterMs, () => {
     if (!node.isUp || cluster.scheduler.nowMs >= cluster.plan.chaosMs) return;
     cluster.crash(node);
-    restartIn(cluster, node, random.exponential(QUICK_RESTART_MS));
+    restartIn(cluster, node, random.exponential(quickRestartMs));
   });
 }
 

@@ -50,7 +50,7 @@ export function mayLoseUnboundDisk(cluster: SimulatedCluster, node: SimulatedNod
 }
 
 /** Longer than the others need for an election. */
-const THIRD_BACK_MS = 1_500;
+const thirdBackMs = 1_500;
 
 /**
  * Strikes when a founding is forgotten most easily: a member knows of it but has nothing of the log. All processes end,
@@ -73,7 +73,7 @@ export function strikeAtFounding(cluster: SimulatedCluster, random: Random): voi
   }
   for (const node of nodes) {
     const isEarly = node === late || node === victim;
-    scheduler.in(isEarly ? random.between(0, 20) : THIRD_BACK_MS, () => {
+    scheduler.in(isEarly ? random.between(0, 20) : thirdBackMs, () => {
       if (!node.isUp && scheduler.nowMs < plan.chaosMs) node.start();
     });
   }

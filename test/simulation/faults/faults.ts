@@ -134,7 +134,7 @@ export type LaterFaults = Pick<
 >;
 
 /** A clock that is 5 % fast or slow: a thousand times the drift of a crystal, so that it shows in a lease of 150 ms. */
-export const LARGEST_DRIFT_PPM = 50_000;
+export const largestDriftPpm = 50_000;
 
 /** Drawn from a separate stream, so that seeds without these faults behave as they did before the faults existed. */
 export function drawLaterFaults(random: Random): LaterFaults {
@@ -148,7 +148,7 @@ export function drawLaterFaults(random: Random): LaterFaults {
     maxTrailingBytes: random.pick([0, 0, 300, 5_000]),
     priorities: random.chance(0.3) ? Array.from({ length: 5 }, () => random.pick([0, 1, 2])) : [0, 0, 0, 0, 0],
   };
-  const leaseDriftPpm = random.chance(0.4) ? random.pick([0, 1_000, LARGEST_DRIFT_PPM]) : null;
+  const leaseDriftPpm = random.chance(0.4) ? random.pick([0, 1_000, largestDriftPpm]) : null;
   return { ...later, leaseDriftPpm, clockDriftPpm: leaseDriftPpm === null ? 0 : random.between(0, leaseDriftPpm) };
 }
 

@@ -11,7 +11,7 @@ interface FocusPlan {
 /**
  * One of this many seeds also runs under a plan. Some plans take five times as long as the swarm, and all vary less.
  */
-const SEEDS_PER_FOCUS = 10;
+const seedsPerFocus = 10;
 
 /**
  * The faults under which known bugs are found, each listed once. What they reveal in a mutant must not be in the core
@@ -23,11 +23,11 @@ export const focusPlans: readonly FocusPlan[] = allMutants
 
 /** Returns the plan that also runs for this seed, or null, so that the seed alone is enough to replay it. */
 export function focusOf(seed: number): FocusPlan | null {
-  return seed % SEEDS_PER_FOCUS === 0 ? focusPlans[(seed / SEEDS_PER_FOCUS) % focusPlans.length]! : null;
+  return seed % seedsPerFocus === 0 ? focusPlans[(seed / seedsPerFocus) % focusPlans.length]! : null;
 }
 
 /** Returns some of the seeds for which this plan runs. */
 export function seedsOf(plan: FocusPlan, count: number): number[] {
   const at = focusPlans.indexOf(plan);
-  return Array.from({ length: count }, (_, turn) => (at + (turn + 1) * focusPlans.length) * SEEDS_PER_FOCUS);
+  return Array.from({ length: count }, (_, turn) => (at + (turn + 1) * focusPlans.length) * seedsPerFocus);
 }

@@ -6,15 +6,15 @@ import type { FaultPlan } from './faults.ts';
 import { Random } from '../world/random.ts';
 
 /** One of this many seeds also runs with timings other than `lan`. */
-const SEEDS_PER_TURN = 10;
-const TURN = 7;
+const seedsPerTurn = 10;
+const turnLength = 7;
 
 /**
  * Returns the other timings for a seed whose turn it is, otherwise null. Each seed also runs with `lan`, with which the
  * known bugs and seeds were found.
  */
 export function otherTimingsOf(seed: number): Partial<FaultPlan> | null {
-  if (seed % SEEDS_PER_TURN !== TURN) return null;
+  if (seed % seedsPerTurn !== turnLength) return null;
   const random = new Random(seed, 'timings');
   const custom = customTimings(random.between(20, 150), random.between(450, 1_500));
   const timings = random.pick([timingProfiles.wan, custom, unmeasuredTimings]);
@@ -35,5 +35,5 @@ export function retime({ nodes }: SimulatedCluster, random: Random): void {
 
 /** Returns the first seeds whose turn it is. */
 export function seedsWithOtherTimings(count: number): number[] {
-  return Array.from({ length: count }, (_, turn) => TURN + turn * SEEDS_PER_TURN);
+  return Array.from({ length: count }, (_, turn) => turnLength + turn * seedsPerTurn);
 }

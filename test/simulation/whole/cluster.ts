@@ -28,7 +28,7 @@ const refusals: readonly string[] = ['NOT_LEADER', 'BUSY', 'SHUTTING_DOWN'];
  */
 const diskFaults: readonly unknown[] = ['EIO', 'ENOSPC'];
 
-const REPLACED_WITHIN_MS = 100;
+const replacedWithinMs = 100;
 
 /** Members as in production, except for the clock, the network and the disk below them. */
 export class WholeCluster {
@@ -166,7 +166,7 @@ export class WholeCluster {
     this.kill(id);
     this.counts.replacedDisks += 1;
     this.#disks.get(id)!.replace();
-    this.world.after(REPLACED_WITHIN_MS, () => void this.boot(id));
+    this.world.after(replacedWithinMs, () => void this.boot(id));
   }
 
   /** Proposes one command to any member, and records the answer. */

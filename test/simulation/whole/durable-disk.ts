@@ -1,7 +1,7 @@
 import type { SimulatedDisk } from '../../unit/consensus/storage/disk/simulated-disk.ts';
 import { decodeSnapshotFile } from '../../../node/src/consensus/storage/snapshot/format.ts';
 import { seedOf } from '../../../node/src/consensus/storage/wal/frame.ts';
-import { SECTOR_BYTES } from '../../../node/src/consensus/storage/wal/layout.ts';
+import { sectorBytes } from '../../../node/src/consensus/storage/wal/layout.ts';
 import { emptyReplay, replayRecords, type Replay } from '../../../node/src/consensus/storage/wal/records.ts';
 import { scanSegment } from '../../../node/src/consensus/storage/wal/scan.ts';
 import { decodeSegmentHeader, type SegmentHeader } from '../../../node/src/consensus/storage/wal/segment-header.ts';
@@ -79,7 +79,7 @@ export class DurableDisk {
 }
 
 function headerOf(path: string, file: Uint8Array): SegmentHeader {
-  const header = decodeSegmentHeader(Buffer.from(file.subarray(0, SECTOR_BYTES)));
+  const header = decodeSegmentHeader(Buffer.from(file.subarray(0, sectorBytes)));
   if ('what' in header) throw new SafetyViolation(readable, `${path}: ${header.what}`);
   return header;
 }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { WholeCluster } from './cluster.ts';
 import type { MemberProcess } from './process.ts';
 
-const WITHIN_MS = 60_000;
+const withinMs = 60_000;
 
 it('a leader with a full disk steps down, stays alive, and may lead again once there is space (W8)', async () => {
   const cluster = new WholeCluster(1, 3);
@@ -10,7 +10,7 @@ it('a leader with a full disk steps down, stays alive, and may lead again once t
   cluster.isHealed = true;
   for (const id of cluster.ids) void cluster.boot(id);
   const until = async (what: string, isSo: () => boolean): Promise<void> => {
-    expect(await world.run(isSo, world.nowMs + WITHIN_MS), what).toBe(true);
+    expect(await world.run(isSo, world.nowMs + withinMs), what).toBe(true);
   };
   const leaders = (): MemberProcess[] => cluster.alive.filter(({ consensus }) => consensus!.status().leading);
   const acknowledged = (): number => outcomes.filter(({ kind }) => kind === 'acknowledged').length;

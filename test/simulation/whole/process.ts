@@ -23,10 +23,10 @@ import { AppliedList, countingCopies } from './machine.ts';
 import type { Applied, CreateSessions } from './machine.ts';
 
 /** Small, so that a few hundred commands span several files: most things that can go wrong do so at their borders. */
-const SEGMENT_BYTES = 8 * 1024;
+const segmentBytes = 8 * 1024;
 
 /** The drift of clocks that no lease depends on. */
-const USUAL_DRIFT_PPM = 100;
+const usualDriftPpm = 100;
 
 /** Frequent, because members that were away need one. */
 const policy: SnapshotPolicy = { intervalMs: 300, entries: 10, logBytes: 8 * 1024, maxBytesPerSecond: 2 * 1024 * 1024 };
@@ -81,7 +81,7 @@ export class MemberProcess {
     const { world, network, id, listedSize, disk, session, incarnation, joins } = this.parts;
     const { onFatal, onInstalled, onWarning, onCopy, leaseDriftPpm } = this.parts;
     const { random } = world;
-    const driftPpm = leaseDriftPpm ?? USUAL_DRIFT_PPM;
+    const driftPpm = leaseDriftPpm ?? usualDriftPpm;
     const clock = new MachineClock(world, random.between(0, 1e6), random.between(-driftPpm, driftPpm));
     clock.gate = (callback) => this.#ifAlive(callback);
     this.clock = clock;
@@ -92,7 +92,7 @@ export class MemberProcess {
       nodeId: id,
       incarnation,
       disk,
-      segmentBytes: SEGMENT_BYTES,
+      segmentBytes: segmentBytes,
       random: bytes,
       clock,
       log,

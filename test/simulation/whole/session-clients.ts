@@ -6,9 +6,9 @@ import type { MemberProcess } from './process.ts';
 /** The codes with which `Session.apply` rejects when the command did not take effect. */
 const refusals: readonly string[] = ['NO_LEADER', 'NOT_LEADER', 'BUSY', 'SHUTTING_DOWN', 'SESSION_EXPIRED'];
 /** Per member. Each session has several commands pending, which overtake one another. */
-const MAX_SESSIONS = 3;
+const maxSessions = 3;
 /** Some time out during an election, others outlast it. */
-const TIMEOUTS_MS = [150, 3_000];
+const timeoutsMs = [150, 3_000];
 
 /** Clients with sessions, each in the process of its member and gone with it. */
 export class SessionClients {
@@ -25,7 +25,7 @@ export class SessionClients {
     const process = world.random.pick(alive);
     const sessions = this.#sessions.get(process) ?? [];
     this.#sessions.set(process, sessions);
-    if (sessions.length === 0 || (sessions.length < MAX_SESSIONS && world.random.chance(0.1))) {
+    if (sessions.length === 0 || (sessions.length < maxSessions && world.random.chance(0.1))) {
       return this.#open(process, sessions);
     }
     this.#apply(process, sessions, world.random.pick(sessions));
@@ -34,7 +34,7 @@ export class SessionClients {
   #open(process: MemberProcess, sessions: Session<number>[]): void {
     const { counts, failures, world, pending } = this.#cluster;
     const random = (count: number): Uint8Array => Uint8Array.from({ length: count }, () => world.random.next() * 256);
-    const options = { clock: process.clock!, timeoutMs: world.random.pick(TIMEOUTS_MS), random };
+    const options = { clock: process.clock!, timeoutMs: world.random.pick(timeoutsMs), random };
     const opened = process.sessions.open(process.consensus!, options);
     pending.watch('opening a session', process.consensus, opened).then(
       (session) => {

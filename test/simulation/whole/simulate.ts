@@ -8,9 +8,9 @@ import { SessionClients } from './session-clients.ts';
 import { heal, strike } from './strike.ts';
 
 /** In virtual time: faults, then healing, which lasts longer than any call may take. */
-const FAULTS_MS = 8_000;
-const HEALED_WITHIN_MS = 30_000;
-const RESTORE_EVERY_MS = 50;
+const faultsMs = 8_000;
+const healedWithinMs = 30_000;
+const restoreEveryMs = 50;
 
 /**
  * Runs members under all faults that the seed draws, then heals them and requires that they reach the same state.
@@ -29,7 +29,7 @@ export async function simulate(
   for (const id of cluster.ids) void cluster.boot(id);
   const every = (ms: number, act: () => void, by: Pick<Random, 'between'> = random): void => {
     world.after(by.between(0, 2 * ms), () => {
-      if (world.nowMs > FAULTS_MS) return;
+      if (world.nowMs > faultsMs) return;
       if (cluster.alive.length > 0) act();
       every(ms, act, by);
     });
@@ -43,7 +43,7 @@ export async function simulate(
   const operator = new Operator(cluster, operatorRandom);
   const isLeftAlone = operatorRandom.chance(0.5);
   if (!isLeftAlone) every(operatorRandom.between(20, 300), () => operator.act(), operatorRandom);
-  await world.run(() => world.nowMs > FAULTS_MS, FAULTS_MS + 1_000);
+  await world.run(() => world.nowMs > faultsMs, faultsMs + 1_000);
   cluster.isHealed = true;
   for (const id of cluster.ids) {
     heal(cluster, id);
@@ -51,12 +51,12 @@ export async function simulate(
   }
   const restore = (): void => {
     operator.restore();
-    world.after(RESTORE_EVERY_MS, restore);
+    world.after(restoreEveryMs, restore);
   };
   restore();
   const unanswered = (): string[] => cluster.pending.of(cluster.alive);
   const isOver = (): boolean => isWhole(cluster) && unanswered().length === 0;
-  const hasRecovered = await world.run(isOver, world.nowMs + HEALED_WITHIN_MS);
+  const hasRecovered = await world.run(isOver, world.nowMs + healedWithinMs);
   assert.equal(cluster.failures[0], undefined, cluster.failures[0]);
   assert.deepEqual(unanswered(), [], 'every call of a living member ends');
   assert.ok(hasRecovered, `it recovers once healed: ${describe(cluster)}`);

@@ -13,7 +13,7 @@ import { simulate } from './simulate.ts';
 import { byDepth } from '../../support/depth.ts';
 
 /** A second each on a slow core; `npm run simulate -- --whole` runs more. */
-const SEEDS = byDepth({ all: 16, soak: 200 });
+const seedCount = byDepth({ all: 16, soak: 200 });
 
 const digest = ({ alive, outcomes, counts, world }: WholeCluster): string =>
   createHash('sha256')
@@ -28,30 +28,30 @@ const leastOften = {
   acknowledged: 1_000,
   unknown: 100,
   reads: 500,
-  leasedReads: 5 * SEEDS,
+  leasedReads: 5 * seedCount,
   deaths: 50,
   powerCuts: 50,
-  diskErrors: SEEDS / 4,
-  roomAgain: SEEDS / 8,
-  promises: 500 * SEEDS,
-  commits: 200 * SEEDS,
-  faultyFrames: 100 * SEEDS,
-  clockJumps: SEEDS / 4,
-  equalSnapshots: 10 * SEEDS,
-  installs: SEEDS / 2,
-  sessions: SEEDS,
-  copies: SEEDS,
-  expired: SEEDS,
-  segments: SEEDS,
-  changes: SEEDS,
-  transfers: SEEDS / 4,
-  snapshots: SEEDS,
-  replacedDisks: SEEDS / 2,
+  diskErrors: seedCount / 4,
+  roomAgain: seedCount / 8,
+  promises: 500 * seedCount,
+  commits: 200 * seedCount,
+  faultyFrames: 100 * seedCount,
+  clockJumps: seedCount / 4,
+  equalSnapshots: 10 * seedCount,
+  installs: seedCount / 2,
+  sessions: seedCount,
+  copies: seedCount,
+  expired: seedCount,
+  segments: seedCount,
+  changes: seedCount,
+  transfers: seedCount / 4,
+  snapshots: seedCount,
+  replacedDisks: seedCount / 2,
 };
 
 describe('members as in production, on a simulated disk, network and clock', () => {
-  it(`lose nothing they acknowledged, apply the same everywhere, and recover, for ${SEEDS} seeds`, async () => {
-    const seen = await runWholeSeeds(1, SEEDS);
+  it(`lose nothing they acknowledged, apply the same everywhere, and recover, for ${seedCount} seeds`, async () => {
+    const seen = await runWholeSeeds(1, seedCount);
     for (const [what, times] of Object.entries(leastOften)) expect(seen[what], what).toBeGreaterThanOrEqual(times);
   });
 

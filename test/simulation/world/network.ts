@@ -3,12 +3,12 @@ import type { NodeId } from '../../../node/src/consensus/raft/types.ts';
 import type { Random } from './random.ts';
 import type { Scheduler } from './scheduler.ts';
 
-export const STRAGGLE_FACTOR = 10;
+export const straggleFactor = 10;
 
 export interface NetworkFaults {
   readonly minDelayMs: number;
   readonly maxDelayMs: number;
-  /** The share of messages that take `STRAGGLE_FACTOR` times as long, and so arrive in another situation. */
+  /** The share of messages that take `straggleFactor` times as long, and so arrive in another situation. */
   readonly straggle: number;
   readonly drop: number;
   readonly duplicate: number;
@@ -34,7 +34,7 @@ export class SimulatedNetwork {
     for (let copy = 0; copy < copies; copy += 1) {
       const { minDelayMs, maxDelayMs, straggle } = this.faults;
       const delayMs =
-        this.#random.between(minDelayMs, maxDelayMs) * (this.#random.chance(straggle) ? STRAGGLE_FACTOR : 1);
+        this.#random.between(minDelayMs, maxDelayMs) * (this.#random.chance(straggle) ? straggleFactor : 1);
       if (show !== null) this.#scheduler.in(delayMs / 2, show);
       this.#scheduler.in(delayMs, deliver);
     }

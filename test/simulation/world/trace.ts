@@ -3,9 +3,9 @@ import type { Effects, RaftInput, RaftStatus } from '../../../node/src/consensus
 import type { SimulatedNode } from './node.ts';
 
 /** How many lines a failure shows. */
-const SHOWN_LINES = 60;
+const shownLines = 60;
 /** In characters: many small updates cost more than the hashing itself. */
-const HASHED_AT_ONCE = 65_536;
+const hashedAtOnce = 65_536;
 
 /** What happened in a simulated cluster, line by line: the end of it for people, and a hash of all of it. */
 export class Trace {
@@ -16,13 +16,13 @@ export class Trace {
   add(atMs: number, line: string): void {
     const stamped = `${atMs.toFixed(4)} ${line}`;
     this.#unhashed += stamped;
-    if (this.#unhashed.length > HASHED_AT_ONCE) this.#hashLines();
+    if (this.#unhashed.length > hashedAtOnce) this.#hashLines();
     this.#recent.push(stamped);
-    if (this.#recent.length > 2 * SHOWN_LINES) this.#recent.splice(0, SHOWN_LINES);
+    if (this.#recent.length > 2 * shownLines) this.#recent.splice(0, shownLines);
   }
 
   recent(): readonly string[] {
-    return this.#recent.slice(-SHOWN_LINES);
+    return this.#recent.slice(-shownLines);
   }
 
   /** Returns the same hash for two runs of a seed, because nothing in the cluster depends on anything else. */

@@ -8,10 +8,10 @@ import { exists } from '../find-program.ts';
 import { Unavailable } from '../unavailable.ts';
 
 const run = promisify(execFile);
-const LOG = '/run/tutti.log';
+const logFile = '/run/tutti.log';
 
 /** There is no journal, so the output of the service goes to a file. */
-const outputToFile = `[Service]\nStandardOutput=append:${LOG}\nStandardError=append:${LOG}\n`;
+const outputToFile = `[Service]\nStandardOutput=append:${logFile}\nStandardError=append:${logFile}\n`;
 /**
  * Replaces Debian's own targets, on which every service depends, because they would start services that no node needs.
  */
@@ -76,7 +76,7 @@ export class SystemdMachine {
 
   /** What the service has printed. */
   log(): Promise<string> {
-    return this.run('cat', LOG);
+    return this.run('cat', logFile);
   }
 
   async turnOff(): Promise<void> {

@@ -3,7 +3,7 @@ import { changedPaths } from '../../cloud/provider/changes.ts';
 import { FakeProject } from '../../cloud/provider/fake-project.ts';
 import { gcpKinds } from '../../cloud/provider/gcp.ts';
 import { FakeProvider } from '../../cloud/provider/provider.ts';
-import { secret, UNKNOWN, type Values } from '../../cloud/provider/values.ts';
+import { secret, unknownMarker, type Values } from '../../cloud/provider/values.ts';
 
 const config = { project: 'my-project' };
 const apis = ['compute', 'iam', 'storage'];
@@ -129,7 +129,7 @@ describe('an update', () => {
   });
 
   it('treats unknown values as changed', () => {
-    expect(changedPaths({ a: 1, b: { c: 'x' } }, { a: 1, b: { c: UNKNOWN } }, [])).toEqual(['b.c']);
+    expect(changedPaths({ a: 1, b: { c: 'x' } }, { a: 1, b: { c: unknownMarker } }, [])).toEqual(['b.c']);
   });
 
   it('fails if it would have to stop a machine, unless the program allows that', async () => {
@@ -167,7 +167,7 @@ describe('the outputs', () => {
     const { provider, cloud } = await open();
     const inputs = { bucket: 'plans', name: 'plan.yaml', content: secret('name: a\n') };
     const previewed = await provider.create(types.object, config, inputs, true);
-    expect(previewed).toMatchObject({ id: '', outputs: { generation: UNKNOWN, content: secret('name: a\n') } });
+    expect(previewed).toMatchObject({ id: '', outputs: { generation: unknownMarker, content: secret('name: a\n') } });
     await provider.create(types.bucket, config, { name: 'plans', location: 'US' }, false);
     const made = await provider.create(types.object, config, inputs, false);
     expect(made).toMatchObject({

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { CLUSTER_RANGE, MAX_REGIONS } from '../../../infra/src/plan/addresses.ts';
+import { clusterRange, maxRegions } from '../../../infra/src/plan/addresses.ts';
 import { planCluster, type ClusterPlan } from '../../../infra/src/plan/cluster-plan.ts';
 import { estimateCost } from '../../../infra/src/plan/cost.ts';
 import { machineTypes } from '../../../infra/src/plan/prices.ts';
@@ -78,11 +78,11 @@ describe('planCluster', () => {
   });
 
   it('gives every region its own subnet, within the range that the machines admit', () => {
-    expect(regions.length).toBeLessThanOrEqual(MAX_REGIONS);
+    expect(regions.length).toBeLessThanOrEqual(maxRegions);
     const subnets = plan(names, 1).regions;
     const sorted = subnets.map(({ cidr }) => boundsOf(cidr)).sort(([a], [b]) => a - b);
     for (const [index, [first]] of sorted.entries()) expect(first).toBeGreaterThan(sorted[index - 1]?.[1] ?? 0);
-    for (const { cidr } of subnets) expect(holds(CLUSTER_RANGE, cidr)).toBe(true);
+    for (const { cidr } of subnets) expect(holds(clusterRange, cidr)).toBe(true);
   });
 
   it('changes nothing for a node when other regions are added or removed', () => {

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { cloudInit } from '../../../infra/src/boot/cloud-init.ts';
 import { credentialsSettings } from '../../../infra/src/boot/credentials.ts';
-import { NODE_IMAGE } from '../../../infra/src/boot/node-image.ts';
+import { nodeImageName } from '../../../infra/src/boot/node-image.ts';
 import { nodeSettings } from '../../../infra/src/boot/settings.ts';
 import { outputsSchema } from '../../../infra/src/outputs.ts';
 import { type ClusterPlan, planCluster } from '../../../infra/src/plan/cluster-plan.ts';
@@ -317,10 +317,10 @@ describe('the bundle', () => {
     for (const { inputs, askedAt } of ofType(graph, 'compute/instance:Instance')) {
       expect(inputs.metadata).toMatchObject({
         'tutti-bundle': `my-project-tutti-dev-config/${bundle.name}`,
-        'user-data': cloudInit({ image: NODE_IMAGE, isBundled: true, registryHost: null, hasCredentials: true }),
+        'user-data': cloudInit({ image: nodeImageName, isBundled: true, registryHost: null, hasCredentials: true }),
       });
       expect(askedAt).toBeGreaterThan(uploaded.madeAt);
     }
-    expect(NODE_IMAGE).toMatch(/^docker\.io\/library\/node:24\.\d+\.\d+-bookworm-slim@sha256:[0-9a-f]{64}$/);
+    expect(nodeImageName).toMatch(/^docker\.io\/library\/node:24\.\d+\.\d+-bookworm-slim@sha256:[0-9a-f]{64}$/);
   });
 });

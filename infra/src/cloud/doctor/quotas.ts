@@ -1,5 +1,5 @@
 import type { StackConfig } from '../../config/schema.ts';
-import { BOOT_DISK_GIB } from '../../plan/cost.ts';
+import { bootDiskGib } from '../../plan/cost.ts';
 import type { Quota } from '../google/compute.ts';
 import { type Finding, missing, ok, unknown } from './finding.ts';
 
@@ -19,7 +19,7 @@ export function quotaNeedsOf({ runtime }: Pick<StackConfig, 'runtime'>, nodes: n
     IN_USE_ADDRESSES: nodes,
     STATIC_ADDRESSES: nodes,
     // Google counts balanced disks as SSD.
-    SSD_TOTAL_GB: nodes * (BOOT_DISK_GIB + dataDiskGib),
+    SSD_TOTAL_GB: nodes * (bootDiskGib + dataDiskGib),
   };
 }
 

@@ -6,7 +6,7 @@ import { type KeyAndCertificate, makeAuthority } from './certificates.ts';
 export const authoritySteps = ['add', 'switch', 'drop'] as const;
 export type AuthorityStep = (typeof authoritySteps)[number];
 
-const AUTHORITY_DAYS = 3650;
+const authorityDays = 3650;
 
 /** The authority that signs new certificates, and all authorities that the nodes trust. */
 export interface Authorities {
@@ -34,11 +34,11 @@ export function openAuthorities(folder: string, name: string, step: AuthoritySte
       throw new Error(
         `${folder} has no authority yet, so there is none to replace; run the command without --authority first`,
       );
-    save(own, makeAuthority(name, AUTHORITY_DAYS));
+    save(own, makeAuthority(name, authorityDays));
   }
   const problem = step === null ? null : problemOf(step, existsSync(next), existsSync(previous));
   if (problem !== null) throw new Error(`--authority ${step!}: ${problem}`);
-  if (step === 'add') save(next, makeAuthority(name, AUTHORITY_DAYS));
+  if (step === 'add') save(next, makeAuthority(name, authorityDays));
   if (step === 'switch') {
     renameSync(own, previous);
     renameSync(next, own);

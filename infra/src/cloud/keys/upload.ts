@@ -3,7 +3,7 @@ import { issueCertificate } from './certificates.ts';
 import type { Secrets } from '../google/secrets.ts';
 import type { Authorities } from './authorities.ts';
 
-const NODE_DAYS = 365;
+const nodeDays = 365;
 
 export interface NodeSecret {
   readonly id: string;
@@ -37,7 +37,7 @@ export async function uploadKeys(options: UploadOptions): Promise<readonly strin
     progress(`${what}: ${version}`);
   };
   for (const { id, internalIp, secret } of nodes) {
-    const { key, certificate } = issueCertificate(authorities.signing, [`DNS:${id}`, `IP:${internalIp}`], NODE_DAYS);
+    const { key, certificate } = issueCertificate(authorities.signing, [`DNS:${id}`, `IP:${internalIp}`], nodeDays);
     await add(secret, JSON.stringify({ certificate, key, ca: authorities.trusted }), `keys of ${id}`);
   }
   if (isNewToken || !(await secrets.hasVersion(tokenSecret)))

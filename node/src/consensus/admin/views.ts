@@ -2,7 +2,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
 import type { Consensus } from '../member/consensus.ts';
 import { clusterInfo, type ClusterNode } from '../member/service.ts';
-import { DEFAULT_CLUSTER_PORT } from '../transport/addresses.ts';
+import { defaultClusterPort } from '../transport/addresses.ts';
 import type { Role } from '../raft/types.ts';
 
 /** What the GET endpoints answer, from this member's point of view. Names and units are those of other services. */
@@ -33,7 +33,7 @@ export function nodesView(view: View): { readonly nodes: readonly object[] } & R
 
 function nodeView({ member, clock, unixMs }: View, node: ClusterNode): object {
   const { nodeId, role, term } = member.status();
-  const parsed = node.address === null ? null : parseAddress(node.address, DEFAULT_CLUSTER_PORT);
+  const parsed = node.address === null ? null : parseAddress(node.address, defaultClusterPort);
   const { host, port } = parsed === null || typeof parsed === 'string' ? { host: node.address, port: null } : parsed;
   const heardMs = node.id === nodeId ? clock.nowMs() : node.lastHeardMs;
   return {

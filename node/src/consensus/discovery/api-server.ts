@@ -1,7 +1,7 @@
 import type { ApiServerClient } from '../../integrations/api-server/client.ts';
 import type { Log } from '../../lib/log.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
-import { DEFAULT_CLUSTER_PORT, formatAddress } from '../transport/addresses.ts';
+import { defaultClusterPort, formatAddress } from '../transport/addresses.ts';
 import type { Discovery } from './discovery.ts';
 import { polledDiscovery, type PollTiming } from './polled-discovery.ts';
 
@@ -16,7 +16,7 @@ export interface ApiServerSource extends PollTiming {
 export function apiServerDiscovery({ client, log, ...timing }: ApiServerSource): Discovery {
   const read = async (signal?: AbortSignal): Promise<readonly string[]> =>
     (await client.currentHosts(signal)).flatMap((name) => {
-      const parsed = parseAddress(name, DEFAULT_CLUSTER_PORT);
+      const parsed = parseAddress(name, defaultClusterPort);
       if (typeof parsed !== 'string') return [formatAddress(parsed.host, parsed.port)];
       log.warn({ host: name }, `the api-server names a host that cannot be reached: ${parsed}`);
       return [];

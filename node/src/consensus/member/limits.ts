@@ -1,7 +1,7 @@
 import type { RaftLimits } from '../raft/core.ts';
-import { MAX_QUEUED_BYTES } from '../storage/wal/layout.ts';
+import { queueLimitBytes } from '../storage/wal/layout.ts';
 import { maxRequestBytes } from './requests/request-client.ts';
-import { CHUNK_BYTES } from './snapshots/policy.ts';
+import { chunkBytes } from './snapshots/policy.ts';
 import type { SnapshotPolicy } from './snapshots/policy.ts';
 
 type Bounds<Name extends string> = Readonly<Record<Name, readonly [least: number, most: number]>>;
@@ -13,10 +13,10 @@ type Bounds<Name extends string> = Readonly<Record<Name, readonly [least: number
 const maxFramedBytes = maxRequestBytes;
 
 /**
- * A disk queue beyond `MAX_QUEUED_BYTES` counts as a stopped disk and ends the member. A member may have queued data as
+ * A disk queue beyond `queueLimitBytes` counts as a stopped disk and ends the member. A member may have queued data as
  * a follower, then as a leader, then as a follower again; a quarter for each leaves room for all three.
  */
-const maxQueuedBytes = MAX_QUEUED_BYTES / 4;
+const maxQueuedBytes = queueLimitBytes / 4;
 
 const limitBounds: Bounds<keyof RaftLimits> = {
   maxAppendBytes: [1, maxFramedBytes],
@@ -31,7 +31,7 @@ const policyBounds: Bounds<keyof SnapshotPolicy> = {
   entries: [1, Infinity],
   logBytes: [1, Infinity],
   // One chunk a second: a transfer that stalls for longer starts over.
-  maxBytesPerSecond: [CHUNK_BYTES, Infinity],
+  maxBytesPerSecond: [chunkBytes, Infinity],
 };
 
 /** Returns why a cluster cannot work with these limits, or null. */

@@ -12,7 +12,7 @@ import { checkStorage } from '../storage/check-storage.ts';
 import type { KeyValueStore } from '../storage/key-value/key-value-store.ts';
 import { openStorage } from '../storage/open-stores.ts';
 import type { StorageKind } from '../storage/storage-kinds.ts';
-import { DEFAULT_CLUSTER_PORT, parseClusterNodes } from '../transport/addresses.ts';
+import { defaultClusterPort, parseClusterNodes } from '../transport/addresses.ts';
 import { insecureBindProblem } from '../transport/bind-security.ts';
 import { isWildcard } from '../transport/find-self.ts';
 import type { TlsIdentity, TlsSource } from '../transport/options.ts';
@@ -219,7 +219,7 @@ function readOwnAddress(options: Omit<DiscoveryMemberOptions<unknown>, 'stateMac
     const problem = nodeIdProblem(value);
     if (problem !== null) throw invalid(`${option}: ${problem}`);
   }
-  const address = parseAddress(ownAddress, DEFAULT_CLUSTER_PORT);
+  const address = parseAddress(ownAddress, defaultClusterPort);
   if (typeof address === 'string') throw invalid(`address: ${address}; set it to the host:port of this member`);
   if (isWildcard(address.host))
     throw invalid(`address: others cannot reach ${address.host}; to listen there, set bind`);

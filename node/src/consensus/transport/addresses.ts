@@ -4,7 +4,7 @@ import { nodeIdProblem } from '../../lib/names.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
 import type { ListedPeer } from './transport.ts';
 
-export const DEFAULT_CLUSTER_PORT = 7000;
+export const defaultClusterPort = 7000;
 
 /** No host or port contains a slash, and a shell does not interpret it. */
 const learnerSuffix = '/learner';
@@ -64,7 +64,7 @@ export function addressKey(host: string, port: number): string {
  * invalid address.
  */
 export function areDifferentAddresses(one: string, other: string): boolean {
-  const [a, b] = [parseAddress(one, DEFAULT_CLUSTER_PORT), parseAddress(other, DEFAULT_CLUSTER_PORT)];
+  const [a, b] = [parseAddress(one, defaultClusterPort), parseAddress(other, defaultClusterPort)];
   if (typeof a === 'string' || typeof b === 'string') return false;
   if (a.port !== b.port) return true;
   const [hostA, hostB] = [canonicalHost(a.host), canonicalHost(b.host)];
@@ -80,7 +80,7 @@ function parseElement(element: string): ListedPeer | string {
   const isLearner = element.endsWith(learnerSuffix);
   const address = parseAddress(
     element.slice(equals + 1, isLearner ? -learnerSuffix.length : undefined),
-    DEFAULT_CLUSTER_PORT,
+    defaultClusterPort,
   );
   return typeof address === 'string' ? address : { id, ...address, ...(isLearner && { isLearner }) };
 }

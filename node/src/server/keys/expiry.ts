@@ -1,11 +1,11 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 
-const DAY_MS = 86_400_000;
+const dayMs = 86_400_000;
 /** Leaves time to renew the certificate during working hours. */
-const WARN_BEFORE_MS = 7 * DAY_MS;
+const warnBeforeMs = 7 * dayMs;
 /** A timer cannot wait longer than 24 days, and the system clock may be corrected in the meantime. */
-const CHECK_EVERY_MS = 3_600_000;
+const checkEveryMs = 3_600_000;
 
 export interface ExpiryOptions {
   readonly clock: Clock;
@@ -27,11 +27,11 @@ export function watchExpiry({ clock, unixMs, validToMs, settings, log }: ExpiryO
   const look = (): void => {
     const untilMs = validToMs();
     const leftMs = untilMs - unixMs();
-    const state = leftMs <= 0 ? 'expired' : leftMs <= WARN_BEFORE_MS ? 'expires' : '';
+    const state = leftMs <= 0 ? 'expired' : leftMs <= warnBeforeMs ? 'expires' : '';
     const key = `${state} ${untilMs}`;
     if (state !== '' && key !== reported) report(state === 'expired', new Date(untilMs).toISOString());
     reported = key;
-    cancel = clock.at(clock.nowMs() + CHECK_EVERY_MS, look);
+    cancel = clock.at(clock.nowMs() + checkEveryMs, look);
   };
   const report = (hasExpired: boolean, at: string): void => {
     const renew = `renew the files of ${settings}; the node reads them without a restart`;

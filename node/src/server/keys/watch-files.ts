@@ -3,7 +3,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 
 /** Short, because the files are small and the person who renews them waits for the effect. */
-const READ_EVERY_MS = 5_000;
+const readEveryMs = 5_000;
 
 export interface FilesToWatch {
   readonly files: readonly string[];
@@ -26,13 +26,13 @@ export function watchFiles({ files, initially, clock, take, onProblem }: FilesTo
   let suspected = '';
   let reported = '';
   let isOver = false;
-  let cancel = clock.at(clock.nowMs() + READ_EVERY_MS, read);
+  let cancel = clock.at(clock.nowMs() + readEveryMs, read);
 
   function read(): void {
     void Promise.all(files.map((file) => readFile(file)))
       .then(judge, (error: unknown) => failed(unreadable(error)))
       .then(() => {
-        if (!isOver) cancel = clock.at(clock.nowMs() + READ_EVERY_MS, read);
+        if (!isOver) cancel = clock.at(clock.nowMs() + readEveryMs, read);
       });
   }
 

@@ -4,10 +4,10 @@ import { createServer, type Server } from 'node:https';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
 
-const STORAGE = 'storage.googleapis.com';
-const SECRETS = 'secretmanager.googleapis.com';
+const storageHost = 'storage.googleapis.com';
+const secretsHost = 'secretmanager.googleapis.com';
 /** The host names that machines resolve to this server. */
-export const servedNames = [STORAGE, SECRETS];
+export const servedNames = [storageHost, secretsHost];
 
 /** Whether an account has a permission of IAM, such as "storage.objects.get", on a bucket or secret. */
 export type AccessCheck = (email: string, permission: string, resource: string) => boolean;
@@ -60,14 +60,18 @@ export class GoogleApis {
     const { host = '' } = request.headers;
     const url = new URL(request.url!, `https://${host}`);
     const asked =
-      host === STORAGE ? storagePermission(request.method!, url) : host === SECRETS ? secretPermission(url) : null;
+      host === storageHost
+        ? storagePermission(request.method!, url)
+        : host === secretsHost
+          ? secretPermission(url)
+          : null;
     if (asked === null) return refuse(404, `the rehearsal does not support ${request.method!} ${url.href}`);
     const token = /^Bearer (.+)$/.exec(request.headers.authorization ?? '')?.[1];
     const email = token === undefined ? null : this.#options.emailOf(token);
     if (email === null) return refuse(401, 'Invalid Credentials');
     if (!this.#options.may(email, asked.permission, asked.resource))
       return refuse(403, `${email} does not have ${asked.permission} access to ${asked.resource}.`);
-    if (host === STORAGE) return this.#forward(request, response);
+    if (host === storageHost) return this.#forward(request, response);
     const version = this.#options.newestVersion(asked.resource);
     if (version === null) return refuse(404, `Secret [${asked.resource}] not found or has no versions.`);
     answer(response, 200, { name: version.name, payload: { data: Buffer.from(version.text).toString('base64') } });

@@ -17,7 +17,7 @@ interface Answer {
   readonly etag?: string;
 }
 
-const TOKEN_SECS = 3599;
+const tokenSecs = 3599;
 const found = (body: string, type = 'application/text'): Answer => ({ status: 200, type, body });
 const missing: Answer = { status: 404, type: 'text/html', body: 'not found\n' };
 
@@ -142,14 +142,14 @@ export class MetadataServer {
       const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
       const audience = url.searchParams.get('audience');
       return found(
-        `${part({ alg: 'none' })}.${part({ aud: audience, email, exp: Math.floor(Date.now() / 1000) + TOKEN_SECS })}.`,
+        `${part({ alg: 'none' })}.${part({ aud: audience, email, exp: Math.floor(Date.now() / 1000) + tokenSecs })}.`,
       );
     }
     if (what !== 'token') return missing;
     const token = `ya29.${randomBytes(16).toString('hex')}`;
     this.#emails.set(token, email);
     return found(
-      JSON.stringify({ access_token: token, expires_in: TOKEN_SECS, token_type: 'Bearer' }),
+      JSON.stringify({ access_token: token, expires_in: tokenSecs, token_type: 'Bearer' }),
       'application/json',
     );
   }

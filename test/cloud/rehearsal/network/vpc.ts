@@ -3,16 +3,16 @@ import { filterTable, type FirewallRule, type Interface, natTable } from './pack
 import { ip, run } from '../run-command.ts';
 
 /** The address of the metadata server on Google Cloud. */
-export const METADATA = '169.254.169.254';
+export const metadataAddress = '169.254.169.254';
 /**
  * private.googleapis.com, through which machines reach Google's APIs
  * (cloud.google.com/vpc/docs/configure-private-google-access).
  */
-export const GOOGLE_APIS = '199.36.153.8';
+export const googleApis = '199.36.153.8';
 /** The target, the only machine on the simulated internet, in TEST-NET-2 (RFC 5737). */
-export const TARGET = '198.51.100.10';
-const INTERNET = '198.51.100.1';
-const EXTERNAL_RANGE = '203.0.113.0/24';
+export const targetAddress = '198.51.100.10';
+const internetAddress = '198.51.100.1';
+const externalRange = '203.0.113.0/24';
 
 /** A network namespace, held by a process in it. */
 export interface Namespace {
@@ -40,10 +40,10 @@ export class Vpc {
     const vpc = new Vpc();
     writeFileSync('/proc/sys/net/ipv4/ip_forward', '1');
     await ip('link', 'set', 'lo', 'up');
-    for (const address of [METADATA, GOOGLE_APIS]) await ip('address', 'add', `${address}/32`, 'dev', 'lo');
-    await linkNamespace(internet, 'internet', INTERNET, TARGET);
-    await inside(internet, 'route', 'add', EXTERNAL_RANGE, 'via', INTERNET);
-    await ip('route', 'add', `${TARGET}/32`, 'dev', 'internet');
+    for (const address of [metadataAddress, googleApis]) await ip('address', 'add', `${address}/32`, 'dev', 'lo');
+    await linkNamespace(internet, 'internet', internetAddress, targetAddress);
+    await inside(internet, 'route', 'add', externalRange, 'via', internetAddress);
+    await ip('route', 'add', `${targetAddress}/32`, 'dev', 'internet');
     await vpc.#filter();
     return vpc;
   }

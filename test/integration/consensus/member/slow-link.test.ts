@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { CHUNK_BYTES } from '../../../../node/src/consensus/member/snapshots/policy.ts';
+import { chunkBytes } from '../../../../node/src/consensus/member/snapshots/policy.ts';
 import { SnapshotRecipients } from '../../../../node/src/consensus/member/snapshots/recipients.ts';
 import { SnapshotSender } from '../../../../node/src/consensus/member/snapshots/sender.ts';
 import { systemClock } from '../../../../node/src/lib/clock.ts';
@@ -14,16 +14,16 @@ import { connectOver } from '../transport/support/pair.ts';
 import type { Recorder } from '../transport/support/recorder.ts';
 import { numbered } from '../transport/support/transport-contract.ts';
 
-const HEARTBEAT_MS = 50;
+const heartbeatMs = 50;
 const membership = initialMembership({ clusterId: 'c', voters: [{ id: 'a', incarnation: '1' }], unmet: 0 });
 const snapshot: StoredSnapshot = {
   metadata: { index: 9, term: 1, membership, membershipIndex: 1 },
-  fileBytes: 100 * CHUNK_BYTES,
+  fileBytes: 100 * chunkBytes,
   checksum: 7,
 };
 
 function sendingBy(transport: Transport, onEnded: () => void): SnapshotSender {
-  const read = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(CHUNK_BYTES));
+  const read = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(chunkBytes));
   const store = { newest: () => snapshot, keep: () => undefined, read } as unknown as SnapshotStore;
   return new SnapshotSender({
     store,
@@ -72,7 +72,7 @@ it.each(networkTransports)(
     const sentMs: number[] = [];
     const tookMs: number[] = [];
     listen(atB, (frame) => frame.kind === 'request' && tookMs.push(performance.now() - sentMs[frame.requestId]!));
-    const timer = setInterval(() => a.send('b', numbered(sentMs.push(performance.now()) - 1)), HEARTBEAT_MS);
+    const timer = setInterval(() => a.send('b', numbered(sentMs.push(performance.now()) - 1)), heartbeatMs);
     try {
       const fromMs = performance.now();
       sending.begin('b');

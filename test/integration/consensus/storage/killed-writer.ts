@@ -8,14 +8,14 @@ import type { StorageKind } from '../../../../node/src/consensus/storage/storage
 import { silentLog } from '../../../../node/src/lib/log.ts';
 import { endWithUs } from '../../../support/end-with-us.ts';
 
-const ROUNDS = 3;
-const APPENDS_PER_ROUND = 400;
+const roundCount = 3;
+const appendsPerRound = 400;
 export const writer = join(import.meta.dirname, 'log-writer.ts');
 
 /** Kills a process that writes to a log three times, and checks that every acknowledged entry is there. */
 export async function checkKills(directory: string, storage: StorageKind, postgresUrl = ''): Promise<void> {
   let before = 0;
-  for (let round = 0; round < ROUNDS; round += 1) {
+  for (let round = 0; round < roundCount; round += 1) {
     const { recovered, acknowledged } = await writeAndKill([directory, storage, postgresUrl]);
     expect(recovered).toBeGreaterThanOrEqual(before);
     expect(acknowledged).toBeGreaterThan(recovered);
@@ -48,7 +48,7 @@ async function writeAndKill(args: readonly string[]): Promise<{ recovered: numbe
     if (count === undefined) acknowledged = Math.max(acknowledged, Number(word));
     else recovered = Number(count);
     lines += 1;
-    if (lines === APPENDS_PER_ROUND) running.kill('SIGKILL');
+    if (lines === appendsPerRound) running.kill('SIGKILL');
   }
   expect(await exit).toEqual([null, 'SIGKILL']);
   return { recovered, acknowledged };

@@ -20,7 +20,7 @@ const { entries } = await log.open();
 let index = entries.length;
 process.stdout.write(`recovered ${index}\n`);
 
-const WRITERS = 8;
+const writerCount = 8;
 async function write(): Promise<never> {
   for (;;) {
     index += 1;
@@ -35,4 +35,4 @@ async function write(): Promise<never> {
     process.stdout.write(`${mine}\n`);
   }
 }
-await Promise.all(Array.from({ length: WRITERS }, write));
+await Promise.all(Array.from({ length: writerCount }, write));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { createWalStore } from '../../../../node/src/consensus/storage/wal/wal-store.ts';
-import { DEFAULT_SEGMENT_BYTES } from '../../../../node/src/consensus/storage/wal/layout.ts';
+import { defaultSegmentBytes } from '../../../../node/src/consensus/storage/wal/layout.ts';
 
 it('a start frees the memory into which it read the log, without waiting for a garbage collection', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'wal-memory-'));
@@ -20,7 +20,7 @@ it('a start frees the memory into which it read the log, without waiting for a g
     const grownBytes = process.memoryUsage().arrayBuffers - before;
     await second.close();
     expect(found).toHaveLength(1);
-    expect(grownBytes).toBeLessThan(DEFAULT_SEGMENT_BYTES / 2);
+    expect(grownBytes).toBeLessThan(defaultSegmentBytes / 2);
   } finally {
     rmSync(directory, { recursive: true });
   }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { SILENT_AFTER_MS } from '../../../../node/src/consensus/transport/stream/liveness.ts';
-import { PROGRESS_INTERVAL_MS } from '../../../../node/src/consensus/transport/stream/peer-stream.ts';
+import { silentAfterMs } from '../../../../node/src/consensus/transport/stream/liveness.ts';
+import { progressIntervalMs } from '../../../../node/src/consensus/transport/stream/peer-stream.ts';
 import { networkTransports } from './support/loopback.ts';
 import { connectOver, pairs } from './support/pair.ts';
 import { numbered } from './support/transport-contract.ts';
@@ -36,7 +36,7 @@ describe.concurrent.each(networkTransports)('%s transport on a slow network', (_
     while (sent < 8 && a.send('b', numbered(sent, 1024 * 1024))) sent += 1;
     expect(sent).toBe(8);
     await atB.until(() => atB.frames.length === sent);
-    expect(performance.now() - beforeMs).toBeGreaterThan(SILENT_AFTER_MS + 500);
+    expect(performance.now() - beforeMs).toBeGreaterThan(silentAfterMs + 500);
     expect([...atA.down, ...atB.down]).toEqual([]);
   });
 
@@ -54,7 +54,7 @@ describe.concurrent.each(networkTransports)('%s transport on a slow network', (_
     const [parts = 0, ...behind] = atB.parts;
     // It arrives in 32 pieces, some of them together if this process has to wait.
     expect(parts).toBeGreaterThan(5);
-    expect(parts).toBeLessThanOrEqual(tookMs / PROGRESS_INTERVAL_MS + 1);
+    expect(parts).toBeLessThanOrEqual(tookMs / progressIntervalMs + 1);
     expect(behind).toEqual([]);
   });
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { MAX_QUEUED_BYTES } from '../../../../node/src/consensus/transport/stream/peer-stream.ts';
-import { MAX_FRAME_BYTES } from '../../../../node/src/consensus/transport/stream/wire.ts';
+import { queueLimitBytes } from '../../../../node/src/consensus/transport/stream/peer-stream.ts';
+import { maxFrameBytes } from '../../../../node/src/consensus/transport/stream/wire.ts';
 import { type Pair, pairs } from './support/pair.ts';
 import { numbered } from './support/transport-contract.ts';
 
@@ -13,7 +13,7 @@ describe.each(pairs)('%s transport: limits', (_, connect) => {
 
   it('drops an oversized frame in the sender, and keeps the connection', async () => {
     const { a, atA, atB } = pair;
-    expect(a.send('b', numbered(9, MAX_FRAME_BYTES + 1))).toBe(false);
+    expect(a.send('b', numbered(9, maxFrameBytes + 1))).toBe(false);
     expect(a.send('b', numbered(1))).toBe(true);
     await atB.until(() => atB.frames.length === 1);
     expect([...atA.down, ...atB.down]).toEqual([]);
@@ -21,7 +21,7 @@ describe.each(pairs)('%s transport: limits', (_, connect) => {
 
   it('delivers a frame of nearly the largest size', async () => {
     const { a, atB } = pair;
-    expect(a.send('b', numbered(9, MAX_FRAME_BYTES - 100))).toBe(true);
+    expect(a.send('b', numbered(9, maxFrameBytes - 100))).toBe(true);
     await atB.until(() => atB.frames.length === 1);
   });
 
@@ -31,7 +31,7 @@ describe.each(pairs)('%s transport: limits', (_, connect) => {
     let accepted = 0;
     // This loop blocks the event loop of both ends, so nothing is read meanwhile.
     while (accepted < 1_000 && a.send('b', numbered(accepted, size))) accepted += 1;
-    expect(accepted * size).toBeLessThanOrEqual(MAX_QUEUED_BYTES + size);
+    expect(accepted * size).toBeLessThanOrEqual(queueLimitBytes + size);
     expect(accepted).toBeGreaterThan(1);
     await atB.until(() => atB.frames.length === accepted);
     expect(a.send('b', numbered(0))).toBe(true);

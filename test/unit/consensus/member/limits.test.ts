@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import { defaultRaftLimits } from '../../../../node/src/consensus/member/options.ts';
 import { defaultSnapshotPolicy } from '../../../../node/src/consensus/member/snapshots/policy.ts';
-import { MAX_FRAME_BYTES } from '../../../../node/src/consensus/transport/stream/wire.ts';
+import { maxFrameBytes } from '../../../../node/src/consensus/transport/stream/wire.ts';
 import { MemoryCluster } from './memory-cluster.ts';
 
 const mebibytes = (count: number): number => count * 1024 * 1024;
 
 it.each([
-  ['maxProposalBytes', MAX_FRAME_BYTES, 'from 1 to 8388608'],
-  ['maxAppendBytes', MAX_FRAME_BYTES + 1, 'from 1 to 8388608'],
+  ['maxProposalBytes', maxFrameBytes, 'from 1 to 8388608'],
+  ['maxAppendBytes', maxFrameBytes + 1, 'from 1 to 8388608'],
   ['maxAppendBytes', Infinity, 'from 1 to 8388608'],
   ['maxProposalBytes', NaN, 'from 1 to 8388608'],
   ['maxInflightBytes', 0, 'from 1 to 67108864'],

@@ -11,7 +11,7 @@ import { parseAddress } from '../../../lib/net/parse-address.ts';
 import { sharedLookup } from '../../../lib/net/shared-lookup.ts';
 import { startPolling } from '../../../lib/polling.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { DEFAULT_CLUSTER_PORT, formatAddress } from '../../transport/addresses.ts';
+import { defaultClusterPort, formatAddress } from '../../transport/addresses.ts';
 import type { Discovery, Registration } from '../discovery.ts';
 import { Registrar } from './registrar.ts';
 import { clusterTag } from './registration.ts';
@@ -94,7 +94,7 @@ function createRegistrar(
   node: Registration,
 ): Registrar {
   const { nodeId, incarnation, region, apiAddress } = node;
-  const address = parseAddress(node.address, DEFAULT_CLUSTER_PORT);
+  const address = parseAddress(node.address, defaultClusterPort);
   if (typeof address === 'string') throw new TuttiError('SETTINGS_INVALID', `address: ${address}`);
   return new Registrar({
     node: { nodeId, incarnation, region, apiAddress, serviceName, cluster, healthUrl, ...address },

@@ -1,5 +1,5 @@
 import { parseAddress } from '../../../lib/net/parse-address.ts';
-import { addressKey, DEFAULT_CLUSTER_PORT } from '../../transport/addresses.ts';
+import { addressKey, defaultClusterPort } from '../../transport/addresses.ts';
 import { type Identify, type LocatedNode, locateNodes } from './address-prober.ts';
 
 /** What a node without a log learns from the addresses that discovery lists. */
@@ -33,6 +33,6 @@ export function otherAddresses(own: string, addresses: readonly string[]): reado
 }
 
 function keyOf(address: string): string {
-  const parsed = parseAddress(address, DEFAULT_CLUSTER_PORT);
+  const parsed = parseAddress(address, defaultClusterPort);
   return typeof parsed === 'string' ? address : addressKey(parsed.host, parsed.port);
 }

@@ -7,7 +7,7 @@ import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { ChangeOutcome, MemberChange, RaftCore, RaftInput } from '../../raft/core.ts';
 import { decodeMembership } from '../../raft/state/membership.ts';
 import type { Entry, NodeId } from '../../raft/types.ts';
-import { DEFAULT_CLUSTER_PORT } from '../../transport/addresses.ts';
+import { defaultClusterPort } from '../../transport/addresses.ts';
 import { commitTimeoutMs, notLeader } from '../operations/proposals.ts';
 import { impossibleReason } from './impossible-change.ts';
 
@@ -167,7 +167,7 @@ function changeProblem(change: MemberChange): TuttiError | null {
  * node that answers will name itself.
  */
 export function addressProblem(id: NodeId, address: string): TuttiError | null {
-  const parsed = parseAddress(address, DEFAULT_CLUSTER_PORT);
+  const parsed = parseAddress(address, defaultClusterPort);
   return typeof parsed === 'string' ? refused('CHANGE_IMPOSSIBLE', `the address of ${id}: ${parsed}`) : null;
 }
 

@@ -14,7 +14,7 @@ const maxProblems = 20;
 
 /**
  * A problem that has not been seen for this long counts as solved. A refused peer tries again after 2 s
- * (REFUSED_DELAY_MS) and an attempt takes up to 3 s, so this allows for three of the slowest attempts.
+ * (`refusedDelayMs`) and an attempt takes up to 3 s, so this allows for three of the slowest attempts.
  */
 export const problemLastsMs = 15_000;
 

@@ -2,7 +2,7 @@ import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { RaftCore } from '../../raft/core.ts';
 import { memberIds } from '../../raft/state/membership.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { DEFAULT_CLUSTER_PORT } from '../../transport/addresses.ts';
+import { defaultClusterPort } from '../../transport/addresses.ts';
 import type { PeerIdentity, Transport } from '../../transport/transport.ts';
 import type { PeerReconciler } from './peer-reconciler.ts';
 import type { Consensus } from '../consensus.ts';
@@ -91,7 +91,7 @@ export class UnknownPeers {
   }
 
   #dial(id: NodeId, address: string): void {
-    if (typeof parseAddress(address, DEFAULT_CLUSTER_PORT) !== 'string')
+    if (typeof parseAddress(address, defaultClusterPort) !== 'string')
       this.#options.peerReconciler.dialUnknown(id, address);
   }
 

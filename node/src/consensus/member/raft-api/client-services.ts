@@ -16,7 +16,7 @@ import { type RaftApiRequest, raftApiName, raftApiService, statusOf } from './co
 import { addVoter, type ChangeContext, demoteVoter, removeServer } from './membership.ts';
 
 /** How long a change may wait if the client sets no deadline. */
-const MAX_WAIT_MS = 30_000;
+const maxWaitMs = 30_000;
 
 /** After these events the health may be different. */
 const healthEvents: readonly ConsensusEvent['kind'][] = ['raft', 'leadershipGained', 'leadershipLost', 'stopped'];
@@ -123,7 +123,7 @@ export class ClientServices {
     const { prevIndex } = call.request;
     const ended = new AbortController();
     call.once('cancelled', () => ended.abort());
-    const cancel = clock.at(clock.nowMs() + MAX_WAIT_MS, () => ended.abort());
+    const cancel = clock.at(clock.nowMs() + maxWaitMs, () => ended.abort());
     try {
       await run({ clock, signal: ended.signal, ...(prevIndex !== 0 && { previousIndex: prevIndex }) });
     } finally {

@@ -4,12 +4,12 @@ import { parseAddress } from '../../../lib/net/parse-address.ts';
 import { boundIncarnation, mayBeMember, memberIds } from '../../raft/state/membership.ts';
 import type { MemberChange } from '../../raft/core.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { addressKey, DEFAULT_CLUSTER_PORT } from '../../transport/addresses.ts';
+import { addressKey, defaultClusterPort } from '../../transport/addresses.ts';
 import type { Consensus } from '../consensus.ts';
 import { notLeader } from '../operations/proposals.ts';
 
 /** How long to wait before a change that is not possible yet is tried again. */
-const RETRY_MS = 100;
+const retryMs = 100;
 
 const temporary: readonly string[] = ['NOT_CAUGHT_UP', 'CHANGE_IN_PROGRESS'] satisfies ErrorCode[];
 
@@ -105,7 +105,7 @@ function requireSameAddress(cluster: ChangeableCluster, id: NodeId, address: str
 }
 
 function keyOf(address: string): string {
-  const parsed = parseAddress(address, DEFAULT_CLUSTER_PORT);
+  const parsed = parseAddress(address, defaultClusterPort);
   return typeof parsed === 'string' ? address : addressKey(parsed.host, parsed.port);
 }
 
@@ -116,7 +116,7 @@ function pause(clock: Clock, signal: AbortSignal): Promise<void> {
       signal.removeEventListener('abort', done);
       resolve();
     };
-    const cancel = clock.at(clock.nowMs() + RETRY_MS, done);
+    const cancel = clock.at(clock.nowMs() + retryMs, done);
     signal.addEventListener('abort', done);
   });
 }

@@ -1,6 +1,6 @@
 import { invariant } from '../../../lib/invariant.ts';
 import type { Log } from '../../../lib/log.ts';
-import { UNKNOWN_DISK, withRemoved } from '../../raft/membership/removed-members.ts';
+import { unknownDisk, withRemoved } from '../../raft/membership/removed-members.ts';
 import { initialMembership, memberIds } from '../../raft/state/membership.ts';
 import type { Member, Membership } from '../../raft/types.ts';
 import { createFileSnapshotStore } from '../../storage/snapshot/file-snapshot-store.ts';
@@ -8,7 +8,7 @@ import type { StateMachine } from '../consensus.ts';
 import { applyCommand } from '../driver/applier.ts';
 import { restoreStored } from '../snapshots/open-snapshots.ts';
 import { piecesOf } from '../snapshots/pieces.ts';
-import { MAX_SNAPSHOT_BYTES } from '../snapshots/policy.ts';
+import { maxSnapshotBytes } from '../snapshots/policy.ts';
 import { writeSnapshot } from '../snapshots/write-snapshot.ts';
 import { type MemberFiles, readFiles } from './read-files.ts';
 
@@ -45,7 +45,7 @@ export async function recoverAlone(files: MemberFiles, options: RecoveryOptions)
   const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
   await writeSnapshot(metadata, pieces, {
     store,
-    maxBytes: MAX_SNAPSHOT_BYTES,
+    maxBytes: maxSnapshotBytes,
     turn,
     onDisk: (action) => action(),
   }).finally(() => pieces.close());
@@ -59,7 +59,7 @@ function onlyVoter({ nodeId: id, incarnation }: MemberFiles, before: Membership,
   const self = { id, incarnation };
   const learners = [...new Set([...memberIds(before), ...before.awaited])].filter((other) => other !== id);
   const voters = [...before.voters, ...(before.outgoing?.voters ?? [])].filter((voter) => voter.id !== id);
-  const neverMet = before.awaited.map((name): Member => ({ id: name, incarnation: UNKNOWN_DISK }));
+  const neverMet = before.awaited.map((name): Member => ({ id: name, incarnation: unknownDisk }));
   const addresses = Object.entries(before.addresses).filter(([name]) => name === id || learners.includes(name));
   const alone = initialMembership({ clusterId, voters: [self], unmet: 0 });
   const removed = [...voters, ...neverMet].reduce(

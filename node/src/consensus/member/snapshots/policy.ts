@@ -1,4 +1,4 @@
-import { DEFAULT_SEGMENT_BYTES } from '../../storage/wal/layout.ts';
+import { defaultSegmentBytes } from '../../storage/wal/layout.ts';
 
 /** When to take snapshots, and how fast to send them. */
 export interface SnapshotPolicy {
@@ -25,13 +25,13 @@ export const defaultSnapshotPolicy: SnapshotPolicy = {
  * Maximum log kept before a snapshot that low disk space forced. The log is deleted in whole segments, so if as much as
  * a segment were kept, nothing might be deleted.
  */
-export const SHORT_TRAIL_BYTES = DEFAULT_SEGMENT_BYTES / 4;
+export const shortTrailBytes = defaultSegmentBytes / 4;
 
 /** Larger snapshots are refused, because a snapshot is restored in one piece, in memory. */
-export const MAX_SNAPSHOT_BYTES = 1024 * 1024 * 1024;
+export const maxSnapshotBytes = 1024 * 1024 * 1024;
 
 /** At most about one heartbeat interval on any link that suits a cluster: 64 KiB take 50 ms at 10 Mbit/s. */
-export const CHUNK_BYTES = 64 * 1024;
+export const chunkBytes = 64 * 1024;
 
 /** Limit on what is sent to one peer and not yet acknowledged; fills 100 Mbit/s for a third of a second. */
-export const MAX_WINDOW_BYTES = 64 * CHUNK_BYTES;
+export const maxWindowBytes = 64 * chunkBytes;

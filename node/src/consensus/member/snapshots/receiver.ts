@@ -5,7 +5,7 @@ import type { NodeId, SnapshotMetadata } from '../../raft/types.ts';
 import { isDiskFull } from '../../storage/disk/disk-errors.ts';
 import type { LoadedSnapshot, SnapshotDraft, SnapshotStore } from '../../storage/snapshot-store.ts';
 import type { SnapshotChunk, Transport } from '../../transport/transport.ts';
-import { MAX_SNAPSHOT_BYTES } from './policy.ts';
+import { maxSnapshotBytes } from './policy.ts';
 
 export interface SnapshotReceiverOptions {
   readonly core: RaftCore;
@@ -100,8 +100,8 @@ export class SnapshotReceiver {
 
   async #take(chunk: SnapshotChunk): Promise<ChunkReply> {
     if (this.#isKnown(chunk.index)) return { offset: chunk.fileBytes, isDone: true, refusal: null };
-    if (chunk.fileBytes > MAX_SNAPSHOT_BYTES) {
-      return { offset: 0, isDone: false, refusal: `${chunk.fileBytes} bytes exceed the ${MAX_SNAPSHOT_BYTES} allowed` };
+    if (chunk.fileBytes > maxSnapshotBytes) {
+      return { offset: 0, isDone: false, refusal: `${chunk.fileBytes} bytes exceed the ${maxSnapshotBytes} allowed` };
     }
     const incoming = await this.#incomingFor(chunk);
     const { draft, fileBytes } = incoming;

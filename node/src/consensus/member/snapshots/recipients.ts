@@ -7,7 +7,7 @@ import type { SnapshotStore, StoredSnapshot } from '../../storage/snapshot-store
  * How long to keep snapshot files and log entries for a silent peer. A restart or a broken connection takes less time.
  * A peer that is away for longer must not cost disk space and memory here, so its transfer starts over.
  */
-const AWAY_MS = 60_000;
+const awayMs = 60_000;
 
 interface Recipient {
   readonly snapshot: StoredSnapshot;
@@ -68,7 +68,7 @@ export class SnapshotRecipients {
    * it.
    */
   needed(newestIndex: number): SentSnapshot[] {
-    const longAgoMs = this.#clock.nowMs() - AWAY_MS;
+    const longAgoMs = this.#clock.nowMs() - awayMs;
     const inNeed = this.#core
       .status()
       .peers.filter(({ matchIndex, lastHeardMs }) => matchIndex < newestIndex && (lastHeardMs ?? -Infinity) > longAgoMs)

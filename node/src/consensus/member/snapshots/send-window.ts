@@ -1,11 +1,11 @@
-import { CHUNK_BYTES, MAX_WINDOW_BYTES } from './policy.ts';
+import { chunkBytes, maxWindowBytes } from './policy.ts';
 
 /**
  * How long a heartbeat may wait behind chunks of a snapshot on a slow link: a third of the shortest election timeout of
  * `lan`. On a long path, where timings are never that short, it may wait for up to the 100 ms that LEDBAT allows itself
  * (RFC 6817, 2.5); otherwise a slow path would carry only a single chunk at a time.
  */
-const TARGET_WAIT_MS = { least: 50, most: 100 };
+const targetWaitMs = { least: 50, most: 100 };
 
 /**
  * How much of a snapshot may be in flight to a peer: enough to fill the link, but not so much that heartbeats have to
@@ -13,7 +13,7 @@ const TARGET_WAIT_MS = { least: 50, most: 100 };
  * all traffic shares.
  */
 export class SendWindow {
-  #bytes = CHUNK_BYTES;
+  #bytes = chunkBytes;
   #leastMs = Infinity;
   #highest = -1;
   readonly #underWay: { readonly end: number; readonly atMs: number }[] = [];
@@ -36,8 +36,8 @@ export class SendWindow {
     const tookMs = nowMs - sentMs;
     this.#leastMs = Math.min(this.#leastMs, tookMs);
     const waitedMs = tookMs - this.#leastMs;
-    const targetMs = Math.min(TARGET_WAIT_MS.most, Math.max(TARGET_WAIT_MS.least, this.#leastMs));
+    const targetMs = Math.min(targetWaitMs.most, Math.max(targetWaitMs.least, this.#leastMs));
     const step = Math.max(-1, (targetMs - waitedMs) / targetMs);
-    this.#bytes = Math.min(MAX_WINDOW_BYTES, Math.max(CHUNK_BYTES, this.#bytes + step * CHUNK_BYTES));
+    this.#bytes = Math.min(maxWindowBytes, Math.max(chunkBytes, this.#bytes + step * chunkBytes));
   }
 }

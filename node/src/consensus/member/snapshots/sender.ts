@@ -3,15 +3,15 @@ import type { Log } from '../../../lib/log.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { SnapshotStore, StoredSnapshot } from '../../storage/snapshot-store.ts';
 import type { SnapshotAck, Transport } from '../../transport/transport.ts';
-import { CHUNK_BYTES } from './policy.ts';
+import { chunkBytes } from './policy.ts';
 import type { SnapshotRecipients } from './recipients.ts';
 import { SendWindow } from './send-window.ts';
 
 /** A peer that is silent for this long is asked how much it has received. The interval doubles each time. */
-const RETRY_MS = 1_000;
+const retryMs = 1_000;
 
 /** A peer that refuses a snapshot needs an operator, so it is offered one again only after this pause. */
-const REFUSED_PAUSE_MS = 10_000;
+const refusedPauseMs = 10_000;
 
 export interface SnapshotSenderOptions {
   readonly store: SnapshotStore;
@@ -72,7 +72,7 @@ export class SnapshotSender {
       isRefused: false,
       isPumping: false,
       window: new SendWindow(),
-      retryMs: RETRY_MS,
+      retryMs: retryMs,
       cancelRetry: () => undefined,
     };
     this.#transfers.set(to, transfer);
@@ -123,7 +123,7 @@ export class SnapshotSender {
         await this.#pace();
         if (!this.#mayGoOn(transfer)) break;
         const at = transfer.sent;
-        const chunk = await this.#options.store.read(transfer.snapshot, at, CHUNK_BYTES);
+        const chunk = await this.#options.store.read(transfer.snapshot, at, chunkBytes);
         if (this.#transfers.get(transfer.to) !== transfer) break;
         // A newer snapshot has replaced this one; the core will request that.
         if (chunk === null) return this.#giveUp(transfer.to);
@@ -143,7 +143,7 @@ export class SnapshotSender {
   #mayGoOn(transfer: SnapshotTransfer): boolean {
     const { sent, acknowledged, snapshot, isOpen, window } = transfer;
     const isCurrent = this.#transfers.get(transfer.to) === transfer;
-    return isCurrent && isOpen && sent < snapshot.fileBytes && sent - acknowledged + CHUNK_BYTES <= window.bytes;
+    return isCurrent && isOpen && sent < snapshot.fileBytes && sent - acknowledged + chunkBytes <= window.bytes;
   }
 
   #send({ to, snapshot, window }: SnapshotTransfer, offset: number, data: Uint8Array): boolean {
@@ -158,7 +158,7 @@ export class SnapshotSender {
     const { clock, maxBytesPerSecond } = this.#options;
     const nowMs = clock.nowMs();
     const atMs = Math.max(nowMs, this.#nextChunkMs);
-    this.#nextChunkMs = atMs + (CHUNK_BYTES / maxBytesPerSecond) * 1000;
+    this.#nextChunkMs = atMs + (chunkBytes / maxBytesPerSecond) * 1000;
     if (atMs <= nowMs) return Promise.resolve();
     return new Promise((resolve) => clock.at(atMs, resolve));
   }
@@ -167,7 +167,7 @@ export class SnapshotSender {
     const { clock } = this.#options;
     transfer.cancelRetry();
     transfer.cancelRetry = clock.at(clock.nowMs() + transfer.retryMs, () => {
-      transfer.retryMs = Math.min(2 * transfer.retryMs, REFUSED_PAUSE_MS);
+      transfer.retryMs = Math.min(2 * transfer.retryMs, refusedPauseMs);
       this.#offer(transfer);
     });
   }
@@ -184,7 +184,7 @@ export class SnapshotSender {
     transfer.cancelRetry();
     transfer.isRefused = true;
     transfer.isOpen = false;
-    transfer.cancelRetry = clock.at(clock.nowMs() + REFUSED_PAUSE_MS, () => this.#giveUp(transfer.to));
+    transfer.cancelRetry = clock.at(clock.nowMs() + refusedPauseMs, () => this.#giveUp(transfer.to));
     if (isDoubted) onDoubted(transfer.snapshot);
   }
 

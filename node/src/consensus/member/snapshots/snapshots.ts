@@ -7,7 +7,7 @@ import type { LoadedSnapshot, SnapshotStore } from '../../storage/snapshot-store
 import type { SnapshotAck, SnapshotChunk, Transport } from '../../transport/transport.ts';
 import type { ConsensusEvent } from '../observation/events.ts';
 import { shuttingDown } from '../requests/request-client.ts';
-import { MAX_SNAPSHOT_BYTES, type SnapshotPolicy } from './policy.ts';
+import { maxSnapshotBytes, type SnapshotPolicy } from './policy.ts';
 import { SnapshotRecipients } from './recipients.ts';
 import { SnapshotReceiver } from './receiver.ts';
 import { SnapshotSender } from './sender.ts';
@@ -54,7 +54,7 @@ export class Snapshots {
       snapshotOf,
       emit,
       onFailed,
-      maxBytes: MAX_SNAPSHOT_BYTES,
+      maxBytes: maxSnapshotBytes,
       onSaved: (snapshot, maxTrailingBytes) =>
         feed({ kind: 'snapshotSaved', snapshot, sent: recipients.needed(snapshot.index), maxTrailingBytes }),
     });

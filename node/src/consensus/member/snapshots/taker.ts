@@ -8,14 +8,14 @@ import type { SnapshotStore, StoredSnapshot } from '../../storage/snapshot-store
 import type { ConsensusEvent } from '../observation/events.ts';
 import { shuttingDown } from '../requests/request-client.ts';
 import { piecesOf } from './pieces.ts';
-import { SHORT_TRAIL_BYTES, type SnapshotPolicy } from './policy.ts';
+import { shortTrailBytes, type SnapshotPolicy } from './policy.ts';
 import { writeSnapshot } from './write-snapshot.ts';
 
 /**
  * A log without room on the disk asks for a snapshot twice a second. After a failure, each of these attempts would read
  * the state in vain.
  */
-const PAUSE_AFTER_FAILURE_MS = 10_000;
+const pauseAfterFailureMs = 10_000;
 
 export interface SnapshotTakerOptions {
   readonly core: RaftCore;
@@ -114,7 +114,7 @@ export class SnapshotTaker {
   freeSpace(): void {
     this.#needsRoom = true;
     const { clock, core, appliedIndex } = this.#options;
-    if (clock.nowMs() < this.#failedMs + PAUSE_AFTER_FAILURE_MS) return;
+    if (clock.nowMs() < this.#failedMs + pauseAfterFailureMs) return;
     // The last entries found at the start may never be committed, or only once there is room, so only the committed
     // ones count.
     const hasReplayed = this.#replayTo === null || appliedIndex() >= core.status().commitIndex;
@@ -194,7 +194,7 @@ export class SnapshotTaker {
     const tookMs = Math.round(clock.nowMs() - startedMs);
     log.info({ index, bytes: fileBytes, tookMs }, `snapshot of the state after entry ${index}: ${fileBytes} bytes`);
     emit({ kind: 'snapshot', stage: 'completed', index, fileBytes, tookMs });
-    const maxTrailingBytes = this.#needsRoom ? SHORT_TRAIL_BYTES : Infinity;
+    const maxTrailingBytes = this.#needsRoom ? shortTrailBytes : Infinity;
     this.#needsRoom = false;
     onSaved(metadata, maxTrailingBytes);
     return stored;

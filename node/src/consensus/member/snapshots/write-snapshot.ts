@@ -6,7 +6,7 @@ import type { SnapshotStore, StoredSnapshot } from '../../storage/snapshot-store
 /**
  * Pieces from the state machine are written in parts of at most this size, with a turn of the event loop after each.
  */
-const WRITE_BYTES = 1024 * 1024;
+const writeBytes = 1024 * 1024;
 
 export interface SnapshotWriting {
   readonly store: SnapshotStore;
@@ -37,8 +37,8 @@ export async function writeSnapshot(
   try {
     await put(encoder.header);
     for (const piece of pieces) {
-      for (let at = 0; at < piece.length; at += WRITE_BYTES) {
-        const part = piece.subarray(at, at + WRITE_BYTES);
+      for (let at = 0; at < piece.length; at += writeBytes) {
+        const part = piece.subarray(at, at + writeBytes);
         encoder.add(part);
         await put(part);
         await turn();

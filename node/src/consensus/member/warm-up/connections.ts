@@ -10,7 +10,7 @@ import type { ListedPeer, PeerIdentity, Transport } from '../../transport/transp
 export type CreateTransport = typeof createTcpTransport;
 
 /** Time limit for the warm-up, which takes 40 ms. A packet filter on loopback must not keep a member from starting. */
-const PATIENCE_MS = 1_000;
+const patienceMs = 1_000;
 const ids = ['a', 'b'] as const;
 
 /**
@@ -19,7 +19,7 @@ const ids = ['a', 'b'] as const;
  * the next write (docs/performance.md). Leaves nothing open. Fails if loopback cannot be used, or after a second.
  */
 export async function warmUpConnections(createTransport: CreateTransport): Promise<void> {
-  const signal = AbortSignal.timeout(PATIENCE_MS);
+  const signal = AbortSignal.timeout(patienceMs);
   const listed = await Promise.all(ids.map(async (id) => ({ id, host: '127.0.0.1', port: await freePort() })));
   const secret = randomUUID();
   const [survivor, leader] = ids.map((_, at) => new WarmUpPeer(createTransport, listed, at, secret)) as [

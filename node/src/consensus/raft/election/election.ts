@@ -30,7 +30,7 @@ import {
 import type { NodeId } from '../types.ts';
 
 /** Longer than any reason this program gives, and short enough for a log line that quotes a peer. */
-const MAX_SHOWN_REASON_LENGTH = 100;
+const maxShownReasonLength = 100;
 
 const ownVote: VoteAnswer = { granted: true, reason: '' };
 
@@ -193,7 +193,7 @@ function recordAnswer(state: RaftState, election: Election, from: NodeId, { gran
     else if (state.nowMs >= promisedUntilMs(state)) startElection(state, 'a quorum would vote for this node', false);
     return;
   }
-  const why = refusals.map(([id, refusal]) => `${id}: ${refusal.reason.slice(0, MAX_SHOWN_REASON_LENGTH)}`).join('; ');
+  const why = refusals.map(([id, refusal]) => `${id}: ${refusal.reason.slice(0, maxShownReasonLength)}`).join('; ');
   const yes = election.answers.size - refusals.length;
   const tally = `${yes} of ${votesNeeded(electorate(state))} ${election.preVote ? 'pre-votes' : 'votes'}`;
   becomeFollower(state, state.term, null, `refused by ${refusals.length} of the voters (${tally}; ${why})`);

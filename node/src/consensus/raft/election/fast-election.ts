@@ -9,12 +9,12 @@ import type { LogPosition, NodeId } from '../types.ts';
  * After this many attempts, the node waits for the election timeout as usual. With `lan` timings, the attempts take
  * about half of it.
  */
-const MAX_ATTEMPTS = 8;
+const maxAttempts = 8;
 /**
  * Steps allowed for a round of votes: two hops and two writes per voter, on machines where a hop takes two steps. In
  * simulations with hops and writes of 2 to 20 ms, 8 was always close to the best of 4, 8 and 12.
  */
-const CANDIDATE_STEPS = 8;
+const candidateSteps = 8;
 
 /**
  * Handles the end of a peer's process: its connection was reset, and its address refuses new ones. If the peer was the
@@ -29,7 +29,7 @@ export function peerEnded(state: RaftState, id: NodeId): void {
   survivors.sort((a, b) => compareByPriority(state, a, b));
   const rank = survivors.indexOf(state.options.self.id) + (state.isReplaying ? survivors.length : 0);
   const dueMs = Math.max(state.nowMs, promisedUntilMs(state)) + rank * state.options.timings.fastElectionStepMs;
-  state.fastElection = { endedId: id, attemptsLeft: MAX_ATTEMPTS, dueMs };
+  state.fastElection = { endedId: id, attemptsLeft: maxAttempts, dueMs };
 }
 
 /**
@@ -69,6 +69,6 @@ export function postponeAttempt(state: RaftState, hasGranted = false): void {
   const { random, timings } = state.options;
   const stepMs = timings.fastElectionStepMs;
   const isVoting = hasGranted || state.role === 'candidate';
-  const waitMs = isVoting ? Math.max(CANDIDATE_STEPS * stepMs, 2 * (state.log.slowWriteMs + stepMs)) : stepMs;
+  const waitMs = isVoting ? Math.max(candidateSteps * stepMs, 2 * (state.log.slowWriteMs + stepMs)) : stepMs;
   fastElection.dueMs = state.nowMs + waitMs + random() * stepMs;
 }

@@ -12,7 +12,7 @@ import type { NodeId } from '../types.ts';
  */
 
 /** How many heartbeat rounds the leader remembers. An answer to an older round does not extend the lease. */
-const MAX_ROUNDS = 64;
+const maxRounds = 64;
 
 /** Returns the lease that this leader asks for with each heartbeat; 0 if it may not hold one. */
 export function leaseToAskMs(state: RaftState, leadership: LeaderState): number {
@@ -25,7 +25,7 @@ export function noteRound(state: RaftState, leadership: LeaderState): void {
   if (state.options.lease == null) return;
   const { leaseRounds, round } = leadership;
   leaseRounds.push({ round, sentMs: state.nowMs, leaseMs: leaseToAskMs(state, leadership) });
-  if (leaseRounds.length > MAX_ROUNDS) leaseRounds.shift();
+  if (leaseRounds.length > maxRounds) leaseRounds.shift();
 }
 
 /**

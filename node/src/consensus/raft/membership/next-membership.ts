@@ -1,7 +1,7 @@
 import type { MemberChange } from '../core.ts';
 import { boundIncarnation, memberIds, withoutUnmetFounder } from '../state/membership.ts';
 import { majority } from '../state/quorum.ts';
-import { UNKNOWN_DISK, withRemoved } from './removed-members.ts';
+import { unknownDisk, withRemoved } from './removed-members.ts';
 import type { Incarnation, Member, Membership, NodeId, VoterSet } from '../types.ts';
 
 /**
@@ -69,7 +69,7 @@ function applyChange(
       return { ...membership, voters: withoutVoter, learners: [...learners, id] };
     case 'remove': {
       if (!isVoter && !isLearner) return `${id} is not a member`;
-      const incarnation = boundIncarnation(membership, id) ?? diskOf(id) ?? UNKNOWN_DISK;
+      const incarnation = boundIncarnation(membership, id) ?? diskOf(id) ?? unknownDisk;
       const removed = withRemoved(membership, { id, incarnation });
       return { ...membership, voters: withoutVoter, learners: withoutLearner, removed };
     }

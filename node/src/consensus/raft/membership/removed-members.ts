@@ -5,10 +5,10 @@ import type { Incarnation, Member, Membership, NodeId } from '../types.ts';
  * Each costs 60 bytes in every later membership entry. A node that is no longer listed and has not learned of its
  * removal follows the log, but does not count.
  */
-const MAX_REMOVED = 32;
+const maxRemoved = 32;
 
 /** Stands for the disk of a learner that was disconnected when it was removed. */
-export const UNKNOWN_DISK: Incarnation = '';
+export const unknownDisk: Incarnation = '';
 
 /**
  * Adds a disk to the list of removed ones. A disk stays on the list when its member is added again: being a current
@@ -16,7 +16,7 @@ export const UNKNOWN_DISK: Incarnation = '';
  */
 export function withRemoved({ removed }: Membership, disk: Member): Member[] {
   const others = removed.filter(({ id, incarnation }) => id !== disk.id || incarnation !== disk.incarnation);
-  return [...others, disk].slice(-MAX_REMOVED);
+  return [...others, disk].slice(-maxRemoved);
 }
 
 /** Whether this is the disk of a removed member. */
@@ -29,5 +29,5 @@ export function wasRemoved({ removed }: Membership, { incarnation }: Pick<Member
  * a log of this cluster.
  */
 export function wasRemovedWhileAway({ removed }: Membership, id: NodeId): boolean {
-  return removed.some((disk) => disk.id === id && disk.incarnation === UNKNOWN_DISK);
+  return removed.some((disk) => disk.id === id && disk.incarnation === unknownDisk);
 }

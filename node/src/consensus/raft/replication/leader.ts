@@ -1,6 +1,6 @@
 import { invariant } from '../../../lib/invariant.ts';
 import type { ProposalOutcome } from '../core.ts';
-import { ENTRY_OVERHEAD_BYTES, sumBytes } from '../state/log.ts';
+import { entryOverheadBytes, sumBytes } from '../state/log.ts';
 import { encodeMembership, initialMembership, hasUnmetPlaceFor, memberIds } from '../state/membership.ts';
 import { Progress } from '../state/progress.ts';
 import { votesNeeded, quorumValue, votersOf } from '../state/quorum.ts';
@@ -110,7 +110,7 @@ export function propose(state: RaftState, data: readonly Uint8Array[]): void {
   if (leadership.transfer !== null) return refuse('transferring');
   const { maxProposalBytes, maxUncommittedBytes } = options.limits;
   if (data.some(({ byteLength }) => byteLength > maxProposalBytes)) return refuse('tooLarge');
-  const bytes = data.reduce((sum, { byteLength }) => sum + byteLength + ENTRY_OVERHEAD_BYTES, 0);
+  const bytes = data.reduce((sum, { byteLength }) => sum + byteLength + entryOverheadBytes, 0);
   // A proposal larger than the whole limit is accepted when nothing else is waiting; otherwise, it never could be
   // (scenario R16). The other voters may commit faster than this disk writes, so the bytes waiting for the disk are
   // limited too.

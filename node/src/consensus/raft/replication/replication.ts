@@ -16,7 +16,7 @@ import type { Entry } from '../types.ts';
  * delays no client. If a client writes again as soon as it has its answer, this saves each follower one message and one
  * answer.
  */
-const COMMIT_UPDATE_DELAY_MS = 2;
+const commitUpdateDelayMs = 2;
 
 /** Sends every peer what it lacks, as far as its window allows. */
 export function replicate(state: RaftState, leadership: LeaderState): void {
@@ -55,7 +55,7 @@ function lacksCommit(state: RaftState, progress: Progress): boolean {
 
 function scheduleCommitUpdate({ leadership, nowMs }: RaftState): void {
   invariant(leadership !== null, 'a leader replicates');
-  leadership.commitUpdateDueMs = Math.min(leadership.commitUpdateDueMs, nowMs + COMMIT_UPDATE_DELAY_MS);
+  leadership.commitUpdateDueMs = Math.min(leadership.commitUpdateDueMs, nowMs + commitUpdateDelayMs);
 }
 
 /** When due, sends the new commit index in an empty append to peers that have been sent no entries since the commit. */

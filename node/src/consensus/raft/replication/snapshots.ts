@@ -12,7 +12,7 @@ import type { HardState, NodeId, SnapshotMetadata } from '../types.ts';
  * receives more slowly than the log grows would get one snapshot after another forever (scenario S5). Without a limit,
  * a slow peer would let the log grow.
  */
-const RETAINED_TRAILS = 4;
+const retainedTrails = 4;
 
 /**
  * Returns the recovered log, or an empty one after the snapshot if the snapshot is further ahead or disagrees with the
@@ -95,7 +95,7 @@ function retainedBehind(
   const isSent = ({ id, mode }: Progress): boolean => mode === 'snapshot' && knownPeers.get(id)?.up === true;
   const peers = [...(leadership?.progress.values() ?? [])].filter(isSent);
   const receiving = peers.map(({ snapshotIndex }) => ({ index: snapshotIndex, fileBytes: 0 }));
-  const leastBytes = RETAINED_TRAILS * trailBytes;
+  const leastBytes = retainedTrails * trailBytes;
   const places = [...receiving, ...sent].map(({ index, fileBytes }) =>
     Math.max(index, log.trailingFrom(log.lastIndex, Math.max(leastBytes, fileBytes))),
   );

@@ -5,10 +5,10 @@ import type { Entry, LogPosition, NodeId, PersistBatch } from '../types.ts';
  * How many bytes an entry counts towards every limit, in addition to its data. Without it, a window in bytes would not
  * bound the number of empty entries. Framing an entry takes about 64 bytes, both on the wire and on disk.
  */
-export const ENTRY_OVERHEAD_BYTES = 64;
+export const entryOverheadBytes = 64;
 
 export function entryBytes(entry: Entry): number {
-  return entry.data.byteLength + ENTRY_OVERHEAD_BYTES;
+  return entry.data.byteLength + entryOverheadBytes;
 }
 
 export function sumBytes(entries: readonly Entry[]): number {

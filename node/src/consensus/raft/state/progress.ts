@@ -5,7 +5,7 @@ import type { NodeId } from '../types.ts';
  * they are sent again; the limit bounds that waste. Without it, reordering in a simulation turned 400 waiting entries
  * into three million messages. Entries that have to wait are sent later, in larger appends.
  */
-const MAX_INFLIGHT_APPENDS = 64;
+const maxInflightAppends = 64;
 
 type Mode = 'probe' | 'assumed' | 'replicate' | 'snapshot';
 
@@ -66,7 +66,7 @@ export class Progress {
 
   /** Whether another append may be sent before one is acknowledged. At least one always may. */
   hasRoom(maxInflightBytes: number): boolean {
-    return this.#inflightBytes < maxInflightBytes && this.#inflight.length < MAX_INFLIGHT_APPENDS;
+    return this.#inflightBytes < maxInflightBytes && this.#inflight.length < maxInflightAppends;
   }
 
   sent(lastIndex: number, bytes: number): void {

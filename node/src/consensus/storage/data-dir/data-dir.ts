@@ -5,7 +5,7 @@ import { TuttiError } from '../../../lib/errors.ts';
 import type { Incarnation, NodeId } from '../../raft/types.ts';
 import { errnoOf, logDamaged, dataDirUnusable, lostDiskRemedy } from '../disk/disk-errors.ts';
 import { HeldLock } from './held-lock.ts';
-import { IDENTITY_FILE, MAX_NODE_ID_BYTES, readIdentity, writeIdentity, type Identity } from './identity.ts';
+import { identityFile, maxNodeIdBytes, readIdentity, writeIdentity, type Identity } from './identity.ts';
 import { acquireLock } from './lock-file.ts';
 import { readMarker, type StorageMarker } from './storage-marker.ts';
 import type { LogStore } from '../log-store.ts';
@@ -54,9 +54,10 @@ export interface DataDirectoryOptions {
   readonly storage?: LocalStorageKind;
 }
 
-const WAL = 'wal';
-const SNAPSHOTS = 'snapshots';
-const partsOf = (storage: LocalStorageKind): readonly string[] => (storage === 'wal' ? [WAL, SNAPSHOTS] : [storage]);
+const walFolder = 'wal';
+const snapshotsFolder = 'snapshots';
+const partsOf = (storage: LocalStorageKind): readonly string[] =>
+  storage === 'wal' ? [walFolder, snapshotsFolder] : [storage];
 
 /**
  * Opens a node's data directory and keeps every other process out. The first start creates the directory and its
@@ -71,8 +72,8 @@ export async function openDataDirectory(
   { storage: wanted, ...walOptions }: DataDirectoryOptions = {},
 ): Promise<DataDirectory> {
   const directory = resolve(path);
-  const walDirectory = join(directory, WAL);
-  const snapshotDirectory = join(directory, SNAPSHOTS);
+  const walDirectory = join(directory, walFolder);
+  const snapshotDirectory = join(directory, snapshotsFolder);
   // Check the id and the storage first, so that a refused start leaves nothing behind.
   const before = isKnown(directory) ? await readIdentity(nodeDisk, directory) : null;
   const marker = before?.logCreated === true ? null : readMarker(directory);
@@ -150,7 +151,7 @@ async function findLogFile(directory: string, kinds: readonly LocalStorageKind[]
 }
 
 function isKnown(directory: string): boolean {
-  return existsSync(join(directory, IDENTITY_FILE));
+  return existsSync(join(directory, identityFile));
 }
 
 /** Returns the node's id. Throws SETTINGS_INVALID. */
@@ -163,8 +164,8 @@ export function resolveNodeId(ids: NodeIdOptions, directory: string, kept: Ident
         'id, or another CLUSTER_DATA_DIR',
     );
   }
-  if (nodeId === '' || Buffer.byteLength(nodeId, 'utf8') > MAX_NODE_ID_BYTES) {
-    throw new TuttiError('SETTINGS_INVALID', `the node id "${nodeId}" must have 1 to ${MAX_NODE_ID_BYTES} bytes`);
+  if (nodeId === '' || Buffer.byteLength(nodeId, 'utf8') > maxNodeIdBytes) {
+    throw new TuttiError('SETTINGS_INVALID', `the node id "${nodeId}" must have 1 to ${maxNodeIdBytes} bytes`);
   }
   ids.check?.(nodeId);
   return nodeId;

@@ -10,7 +10,7 @@ import type { Database } from '../key-value/key-value-store.ts';
 import type { ExternalStorageKind } from '../storage-kinds.ts';
 import { type DataDirectory, type NodeIdOptions, resolveNodeId, storageMismatch } from './data-dir.ts';
 import { HeldLock } from './held-lock.ts';
-import { IDENTITY_FILE, readIdentity } from './identity.ts';
+import { identityFile, readIdentity } from './identity.ts';
 import { readMarker, removeMarker, type StorageMarker, writeMarkerIfPossible } from './storage-marker.ts';
 
 /** A database outside the data directory: PostgreSQL, or a store of the program's own. */
@@ -61,7 +61,7 @@ export async function openExternalStorage(
 }
 
 async function refuseLocalState(directory: string, wanted: ExternalStorageKind): Promise<void> {
-  const local = existsSync(resolve(directory, IDENTITY_FILE)) ? await readIdentity(nodeDisk, directory) : null;
+  const local = existsSync(resolve(directory, identityFile)) ? await readIdentity(nodeDisk, directory) : null;
   if (local?.logCreated === true) throw storageMismatch(wanted, directory, local.storage);
 }
 

@@ -16,14 +16,14 @@ export interface Identity {
 }
 
 /** Builds that know only the write-ahead log read version 1, and refuse other directories by their version. */
-const WAL_VERSION = 1;
-const FORMAT_VERSION = 2;
+const walVersion = 1;
+const currentFormat = 2;
 /** The name of the identity file in a data directory. */
-export const IDENTITY_FILE = 'identity.json';
-const MAX_FILE_BYTES = 4096;
+export const identityFile = 'identity.json';
+const maxFileBytes = 4096;
 
 /** Long enough for any host name (253 bytes), short enough for the log's header. */
-export const MAX_NODE_ID_BYTES = 255;
+export const maxNodeIdBytes = 255;
 
 /**
  * Reads the identity file. Returns null if there is none yet.
@@ -31,7 +31,7 @@ export const MAX_NODE_ID_BYTES = 255;
  * @throws TuttiError DATA_DIR_UNUSABLE if the file cannot be read or understood
  */
 export async function readIdentity(disk: Disk, directory: string): Promise<Identity | null> {
-  const path = `${directory}/${IDENTITY_FILE}`;
+  const path = `${directory}/${identityFile}`;
   const text = await readText(disk, path);
   if (text === null) return null;
   const identity = parse(text);
@@ -46,12 +46,12 @@ export async function readIdentity(disk: Disk, directory: string): Promise<Ident
 export async function writeIdentity(disk: Disk, directory: string, identity: Identity): Promise<void> {
   const { storage, ...common } = identity;
   const content =
-    storage === 'wal' ? { formatVersion: WAL_VERSION, ...common } : { formatVersion: FORMAT_VERSION, ...identity };
-  const path = `${directory}/${IDENTITY_FILE}`;
+    storage === 'wal' ? { formatVersion: walVersion, ...common } : { formatVersion: currentFormat, ...identity };
+  const path = `${directory}/${identityFile}`;
   const temporary = `${path}.new`;
   try {
     // An interrupted start may have left this file behind.
-    if ((await disk.list(directory)).includes(`${IDENTITY_FILE}.new`)) await disk.unlink(temporary);
+    if ((await disk.list(directory)).includes(`${identityFile}.new`)) await disk.unlink(temporary);
     const file = await disk.open(temporary, 'create');
     await file.write(Buffer.from(`${JSON.stringify(content, null, 2)}\n`), 0);
     await file.datasync();
@@ -66,7 +66,7 @@ export async function writeIdentity(disk: Disk, directory: string, identity: Ide
 async function readText(disk: Disk, path: string): Promise<string | null> {
   try {
     const file = await disk.open(path, 'existing');
-    const bytes = Buffer.alloc(MAX_FILE_BYTES);
+    const bytes = Buffer.alloc(maxFileBytes);
     const count = await file.read(bytes, 0);
     await file.close();
     return bytes.toString('utf8', 0, count);
@@ -85,13 +85,13 @@ function parse(text: string): Identity | string {
     return 'is not JSON';
   }
   const { formatVersion, nodeId, incarnation, logCreated, ...rest } = (value ?? {}) as Record<string, unknown>;
-  if (formatVersion !== WAL_VERSION && formatVersion !== FORMAT_VERSION) {
-    return `has format version ${String(formatVersion)}, but this program supports ${FORMAT_VERSION}`;
+  if (formatVersion !== walVersion && formatVersion !== currentFormat) {
+    return `has format version ${String(formatVersion)}, but this program supports ${currentFormat}`;
   }
   if (typeof nodeId !== 'string' || nodeId === '') return 'has no node id';
   if (typeof incarnation !== 'string' || !/^[0-9a-f]{32}$/.test(incarnation)) return 'has no valid incarnation';
   if (typeof logCreated !== 'boolean') return 'does not say whether its log was created';
-  const storage = formatVersion === WAL_VERSION ? 'wal' : rest.storage;
+  const storage = formatVersion === walVersion ? 'wal' : rest.storage;
   if (!isLocalStorageKind(storage)) return `names the unknown storage "${String(storage)}"`;
   return { nodeId, incarnation, logCreated, storage };
 }

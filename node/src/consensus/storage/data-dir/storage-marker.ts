@@ -6,7 +6,7 @@ import type { NodeId } from '../../raft/types.ts';
 import { dataDirUnusable, errnoOf } from '../disk/disk-errors.ts';
 import type { ExternalStorageKind } from '../storage-kinds.ts';
 
-const MARKER_FILE = 'storage.json';
+const markerFile = 'storage.json';
 
 /**
  * Says that a node keeps its state outside this data directory. Without it, a start with other storage would take the
@@ -23,7 +23,7 @@ export interface StorageMarker {
 
 /** Returns null if the directory has no marker. Throws DATA_DIR_UNUSABLE if it cannot be read or understood. */
 export function readMarker(directory: string): StorageMarker | null {
-  const path = join(directory, MARKER_FILE);
+  const path = join(directory, markerFile);
   if (!existsSync(path)) return null;
   let found: Partial<StorageMarker> | null = null;
   try {
@@ -43,7 +43,7 @@ export function readMarker(directory: string): StorageMarker | null {
 export function writeMarkerIfPossible(directory: string, marker: Omit<StorageMarker, 'path'>): void {
   try {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
-    replaceFile(join(directory, MARKER_FILE), `${JSON.stringify(marker, null, 2)}\n`);
+    replaceFile(join(directory, markerFile), `${JSON.stringify(marker, null, 2)}\n`);
   } catch (error) {
     if (errnoOf(error) === null) throw error;
   }

@@ -3,7 +3,7 @@ import type { Log } from '../../../lib/log.ts';
 import { isDiskFull } from './disk-errors.ts';
 
 /** How often to check whether there is space again. */
-const RETRY_MS = 500;
+const retryMs = 500;
 
 /**
  * Repeats a write that found no free space until there is some. No promise has been made that depends on that write,
@@ -69,7 +69,7 @@ export class FullDiskRetry {
         this.#waking.delete(wake);
         resolve(this.#mayWait);
       };
-      const cancel = this.#clock.at(this.#clock.nowMs() + RETRY_MS, wake);
+      const cancel = this.#clock.at(this.#clock.nowMs() + retryMs, wake);
       this.#waking.add(wake);
     });
   }

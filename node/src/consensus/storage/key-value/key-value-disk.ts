@@ -5,9 +5,9 @@ import { createFileSnapshotStore } from '../snapshot/file-snapshot-store.ts';
 import type { SnapshotStore } from '../snapshot-store.ts';
 
 /** A file is stored in pieces, so that no write delays those of the log for long. */
-const PIECE_BYTES = 256 * 1024;
-const FILES = 'snapshot/';
-const FILES_END = 'snapshot0';
+const pieceBytes = 256 * 1024;
+const filesPrefix = 'snapshot/';
+const filesEnd = 'snapshot0';
 
 /** What is stored under the name of a file. */
 interface StoredFile {
@@ -35,7 +35,7 @@ export class KeyValueDisk implements Disk {
 
   async list(): Promise<string[]> {
     const names: string[] = [];
-    for await (const [key] of this.#store.range(FILES, FILES_END)) names.push(key.slice(FILES.length));
+    for await (const [key] of this.#store.range(filesPrefix, filesEnd)) names.push(key.slice(filesPrefix.length));
     return names;
   }
 
@@ -47,7 +47,7 @@ export class KeyValueDisk implements Disk {
     const key = keyOf(path);
     if (mode === 'existing') return new KeyValueFile(this.#store, key, await this.#find(path));
     invariant((await this.#store.get(key)) === null, 'a new snapshot has a new name');
-    const file = { id: key.slice(FILES.length), bytes: 0 };
+    const file = { id: key.slice(filesPrefix.length), bytes: 0 };
     await this.#store.set(key, encodeFile(file));
     return new KeyValueFile(this.#store, key, file);
   }
@@ -100,8 +100,8 @@ class KeyValueFile implements DiskFile {
     const end = Math.min(position + target.length, this.#bytes);
     let at = position;
     while (at < end) {
-      const piece = await this.#store.get(pieceKey(this.#id, Math.floor(at / PIECE_BYTES)));
-      const found = piece?.subarray(at % PIECE_BYTES, (at % PIECE_BYTES) + end - at) ?? new Uint8Array();
+      const piece = await this.#store.get(pieceKey(this.#id, Math.floor(at / pieceBytes)));
+      const found = piece?.subarray(at % pieceBytes, (at % pieceBytes) + end - at) ?? new Uint8Array();
       if (found.length === 0) break;
       target.set(found, at - position);
       at += found.length;
@@ -114,9 +114,9 @@ class KeyValueFile implements DiskFile {
     let rest = Buffer.concat([this.#rest, bytes]);
     let start = position - this.#rest.length;
     this.#bytes += bytes.length;
-    for (; rest.length >= PIECE_BYTES; rest = rest.subarray(PIECE_BYTES)) {
-      await this.#save(start, rest.subarray(0, PIECE_BYTES));
-      start += PIECE_BYTES;
+    for (; rest.length >= pieceBytes; rest = rest.subarray(pieceBytes)) {
+      await this.#save(start, rest.subarray(0, pieceBytes));
+      start += pieceBytes;
     }
     this.#rest = rest;
   }
@@ -132,15 +132,15 @@ class KeyValueFile implements DiskFile {
   /** Saves the length too, from which follows what is deleted with the file. */
   async #save(start: number, piece: Uint8Array): Promise<void> {
     await this.#store.batch([
-      [pieceKey(this.#id, start / PIECE_BYTES), piece],
+      [pieceKey(this.#id, start / pieceBytes), piece],
       [this.#key, encodeFile({ id: this.#id, bytes: start + piece.length })],
     ]);
   }
 }
 
-const keyOf = (path: string): string => FILES + path.slice(path.lastIndexOf('/') + 1);
+const keyOf = (path: string): string => filesPrefix + path.slice(path.lastIndexOf('/') + 1);
 const pieceKey = (id: string, number: number): string => `snapshot-data/${id}/${String(number).padStart(8, '0')}`;
 const pieceKeys = ({ id, bytes }: StoredFile): readonly string[] =>
-  Array.from({ length: Math.ceil(bytes / PIECE_BYTES) }, (_, number) => pieceKey(id, number));
+  Array.from({ length: Math.ceil(bytes / pieceBytes) }, (_, number) => pieceKey(id, number));
 const encodeFile = (file: StoredFile): Uint8Array => Buffer.from(JSON.stringify(file));
 const decodeFile = (value: Uint8Array): StoredFile => JSON.parse(Buffer.from(value).toString()) as StoredFile;

@@ -4,7 +4,7 @@ import { emptyHardState } from '../../raft/types.ts';
 import type { Entry, Incarnation, NodeId, PersistBatch } from '../../raft/types.ts';
 import { dataDirUnusable, diskFailed, logDamaged, otherFormat } from '../disk/disk-errors.ts';
 import type { LogStore, RecoveredLog } from '../log-store.ts';
-import { MAX_BATCH_BYTES, MAX_QUEUED_BYTES } from '../wal/layout.ts';
+import { maxBatchBytes, queueLimitBytes } from '../wal/layout.ts';
 import { batchBytes } from '../wal/records.ts';
 import { WriteQueue } from '../wal/write-queue.ts';
 import { asDatabase, type Database, type KeyValueChange, type KeyValueStore } from './key-value-store.ts';
@@ -13,10 +13,10 @@ import {
   decodeState,
   encodeEntry,
   encodeState,
-  ENTRIES_END,
+  entriesEnd,
   entryKey,
   type LogState,
-  STATE_KEY,
+  stateKey,
 } from './log-records.ts';
 
 export interface KeyValueLogOptions {
@@ -48,7 +48,7 @@ export async function readLogOwner(store: Database): Promise<Pick<LogState, 'nod
   try {
     await store.open();
     try {
-      const value = await store.get(STATE_KEY);
+      const value = await store.get(stateKey);
       return value === null ? null : checkedState(store.location, value);
     } finally {
       await store.close();
@@ -61,7 +61,7 @@ export async function readLogOwner(store: Database): Promise<Pick<LogState, 'nod
 /** Throws LOG_DAMAGED, or DATA_DIR_UNUSABLE if the value has another format. */
 function checkedState(location: string, value: Uint8Array): LogState {
   const state = decodeState(value);
-  if (typeof state === 'string') throw recordDamaged(location, STATE_KEY, state);
+  if (typeof state === 'string') throw recordDamaged(location, stateKey, state);
   if (typeof state === 'number') throw otherFormat(location, `its log has format version ${state}`);
   return state;
 }
@@ -114,11 +114,11 @@ class KeyValueLog implements LogStore {
     if (this.#failure) return Promise.reject(this.#failure);
     if (this.#state === null) return Promise.reject(new TuttiError('SHUTTING_DOWN', 'the log is not open'));
     const bytes = batchBytes(batch);
-    if (bytes > MAX_BATCH_BYTES) {
-      const message = `a batch of ${bytes} bytes is too large; the maximum is ${MAX_BATCH_BYTES}`;
+    if (bytes > maxBatchBytes) {
+      const message = `a batch of ${bytes} bytes is too large; the maximum is ${maxBatchBytes}`;
       return Promise.reject(new TuttiError('TOO_LARGE', message));
     }
-    if (this.#queue.heldBytes + bytes > MAX_QUEUED_BYTES) {
+    if (this.#queue.heldBytes + bytes > queueLimitBytes) {
       const held = Math.round(this.#queue.heldBytes / 2 ** 20);
       return Promise.reject(this.#fail(new Error(`${held} MiB are waiting for one write`)));
     }
@@ -160,11 +160,11 @@ class KeyValueLog implements LogStore {
 
   async #readState(): Promise<LogState | null> {
     const { store, nodeId, incarnation, mustExist = false } = this.#options;
-    const value = await store.get(STATE_KEY);
+    const value = await store.get(stateKey);
     if (value === null) {
-      for await (const [key] of store.range(entryKey(0), ENTRIES_END))
-        throw this.#damaged(STATE_KEY, `it is missing, but ${key} is there`);
-      if (mustExist) throw this.#damaged(STATE_KEY, 'it is missing');
+      for await (const [key] of store.range(entryKey(0), entriesEnd))
+        throw this.#damaged(stateKey, `it is missing, but ${key} is there`);
+      if (mustExist) throw this.#damaged(stateKey, 'it is missing');
       return null;
     }
     const state = checkedState(this.location, value);
@@ -179,13 +179,13 @@ class KeyValueLog implements LogStore {
   async #create(): Promise<LogState> {
     const { store, nodeId, incarnation } = this.#options;
     const state = { nodeId, incarnation, hardState: emptyHardState, base: { index: 0, term: 0 }, lastIndex: 0 };
-    await store.set(STATE_KEY, encodeState(state));
+    await store.set(stateKey, encodeState(state));
     return state;
   }
 
   async #readEntries({ base, lastIndex }: LogState): Promise<Entry[]> {
     const entries: Entry[] = [];
-    for await (const [key, value] of this.#options.store.range(entryKey(0), ENTRIES_END)) {
+    for await (const [key, value] of this.#options.store.range(entryKey(0), entriesEnd)) {
       const index = base.index + entries.length + 1;
       if (key !== entryKey(index)) throw this.#damaged(entryKey(index), `it is missing; the next one is ${key}`);
       const entry = decodeEntry(index, value);
@@ -234,5 +234,5 @@ function changesOf(
     lastIndex = batch.entries.at(-1)?.index ?? lastIndex;
   }
   const state = { ...before, hardState, base, lastIndex };
-  return { state, changes: [[STATE_KEY, encodeState(state)], ...changes] };
+  return { state, changes: [[stateKey, encodeState(state)], ...changes] };
 }

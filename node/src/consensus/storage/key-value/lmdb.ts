@@ -11,7 +11,7 @@ export function createLmdbStore(directory: string): Database {
 }
 
 /** A transaction also writes the pages above those that it changes. */
-const SPARE_BYTES = 64 * 1024;
+const spareBytes = 64 * 1024;
 
 class LmdbStore implements Database {
   readonly location: string;
@@ -60,7 +60,7 @@ class LmdbStore implements Database {
     } catch (thrown) {
       const cause = await causeOf(thrown);
       // LMDB reports a full disk as an input/output error.
-      const bytes = changes.reduce((sum, [, value]) => sum + (value?.length ?? 0), SPARE_BYTES);
+      const bytes = changes.reduce((sum, [, value]) => sum + (value?.length ?? 0), spareBytes);
       throw (await this.freeBytes()) < bytes ? diskFullError(this.location) : cause;
     }
   }

@@ -6,11 +6,11 @@ import { readUint64, writeUint64 } from '../wal/layout.ts';
  * The log in a key-value store: one record for each entry, and one for everything else. Each value ends with a checksum
  * of its key and its content, because not every database has checksums of its own.
  */
-export const STATE_KEY = 'log-state';
-export const ENTRIES_END = 'log0';
-const FORMAT_VERSION = 1;
-const CRC_BYTES = 4;
-const ENTRY_HEADER_BYTES = 9;
+export const stateKey = 'log-state';
+export const entriesEnd = 'log0';
+const currentFormat = 1;
+const crcBytes = 4;
+const entryHeaderBytes = 9;
 /** The position in this list is what is stored. */
 const entryKinds: readonly EntryKind[] = ['noop', 'membership', 'command'];
 
@@ -24,16 +24,16 @@ export interface LogState {
   readonly lastIndex: number;
 }
 
-/** The keys sort in the order of the entries, and before ENTRIES_END. */
+/** The keys sort in the order of the entries, and before `entriesEnd`. */
 export function entryKey(index: number): string {
   return `log/${String(index).padStart(16, '0')}`;
 }
 
 export function encodeEntry({ index, term, kind, data }: Entry): Uint8Array {
-  const value = Buffer.allocUnsafe(ENTRY_HEADER_BYTES + data.length + CRC_BYTES);
+  const value = Buffer.allocUnsafe(entryHeaderBytes + data.length + crcBytes);
   value.writeUInt8(entryKinds.indexOf(kind), 0);
   writeUint64(value, term, 1);
-  value.set(data, ENTRY_HEADER_BYTES);
+  value.set(data, entryHeaderBytes);
   return withChecksum(entryKey(index), value);
 }
 
@@ -44,25 +44,25 @@ export function decodeEntry(index: number, value: Uint8Array): Entry | string {
   const kind = entryKinds[content[0] ?? entryKinds.length];
   if (kind === undefined) return 'it is of unknown kind';
   // The data is copied, because the memory of the value may belong to the database.
-  return { index, term: readUint64(content, 1), kind, data: Buffer.from(content.subarray(ENTRY_HEADER_BYTES)) };
+  return { index, term: readUint64(content, 1), kind, data: Buffer.from(content.subarray(entryHeaderBytes)) };
 }
 
 export function encodeState(state: LogState): Uint8Array {
-  const text = Buffer.from(JSON.stringify({ formatVersion: FORMAT_VERSION, ...state }));
-  return withChecksum(STATE_KEY, Buffer.concat([text, Buffer.alloc(CRC_BYTES)]));
+  const text = Buffer.from(JSON.stringify({ formatVersion: currentFormat, ...state }));
+  return withChecksum(stateKey, Buffer.concat([text, Buffer.alloc(crcBytes)]));
 }
 
 /** Returns what is wrong if the value is damaged, or the version of its format if that is not this one. */
 export function decodeState(value: Uint8Array): LogState | string | number {
-  const content = checkedContent(STATE_KEY, value);
+  const content = checkedContent(stateKey, value);
   if (content === null) return 'it fails its checksum';
   const { formatVersion, ...state } = JSON.parse(content.toString()) as LogState & { readonly formatVersion: number };
-  return formatVersion === FORMAT_VERSION ? state : formatVersion;
+  return formatVersion === currentFormat ? state : formatVersion;
 }
 
 /** Writes the checksum into the last bytes of the value. */
 function withChecksum(key: string, value: Buffer): Uint8Array {
-  const end = value.length - CRC_BYTES;
+  const end = value.length - crcBytes;
   value.writeUInt32LE(crc32(value.subarray(0, end), crc32(key)), end);
   return value;
 }
@@ -70,7 +70,7 @@ function withChecksum(key: string, value: Buffer): Uint8Array {
 /** Returns the value without its checksum, or null if the checksum is wrong. */
 function checkedContent(key: string, value: Uint8Array): Buffer | null {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
-  const end = bytes.length - CRC_BYTES;
+  const end = bytes.length - crcBytes;
   if (end < 0 || crc32(bytes.subarray(0, end), crc32(key)) !== bytes.readUInt32LE(end)) return null;
   return bytes.subarray(0, end);
 }

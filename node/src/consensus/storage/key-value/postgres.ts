@@ -5,32 +5,32 @@ import { diskFullError } from '../disk/disk-errors.ts';
 import type { Database, KeyValueChange, KeyValuePair } from './key-value-store.ts';
 import { loadClient } from './load-client.ts';
 
-const CONNECT_TIMEOUT_MS = 10_000;
+const connectTimeoutMs = 10_000;
 /**
  * The server takes 11 seconds to notice that a machine has vanished, and then lets another process have its node. This
  * process must have stopped by then, so it notices within 7 seconds that the server is gone.
  */
-const KEEPALIVE = 'SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 3';
-const CHECK_EVERY_MS = 2_000;
-const CHECK_TIMEOUT_MS = 5_000;
+const keepalive = 'SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 3';
+const checkEveryMs = 2_000;
+const checkTimeoutMs = 5_000;
 /** Long enough for a node to replace one whose machine has vanished. */
-const LOCK_TIMEOUT_MS = 20_000;
-const PAGE_ROWS = 256;
+const lockTimeoutMs = 20_000;
+const pageRows = 256;
 
 /** The members that create the table at the same time wait for each other. */
-const CREATE_TABLE =
+const createTable =
   "SELECT pg_advisory_xact_lock(hashtextextended('tutti_storage', 0)); " +
   'CREATE TABLE IF NOT EXISTS tutti_storage ' +
   '(node text, key text COLLATE "C", value bytea NOT NULL, PRIMARY KEY (node, key))';
-const SYNC_COMMITS =
+const syncCommits =
   "SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') IN ('off', 'local')";
-const LOCK = "SELECT pg_advisory_lock(hashtextextended(current_schema() || '/' || $1, 1))";
-const WRITE =
+const lockSql = "SELECT pg_advisory_lock(hashtextextended(current_schema() || '/' || $1, 1))";
+const writeSql =
   'WITH removed AS (DELETE FROM tutti_storage WHERE node = $1 AND key = ANY ($2::text[])) ' +
   'INSERT INTO tutti_storage SELECT $1, * FROM unnest($3::text[], $4::bytea[]) ' +
   'ON CONFLICT (node, key) DO UPDATE SET value = excluded.value';
-const READ = 'SELECT value FROM tutti_storage WHERE node = $1 AND key = $2';
-const READ_PAGE = `SELECT key, value FROM tutti_storage WHERE node = $1 AND key >= $2 AND key < $3 ORDER BY key LIMIT ${PAGE_ROWS}`;
+const readSql = 'SELECT value FROM tutti_storage WHERE node = $1 AND key = $2';
+const readPage = `SELECT key, value FROM tutti_storage WHERE node = $1 AND key >= $2 AND key < $3 ORDER BY key LIMIT ${pageRows}`;
 
 export interface PostgresOptions {
   /** postgres://user:password@host:port/database; the parameters are those of libpq. */
@@ -76,7 +76,7 @@ class PostgresStore implements Database {
     this.#failure = null;
     this.#client = new PostgresClient({
       connectionString: this.#options.url,
-      connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
+      connectionTimeoutMillis: connectTimeoutMs,
       application_name: `tutti ${this.#options.nodeId}`,
     });
     this.#client.on('error', (error) => this.#fail(error));
@@ -92,7 +92,7 @@ class PostgresStore implements Database {
       await this.#client.end();
       throw error;
     }
-    this.#checks = setInterval(() => this.#check(), CHECK_EVERY_MS).unref();
+    this.#checks = setInterval(() => this.#check(), checkEveryMs).unref();
   }
 
   watch(onFailed: (error: Error) => void): void {
@@ -101,7 +101,7 @@ class PostgresStore implements Database {
   }
 
   async get(key: string): Promise<Uint8Array | null> {
-    const rows = await this.#query<{ readonly value: Buffer }>(READ, [this.#options.nodeId, key]);
+    const rows = await this.#query<{ readonly value: Buffer }>(readSql, [this.#options.nodeId, key]);
     return rows[0]?.value ?? null;
   }
 
@@ -118,16 +118,16 @@ class PostgresStore implements Database {
     const written = changes.filter(([, value]) => value !== null);
     const keys = written.map(([key]) => key);
     const values = written.map(([, value]) => value);
-    await this.#query(WRITE, [this.#options.nodeId, removed, keys, values]);
+    await this.#query(writeSql, [this.#options.nodeId, removed, keys, values]);
   }
 
   async *range(from: string, to: string): AsyncIterable<KeyValuePair> {
     let next = from;
     for (;;) {
       const values = [this.#options.nodeId, next, to];
-      const rows = await this.#query<{ readonly key: string; readonly value: Buffer }>(READ_PAGE, values);
+      const rows = await this.#query<{ readonly key: string; readonly value: Buffer }>(readPage, values);
       for (const { key, value } of rows) yield [key, value];
-      if (rows.length < PAGE_ROWS) return;
+      if (rows.length < pageRows) return;
       next = `${rows.at(-1)!.key}\u0001`;
     }
   }
@@ -144,16 +144,16 @@ class PostgresStore implements Database {
         'has fsync turned off, so a power cut could make it forget votes that other nodes rely on: turn it on';
       throw new TuttiError('SETTINGS_INVALID', `the server of ${this.location} ${why}`);
     }
-    await this.#client.query(KEEPALIVE);
-    await this.#client.query(SYNC_COMMITS);
-    await this.#client.query(`SET lock_timeout = ${this.#options.lockTimeoutMs ?? LOCK_TIMEOUT_MS}`);
-    await this.#client.query(LOCK, [this.#options.nodeId]).catch((error: unknown) => {
+    await this.#client.query(keepalive);
+    await this.#client.query(syncCommits);
+    await this.#client.query(`SET lock_timeout = ${this.#options.lockTimeoutMs ?? lockTimeoutMs}`);
+    await this.#client.query(lockSql, [this.#options.nodeId]).catch((error: unknown) => {
       if ((error as { readonly code?: string }).code !== '55P03') throw error;
       const remedy = 'end the other one, or give each node its own CLUSTER_NODE_ID';
       throw new TuttiError('DATA_DIR_UNUSABLE', `${this.location} is in use by another process: ${remedy}`);
     });
     await this.#client.query('SET lock_timeout = 0');
-    await this.#client.query(CREATE_TABLE);
+    await this.#client.query(createTable);
   }
 
   async #query<Row extends object>(text: string, values: readonly unknown[] = []): Promise<Row[]> {
@@ -180,7 +180,7 @@ class PostgresStore implements Database {
   /** A query that waits for the server shows the same, and the member watches how long its writes take. */
   #check(): void {
     if (this.#pending > 0) return;
-    const query = { text: 'SELECT 1', query_timeout: CHECK_TIMEOUT_MS };
+    const query = { text: 'SELECT 1', query_timeout: checkTimeoutMs };
     this.#inTurn(query).catch((error: unknown) => this.#fail(error as Error));
   }
 

@@ -9,7 +9,7 @@ import { checkSnapshotFile, loadSnapshotFile } from './read-back.ts';
  * A draft is synced in parts of this size. All members may write a snapshot at the same entry, and one sync of hundreds
  * of MiB would delay the log's syncs on the same device until the leader is deposed.
  */
-const PART_BYTES = 1024 * 1024;
+const partBytes = 1024 * 1024;
 
 export interface FileDraftOptions {
   readonly disk: Disk;
@@ -43,7 +43,7 @@ export class FileDraft implements SnapshotDraft {
     this.#fileBytes += bytes.length;
     const { file, makeRoom } = this.#options;
     await this.#attempt(() => retryWithRoom(makeRoom, () => file.write(bytes, at)));
-    if (this.#fileBytes - this.#syncedBytes >= PART_BYTES) await this.#sync();
+    if (this.#fileBytes - this.#syncedBytes >= partBytes) await this.#sync();
   }
 
   check(): Promise<StoredSnapshot | string> {

@@ -24,9 +24,9 @@ import type { FormatProblem } from './format.ts';
 import { checkSnapshotFile, loadSnapshotFile } from './read-back.ts';
 
 /** How many of the newest snapshots are kept, as long as there is space for the next one. */
-const NEWEST_KEPT = 2;
-const SUFFIX = '.snapshot';
-const DRAFT_SUFFIX = '.part';
+const newestKept = 2;
+const suffix = '.snapshot';
+const draftSuffix = '.part';
 
 export interface FileSnapshotOptions {
   /** Must exist, and belong to this process alone (data-dir.ts). */
@@ -67,8 +67,8 @@ class FileSnapshotStore implements SnapshotStore {
     const damaged: DamagedSnapshot[] = [];
     try {
       for (const name of (await this.#disk.list(this.#directory)).sort().reverse()) {
-        if (name.endsWith(DRAFT_SUFFIX)) await this.#disk.unlink(`${this.#directory}/${name}`);
-        if (!name.endsWith(SUFFIX)) continue;
+        if (name.endsWith(draftSuffix)) await this.#disk.unlink(`${this.#directory}/${name}`);
+        if (!name.endsWith(suffix)) continue;
         const found = await this.#check(name, isDataLoss);
         if ('what' in found && found.isOtherFormat === true) throw otherFormat(found.path, found.what);
         if ('what' in found) damaged.push(found);
@@ -87,7 +87,7 @@ class FileSnapshotStore implements SnapshotStore {
   }
 
   async begin(fileBytes = 0): Promise<SnapshotDraft> {
-    const path = `${this.#directory}/${Buffer.from(this.#random(8)).toString('hex')}${DRAFT_SUFFIX}`;
+    const path = `${this.#directory}/${Buffer.from(this.#random(8)).toString('hex')}${draftSuffix}`;
     const makeRoom = (): Promise<boolean> => this.#inTurn(() => this.#makeRoom());
     try {
       if (fileBytes > 0) await retryWithRoom(makeRoom, () => this.#demandRoom(path, fileBytes));
@@ -189,7 +189,7 @@ class FileSnapshotStore implements SnapshotStore {
       throw diskFailed(path, error);
     }
     const all = [stored, ...others].sort((a, b) => b.metadata.index - a.metadata.index);
-    this.#sound = all.filter((one, at) => at < NEWEST_KEPT || this.#kept.includes(one));
+    this.#sound = all.filter((one, at) => at < newestKept || this.#kept.includes(one));
     await this.#remove(await this.#leftovers());
     return stored;
   }
@@ -212,7 +212,7 @@ class FileSnapshotStore implements SnapshotStore {
   async #leftovers(kept: readonly StoredSnapshot[] = this.#sound): Promise<string[]> {
     const names = new Set(kept.map(fileName));
     const found = await this.#attempt(() => this.#disk.list(this.#directory));
-    return (found ?? []).filter((name) => name.endsWith(SUFFIX) && !names.has(name));
+    return (found ?? []).filter((name) => name.endsWith(suffix) && !names.has(name));
   }
 
   /**
@@ -250,5 +250,5 @@ class FileSnapshotStore implements SnapshotStore {
 
 /** Returns the name of a snapshot's file. The names sort in the order of the log, so the newest comes last. */
 function fileName({ metadata: { index, term } }: StoredSnapshot): string {
-  return `${String(index).padStart(16, '0')}-${term}${SUFFIX}`;
+  return `${String(index).padStart(16, '0')}-${term}${suffix}`;
 }

@@ -16,30 +16,30 @@ import type { LoadedSnapshot, StoredSnapshot } from '../snapshot-store.ts';
  * mixture of two files is detected. The length of the data comes after the data, so a writer need not hold all of it in
  * memory.
  */
-const MAGIC = Buffer.from('TUTTISNP', 'latin1');
-const END_MAGIC = 0x44_4e_45_54; // "TEND"
-const VERSION = 1;
-const FIXED_HEADER_BYTES = 40;
-const CRC_BYTES = 4;
-const TRAILER_BYTES = 20;
+const magic = Buffer.from('TUTTISNP', 'latin1');
+const endMagic = 0x44_4e_45_54; // "TEND"
+const currentFormat = 1;
+const fixedHeaderBytes = 40;
+const crcBytes = 4;
+const trailerBytes = 20;
 /** A membership takes a few dozen bytes per member. */
-const MAX_MEMBERSHIP_BYTES = 1024 * 1024;
+const maxMembershipBytes = 1024 * 1024;
 /** The maximum length of the header. */
-export const MAX_HEADER_BYTES = FIXED_HEADER_BYTES + MAX_MEMBERSHIP_BYTES + CRC_BYTES;
+export const maxHeaderBytes = fixedHeaderBytes + maxMembershipBytes + crcBytes;
 /** The length of the trailer with its checksum. */
-export const END_BYTES = TRAILER_BYTES + CRC_BYTES;
+export const endBytes = trailerBytes + crcBytes;
 
 function encodeHeader({ index, term, membership, membershipIndex }: SnapshotMetadata): Buffer {
   const members = encodeMembership(membership);
-  const header = Buffer.alloc(FIXED_HEADER_BYTES + members.length + CRC_BYTES);
-  MAGIC.copy(header);
-  header.writeUInt32LE(VERSION, 8);
+  const header = Buffer.alloc(fixedHeaderBytes + members.length + crcBytes);
+  magic.copy(header);
+  header.writeUInt32LE(currentFormat, 8);
   header.writeUInt32LE(members.length, 12);
   writeUint64(header, index, 16);
   writeUint64(header, term, 24);
   writeUint64(header, membershipIndex, 32);
-  header.set(members, FIXED_HEADER_BYTES);
-  header.writeUInt32LE(crc32(header.subarray(0, -CRC_BYTES)), header.length - CRC_BYTES);
+  header.set(members, fixedHeaderBytes);
+  header.writeUInt32LE(crc32(header.subarray(0, -crcBytes)), header.length - crcBytes);
   return header;
 }
 
@@ -59,12 +59,12 @@ export class SnapshotEncoder {
   }
 
   trailer(): Buffer {
-    const trailer = Buffer.alloc(END_BYTES);
+    const trailer = Buffer.alloc(endBytes);
     writeUint64(trailer, this.#dataBytes, 0);
     trailer.writeUInt32LE(this.#dataCrc, 8);
-    trailer.writeUInt32LE(this.header.readUInt32LE(this.header.length - CRC_BYTES), 12);
-    trailer.writeUInt32LE(END_MAGIC, 16);
-    trailer.writeUInt32LE(crc32(trailer.subarray(0, -CRC_BYTES)), TRAILER_BYTES);
+    trailer.writeUInt32LE(this.header.readUInt32LE(this.header.length - crcBytes), 12);
+    trailer.writeUInt32LE(endMagic, 16);
+    trailer.writeUInt32LE(crc32(trailer.subarray(0, -crcBytes)), trailerBytes);
     return trailer;
   }
 }
@@ -85,21 +85,21 @@ export interface FileEnds {
 }
 
 /**
- * Decodes both ends of a file. `start` holds its first MAX_HEADER_BYTES and `end` its last END_BYTES, or the whole file
+ * Decodes both ends of a file. `start` holds its first `maxHeaderBytes` and `end` its last `endBytes`, or the whole file
  * if it is shorter.
  */
 export function decodeEnds(start: Buffer, end: Buffer, fileBytes: number): FileEnds | FormatProblem {
   const header = decodeHeader(start);
   if ('what' in header) return header;
   const { metadata, headerBytes, headerCrc } = header;
-  const trailerAt = fileBytes - END_BYTES;
+  const trailerAt = fileBytes - endBytes;
   if (trailerAt < headerBytes) return { offset: fileBytes, what: 'the file is too short' };
-  const checksum = end.readUInt32LE(TRAILER_BYTES);
-  if (crc32(end.subarray(0, -CRC_BYTES)) !== checksum) {
+  const checksum = end.readUInt32LE(trailerBytes);
+  if (crc32(end.subarray(0, -crcBytes)) !== checksum) {
     return { offset: trailerAt, what: 'the end of the file fails its checksum' };
   }
   const dataBytes = trailerAt - headerBytes;
-  const isWhole = readUint64(end, 0) === dataBytes && end.readUInt32LE(16) === END_MAGIC;
+  const isWhole = readUint64(end, 0) === dataBytes && end.readUInt32LE(16) === endMagic;
   if (!isWhole || end.readUInt32LE(12) !== headerCrc) {
     return { offset: trailerAt, what: 'the end of the file belongs to another file' };
   }
@@ -114,7 +114,7 @@ export function dataProblem({ dataOffset, dataCrc }: FileEnds, crcFound: number)
 
 /** Decodes a snapshot file in memory, or returns what is wrong with it and where. `data` is a view of `file`. */
 export function decodeSnapshotFile(file: Buffer): LoadedSnapshot | FormatProblem {
-  const ends = decodeEnds(file, file.subarray(-END_BYTES), file.length);
+  const ends = decodeEnds(file, file.subarray(-endBytes), file.length);
   if ('what' in ends) return ends;
   const data = file.subarray(ends.dataOffset, ends.dataOffset + ends.dataBytes);
   return dataProblem(ends, crc32(data)) ?? { ...ends.snapshot, data };
@@ -127,22 +127,22 @@ interface SnapshotHeader {
 }
 
 function decodeHeader(file: Buffer): SnapshotHeader | FormatProblem {
-  if (file.length < FIXED_HEADER_BYTES) return { offset: file.length, what: 'the file ends inside its header' };
-  if (!file.subarray(0, MAGIC.length).equals(MAGIC)) return { offset: 0, what: 'it does not begin like a snapshot' };
+  if (file.length < fixedHeaderBytes) return { offset: file.length, what: 'the file ends inside its header' };
+  if (!file.subarray(0, magic.length).equals(magic)) return { offset: 0, what: 'it does not begin like a snapshot' };
   const memberBytes = file.readUInt32LE(12);
-  const headerBytes = FIXED_HEADER_BYTES + memberBytes + CRC_BYTES;
-  if (memberBytes > MAX_MEMBERSHIP_BYTES || headerBytes > file.length) {
+  const headerBytes = fixedHeaderBytes + memberBytes + crcBytes;
+  if (memberBytes > maxMembershipBytes || headerBytes > file.length) {
     return { offset: 12, what: 'the header reaches beyond the end of the file' };
   }
-  const headerCrc = file.readUInt32LE(headerBytes - CRC_BYTES);
-  if (crc32(file.subarray(0, headerBytes - CRC_BYTES)) !== headerCrc) {
+  const headerCrc = file.readUInt32LE(headerBytes - crcBytes);
+  if (crc32(file.subarray(0, headerBytes - crcBytes)) !== headerCrc) {
     return { offset: 0, what: 'the header fails its checksum' };
   }
   const version = file.readUInt32LE(8);
-  if (version !== VERSION) {
+  if (version !== currentFormat) {
     return {
       offset: 8,
-      what: `the format version is ${version}, but this program supports ${VERSION}`,
+      what: `the format version is ${version}, but this program supports ${currentFormat}`,
       isOtherFormat: true,
     };
   }
@@ -150,7 +150,7 @@ function decodeHeader(file: Buffer): SnapshotHeader | FormatProblem {
     index: readUint64(file, 16),
     term: readUint64(file, 24),
     membershipIndex: readUint64(file, 32),
-    membership: decodeMembership(file.subarray(FIXED_HEADER_BYTES, FIXED_HEADER_BYTES + memberBytes)),
+    membership: decodeMembership(file.subarray(fixedHeaderBytes, fixedHeaderBytes + memberBytes)),
   };
   return { metadata, headerBytes, headerCrc };
 }

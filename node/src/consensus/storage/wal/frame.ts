@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { invariant } from '../../../lib/invariant.ts';
-import { alignUp, FRAME_HEADER_BYTES, readUint64, SECTOR_BYTES, writeUint64 } from './layout.ts';
+import { alignUp, frameHeaderBytes, readUint64, sectorBytes, writeUint64 } from './layout.ts';
 
 /**
  * A frame is written in one piece: a header of 32 bytes within one sector, then the payload, padded to 8 bytes.
@@ -19,18 +19,18 @@ export interface FrameHeader {
   readonly kind: number;
 }
 
-export const BATCH_FRAME = 1;
+export const batchFrame = 1;
 /** Closes a segment and names the next one, so that a missing file is detected. */
-export const SEAL_FRAME = 2;
+export const sealFrame = 2;
 
-const MAGIC = 0x4d_52_46_54; // "TFRM"
+const magic = 0x4d_52_46_54; // "TFRM"
 
 /**
  * The minimum number of non-zero bytes that a frame has in each sector it touches, even if a user stores zeros. An
  * all-zero sector is therefore one that was never written; with a single non-zero byte, damage to that byte could look
  * the same.
  */
-const MIN_NONZERO_BYTES = 4;
+const minNonzeroBytes = 4;
 
 /** Returns the CRC seed of a segment: the CRC of its id. */
 export function seedOf(segmentId: string): number {
@@ -40,12 +40,12 @@ export function seedOf(segmentId: string): number {
 /** Returns where the next frame begins: aligned, and with its whole header in one sector. */
 export function frameStart(offset: number): number {
   const aligned = alignUp(offset);
-  const left = SECTOR_BYTES - (aligned % SECTOR_BYTES);
-  return left < FRAME_HEADER_BYTES ? aligned + left : aligned;
+  const left = sectorBytes - (aligned % sectorBytes);
+  return left < frameHeaderBytes ? aligned + left : aligned;
 }
 
 export function frameBytes(payloadBytes: number): number {
-  return FRAME_HEADER_BYTES + alignUp(payloadBytes);
+  return frameHeaderBytes + alignUp(payloadBytes);
 }
 
 /** Completes a frame for writing at `offset`. `frame` has space for the header, followed by the payload. */
@@ -58,9 +58,9 @@ export function finishFrame(
   writeUint64(frame, values.sequence, 8);
   frame.writeUInt32LE(maskUntilDense(frame, values.offset, values.seed), 20);
   frame.writeUInt32LE(values.kind, 24);
-  frame.writeUInt32LE(MAGIC, 28);
-  frame.writeUInt32LE(crc32(frame.subarray(FRAME_HEADER_BYTES), values.seed), 16);
-  frame.writeUInt32LE(crc32(frame.subarray(4, FRAME_HEADER_BYTES), values.seed), 0);
+  frame.writeUInt32LE(magic, 28);
+  frame.writeUInt32LE(crc32(frame.subarray(frameHeaderBytes), values.seed), 16);
+  frame.writeUInt32LE(crc32(frame.subarray(4, frameHeaderBytes), values.seed), 0);
 }
 
 /** Returns the header at `at`, `absent` if its sector was never written, or `invalid` if it holds anything else. */
@@ -71,8 +71,8 @@ export function readFrameHeader(bytes: Buffer, at: number, seed: number): FrameH
 
 /** Whether this segment has a header with a sequence number above `sequence` anywhere from `from` on. */
 export function hasLaterHeader(bytes: Buffer, from: number, sequence: number, seed: number): boolean {
-  for (let at = alignUp(from); at + FRAME_HEADER_BYTES <= bytes.length; at += alignUp(1)) {
-    if (bytes.readUInt32LE(at + 28) !== MAGIC) continue;
+  for (let at = alignUp(from); at + frameHeaderBytes <= bytes.length; at += alignUp(1)) {
+    if (bytes.readUInt32LE(at + 28) !== magic) continue;
     const header = validHeader(bytes, at, seed);
     if (header !== null && header.sequence > sequence) return true;
   }
@@ -83,12 +83,12 @@ export function hasLaterHeader(bytes: Buffer, from: number, sequence: number, se
 export function isSoundFrame(frame: Buffer, seed: number): boolean {
   const header = validHeader(frame, 0, seed);
   if (header === null || frame.length !== frameBytes(header.payloadBytes)) return false;
-  return crc32(frame.subarray(FRAME_HEADER_BYTES), seed) === header.payloadCrc;
+  return crc32(frame.subarray(frameHeaderBytes), seed) === header.payloadCrc;
 }
 
 /** Checks a frame's payload and returns it, unmasked in place, or null if it is damaged. */
 export function readPayload(bytes: Buffer, at: number, header: FrameHeader, seed: number): Buffer | null {
-  const stored = bytes.subarray(at + FRAME_HEADER_BYTES, at + frameBytes(header.payloadBytes));
+  const stored = bytes.subarray(at + frameHeaderBytes, at + frameBytes(header.payloadBytes));
   if (crc32(stored, seed) !== header.payloadCrc) return null;
   if (header.mask !== 0) applyMask(stored, header.mask);
   return stored.subarray(0, header.payloadBytes);
@@ -97,8 +97,8 @@ export function readPayload(bytes: Buffer, at: number, header: FrameHeader, seed
 /** Whether one of the sectors after the header's was never written, which marks a torn write. */
 export function hasUnwrittenSector(bytes: Buffer, at: number, header: FrameHeader): boolean {
   const end = at + frameBytes(header.payloadBytes);
-  for (let start = nextSector(at); start < end; start += SECTOR_BYTES) {
-    if (isZero(bytes, start, Math.min(start + SECTOR_BYTES, end))) return true;
+  for (let start = nextSector(at); start < end; start += sectorBytes) {
+    if (isZero(bytes, start, Math.min(start + sectorBytes, end))) return true;
   }
   return false;
 }
@@ -113,9 +113,9 @@ export function isZero(bytes: Buffer, start: number, end: number): boolean {
 }
 
 function validHeader(bytes: Buffer, at: number, seed: number): FrameHeader | null {
-  if (at + FRAME_HEADER_BYTES > bytes.length) return null;
-  if (crc32(bytes.subarray(at + 4, at + FRAME_HEADER_BYTES), seed) !== bytes.readUInt32LE(at)) return null;
-  if (bytes.readUInt32LE(at + 28) !== MAGIC) return null;
+  if (at + frameHeaderBytes > bytes.length) return null;
+  if (crc32(bytes.subarray(at + 4, at + frameHeaderBytes), seed) !== bytes.readUInt32LE(at)) return null;
+  if (bytes.readUInt32LE(at + 28) !== magic) return null;
   return {
     payloadBytes: bytes.readUInt32LE(at + 4),
     sequence: readUint64(bytes, at + 8),
@@ -126,7 +126,7 @@ function validHeader(bytes: Buffer, at: number, seed: number): FrameHeader | nul
 }
 
 function nextSector(offset: number): number {
-  return (Math.floor(offset / SECTOR_BYTES) + 1) * SECTOR_BYTES;
+  return (Math.floor(offset / sectorBytes) + 1) * sectorBytes;
 }
 
 /**
@@ -138,7 +138,7 @@ function nextSector(offset: number): number {
 function maskUntilDense(frame: Buffer, offset: number, seed: number): number {
   let mask = 0;
   let candidate = seed;
-  const payload = frame.subarray(FRAME_HEADER_BYTES);
+  const payload = frame.subarray(frameHeaderBytes);
   while (hasSparseSector(frame, offset)) {
     if (mask !== 0) applyMask(payload, mask);
     candidate = crc32(Buffer.of(1), candidate);
@@ -149,11 +149,11 @@ function maskUntilDense(frame: Buffer, offset: number, seed: number): number {
 }
 
 function hasSparseSector(frame: Buffer, offset: number): boolean {
-  for (let start = nextSector(offset) - offset; start < frame.length; start += SECTOR_BYTES) {
-    const end = Math.min(start + SECTOR_BYTES, frame.length);
+  for (let start = nextSector(offset) - offset; start < frame.length; start += sectorBytes) {
+    const end = Math.min(start + sectorBytes, frame.length);
     let dense = 0;
-    for (let at = start; at < end && dense < MIN_NONZERO_BYTES; at += 1) if (frame[at] !== 0) dense += 1;
-    if (dense < MIN_NONZERO_BYTES) return true;
+    for (let at = start; at < end && dense < minNonzeroBytes; at += 1) if (frame[at] !== 0) dense += 1;
+    if (dense < minNonzeroBytes) return true;
   }
   return false;
 }

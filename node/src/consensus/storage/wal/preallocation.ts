@@ -3,8 +3,8 @@ import type { Log } from '../../../lib/log.ts';
 import { diskFailed } from '../disk/disk-errors.ts';
 import type { PreallocatedFile } from './segment.ts';
 
-const FIRST_PAUSE_MS = 500;
-const LONGEST_PAUSE_MS = 60_000;
+const firstPauseMs = 500;
+const longestPauseMs = 60_000;
 
 export interface PreallocationOptions {
   readonly path: string;
@@ -61,7 +61,7 @@ export class Preallocation {
     const { path, attempt, log, onShort } = this.#options;
     let isShort = false;
     try {
-      for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+      for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
         const file = await attempt();
         if (file !== null && isShort) log.warn({ path }, 'the disk has space for the next log file again');
         if (file === null && !isShort) onShort();

@@ -14,31 +14,31 @@ import type { SegmentHeader } from './segment-header.ts';
  *   base:       4, index (64 bit), term (64 bit) of the entry after which the log begins
  *   entry:      3, kind, index (64 bit), term (64 bit), bytes (32 bit), data
  */
-const HARD_STATE = 1;
-const TRUNCATION = 2;
-const ENTRY = 3;
-const BASE = 4;
+const hardStateTag = 1;
+const truncationTag = 2;
+const entryTag = 3;
+const baseTag = 4;
 
-const HARD_STATE_BYTES = 12;
-const TRUNCATION_BYTES = 9;
-const ENTRY_BYTES = 22;
-const BASE_BYTES = 17;
-const NO_VOTE = 0xffff;
+const hardStateBytes = 12;
+const truncationBytes = 9;
+const entryBytes = 22;
+const baseBytes = 17;
+const noVote = 0xffff;
 /**
  * The index of a placeholder for entries that the log is about to drop. Consecutive entries of one term share one
  * object.
  */
-const STAND_IN = 0;
+const standIn = 0;
 
 // The position in this list is what is stored: append to it, never reorder it.
 const entryKinds: readonly EntryKind[] = ['noop', 'membership', 'command'];
 
 export function batchBytes(batch: PersistBatch): number {
   let bytes = 0;
-  if (batch.hardState) bytes += HARD_STATE_BYTES + Buffer.byteLength(batch.hardState.votedFor ?? '', 'utf8');
-  if (batch.truncateFrom !== null) bytes += TRUNCATION_BYTES;
-  if (batch.base !== null) bytes += BASE_BYTES;
-  for (const entry of batch.entries) bytes += ENTRY_BYTES + entry.data.length;
+  if (batch.hardState) bytes += hardStateBytes + Buffer.byteLength(batch.hardState.votedFor ?? '', 'utf8');
+  if (batch.truncateFrom !== null) bytes += truncationBytes;
+  if (batch.base !== null) bytes += baseBytes;
+  for (const entry of batch.entries) bytes += entryBytes + entry.data.length;
   return bytes;
 }
 
@@ -47,37 +47,37 @@ export function encodeBatch(batch: PersistBatch, target: Buffer, at: number): nu
   let offset = at;
   if (batch.hardState) offset = encodeHardState(batch.hardState, target, offset);
   if (batch.truncateFrom !== null) {
-    target.writeUInt8(TRUNCATION, offset);
+    target.writeUInt8(truncationTag, offset);
     writeUint64(target, batch.truncateFrom, offset + 1);
-    offset += TRUNCATION_BYTES;
+    offset += truncationBytes;
   }
   if (batch.base !== null) {
-    target.writeUInt8(BASE, offset);
+    target.writeUInt8(baseTag, offset);
     writeUint64(target, batch.base.index, offset + 1);
     writeUint64(target, batch.base.term, offset + 9);
-    offset += BASE_BYTES;
+    offset += baseBytes;
   }
   for (const entry of batch.entries) {
-    target.writeUInt8(ENTRY, offset);
+    target.writeUInt8(entryTag, offset);
     target.writeUInt8(entryKinds.indexOf(entry.kind), offset + 1);
     writeUint64(target, entry.index, offset + 2);
     writeUint64(target, entry.term, offset + 10);
     target.writeUInt32LE(entry.data.length, offset + 18);
-    target.set(entry.data, offset + ENTRY_BYTES);
-    offset += ENTRY_BYTES + entry.data.length;
+    target.set(entry.data, offset + entryBytes);
+    offset += entryBytes + entry.data.length;
   }
   return offset;
 }
 
 function encodeHardState(hardState: HardState, target: Buffer, offset: number): number {
   const vote = hardState.votedFor;
-  const voteBytes = vote === null ? 0 : target.write(vote, offset + HARD_STATE_BYTES, 'utf8');
-  invariant(voteBytes < NO_VOTE, 'a node id is short');
-  target.writeUInt8(HARD_STATE, offset);
+  const voteBytes = vote === null ? 0 : target.write(vote, offset + hardStateBytes, 'utf8');
+  invariant(voteBytes < noVote, 'a node id is short');
+  target.writeUInt8(hardStateTag, offset);
   writeUint64(target, hardState.term, offset + 1);
   target.writeUInt8(hardState.foundedElsewhere ? 1 : 0, offset + 9);
-  target.writeUInt16LE(vote === null ? NO_VOTE : voteBytes, offset + 10);
-  return offset + HARD_STATE_BYTES + voteBytes;
+  target.writeUInt16LE(vote === null ? noVote : voteBytes, offset + 10);
+  return offset + hardStateBytes + voteBytes;
 }
 
 /** The log as it grows while its frames are read in order. */
@@ -120,9 +120,9 @@ export function lastIndexOf({ base, entries }: Pick<Replay, 'base' | 'entries'>)
 /** Applies a frame's records. Returns what is wrong with them, or null. */
 export function replayRecords(payload: Buffer, log: Replay): string | null {
   return forEachRecord(payload, (type, start, end) => {
-    if (type === HARD_STATE) replayHardState(payload, start, end, log);
-    else if (type === TRUNCATION) replayTruncation(payload, start, log);
-    else if (type === BASE) replayBase(payload, start, log);
+    if (type === hardStateTag) replayHardState(payload, start, end, log);
+    else if (type === truncationTag) replayTruncation(payload, start, log);
+    else if (type === baseTag) replayBase(payload, start, log);
     else replayEntry(payload, start, end, log);
   });
 }
@@ -134,7 +134,7 @@ export function newestBaseIndex(payloads: readonly Buffer[]): number {
   let index = 0;
   for (const payload of payloads) {
     forEachRecord(payload, (type, start) => {
-      if (type === BASE) index = readUint64(payload, start + 1);
+      if (type === baseTag) index = readUint64(payload, start + 1);
     });
   }
   return index;
@@ -160,16 +160,16 @@ function forEachRecord(payload: Buffer, visit: (type: number, start: number, end
 
 function recordBytes(payload: Buffer, type: number, offset: number): number {
   switch (type) {
-    case HARD_STATE: {
+    case hardStateTag: {
       const voteBytes = payload.readUInt16LE(offset + 10);
-      return HARD_STATE_BYTES + (voteBytes === NO_VOTE ? 0 : voteBytes);
+      return hardStateBytes + (voteBytes === noVote ? 0 : voteBytes);
     }
-    case TRUNCATION:
-      return TRUNCATION_BYTES;
-    case BASE:
-      return BASE_BYTES;
-    case ENTRY:
-      return ENTRY_BYTES + payload.readUInt32LE(offset + 18);
+    case truncationTag:
+      return truncationBytes;
+    case baseTag:
+      return baseBytes;
+    case entryTag:
+      return entryBytes + payload.readUInt32LE(offset + 18);
     default:
       throw new RangeError(`it is of unknown type ${type}`);
   }
@@ -178,8 +178,8 @@ function recordBytes(payload: Buffer, type: number, offset: number): number {
 function replayHardState(payload: Buffer, offset: number, end: number, log: Replay): void {
   const founded = payload.readUInt8(offset + 9);
   if (founded > 1) throw new RangeError('the flag "founded elsewhere" is neither 0 nor 1');
-  const hasVote = payload.readUInt16LE(offset + 10) !== NO_VOTE;
-  const votedFor = hasVote ? payload.toString('utf8', offset + HARD_STATE_BYTES, end) : null;
+  const hasVote = payload.readUInt16LE(offset + 10) !== noVote;
+  const votedFor = hasVote ? payload.toString('utf8', offset + hardStateBytes, end) : null;
   log.hardState = { term: readUint64(payload, offset + 1), votedFor, foundedElsewhere: founded === 1 };
 }
 
@@ -217,12 +217,12 @@ function replayEntry(payload: Buffer, offset: number, end: number, log: Replay):
   if (index !== lastIndexOf(log) + 1) throw new RangeError(`entry ${index} after entry ${lastIndexOf(log)}`);
   if (index <= log.nextBaseIndex) {
     const last = log.entries.at(-1);
-    const isSame = last?.index === STAND_IN && last.term === term;
-    log.entries.push(isSame ? last : { index: STAND_IN, term, kind, data: Buffer.alloc(0) });
+    const isSame = last?.index === standIn && last.term === term;
+    log.entries.push(isSame ? last : { index: standIn, term, kind, data: Buffer.alloc(0) });
     return;
   }
   // The data is copied, because the segment's memory is reused. Compared with a separate allocation, Buffer's pool
   // saves hundreds of bytes per entry.
-  const data = Buffer.from(payload.subarray(offset + ENTRY_BYTES, end));
+  const data = Buffer.from(payload.subarray(offset + entryBytes, end));
   log.entries.push({ index, term, kind, data });
 }

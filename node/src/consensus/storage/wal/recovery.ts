@@ -2,14 +2,14 @@ import { TuttiError } from '../../../lib/errors.ts';
 import type { Entry, HardState, Incarnation, LogPosition, NodeId } from '../../raft/types.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
 import { diskFailed, logDamaged, otherFormat, dataDirUnusable } from '../disk/disk-errors.ts';
-import { BLANK_SUFFIX } from './segment-preallocator.ts';
+import { blankSuffix } from './segment-preallocator.ts';
 import { FileReader } from './file-reader.ts';
 import { isSoundFrame, seedOf } from './frame.ts';
-import { SECTOR_BYTES } from './layout.ts';
+import { sectorBytes } from './layout.ts';
 import { emptyReplay, lastIndexOf, newestBaseIndex, replayRecords, type Replay } from './records.ts';
 import type { RetainedSegment } from './retained-segments.ts';
 import { scanSegment, type ScanResult } from './scan.ts';
-import { decodeSegmentHeader, NO_SEGMENT, segmentFileName, type SegmentHeader } from './segment-header.ts';
+import { decodeSegmentHeader, noSegment, segmentFileName, type SegmentHeader } from './segment-header.ts';
 import { ActiveSegment, writeZeros } from './segment.ts';
 
 export interface Recovery {
@@ -89,9 +89,9 @@ async function listSegments(source: RecoverySource, reader: FileReader): Promise
   const segments: RetainedSegment[] = [];
   for (const name of await attempt(directory, () => disk.list(directory))) {
     const path = `${directory}/${name}`;
-    if (name.endsWith(BLANK_SUFFIX)) await attempt(path, () => disk.unlink(path));
+    if (name.endsWith(blankSuffix)) await attempt(path, () => disk.unlink(path));
     if (!name.endsWith('.wal')) continue;
-    const header = decodeSegmentHeader(await reader.read(path, SECTOR_BYTES));
+    const header = decodeSegmentHeader(await reader.read(path, sectorBytes));
     if ('what' in header)
       throw header.isOtherFormat ? otherFormat(path, header.what) : logDamaged(path, 0, header.what);
     if (segmentFileName(header) !== name) throw logDamaged(path, 0, `the header belongs to ${segmentFileName(header)}`);
@@ -115,7 +115,7 @@ function checkLink({ path, header }: RetainedSegment, previous: Scanned | null, 
   if (previous === null && header.ordinal > 1) return;
   const expected = {
     ordinal: (previous?.segment.header.ordinal ?? 0) + 1,
-    previousId: previous?.segment.header.id ?? NO_SEGMENT,
+    previousId: previous?.segment.header.id ?? noSegment,
     baseIndex: lastIndexOf(log) + 1,
   };
   const sealedFor = previous?.scan.sealedFor ?? null;
@@ -161,8 +161,8 @@ async function discardUnused(
   scan: SegmentEnd,
   last: boolean,
 ): Promise<void> {
-  if (!last || scan.tail !== 'clean' || scan.end !== SECTOR_BYTES) {
-    throw logDamaged(segment.path, SECTOR_BYTES, 'the previous segment does not name it, but it contains data');
+  if (!last || scan.tail !== 'clean' || scan.end !== sectorBytes) {
+    throw logDamaged(segment.path, sectorBytes, 'the previous segment does not name it, but it contains data');
   }
   await attempt(segment.path, () => source.disk.unlink(segment.path));
 }

@@ -1,5 +1,5 @@
 import {
-  BATCH_FRAME,
+  batchFrame,
   frameBytes,
   frameStart,
   hasLaterHeader,
@@ -7,10 +7,10 @@ import {
   isZero,
   readFrameHeader,
   readPayload,
-  SEAL_FRAME,
+  sealFrame,
   type FrameHeader,
 } from './frame.ts';
-import { FRAME_HEADER_BYTES, SECTOR_BYTES } from './layout.ts';
+import { frameHeaderBytes, sectorBytes } from './layout.ts';
 
 export interface ScannedFrame {
   readonly offset: number;
@@ -42,8 +42,8 @@ export interface Damage {
  */
 export function scanSegment(bytes: Buffer, seed: number, firstSequence: number): ScanResult {
   const batches: ScannedFrame[] = [];
-  let lastFrame = SECTOR_BYTES;
-  let end = SECTOR_BYTES;
+  let lastFrame = sectorBytes;
+  let end = sectorBytes;
   let sequence = firstSequence;
   let sealedFor: string | null = null;
   const stop = (tail: ScanResult['tail']): ScanResult => ({
@@ -56,7 +56,7 @@ export function scanSegment(bytes: Buffer, seed: number, firstSequence: number):
   });
   for (;;) {
     const at = frameStart(end);
-    if (sealedFor !== null || at + FRAME_HEADER_BYTES > bytes.length) return stop('clean');
+    if (sealedFor !== null || at + frameHeaderBytes > bytes.length) return stop('clean');
     const header = readFrameHeader(bytes, at, seed);
     if (header === 'invalid') return stop({ offset: at, what: 'a frame header fails its checksum' });
     if (header === 'absent') return stop(tailWithoutHeader(bytes, at, sequence, seed));
@@ -64,7 +64,7 @@ export function scanSegment(bytes: Buffer, seed: number, firstSequence: number):
     if (implausible !== null) return stop({ offset: at, what: implausible });
     const payload = readPayload(bytes, at, header, seed);
     if (payload === null) return stop(tailWithBadPayload(bytes, at, header, seed));
-    if (header.kind === SEAL_FRAME) sealedFor = payload.toString('hex');
+    if (header.kind === sealFrame) sealedFor = payload.toString('hex');
     else batches.push({ offset: at, payload });
     lastFrame = at;
     end = at + frameBytes(header.payloadBytes);
@@ -79,7 +79,7 @@ function tailWithoutHeader(bytes: Buffer, at: number, sequence: number, seed: nu
 }
 
 function tailWithBadPayload(bytes: Buffer, at: number, header: FrameHeader, seed: number): ScanResult['tail'] {
-  if (hasLaterHeader(bytes, at + FRAME_HEADER_BYTES, header.sequence, seed)) {
+  if (hasLaterHeader(bytes, at + frameHeaderBytes, header.sequence, seed)) {
     return { offset: at, what: `frame ${header.sequence} fails its checksum although later ones exist` };
   }
   if (hasUnwrittenSector(bytes, at, header)) return 'torn';
@@ -89,6 +89,6 @@ function tailWithBadPayload(bytes: Buffer, at: number, header: FrameHeader, seed
 function whyImplausible(bytes: Buffer, at: number, header: FrameHeader, sequence: number): string | null {
   if (header.sequence !== sequence) return `found frame ${header.sequence} where frame ${sequence} belongs`;
   if (at + frameBytes(header.payloadBytes) > bytes.length) return 'a frame reaches beyond the end of its segment';
-  if (header.kind !== BATCH_FRAME && header.kind !== SEAL_FRAME) return `a frame of unknown kind ${header.kind}`;
+  if (header.kind !== batchFrame && header.kind !== sealFrame) return `a frame of unknown kind ${header.kind}`;
   return null;
 }

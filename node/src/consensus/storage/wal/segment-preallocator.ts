@@ -7,7 +7,7 @@ import { Preallocation } from './preallocation.ts';
 import { segmentBytesFor, writeZeros, type PreallocatedFile } from './segment.ts';
 
 /** Files with this suffix are not part of the log. The next start deletes any that are left. */
-export const BLANK_SUFFIX = '.blank';
+export const blankSuffix = '.blank';
 
 export interface PreallocatorOptions {
   readonly disk: Disk;
@@ -25,7 +25,7 @@ export interface PreallocatorOptions {
  * How much disk space must stay free next to each new file, as a fraction of a usual segment. The space is for the
  * snapshot that lets the log shrink, and for the short segment that may have to record it.
  */
-const SPARE_PART = 1 / 4;
+const sparePart = 1 / 4;
 
 /**
  * Prepares a zeroed file for the next segment in advance, so that a rotation does not have to write 16 MiB of zeros
@@ -82,7 +82,7 @@ export class SegmentPreallocator {
    */
   async take(payloadBytes: number, emergencyBytes: () => number | null): Promise<PreallocatedFile> {
     const { usualBytes } = this.#options;
-    const lengths = [usualBytes, usualBytes * SPARE_PART].map((bytes) => segmentBytesFor(payloadBytes, bytes));
+    const lengths = [usualBytes, usualBytes * sparePart].map((bytes) => segmentBytesFor(payloadBytes, bytes));
     if (lengths[0] !== usualBytes) return this.#create(lengths, emergencyBytes);
     const next = this.#next;
     this.#next = null;
@@ -127,7 +127,7 @@ export class SegmentPreallocator {
 
   async #makeIfRoom(path: string, bytes: number): Promise<PreallocatedFile | null> {
     try {
-      return await this.#make(path, bytes, this.#options.usualBytes * SPARE_PART);
+      return await this.#make(path, bytes, this.#options.usualBytes * sparePart);
     } catch (error) {
       if (!isDiskFull(error)) throw error;
       await this.#remove(path);
@@ -160,6 +160,6 @@ export class SegmentPreallocator {
   }
 
   #newPath(): string {
-    return `${this.#options.directory}/${this.#options.newId()}${BLANK_SUFFIX}`;
+    return `${this.#options.directory}/${this.#options.newId()}${blankSuffix}`;
   }
 }

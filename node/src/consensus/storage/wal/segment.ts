@@ -1,7 +1,7 @@
 import type { Disk, DiskFile } from '../disk/disk.ts';
 import { diskFailed } from '../disk/disk-errors.ts';
-import { BATCH_FRAME, finishFrame, frameBytes, frameStart, SEAL_FRAME, seedOf } from './frame.ts';
-import { FRAME_HEADER_BYTES, ID_BYTES, SEAL_RESERVE_BYTES, SECTOR_BYTES, ZERO_SLICE_BYTES } from './layout.ts';
+import { batchFrame, finishFrame, frameBytes, frameStart, sealFrame, seedOf } from './frame.ts';
+import { frameHeaderBytes, idBytes, sealReserveBytes, sectorBytes, zeroSliceBytes } from './layout.ts';
 import type { FullDiskRetry } from '../disk/full-disk-retry.ts';
 import { encodeSegmentHeader, segmentFileName, type SegmentHeader } from './segment-header.ts';
 
@@ -36,12 +36,12 @@ export class ActiveSegment {
 
   /** Writes one frame and syncs it. `fill` writes exactly `payloadBytes` to its target. */
   async append(payloadBytes: number, fill: (target: Buffer) => void): Promise<void> {
-    await this.#writeFrame(BATCH_FRAME, payloadBytes, fill);
+    await this.#writeFrame(batchFrame, payloadBytes, fill);
   }
 
   /** Closes the segment for good. The seal names the next segment, which must already be durable under its name. */
   async seal(nextId: string): Promise<void> {
-    await this.#writeFrame(SEAL_FRAME, ID_BYTES, (target) => target.write(nextId, 'hex'));
+    await this.#writeFrame(sealFrame, idBytes, (target) => target.write(nextId, 'hex'));
     await this.close();
   }
 
@@ -56,7 +56,7 @@ export class ActiveSegment {
   async #writeFrame(kind: number, payloadBytes: number, fill: (target: Buffer) => void): Promise<void> {
     const offset = frameStart(this.#end);
     const frame = Buffer.alloc(frameBytes(payloadBytes));
-    fill(frame.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + payloadBytes));
+    fill(frame.subarray(frameHeaderBytes, frameHeaderBytes + payloadBytes));
     finishFrame(frame, { kind, sequence: this.#nextSequence, payloadBytes, offset, seed: this.#seed });
     try {
       const write = (): Promise<void> => this.#file.write(frame, offset);
@@ -73,7 +73,7 @@ export class ActiveSegment {
 
 /** Returns how many payload bytes fit in a frame after `end`, leaving space for a seal. */
 function payloadRoom(segmentBytes: number, end: number): number {
-  return segmentBytes - SEAL_RESERVE_BYTES - frameStart(end) - FRAME_HEADER_BYTES;
+  return segmentBytes - sealReserveBytes - frameStart(end) - frameHeaderBytes;
 }
 
 /**
@@ -81,8 +81,8 @@ function payloadRoom(segmentBytes: number, end: number): number {
  * it.
  */
 export function segmentBytesFor(payloadBytes: number, usualBytes: number): number {
-  const missing = payloadBytes - payloadRoom(usualBytes, SECTOR_BYTES);
-  return missing <= 0 ? usualBytes : usualBytes + Math.ceil((missing + 8) / SECTOR_BYTES) * SECTOR_BYTES;
+  const missing = payloadBytes - payloadRoom(usualBytes, sectorBytes);
+  return missing <= 0 ? usualBytes : usualBytes + Math.ceil((missing + 8) / sectorBytes) * sectorBytes;
 }
 
 /**
@@ -95,7 +95,7 @@ export async function writeZeros(
   to: number,
   isNeeded = (): boolean => true,
 ): Promise<void> {
-  const slice = Buffer.alloc(Math.min(ZERO_SLICE_BYTES, to - from));
+  const slice = Buffer.alloc(Math.min(zeroSliceBytes, to - from));
   for (let at = from; at < to && isNeeded(); at += slice.length) {
     await file.write(slice.subarray(0, Math.min(slice.length, to - at)), at);
   }
@@ -127,5 +127,5 @@ export async function beginSegment(
   } catch (error) {
     throw diskFailed(path, error);
   }
-  return new ActiveSegment(preallocated.file, path, header, SECTOR_BYTES, header.firstSequence);
+  return new ActiveSegment(preallocated.file, path, header, sectorBytes, header.firstSequence);
 }

@@ -12,11 +12,11 @@ import type { LogStore, RecoveredLog } from '../log-store.ts';
 import { nodeDisk } from '../disk/node-disk.ts';
 import { FullDiskRetry } from '../disk/full-disk-retry.ts';
 import { SegmentPreallocator } from './segment-preallocator.ts';
-import { DEFAULT_SEGMENT_BYTES, ID_BYTES, MAX_BATCH_BYTES, MAX_QUEUED_BYTES, SECTOR_BYTES } from './layout.ts';
+import { defaultSegmentBytes, idBytes, maxBatchBytes, queueLimitBytes, sectorBytes } from './layout.ts';
 import { batchBytes, encodeBatch } from './records.ts';
 import { recover } from './recovery.ts';
 import { RetainedSegments } from './retained-segments.ts';
-import { NO_SEGMENT, type SegmentHeader } from './segment-header.ts';
+import { noSegment, type SegmentHeader } from './segment-header.ts';
 import { beginSegment, type ActiveSegment } from './segment.ts';
 import { bytesOf, WriteQueue, type Waiting } from './write-queue.ts';
 
@@ -72,9 +72,9 @@ class WalStore implements LogStore {
   constructor(options: WalOptions) {
     this.#options = options;
     this.#disk = options.disk ?? nodeDisk;
-    this.#segmentBytes = options.segmentBytes ?? DEFAULT_SEGMENT_BYTES;
-    invariant(this.#segmentBytes % (4 * SECTOR_BYTES) === 0, 'a quarter of a segment is made of whole sectors');
-    invariant(this.#segmentBytes >= 4 * SECTOR_BYTES, 'a segment has room for frames');
+    this.#segmentBytes = options.segmentBytes ?? defaultSegmentBytes;
+    invariant(this.#segmentBytes % (4 * sectorBytes) === 0, 'a quarter of a segment is made of whole sectors');
+    invariant(this.#segmentBytes >= 4 * sectorBytes, 'a segment has room for frames');
     const { clock = systemClock, log = silentLog } = options;
     this.#fullDiskRetry = new FullDiskRetry(clock, log);
     const onFailure = (error: unknown): void => this.#onFailed(this.#fail(diskFailed(options.directory, error)));
@@ -131,12 +131,12 @@ class WalStore implements LogStore {
     if (this.#closed) return Promise.reject(new TuttiError('SHUTTING_DOWN', 'the log is closed'));
     invariant(this.#active !== null, 'a log is opened before it is written to');
     const bytes = batchBytes(batch);
-    if (bytes > MAX_BATCH_BYTES) {
+    if (bytes > maxBatchBytes) {
       return Promise.reject(
-        new TuttiError('TOO_LARGE', `a batch of ${bytes} bytes is too large; the maximum is ${MAX_BATCH_BYTES}`),
+        new TuttiError('TOO_LARGE', `a batch of ${bytes} bytes is too large; the maximum is ${maxBatchBytes}`),
       );
     }
-    if (this.#queue.heldBytes + bytes > MAX_QUEUED_BYTES) {
+    if (this.#queue.heldBytes + bytes > queueLimitBytes) {
       const held = Math.round(this.#queue.heldBytes / 2 ** 20);
       return Promise.reject(
         this.#fail(diskFailed(this.#active.path, new Error(`${held} MiB are waiting for one sync`))),
@@ -207,7 +207,7 @@ class WalStore implements LogStore {
   }
 
   async #beginFirst(): Promise<ActiveSegment> {
-    return this.#begin(0, { previousId: NO_SEGMENT, ordinal: 1, firstSequence: 1 });
+    return this.#begin(0, { previousId: noSegment, ordinal: 1, firstSequence: 1 });
   }
 
   async #beginNext(firstBytes: number, previous: ActiveSegment): Promise<ActiveSegment> {
@@ -251,6 +251,6 @@ class WalStore implements LogStore {
 
   #newId(): string {
     const random = this.#options.random ?? randomBytes;
-    return Buffer.from(random(ID_BYTES)).toString('hex');
+    return Buffer.from(random(idBytes)).toString('hex');
   }
 }

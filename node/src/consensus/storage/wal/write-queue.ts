@@ -2,7 +2,7 @@ import type { TuttiError } from '../../../lib/errors.ts';
 import { invariant } from '../../../lib/invariant.ts';
 import type { PersistBatch } from '../../raft/types.ts';
 import type { RecoveredLog } from '../log-store.ts';
-import { MAX_GROUP_BYTES, SECTOR_BYTES, FIRST_EMERGENCY_SEGMENT_BYTES } from './layout.ts';
+import { maxGroupBytes, sectorBytes, firstEmergencySegmentBytes } from './layout.ts';
 import { batchBytes } from './records.ts';
 import { segmentBytesFor } from './segment.ts';
 import { StoredLog } from './stored-log.ts';
@@ -57,7 +57,7 @@ export class WriteQueue {
     let count = 0;
     for (const waiting of this.#waiting) {
       const after = bytes + waiting.bytes;
-      if (after > roomBytes || (count > 0 && after > MAX_GROUP_BYTES)) break;
+      if (after > roomBytes || (count > 0 && after > maxGroupBytes)) break;
       bytes = after;
       count += 1;
     }
@@ -85,11 +85,11 @@ export class WriteQueue {
   emergencySegmentBytes(hasRotated: boolean): number | null {
     this.#moveReleaseFirst();
     const at = this.#waiting.findIndex(({ batch }) => batch.base !== null);
-    if (at !== -1) return segmentBytesFor(bytesOf(this.#waiting.slice(0, at + 1)), SECTOR_BYTES);
+    if (at !== -1) return segmentBytesFor(bytesOf(this.#waiting.slice(0, at + 1)), sectorBytes);
     const [first] = this.#waiting;
     if (first === undefined || hasRotated) return null;
-    return segmentBytesFor(first.bytes, FIRST_EMERGENCY_SEGMENT_BYTES) === FIRST_EMERGENCY_SEGMENT_BYTES
-      ? FIRST_EMERGENCY_SEGMENT_BYTES
+    return segmentBytesFor(first.bytes, firstEmergencySegmentBytes) === firstEmergencySegmentBytes
+      ? firstEmergencySegmentBytes
       : null;
   }
 

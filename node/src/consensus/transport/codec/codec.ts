@@ -37,13 +37,13 @@ interface Payload {
   readonly decode: Decode;
 }
 
-const DELIMITED = 2;
+const delimited = 2;
 const compiled = payloads.map(({ name, id, resolvedType }): readonly [string, Payload] => {
   invariant(resolvedType instanceof protobuf.Type, `payload ${name} is a message`);
   const isRaft = raftKinds.has(name);
   const head = `kind: '${name}', ${isRaft ? 'from: ends.from, to: ends.to,' : ''}`;
   const functions = { encode: compileEncode(resolvedType), decode: compileDecode(resolvedType, head) };
-  return [name, { tag: id * 8 + DELIMITED, isRaft, ...functions }];
+  return [name, { tag: id * 8 + delimited, isRaft, ...functions }];
 });
 const byKind = new Map(compiled);
 const byTag = new Map(compiled.map(([, payload]) => [payload.tag, payload]));

@@ -11,9 +11,9 @@ export type Decode = (reader: ProtobufReader, end: number, ends: object) => obje
 const enumPrefix = 'ENTRY_KIND_';
 
 /** Protobuf wire types. */
-const VARINT = 0;
-const FIXED64 = 1;
-const DELIMITED = 2;
+const varint = 0;
+const fixed64 = 1;
+const delimited = 2;
 
 /**
  * For each scalar type, the name of the method of both reader and writer, and as `zero` the value of a field that was
@@ -21,11 +21,11 @@ const DELIMITED = 2;
  */
 const scalars: Readonly<Record<string, { readonly method: string; readonly wireType: number; readonly zero: string }>> =
   {
-    uint64: { method: 'varint', wireType: VARINT, zero: '0' },
-    uint32: { method: 'varint', wireType: VARINT, zero: '0' },
-    double: { method: 'double', wireType: FIXED64, zero: '0' },
-    string: { method: 'string', wireType: DELIMITED, zero: "''" },
-    bytes: { method: 'bytes', wireType: DELIMITED, zero: 'Buffer.alloc(0)' },
+    uint64: { method: 'varint', wireType: varint, zero: '0' },
+    uint32: { method: 'varint', wireType: varint, zero: '0' },
+    double: { method: 'double', wireType: fixed64, zero: '0' },
+    string: { method: 'string', wireType: delimited, zero: "''" },
+    bytes: { method: 'bytes', wireType: delimited, zero: 'Buffer.alloc(0)' },
   };
 
 const encoders = new Map<protobuf.Type, Encode>();
@@ -92,8 +92,8 @@ class Helpers {
 const isOptional = (field: protobuf.Field): boolean => field.options?.['proto3_optional'] === true;
 
 function tagOf({ id, type, resolvedType }: protobuf.Field): number {
-  if (resolvedType instanceof protobuf.Type) return id * 8 + DELIMITED;
-  if (resolvedType instanceof protobuf.Enum || type === 'bool') return id * 8 + VARINT;
+  if (resolvedType instanceof protobuf.Type) return id * 8 + delimited;
+  if (resolvedType instanceof protobuf.Enum || type === 'bool') return id * 8 + varint;
   return id * 8 + scalars[type]!.wireType;
 }
 

@@ -2,7 +2,7 @@ import type { NodeId } from '../../raft/types.ts';
 import type { PeerFrame, PeerIdentity } from '../transport.ts';
 
 /** Increase this when an older node would misunderstand a newer one (proto/tutti/peer/v1/peer.proto). */
-export const PROTOCOL_VERSION = 6;
+export const protocolVersion = 6;
 
 /** The dialler's first frame. */
 export interface Hello {

@@ -1,18 +1,18 @@
 import { invariant } from '../../../lib/invariant.ts';
 
 /** The size of the buffer that is reused for all messages. A larger message gets its own buffer. */
-const KEPT_BYTES = 64 * 1024;
+const keptBytes = 64 * 1024;
 /** The longest varint of a number below 2^53. */
-const MAX_VARINT_BYTES = 8;
+const maxVarintBytes = 8;
 
 /**
  * Writes a protobuf message from its end to its beginning. A nested message is then complete before its length is
  * written, so nothing has to be measured first or moved afterwards.
  */
 export class ProtobufWriter {
-  readonly #kept = Buffer.allocUnsafe(KEPT_BYTES);
+  readonly #kept = Buffer.allocUnsafe(keptBytes);
   #bytes = this.#kept;
-  #at = KEPT_BYTES;
+  #at = keptBytes;
 
   /** The number of bytes written so far. Read it before a nested message, and pass it to `length` afterwards. */
   get written(): number {
@@ -23,13 +23,13 @@ export class ProtobufWriter {
   finish(): Buffer {
     const message = Buffer.from(this.#bytes.subarray(this.#at));
     this.#bytes = this.#kept;
-    this.#at = KEPT_BYTES;
+    this.#at = keptBytes;
     return message;
   }
 
   /** Writes a whole number from 0 to 2^53 - 1. */
   varint(value: number): void {
-    this.#reserve(MAX_VARINT_BYTES);
+    this.#reserve(maxVarintBytes);
     if (value < 0x80) {
       this.#bytes[--this.#at] = value;
       return;

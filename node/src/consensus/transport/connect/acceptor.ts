@@ -12,7 +12,7 @@ import {
 import type { AddServices } from '../grpc/services.ts';
 import type { TlsSource } from '../options.ts';
 import { type InboundHandlers, InboundLink } from '../stream/inbound-link.ts';
-import { CLOSE_TIMEOUT_MS, PeerStream } from '../stream/peer-stream.ts';
+import { closeTimeoutMs, PeerStream } from '../stream/peer-stream.ts';
 import { remoteHost } from '../stream/remote-address.ts';
 import type { FrameConnection, Wire } from '../stream/wire.ts';
 import type { PeerIdentity } from '../transport.ts';
@@ -71,7 +71,7 @@ export class Acceptor {
   }
 
   close(): Promise<void> {
-    return this.#listener.close(CLOSE_TIMEOUT_MS);
+    return this.#listener.close(closeTimeoutMs);
   }
 
   #connected(socket: Socket, remote: string, { wire, isSecure }: DetectedProtocol): void {

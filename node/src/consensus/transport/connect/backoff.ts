@@ -13,10 +13,10 @@ const reconnect: Backoff = {
  * The pause after a refusal. It keeps the logs of both sides readable, and a few seconds do not matter when an operator
  * has to act.
  */
-export const REFUSED_DELAY_MS = 2_000;
+export const refusedDelayMs = 2_000;
 
 /** A connection that lasted this long counts as a good one, so its peer is dialled again at once. */
-export const STABLE_AFTER_MS = 1_000;
+export const stableAfterMs = 1_000;
 
 /**
  * Returns the pause before the next attempt, in milliseconds, after `failures` failures in a row: 0 for the first, then

@@ -1,6 +1,6 @@
 import net from 'node:net';
 import { sharedLookup } from '../../../lib/net/shared-lookup.ts';
-import { HANDSHAKE_TIMEOUT_MS } from '../handshake/handshake.ts';
+import { handshakeTimeoutMs } from '../handshake/handshake.ts';
 import { classifyError } from '../stream/connection-error.ts';
 import type { ConnectionHandlers, DialTarget, EndCause, FrameConnection, Wire } from '../stream/wire.ts';
 
@@ -14,7 +14,7 @@ export function dial(wire: Wire, target: DialTarget): FrameConnection {
  * gets two fifths of that time. The default of Node.js is 250 ms, which is less than a round trip to the other side of
  * the world, and less than the second after which a lost packet is sent again.
  */
-export function connectOptions(host: string, port: number, timeoutMs = HANDSHAKE_TIMEOUT_MS): net.TcpNetConnectOpts {
+export function connectOptions(host: string, port: number, timeoutMs = handshakeTimeoutMs): net.TcpNetConnectOpts {
   return { host, port, lookup: sharedLookup, autoSelectFamilyAttemptTimeout: 0.4 * timeoutMs };
 }
 

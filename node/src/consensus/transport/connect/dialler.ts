@@ -3,7 +3,7 @@ import { formatAddress } from '../addresses.ts';
 import type { WireFrame } from '../codec/frames.ts';
 import {
   DiallerHandshake,
-  HANDSHAKE_TIMEOUT_MS,
+  handshakeTimeoutMs,
   type HandshakeSettings,
   type HandshakeStep,
   type ProvenPeer,
@@ -16,7 +16,7 @@ import type { CertificateNames } from '../tls/certificate-names.ts';
 import { tlsRemedy } from '../tls/failures.ts';
 import { TlsClient } from '../tls/mutual-tls.ts';
 import type { ListedPeer, PeerIdentity } from '../transport.ts';
-import { reconnectDelayMs, REFUSED_DELAY_MS, STABLE_AFTER_MS } from './backoff.ts';
+import { reconnectDelayMs, refusedDelayMs, stableAfterMs } from './backoff.ts';
 import { dial } from './dial.ts';
 
 export interface DiallerOptions {
@@ -38,7 +38,7 @@ export interface DiallerHandlers {
   findRefusal(peer: PeerIdentity): string | null;
   onOpen(link: OutboundLink): void;
   onClosed(link: OutboundLink, reason: string, isRefusal: boolean): void;
-  /** Called when an operator has to act. The dialler tries again after REFUSED_DELAY_MS. */
+  /** Called when an operator has to act. The dialler tries again after `refusedDelayMs`. */
   onRefused(reason: string): void;
   /**
    * Called when the peer was not reached. The dialler tries again soon. `isAbsent` means that the address refuses
@@ -93,9 +93,9 @@ export class Dialler {
     this.#stream = stream;
     const certificateNames = (): CertificateNames | null => tls?.peerNames ?? null;
     const handshake = new DiallerHandshake(this.#options.handshake(), this.address, peer.id, certificateNames);
-    const cancelDeadline = clock.at(clock.nowMs() + HANDSHAKE_TIMEOUT_MS, () => {
+    const cancelDeadline = clock.at(clock.nowMs() + handshakeTimeoutMs, () => {
       stream.close();
-      this.#failed(`${this.address} did not answer within ${HANDSHAKE_TIMEOUT_MS} ms`, false);
+      this.#failed(`${this.address} did not answer within ${handshakeTimeoutMs} ms`, false);
     });
     this.#cancelTimer = () => {
       cancelDeadline();
@@ -139,7 +139,7 @@ export class Dialler {
       cancelDeadline();
       stream.close();
       this.#handlers.onFailed(takeover, false);
-      this.#redialAfter(REFUSED_DELAY_MS);
+      this.#redialAfter(refusedDelayMs);
       return;
     }
     const step = handshake.receive(frame);
@@ -171,7 +171,7 @@ export class Dialler {
     const openedMs = clock.nowMs();
     this.#cancelTimer = () => undefined;
     const resetFailuresIfStable = (): void => {
-      if (clock.nowMs() - openedMs >= STABLE_AFTER_MS) this.#failures = 0;
+      if (clock.nowMs() - openedMs >= stableAfterMs) this.#failures = 0;
     };
     const link = new OutboundLink(stream, proven, clock, {
       onEnd: (reason) => {
@@ -186,7 +186,7 @@ export class Dialler {
       onClosedHere: (reason, refused) => {
         resetFailuresIfStable();
         this.#handlers.onClosed(link, reason, refused);
-        if (refused) this.#redialAfter(REFUSED_DELAY_MS);
+        if (refused) this.#redialAfter(refusedDelayMs);
         else this.#redialSoon();
       },
     });
@@ -201,7 +201,7 @@ export class Dialler {
 
   #refused(reason: string): void {
     this.#handlers.onRefused(reason);
-    this.#redialAfter(REFUSED_DELAY_MS);
+    this.#redialAfter(refusedDelayMs);
     this.#isPausing = true;
   }
 

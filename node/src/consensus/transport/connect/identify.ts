@@ -1,7 +1,7 @@
 import type { Clock } from '../../../lib/clock.ts';
 import { parseAddress } from '../../../lib/net/parse-address.ts';
-import { DEFAULT_CLUSTER_PORT } from '../addresses.ts';
-import { PROTOCOL_VERSION } from '../codec/frames.ts';
+import { defaultClusterPort } from '../addresses.ts';
+import { protocolVersion } from '../codec/frames.ts';
 import type { HandshakeSettings } from '../handshake/handshake.ts';
 import { isWellFormed } from '../handshake/identity-check.ts';
 import type { TlsSource } from '../options.ts';
@@ -15,7 +15,7 @@ import { dial } from './dial.ts';
  * The time limit for an answer; the caller tries again later. Over TLS an answer takes three round trips, each some 400
  * ms between the most distant regions of a cloud.
  */
-export const IDENTIFY_TIMEOUT_MS = 2_000;
+export const identifyTimeoutMs = 2_000;
 
 export interface IdentifyOptions {
   readonly wire: Wire;
@@ -31,14 +31,14 @@ export interface IdentifyOptions {
  */
 export function identify(options: IdentifyOptions, address: string): Promise<PeerIdentity | null> {
   const { wire, tls, clock } = options;
-  const target = parseAddress(address, DEFAULT_CLUSTER_PORT);
+  const target = parseAddress(address, defaultClusterPort);
   if (typeof target === 'string') return Promise.resolve(null);
   const tlsClient = tls === null ? null : new TlsClient(tls(), target.host);
   return new Promise((resolve) => {
-    const connection = dial(wire, { ...target, tls: tlsClient, clock, timeoutMs: IDENTIFY_TIMEOUT_MS });
+    const connection = dial(wire, { ...target, tls: tlsClient, clock, timeoutMs: identifyTimeoutMs });
     const stream = new PeerStream(connection, clock, {
       onFrame: (frame) => {
-        const isNode = frame.kind === 'welcome' && frame.protocolVersion === PROTOCOL_VERSION;
+        const isNode = frame.kind === 'welcome' && frame.protocolVersion === protocolVersion;
         // Checked first, because asking a certificate about an invalid name may throw.
         const isValid = isNode && isWellFormed(frame.identity);
         const isConfirmed = isValid && (tlsClient === null || tlsClient.peerNames.include(frame.identity.nodeId));
@@ -51,11 +51,11 @@ export function identify(options: IdentifyOptions, address: string): Promise<Pee
       stream.close();
       resolve(found);
     };
-    const cancel = clock.at(clock.nowMs() + IDENTIFY_TIMEOUT_MS, () => finish(null));
+    const cancel = clock.at(clock.nowMs() + identifyTimeoutMs, () => finish(null));
     const { self, selfAddress, nonce } = options.handshake();
     stream.send({
       kind: 'hello',
-      protocolVersion: PROTOCOL_VERSION,
+      protocolVersion: protocolVersion,
       identity: self,
       address: selfAddress,
       expectedId: null,

@@ -2,7 +2,7 @@ import net from 'node:net';
 import type { Clock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { formatAddress } from '../addresses.ts';
-import { HANDSHAKE_TIMEOUT_MS } from '../handshake/handshake.ts';
+import { handshakeTimeoutMs } from '../handshake/handshake.ts';
 import type { TlsSource } from '../options.ts';
 import { oldestOfBusiestHost, remoteAddress } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';
@@ -13,12 +13,12 @@ import { TlsAcceptor } from './tls-acceptor.ts';
  * The limit for simultaneous connections whose peers have not proven their identity. Each member has one, so this
  * suffices when all members restart at once.
  */
-export const MAX_UNPROVEN_CONNECTIONS = 64;
+export const maxUnprovenConnections = 64;
 
 /** The first byte of a TLS record that opens a handshake (RFC 8446 section 5.1). */
-const TLS_HANDSHAKE = 0x16;
+const tlsHandshake = 0x16;
 /** A fatal TLS alert "handshake_failure" (RFC 8446 section 6), which a dialler with TLS can read and report. */
-const TLS_REFUSAL = Buffer.from([0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x28]);
+const tlsRefusal = Buffer.from([0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x28]);
 
 /** The protocol of a connection, detected by its first byte or, with TLS, negotiated by ALPN. */
 export interface DetectedProtocol {
@@ -113,9 +113,9 @@ export class PeerListener {
     const remote = remoteAddress(socket);
     // A peer may reset its connection at any time. The `close` event handles this.
     socket.on('error', () => socket.destroy());
-    if (this.#unproven.size >= MAX_UNPROVEN_CONNECTIONS) this.#dropUnproven();
+    if (this.#unproven.size >= maxUnprovenConnections) this.#dropUnproven();
     this.#sockets.set(remote, socket);
-    const deadlineMs = this.#clock.nowMs() + HANDSHAKE_TIMEOUT_MS;
+    const deadlineMs = this.#clock.nowMs() + handshakeTimeoutMs;
     this.#unproven.set(
       remote,
       this.#clock.at(deadlineMs, () => socket.destroy()),
@@ -147,7 +147,7 @@ export class PeerListener {
     }
     socket.unshift(first);
     const wire = this.#wires.find(({ firstByte }) => firstByte === first[0]);
-    if (first[0] === TLS_HANDSHAKE) this.#acceptTls(socket, remote);
+    if (first[0] === tlsHandshake) this.#acceptTls(socket, remote);
     else if (wire === undefined) socket.destroy();
     else this.#handlers.onConnection(socket, remote, { wire, isSecure: false });
   }
@@ -159,7 +159,7 @@ export class PeerListener {
         `a node from ${this.#handlers.describeHost(remote)} connected with TLS, but this node has no certificate: set ` +
           'CLUSTER_TLS_CERT_FILE, CLUSTER_TLS_KEY_FILE and CLUSTER_TLS_CA_FILE on all nodes or on none',
       );
-      socket.end(TLS_REFUSAL, () => socket.destroy());
+      socket.end(tlsRefusal, () => socket.destroy());
       return;
     }
     this.#tlsAcceptor.accept(socket, remote);

@@ -1,10 +1,10 @@
 import { connect } from 'node:net';
-import { HANDSHAKE_TIMEOUT_MS } from '../handshake/handshake.ts';
+import { handshakeTimeoutMs } from '../handshake/handshake.ts';
 import { classifyError } from '../stream/connection-error.ts';
 import { connectOptions } from './dial.ts';
 
 /** A limit is needed because a proxy in front of a dead process accepts and resets connections forever. */
-const MAX_ATTEMPTS = 5;
+const maxAttempts = 5;
 
 /**
  * Calls back if no process is listening at the address, that is, if it refuses connections. For a host name, all of its
@@ -12,8 +12,8 @@ const MAX_ATTEMPTS = 5;
  * tries again. A process that is listening sees a connection that ends without sending a byte. The probe does not keep
  * this process alive.
  */
-export function onPortClosed(host: string, port: number, onClosed: () => void, attempts = MAX_ATTEMPTS): void {
-  const socket = connect({ ...connectOptions(host, port), timeout: HANDSHAKE_TIMEOUT_MS }).unref();
+export function onPortClosed(host: string, port: number, onClosed: () => void, attempts = maxAttempts): void {
+  const socket = connect({ ...connectOptions(host, port), timeout: handshakeTimeoutMs }).unref();
   socket.once('connect', () => socket.end().resume());
   socket.once('timeout', () => void socket.destroy());
   socket.once('error', (error) => {

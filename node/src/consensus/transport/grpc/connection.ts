@@ -8,7 +8,7 @@ export interface GrpcConnectionOptions {
   readonly clock: Clock;
   /** How often to check whether part of a message has arrived, because the library reports only whole messages. */
   readonly arrivalCheckMs: number;
-  /** Accepts messages up to MAX_FRAME_BYTES from now on. */
+  /** Accepts messages up to `maxFrameBytes` from now on. */
   readonly trust: () => void;
   /** Releases what the library holds for the stream. */
   readonly release: () => void;

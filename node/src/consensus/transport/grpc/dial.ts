@@ -1,18 +1,18 @@
 import type { Socket } from 'node:net';
 import { isIPv6 } from 'node:net';
 import { type ChannelOptions, Client } from '@grpc/grpc-js';
-import { PING_INTERVAL_MS } from '../stream/liveness.ts';
-import { type DialTarget, type FrameConnection, MAX_UNPROVEN_FRAME_BYTES } from '../stream/wire.ts';
+import { pingIntervalMs } from '../stream/liveness.ts';
+import { type DialTarget, type FrameConnection, maxUnprovenFrameBytes } from '../stream/wire.ts';
 import { GrpcConnection } from './connection.ts';
 import { PeerCredentials } from './peer-credentials.ts';
-import { asReceived, CONNECT_PATH, toBuffer, WINDOW_BYTES } from './peer-service.ts';
+import { asReceived, connectPath, toBuffer, windowBytes } from './peer-service.ts';
 
 const channelOptions: ChannelOptions = {
   // Two channels to one address must not share a connection, because each connection belongs to one stream.
   'grpc.use_local_subchannel_pool': 1,
-  'grpc-node.flow_control_window': WINDOW_BYTES,
+  'grpc-node.flow_control_window': windowBytes,
   // An acceptor sends only handshake frames and pongs.
-  'grpc.max_receive_message_length': MAX_UNPROVEN_FRAME_BYTES,
+  'grpc.max_receive_message_length': maxUnprovenFrameBytes,
   'grpc.max_send_message_length': -1,
   'grpc.enable_retries': 0,
   'grpc.enable_channelz': 0,
@@ -34,11 +34,11 @@ export function dialGrpc(found: Socket, target: DialTarget): FrameConnection {
     else connection.onSocket(socket);
   });
   const client = new Client(`${address}:${remotePort}`, credentials, channelOptions);
-  const stream = client.makeBidiStreamRequest(CONNECT_PATH, toBuffer, asReceived);
+  const stream = client.makeBidiStreamRequest(connectPath, toBuffer, asReceived);
   stream.once('status', () => client.close());
   const connection = new GrpcConnection(stream, {
     clock: target.clock,
-    arrivalCheckMs: PING_INTERVAL_MS,
+    arrivalCheckMs: pingIntervalMs,
     trust: () => undefined,
     release: () => client.close(),
   });

@@ -1,25 +1,25 @@
 import type { Http2Server, ServerHttp2Session } from 'node:http2';
 import type { ChannelOptions, Server } from '@grpc/grpc-js';
-import { MAX_FRAME_BYTES } from '../stream/wire.ts';
-import { WINDOW_BYTES } from './peer-service.ts';
+import { maxFrameBytes } from '../stream/wire.ts';
+import { windowBytes } from './peer-service.ts';
 
 /**
  * How many bytes of a message, and of what follows it, are accepted before the client has proven who it is. The longest
  * handshake frame is below 10 KiB.
  */
-const UNPROVEN_BYTES = 16 * 1024;
+const unprovenBytes = 16 * 1024;
 
 /**
  * How many calls a connection may have open. Peers have one. With the limits for bytes and for unproven connections
  * (connect/listener.ts), unknown clients can make a node hold 4 MiB, or 16 MiB if they ignore its window.
  */
-const MAX_CONCURRENT_CALLS = 4;
+const maxConcurrentCalls = 4;
 
 /**
  * How many messages may arrive together before the client has proven who it is. Each open call has one. The library keeps
  * all messages of a packet, and an empty one, which takes five bytes there, takes 200 in memory.
  */
-const MAX_UNPROVEN_MESSAGES = 32;
+const maxUnprovenMessages = 32;
 
 /** Limits what the gRPC server of one connection receives. The limits grow once the client has proven who it is. */
 export class ReceiveLimits {
@@ -33,9 +33,9 @@ export class ReceiveLimits {
     // time. So the limit can change during a call.
     'grpc.max_receive_message_length': {
       valueOf: () => this.#maxMessageBytes(),
-      toString: () => String(this.#isTrusted ? MAX_FRAME_BYTES : UNPROVEN_BYTES),
+      toString: () => String(this.#isTrusted ? maxFrameBytes : unprovenBytes),
     } as never,
-    'grpc.max_concurrent_streams': MAX_CONCURRENT_CALLS,
+    'grpc.max_concurrent_streams': maxConcurrentCalls,
   };
 
   /** Call this before the server gets its connection. */
@@ -45,25 +45,25 @@ export class ReceiveLimits {
     for (const http2Server of http2Servers.keys()) {
       http2Server.once('session', (session) => {
         this.#session = session;
-        session.settings({ initialWindowSize: UNPROVEN_BYTES });
+        session.settings({ initialWindowSize: unprovenBytes });
       });
     }
   }
 
-  /** Accepts messages up to MAX_FRAME_BYTES from now on, and more of them before the client has to wait for an answer. */
+  /** Accepts messages up to `maxFrameBytes` from now on, and more of them before the client has to wait for an answer. */
   trust(): void {
     if (this.#isTrusted) return;
     this.#isTrusted = true;
     if (this.#session === null || this.#session.destroyed) return;
-    this.#session.setLocalWindowSize(WINDOW_BYTES);
-    this.#session.settings({ initialWindowSize: WINDOW_BYTES });
+    this.#session.setLocalWindowSize(windowBytes);
+    this.#session.settings({ initialWindowSize: windowBytes });
   }
 
   #maxMessageBytes(): number {
-    if (this.#isTrusted) return MAX_FRAME_BYTES;
+    if (this.#isTrusted) return maxFrameBytes;
     if (this.#messages === 0) queueMicrotask(() => (this.#messages = 0));
     this.#messages += 1;
     // Even an empty message is longer than -1.
-    return this.#messages > MAX_UNPROVEN_MESSAGES ? -1 : UNPROVEN_BYTES;
+    return this.#messages > maxUnprovenMessages ? -1 : unprovenBytes;
   }
 }

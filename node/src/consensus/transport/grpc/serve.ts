@@ -9,7 +9,7 @@ import { ReceiveLimits } from './receive-limits.ts';
  * How often to check whether part of a long message has arrived. The shortest election timeout of the built-in timings
  * is three times as long.
  */
-const ARRIVAL_CHECK_MS = 50;
+const arrivalCheckMs = 50;
 
 /**
  * Serves gRPC on one accepted connection. Each connection has a server object of its own, which costs 20 µs, because the
@@ -36,7 +36,7 @@ export function serveGrpc(socket: Socket, { clock, client, services, onConnectio
       }
       hasPeerStream = true;
       const release = (): void => undefined;
-      const connection = new GrpcConnection(stream, { clock, arrivalCheckMs: ARRIVAL_CHECK_MS, trust, release });
+      const connection = new GrpcConnection(stream, { clock, arrivalCheckMs: arrivalCheckMs, trust, release });
       connection.onSocket(socket);
       onConnection(connection);
     },

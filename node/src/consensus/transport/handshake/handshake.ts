@@ -1,6 +1,6 @@
 import { isPlainText } from '../../../lib/names.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { type Admitted, type Hello, PROTOCOL_VERSION, type Welcome, type WireFrame } from '../codec/frames.ts';
+import { type Admitted, type Hello, protocolVersion, type Welcome, type WireFrame } from '../codec/frames.ts';
 import { type CertificateNames, findCertificateMismatch } from '../tls/certificate-names.ts';
 import type { PeerIdentity } from '../transport.ts';
 import {
@@ -11,13 +11,13 @@ import {
   type HandshakeFacts,
   isWellFormed,
 } from './identity-check.ts';
-import { isProofValid, makeProof, NONCE_BYTES } from './proof.ts';
+import { isProofValid, makeProof, nonceBytes } from './proof.ts';
 
 /** The time limit for a handshake. Over the slowest path, a handshake takes a tenth of this. */
-export const HANDSHAKE_TIMEOUT_MS = 3_000;
+export const handshakeTimeoutMs = 3_000;
 
 /** Our own messages contain at most six names, so a longer message does not come from tutti. */
-const MAX_REASON_LENGTH = 2_000;
+const maxReasonLength = 2_000;
 
 export interface ProvenPeer {
   readonly peer: PeerIdentity;
@@ -38,7 +38,7 @@ export interface HandshakeSettings {
   /** host:port of this node in its own list. */
   readonly selfAddress: string;
   readonly secret: string | null;
-  /** NONCE_BYTES random bytes, new for each handshake. */
+  /** `nonceBytes` random bytes, new for each handshake. */
   readonly nonce: Uint8Array;
 }
 
@@ -81,7 +81,7 @@ export class DiallerHandshake implements Handshake {
     this.#certificateNames = certificateNames;
     this.hello = {
       kind: 'hello',
-      protocolVersion: PROTOCOL_VERSION,
+      protocolVersion: protocolVersion,
       identity: settings.self,
       address: settings.selfAddress,
       expectedId,
@@ -159,13 +159,13 @@ export class AcceptorHandshake implements Handshake {
   #answerHello(hello: Hello): HandshakeStep {
     if (!isValid(hello) || !isPlainText(hello.address)) return malformed(this.#remoteAddress);
     const { self, nonce } = this.#settings;
-    const welcome: Welcome = { kind: 'welcome', protocolVersion: PROTOCOL_VERSION, identity: self, nonce };
+    const welcome: Welcome = { kind: 'welcome', protocolVersion: protocolVersion, identity: self, nonce };
     this.#greeting = { hello, welcome };
     const { nodeId } = hello.identity;
     const wrongCertificate = findCertificateMismatch(this.#certificateNames, nodeId, this.#peerName());
     if (wrongCertificate !== null) return { kind: 'refused', reason: wrongCertificate, tell: true };
     // Refuse a dialler of another version at once, because it may not understand the frames after the welcome.
-    if (hello.protocolVersion === PROTOCOL_VERSION) return { kind: 'send', frame: welcome };
+    if (hello.protocolVersion === protocolVersion) return { kind: 'send', frame: welcome };
     return { kind: 'refused', reason: findMismatch(this.#factsAbout(hello)) ?? 'protocol version', tell: true };
   }
 
@@ -222,7 +222,7 @@ export class AcceptorHandshake implements Handshake {
 }
 
 function isValid({ identity, nonce }: Hello | Welcome): boolean {
-  return isWellFormed(identity) && nonce.length === NONCE_BYTES;
+  return isWellFormed(identity) && nonce.length === nonceBytes;
 }
 
 function refusedByPeer(reason: string, peer: string): HandshakeStep {
@@ -231,7 +231,7 @@ function refusedByPeer(reason: string, peer: string): HandshakeStep {
 
 /** Returns a peer's message if it is safe to log and to show on a terminal. */
 function sanitize(message: string): string {
-  return isPlainText(message, MAX_REASON_LENGTH) ? message : '(unreadable text)';
+  return isPlainText(message, maxReasonLength) ? message : '(unreadable text)';
 }
 
 function malformed(address: string): HandshakeStep {

@@ -3,7 +3,7 @@ import { isPlainText } from '../../../lib/names.ts';
 import { minHeartbeatsPerElection } from '../../raft/timings.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { areDifferentAddresses } from '../addresses.ts';
-import { type Hello, PROTOCOL_VERSION } from '../codec/frames.ts';
+import { type Hello, protocolVersion } from '../codec/frames.ts';
 import type { PeerIdentity } from '../transport.ts';
 
 /** What one side of a handshake knows: both identities, and what each node's list says about the other. */
@@ -32,8 +32,8 @@ export function findMismatch(facts: HandshakeFacts): string | null {
   const { self, peer, peerAddress, selfAddress } = facts;
   const us = `node "${self.nodeId}" at ${selfAddress}`;
   const them = `node "${peer.nodeId}" at ${peerAddress}`;
-  if (facts.peerProtocolVersion !== PROTOCOL_VERSION) {
-    return `${us} speaks protocol version ${PROTOCOL_VERSION}, but ${them} speaks version ${facts.peerProtocolVersion}: run the same version of tutti on both`;
+  if (facts.peerProtocolVersion !== protocolVersion) {
+    return `${us} speaks protocol version ${protocolVersion}, but ${them} speaks version ${facts.peerProtocolVersion}: run the same version of tutti on both`;
   }
   if (peer.session === self.session)
     return `${peerAddress} and ${selfAddress} are the same process ("${self.nodeId}"): list each node once`;

@@ -2,7 +2,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Hello, Welcome } from '../codec/frames.ts';
 
 /** The number of random bytes that each side contributes, so that no proof can be used twice. */
-export const NONCE_BYTES = 32;
+export const nonceBytes = 32;
 
 export type HandshakeSide = 'dialler' | 'acceptor';
 

@@ -2,15 +2,15 @@ import type { Clock } from '../../../lib/clock.ts';
 import { invariant } from '../../../lib/invariant.ts';
 import { entryBytes } from '../../raft/state/log.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { REFUSED_DELAY_MS } from '../connect/backoff.ts';
-import { SILENT_AFTER_MS } from '../stream/liveness.ts';
-import { MAX_QUEUED_BYTES } from '../stream/peer-stream.ts';
-import { MAX_FRAME_BYTES } from '../stream/wire.ts';
+import { refusedDelayMs } from '../connect/backoff.ts';
+import { silentAfterMs } from '../stream/liveness.ts';
+import { queueLimitBytes } from '../stream/peer-stream.ts';
+import { maxFrameBytes } from '../stream/wire.ts';
 import type { PeerFrame, PeerIdentity, Transport } from '../transport.ts';
 import { type MemoryHub, MemoryTransport } from './memory-transport.ts';
 
 /** The assumed size of a frame without its payload, so that the limits also apply to many tiny frames. */
-const ENVELOPE_BYTES = 64;
+const envelopeBytes = 64;
 
 export interface MemoryNetworkOptions {
   /** Schedules every delivery. With a virtual clock, a test is deterministic. */
@@ -73,8 +73,8 @@ export class MemoryNetwork implements MemoryHub {
   cutOneWay(from: NodeId, to: NodeId): void {
     const sinceMs = this.#clock.nowMs();
     this.#silentSince.set(lane(from, to), sinceMs);
-    this.#clock.at(sinceMs + SILENT_AFTER_MS, () => {
-      if (this.#silentSince.get(lane(from, to)) === sinceMs) this.#close(from, to, `silent for ${SILENT_AFTER_MS} ms`);
+    this.#clock.at(sinceMs + silentAfterMs, () => {
+      if (this.#silentSince.get(lane(from, to)) === sinceMs) this.#close(from, to, `silent for ${silentAfterMs} ms`);
     });
   }
 
@@ -127,7 +127,7 @@ export class MemoryNetwork implements MemoryHub {
     by.mismatch({ address: id, reason });
     other.mismatch({ address: by.id, reason });
     // The peer tries again, as over a real network, because the problem may have been fixed.
-    this.#clock.at(this.#clock.nowMs() + REFUSED_DELAY_MS, () => {
+    this.#clock.at(this.#clock.nowMs() + refusedDelayMs, () => {
       this.#refused.delete(refused);
       this.#open(by.id, id);
     });
@@ -135,7 +135,7 @@ export class MemoryNetwork implements MemoryHub {
 
   send(from: NodeId, to: NodeId, frame: PeerFrame): boolean {
     const bytes = estimateBytes(frame);
-    if (bytes > MAX_FRAME_BYTES || this.#lane(from, to).queuedBytes >= MAX_QUEUED_BYTES) return false;
+    if (bytes > maxFrameBytes || this.#lane(from, to).queuedBytes >= queueLimitBytes) return false;
     if (!this.isLinked(from, to)) return false;
     if (this.#silentSince.has(lane(from, to))) return true;
     const sender = this.#members.get(from);
@@ -208,7 +208,7 @@ function refusal(a: PeerIdentity, b: PeerIdentity): string {
  * simulations.
  */
 function estimateBytes(frame: PeerFrame): number {
-  return ENVELOPE_BYTES + payloadBytes(frame);
+  return envelopeBytes + payloadBytes(frame);
 }
 
 function payloadBytes(frame: PeerFrame): number {

@@ -1,16 +1,16 @@
 import type { Clock } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { STABLE_AFTER_MS } from '../connect/backoff.ts';
+import { stableAfterMs } from '../connect/backoff.ts';
 
 /** A refusal that persists is logged again after this time, so that it appears in every part of a log. */
-const REPEAT_AFTER_MS = 60_000;
+const repeatAfterMs = 60_000;
 
 /**
  * The number of peers to remember, which is more than any list contains. The next refusal of a forgotten peer is logged
  * again, which does no harm.
  */
-const MAX_PEERS = 64;
+const maxPeers = 64;
 
 /** The last refusal of a peer. */
 interface LoggedRefusal {
@@ -40,7 +40,7 @@ export class ConnectionLog {
     const refusal = this.#refusals.get(peer);
     if (refusal === undefined) return log();
     refusal.cancel();
-    const cancel = this.#clock.at(this.#clock.nowMs() + STABLE_AFTER_MS, () => {
+    const cancel = this.#clock.at(this.#clock.nowMs() + stableAfterMs, () => {
       this.#refusals.delete(peer);
       log();
     });
@@ -51,13 +51,13 @@ export class ConnectionLog {
     const nowMs = this.#clock.nowMs();
     const refusal = this.#refusals.get(peer);
     refusal?.cancel();
-    if (refusal?.reason === reason && nowMs - refusal.loggedMs < REPEAT_AFTER_MS) return;
+    if (refusal?.reason === reason && nowMs - refusal.loggedMs < repeatAfterMs) return;
     this.#log.info({ peer }, `lost: ${reason}`);
     this.#refusals.delete(peer);
     if (!isRefusal) return;
     this.#refusals.set(peer, { reason, loggedMs: nowMs, cancel: () => undefined });
     const [oldest] = this.#refusals;
-    if (this.#refusals.size > MAX_PEERS && oldest !== undefined) this.#forget(oldest);
+    if (this.#refusals.size > maxPeers && oldest !== undefined) this.#forget(oldest);
   }
 
   /** Cancels all delayed messages. */

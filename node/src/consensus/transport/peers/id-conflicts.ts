@@ -8,7 +8,7 @@ import type { PeerEntries, PeerEntry } from './peer-entry.ts';
  * If the list contains no ids, this many peers may be connected for each entry: the right one, and one whose wrong id
  * has not been detected yet.
  */
-const MAX_PEERS_PER_ENTRY = 2;
+const maxPeersPerEntry = 2;
 
 /** An incoming stream whose peer has proven its identity. */
 export interface ProvenStream {
@@ -100,7 +100,7 @@ function decideUnreachedPeer({ all }: PeerEntries, { self, stream, openPeers }: 
   }
   // The list contains no ids, so any peer may be one that has not been reached yet. The size of the list limits their
   // number.
-  if (openPeers < MAX_PEERS_PER_ENTRY * all.length) return admit;
+  if (openPeers < maxPeersPerEntry * all.length) return admit;
   return { kind: 'refuse', reason: `${node}: more nodes connect to "${self}" than its list contains` };
 }
 

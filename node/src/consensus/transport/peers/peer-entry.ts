@@ -1,7 +1,7 @@
 import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { addressKey, canonicalHost, DEFAULT_CLUSTER_PORT, formatAddress } from '../addresses.ts';
-import { STABLE_AFTER_MS } from '../connect/backoff.ts';
+import { addressKey, canonicalHost, defaultClusterPort, formatAddress } from '../addresses.ts';
+import { stableAfterMs } from '../connect/backoff.ts';
 import type { ListedPeer, PeerIdentity, PeerStatus } from '../transport.ts';
 
 /** What an entry needs to know about the stream to its peer. */
@@ -73,7 +73,7 @@ export class PeerEntry<Outbound extends OutboundConnection = OutboundConnection>
 
   /** Returns whether the peer was up long enough for its earlier problems to count as solved. */
   wasStable(nowMs: number): boolean {
-    return nowMs - this.#upSinceMs >= STABLE_AFTER_MS;
+    return nowMs - this.#upSinceMs >= stableAfterMs;
   }
 
   markDown(peer: PeerIdentity, reason: string): void {
@@ -176,7 +176,7 @@ export class PeerEntries<Outbound extends OutboundConnection = OutboundConnectio
    * Returns the entries at "host:port". There are several if a new node has the address of a listed node that is gone.
    */
   atAddress(address: string): readonly PeerEntry<Outbound>[] {
-    const parsed = parseAddress(address, DEFAULT_CLUSTER_PORT);
+    const parsed = parseAddress(address, defaultClusterPort);
     if (typeof parsed === 'string') return [];
     const key = addressKey(parsed.host, parsed.port);
     return this.all.filter(({ listed }) => addressKey(listed.host, listed.port) === key);

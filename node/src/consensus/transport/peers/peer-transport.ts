@@ -2,12 +2,12 @@ import { randomBytes } from 'node:crypto';
 import { invariant } from '../../../lib/invariant.ts';
 import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { addressKey, DEFAULT_CLUSTER_PORT, formatAddress } from '../addresses.ts';
+import { addressKey, defaultClusterPort, formatAddress } from '../addresses.ts';
 import { Acceptor } from '../connect/acceptor.ts';
 import { Dialler } from '../connect/dialler.ts';
 import { onPortClosed } from '../connect/port-probe.ts';
 import type { HandshakeSettings } from '../handshake/handshake.ts';
-import { NONCE_BYTES } from '../handshake/proof.ts';
+import { nonceBytes } from '../handshake/proof.ts';
 import type { PeerTransportOptions } from '../options.ts';
 import type { InboundLink } from '../stream/inbound-link.ts';
 import type { OutboundLink } from '../stream/outbound-link.ts';
@@ -25,7 +25,7 @@ import { PeerProblems, type ProblemSinks } from './peer-problems.ts';
  * If two processes claim the same id, the one that holds it has this long to show that it is alive: three times the
  * interval of pings and keepalives.
  */
-const PROOF_OF_LIFE_MS = 1_500;
+const proofOfLifeMs = 1_500;
 
 /**
  * The network transport, for any wire protocol. It dials one stream to each listed peer and accepts one from it
@@ -88,7 +88,7 @@ export class PeerTransport implements Transport {
   }
 
   addPeer(id: NodeId, address: string): void {
-    const parsed = parseAddress(address, DEFAULT_CLUSTER_PORT);
+    const parsed = parseAddress(address, defaultClusterPort);
     invariant(typeof parsed !== 'string', `the address of ${id} was checked before it was committed to the log`);
     if (id === this.#options.self().nodeId || this.#entries.byId(id) !== undefined) return;
     this.#diallers.add(this.#entries.add({ id, ...parsed }));
@@ -104,7 +104,7 @@ export class PeerTransport implements Transport {
   }
 
   movePeer(id: NodeId, address: string): void {
-    const parsed = parseAddress(address, DEFAULT_CLUSTER_PORT);
+    const parsed = parseAddress(address, defaultClusterPort);
     const entry = this.#entries.byId(id);
     if (typeof parsed === 'string' || entry === undefined) return;
     if (entry.outbound !== null) {
@@ -223,7 +223,7 @@ export class PeerTransport implements Transport {
       self: self(),
       selfAddress: this.#selfAddress,
       secret: security.secret,
-      nonce: randomBytes(NONCE_BYTES),
+      nonce: randomBytes(nonceBytes),
     };
   }
 
@@ -295,7 +295,7 @@ export class PeerTransport implements Transport {
   async #isIdInUse({ nodeId }: PeerIdentity): Promise<boolean> {
     const outboundOf = (): OutboundLink | null => this.#entries.byId(nodeId)?.outbound ?? null;
     const current = outboundOf();
-    if (await current?.isAlive(PROOF_OF_LIFE_MS)) return true;
+    if (await current?.isAlive(proofOfLifeMs)) return true;
     // The new process may already have been reached in the meantime.
     if (outboundOf() === current) this.#pairs?.drop(nodeId, 'reset: the peer was restarted');
     return false;

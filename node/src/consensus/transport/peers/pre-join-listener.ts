@@ -6,7 +6,7 @@ import { identify } from '../connect/identify.ts';
 import { wires } from '../create-transport.ts';
 import type { AddServices } from '../grpc/services.ts';
 import type { HandshakeSettings } from '../handshake/handshake.ts';
-import { NONCE_BYTES } from '../handshake/proof.ts';
+import { nonceBytes } from '../handshake/proof.ts';
 import type { TlsSource } from '../options.ts';
 import { remoteHost } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';
@@ -97,6 +97,6 @@ export class PreJoinListener {
 
   #handshake(): HandshakeSettings {
     const { self, address, security } = this.#options;
-    return { self: self(), selfAddress: address, secret: security.secret, nonce: randomBytes(NONCE_BYTES) };
+    return { self: self(), selfAddress: address, secret: security.secret, nonce: randomBytes(nonceBytes) };
   }
 }

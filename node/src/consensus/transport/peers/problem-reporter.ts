@@ -5,19 +5,19 @@ import type { PeerProblem } from '../transport.ts';
  * The number of addresses to remember. There are few listed peers, so the rest are unknown peers. When the limit is
  * reached, the address without a report for the longest time is forgotten; its next problem is reported as new again.
  */
-const MAX_ADDRESSES = 256;
+const maxAddresses = 256;
 
 /**
  * The number of reasons to remember for each address. Each direction may word a problem differently, and an unknown
  * peer could vary its messages.
  */
-const MAX_REASONS = 8;
+const maxReasons = 8;
 
 /** The limit for new problems caused by incoming connections, per minute. */
-export const MAX_REPORTS = 24;
+export const maxReports = 24;
 /** The share of one host in that limit. Several nodes may run on one host, and each causes its own message. */
-export const MAX_REPORTS_PER_HOST = 8;
-const LIMIT_WINDOW_MS = 60_000;
+export const maxReportsPerHost = 8;
+const limitWindowMs = 60_000;
 
 /** Receives each problem of an address: once as new, until it is cleared, and then as repeated each time it occurs. */
 export interface ProblemListener {
@@ -53,10 +53,10 @@ export class ProblemReporter {
     const reasons = this.#reasons.get(address) ?? new Set();
     this.#reasons.delete(address);
     this.#reasons.set(address, reasons);
-    if (this.#reasons.size > MAX_ADDRESSES) deleteOldest(this.#reasons);
+    if (this.#reasons.size > maxAddresses) deleteOldest(this.#reasons);
     if (reasons.has(reason)) return this.#listener.onRepeated(problem);
     reasons.add(reason);
-    if (reasons.size > MAX_REASONS) deleteOldest(reasons);
+    if (reasons.size > maxReasons) deleteOldest(reasons);
     this.#listener.onNew(problem);
   }
 
@@ -81,9 +81,9 @@ class ReportLimiter {
   /** Returns whether another report about this host is within the limits, and counts it if so. */
   allow(host: string): boolean {
     const nowMs = this.#clock.nowMs();
-    const recent = this.#recent.filter(({ atMs }) => nowMs - atMs < LIMIT_WINDOW_MS);
+    const recent = this.#recent.filter(({ atMs }) => nowMs - atMs < limitWindowMs);
     const ofHost = recent.filter((report) => report.host === host).length;
-    const isAllowed = recent.length < MAX_REPORTS && ofHost < MAX_REPORTS_PER_HOST;
+    const isAllowed = recent.length < maxReports && ofHost < maxReportsPerHost;
     this.#recent = isAllowed ? [...recent, { host, atMs: nowMs }] : recent;
     return isAllowed;
   }

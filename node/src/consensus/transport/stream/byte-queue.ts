@@ -2,7 +2,7 @@
  * Queued pieces are merged when there are this many. An unknown peer may send one byte at a time, and each piece costs
  * far more memory than its bytes.
  */
-const MAX_CHUNKS = 1_024;
+const maxChunks = 1_024;
 
 /**
  * Queues the bytes of a connection, and returns them in the sizes that a framing needs. It allocates memory for
@@ -16,7 +16,7 @@ export class ByteQueue {
     if (chunk.length === 0) return;
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
-    if (this.#chunks.length >= MAX_CHUNKS) this.#chunks = [Buffer.concat(this.#chunks)];
+    if (this.#chunks.length >= maxChunks) this.#chunks = [Buffer.concat(this.#chunks)];
   }
 
   /** Returns the next `bytes` bytes, at least one, or null if fewer have arrived. */

@@ -5,7 +5,7 @@ import type { ClockOffset } from '../transport.ts';
  * The number of exchanges that are kept. With a ping every 500 ms they cover eight seconds: long enough to contain one
  * without queueing delays, and short enough for clock drift (50 ppm) to add less than 0.4 ms.
  */
-const SAMPLES = 16;
+const sampleCount = 16;
 
 /**
  * Estimates the offset of a peer's monotonic clock from four timestamps (RFC 5905 section 8). Of the last exchanges,
@@ -24,7 +24,7 @@ export class ClockOffsetEstimator {
     if (!Number.isFinite(roundTripMs) || roundTripMs < 0 || peerMs < 0) return;
     const offsetMs = (pong.receivedMs - pong.sentMs + (pong.repliedMs - arrivedMs)) / 2;
     this.#samples.push({ offsetMs, errorMs: roundTripMs / 2, roundTripMs });
-    if (this.#samples.length > SAMPLES) this.#samples.shift();
+    if (this.#samples.length > sampleCount) this.#samples.shift();
   }
 
   /** Returns null before the first exchange. */

@@ -1,19 +1,19 @@
 import type { Writable } from 'node:stream';
 
 /** Frames up to this size are copied behind their header, because one write costs less than two. */
-const MAX_COPIED_BYTES = 16 * 1024;
+const maxCopiedBytes = 16 * 1024;
 
 /**
  * Larger frames are written in pieces of this size, because a TLS connection encrypts, and so copies, everything it is
  * given at once.
  */
-const PIECE_BYTES = 64 * 1024;
+const pieceBytes = 64 * 1024;
 
 /**
  * The limit for bytes passed to the connection and not yet sent. The connection combines them into one write, which
  * completes only when all of them are sent.
  */
-const MAX_IN_FLIGHT_BYTES = 128 * 1024;
+const maxInFlightBytes = 128 * 1024;
 
 interface Piece {
   readonly bytes: Uint8Array;
@@ -42,20 +42,20 @@ export class FrameWriter {
    * the last byte has left.
    */
   writeFrame(frame: Uint8Array, headerBytes: number, fillHeader: (header: Buffer) => void, written: () => void): void {
-    const isCopied = frame.length <= MAX_COPIED_BYTES;
+    const isCopied = frame.length <= maxCopiedBytes;
     const header = Buffer.allocUnsafe(headerBytes + (isCopied ? frame.length : 0));
     fillHeader(header);
     if (isCopied) header.set(frame, headerBytes);
     this.write(header, isCopied ? written : noop);
     if (isCopied) return;
-    for (let at = 0; at < frame.length; at += PIECE_BYTES) {
-      const isLast = at + PIECE_BYTES >= frame.length;
-      this.write(frame.subarray(at, at + PIECE_BYTES), isLast ? written : noop);
+    for (let at = 0; at < frame.length; at += pieceBytes) {
+      const isLast = at + pieceBytes >= frame.length;
+      this.write(frame.subarray(at, at + pieceBytes), isLast ? written : noop);
     }
   }
 
   write(bytes: Uint8Array, written = noop): void {
-    if (this.#waiting.length === 0 && this.#inFlightBytes < MAX_IN_FLIGHT_BYTES) this.#pass({ bytes, written });
+    if (this.#waiting.length === 0 && this.#inFlightBytes < maxInFlightBytes) this.#pass({ bytes, written });
     else this.#waiting.push({ bytes, written });
   }
 
@@ -89,7 +89,7 @@ export class FrameWriter {
 
   #passMore(): void {
     let count = 0;
-    for (let bytes = this.#inFlightBytes; count < this.#waiting.length && bytes < MAX_IN_FLIGHT_BYTES; count += 1) {
+    for (let bytes = this.#inFlightBytes; count < this.#waiting.length && bytes < maxInFlightBytes; count += 1) {
       bytes += this.#waiting[count]!.bytes.length;
     }
     for (const piece of this.#waiting.splice(0, count)) this.#pass(piece);

@@ -2,7 +2,7 @@ import type { Clock } from '../../../lib/clock.ts';
 import type { Pong, WireFrame } from '../codec/frames.ts';
 import type { ProvenPeer } from '../handshake/handshake.ts';
 import type { PeerFrame, PeerIdentity } from '../transport.ts';
-import { SILENT_AFTER_MS, watchLiveness } from './liveness.ts';
+import { silentAfterMs, watchLiveness } from './liveness.ts';
 import type { PeerStream } from './peer-stream.ts';
 import { ReceiverKeepalive } from './receiver-keepalive.ts';
 import type { PeerLink } from './stream-pairs.ts';
@@ -52,7 +52,7 @@ export class InboundLink implements PeerLink {
     this.#stream = stream;
     this.#clock = clock;
     this.#handlers = handlers;
-    const onSilent = (): void => this.#ended(`silent: nothing received from the peer for ${SILENT_AFTER_MS} ms`);
+    const onSilent = (): void => this.#ended(`silent: nothing received from the peer for ${silentAfterMs} ms`);
     this.#stopWatching = watchLiveness(clock, stream, () => handlers.onTick(this), onSilent);
     this.#keepalive = new ReceiverKeepalive(clock, () => this.#sendPong());
     stream.handlers = {

@@ -5,34 +5,34 @@ import type { PeerStream } from './peer-stream.ts';
  * The time between pings. It keeps the sixteen clock samples recent, and limits how long a dead connection goes
  * unnoticed. At 200 ms, an idle follower in a cluster of three handled as many pings as heartbeats.
  */
-export const PING_INTERVAL_MS = 500;
+export const pingIntervalMs = 500;
 
 /**
  * After this much silence, a connection counts as dead even without a reset, for example because a cable was pulled or
  * a machine has vanished. Elections have their own timeouts and do not wait for this one. It corresponds to four lost
  * pings, so a pause of one second does not close a stream.
  */
-export const SILENT_AFTER_MS = 2_000;
+export const silentAfterMs = 2_000;
 
 /** If a tick is this late, this process itself was paused, so the silence says nothing about the peer. */
-const STALLED_AFTER_MS = SILENT_AFTER_MS / 2;
+const stalledAfterMs = silentAfterMs / 2;
 
 /**
- * Calls `onTick` every PING_INTERVAL_MS, and `onSilent` once if the peer is silent. Returns a function that stops the
+ * Calls `onTick` every `pingIntervalMs`, and `onSilent` once if the peer is silent. Returns a function that stops the
  * watch.
  */
 export function watchLiveness(clock: Clock, stream: PeerStream, onTick: () => void, onSilent: () => void): () => void {
   let lastTickMs = clock.nowMs();
-  let cancel = clock.at(lastTickMs + PING_INTERVAL_MS, tick);
+  let cancel = clock.at(lastTickMs + pingIntervalMs, tick);
   function tick(): void {
     const nowMs = clock.nowMs();
-    if (nowMs - lastTickMs > STALLED_AFTER_MS) stream.lastHeardMs = nowMs;
+    if (nowMs - lastTickMs > stalledAfterMs) stream.lastHeardMs = nowMs;
     lastTickMs = nowMs;
-    if (nowMs - stream.lastHeardMs > SILENT_AFTER_MS) {
+    if (nowMs - stream.lastHeardMs > silentAfterMs) {
       onSilent();
       return;
     }
-    cancel = clock.at(nowMs + PING_INTERVAL_MS, tick);
+    cancel = clock.at(nowMs + pingIntervalMs, tick);
     // This comes last because it may end the stream.
     onTick();
   }

@@ -3,7 +3,7 @@ import type { WireFrame } from '../codec/frames.ts';
 import type { ProvenPeer } from '../handshake/handshake.ts';
 import type { PeerIdentity } from '../transport.ts';
 import { ClockOffsetEstimator } from './clock-offset.ts';
-import { SILENT_AFTER_MS, watchLiveness } from './liveness.ts';
+import { silentAfterMs, watchLiveness } from './liveness.ts';
 import type { PeerStream } from './peer-stream.ts';
 import type { PeerLink } from './stream-pairs.ts';
 
@@ -11,7 +11,7 @@ import type { PeerLink } from './stream-pairs.ts';
  * A new stream begins with this many pings, one after the other, so that the clock offset is known before the first
  * heartbeat.
  */
-const FIRST_EXCHANGES = 4;
+const firstExchanges = 4;
 
 export interface OutboundHandlers {
   /** Called when the peer or the network has ended the stream. */
@@ -42,7 +42,7 @@ export class OutboundLink implements PeerLink {
     this.#clock = clock;
     this.#handlers = handlers;
     const ping = (): void => void this.#ping();
-    const onSilent = (): void => this.#ended(`silent: nothing received from the peer for ${SILENT_AFTER_MS} ms`);
+    const onSilent = (): void => this.#ended(`silent: nothing received from the peer for ${silentAfterMs} ms`);
     this.#stopWatching = watchLiveness(clock, stream, ping, onSilent);
     stream.handlers = { onFrame: (frame) => this.#receive(frame), onEnd: (reason) => this.#ended(reason) };
     this.#ping();
@@ -115,7 +115,7 @@ export class OutboundLink implements PeerLink {
     } else if (frame.kind === 'pong') {
       this.#pongs += 1;
       this.clockOffset.add(frame, this.#clock.nowMs());
-      if (this.#pongs < FIRST_EXCHANGES) this.#ping();
+      if (this.#pongs < firstExchanges) this.#ping();
       this.#pongWaiters.get(frame.sequence)?.(true);
     } else {
       this.#ended(`reset: the peer sent a ${frame.kind} frame on a stream that this node has dialled`);

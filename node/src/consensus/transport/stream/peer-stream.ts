@@ -1,28 +1,28 @@
 import type { Clock } from '../../../lib/clock.ts';
 import { decodeFrame, encodeFrame, InvalidFrameError, type StreamEnds } from '../codec/codec.ts';
 import type { WireFrame } from '../codec/frames.ts';
-import { type EndCause, type FrameConnection, MAX_FRAME_BYTES } from './wire.ts';
+import { type EndCause, type FrameConnection, maxFrameBytes } from './wire.ts';
 
 /**
  * When this many bytes are queued for a peer, further frames are dropped, so at most 8 MiB and one frame are queued.
  * Otherwise a peer that reads slowly would cost unbounded memory, and a frame behind 8 MiB would arrive too late
  * anyway.
  */
-export const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
+export const queueLimitBytes = 8 * 1024 * 1024;
 
 /**
  * The limit for queued snapshot chunks, which wait until no other frame does. A sender keeps less than this in flight.
  */
-export const MAX_QUEUED_CHUNK_BYTES = 8 * 1024 * 1024;
+export const maxQueuedChunkBytes = 8 * 1024 * 1024;
 
 /** How long the last frames may take to reach the peer before the connection is cut. */
-export const CLOSE_TIMEOUT_MS = 500;
+export const closeTimeoutMs = 500;
 
 /**
  * The minimum time between two reports that a long frame is arriving. It is well below the interval of the heartbeats
  * that wait behind the frame, and avoids a report for each packet.
  */
-export const PROGRESS_INTERVAL_MS = 20;
+export const progressIntervalMs = 20;
 
 export interface PeerStreamHandlers {
   onFrame(frame: WireFrame): void;
@@ -93,15 +93,15 @@ export class PeerStream {
     if (!this.#isOpen) return false;
     if (frame.kind === 'snapshotChunk') return this.#sendChunk(encodeFrame(frame));
     // Checked before the frame is encoded, because a sender with much to send tries often.
-    if (this.#queuedBytes >= MAX_QUEUED_BYTES) return false;
+    if (this.#queuedBytes >= queueLimitBytes) return false;
     const encoded = encodeFrame(frame);
-    if (encoded.length > MAX_FRAME_BYTES) return false;
+    if (encoded.length > maxFrameBytes) return false;
     this.#write(encoded);
     return true;
   }
 
   #sendChunk(encoded: Uint8Array): boolean {
-    if (this.#chunkBytes + encoded.length > MAX_QUEUED_CHUNK_BYTES) return false;
+    if (this.#chunkBytes + encoded.length > maxQueuedChunkBytes) return false;
     this.#chunkBytes += encoded.length;
     this.#chunks.push(encoded);
     this.#writeChunk();
@@ -126,7 +126,7 @@ export class PeerStream {
     if (last !== null) this.send(last);
     this.#isOpen = false;
     const destroy = (): void => this.#connection.destroy();
-    const cancel = this.#clock.at(this.#clock.nowMs() + CLOSE_TIMEOUT_MS, destroy);
+    const cancel = this.#clock.at(this.#clock.nowMs() + closeTimeoutMs, destroy);
     this.#connection.end(() => {
       cancel();
       destroy();
@@ -141,7 +141,7 @@ export class PeerStream {
   #progressed(): void {
     if (!this.#isOpen) return;
     this.lastHeardMs = this.#clock.nowMs();
-    if (this.lastHeardMs - this.#lastReportMs < PROGRESS_INTERVAL_MS) return;
+    if (this.lastHeardMs - this.#lastReportMs < progressIntervalMs) return;
     this.#lastReportMs = this.lastHeardMs;
     this.handlers.onArriving?.();
   }

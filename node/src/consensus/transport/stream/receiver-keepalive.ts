@@ -1,12 +1,12 @@
 import type { Clock } from '../../../lib/clock.ts';
-import { PING_INTERVAL_MS } from './liveness.ts';
+import { pingIntervalMs } from './liveness.ts';
 
 /**
  * A receiver that has sent nothing for this long repeats its last pong. On an idle connection it answers pings just as
  * often, so this occurs only while the next ping waits behind bulk data. The interval is a quarter of the silence
  * after which a connection is closed (liveness.ts), however slow the link is and however much the kernels buffer.
  */
-const KEEPALIVE_AFTER_MS = PING_INTERVAL_MS;
+const keepaliveAfterMs = pingIntervalMs;
 
 /**
  * Decides when a node that receives much data tells the sender that it is still reading. The sender cannot see this by
@@ -29,7 +29,7 @@ export class ReceiverKeepalive {
 
   /** Call this when data other than a ping has arrived. */
   received(): void {
-    if (this.#clock.nowMs() - this.#lastWriteMs < KEEPALIVE_AFTER_MS) return;
+    if (this.#clock.nowMs() - this.#lastWriteMs < keepaliveAfterMs) return;
     this.wrote();
     this.#send();
   }

@@ -14,7 +14,7 @@ export interface PeerLink {
  * The number of frames that are held while only the peer considers the pair to be up. The second handshake is then
  * still on its way to this node, which takes one round trip. Further frames are dropped; Raft sends them again.
  */
-const MAX_HELD_FRAMES = 64;
+const maxHeldFrames = 64;
 
 interface PairHandlers extends Pick<TransportHandlers, 'onFrame' | 'onPeerUp'> {
   onPeerDown(peer: PeerIdentity, reason: string, isRefusal: boolean): void;
@@ -84,7 +84,7 @@ export class StreamPairs {
     const pair = this.#pairs.get(link.identity.nodeId);
     if (pair?.inbound !== link) return;
     if (pair.up !== null) this.#handlers.onFrame(pair.up, frame);
-    else if (pair.held.length < MAX_HELD_FRAMES) pair.held.push(frame);
+    else if (pair.held.length < maxHeldFrames) pair.held.push(frame);
   }
 
   /** Closes both streams of a peer. */

@@ -8,13 +8,13 @@ import type { TlsClient } from '../tls/mutual-tls.ts';
  * raft/core.ts), because a large plan or interval travels in one piece. It is low enough that a peer cannot make a node
  * allocate unbounded memory.
  */
-export const MAX_FRAME_BYTES = 16 * 1024 * 1024;
+export const maxFrameBytes = 16 * 1024 * 1024;
 
 /**
  * The largest frame that is accepted before the peer has proven its identity, in bytes. The longest handshake frame is
  * below 10 KiB. Together with the limit on such connections (connect/listener.ts), unknown peers can use at most 4 MiB.
  */
-export const MAX_UNPROVEN_FRAME_BYTES = 64 * 1024;
+export const maxUnprovenFrameBytes = 64 * 1024;
 
 /**
  * The received bytes break the framing of the wire protocol, so the rest of the connection cannot be interpreted
@@ -59,7 +59,7 @@ export interface FrameConnection {
   open(handlers: ConnectionHandlers): void;
   /** Queues a frame. `written` is called when the bytes have left this process. */
   write(frame: Uint8Array, written: () => void): void;
-  /** Accepts frames up to MAX_FRAME_BYTES from now on. Call this when the peer has proven its identity. */
+  /** Accepts frames up to `maxFrameBytes` from now on. Call this when the peer has proven its identity. */
   trust(): void;
   /** Closes the connection after everything that was written. `ended` is called when the peer has closed it as well. */
   end(ended: () => void): void;

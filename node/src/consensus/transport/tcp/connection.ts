@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { classifyError } from '../stream/connection-error.ts';
 import { FrameWriter } from '../stream/frame-writer.ts';
 import { type ConnectionHandlers, type EndCause, type FrameConnection, FramingError } from '../stream/wire.ts';
-import { CLOSE, FrameReader, LENGTH_BYTES, lengthOf, PREAMBLE } from './framing.ts';
+import { closeMarker, FrameReader, lengthBytes, lengthOf, preambleBytes } from './framing.ts';
 
 /** Either end of a TCP or TLS connection that carries a preamble and then frames, each preceded by its length. */
 export class TcpConnection implements FrameConnection {
@@ -30,11 +30,11 @@ export class TcpConnection implements FrameConnection {
       this.#end(reason, cause);
     });
     socket.on('close', () => this.#end('reset: the connection was lost', 'lost'));
-    this.#writer.write(PREAMBLE);
+    this.#writer.write(preambleBytes);
   }
 
   write(frame: Uint8Array, written: () => void): void {
-    this.#writer.writeFrame(frame, LENGTH_BYTES, (header) => void header.writeUInt32BE(frame.length), written);
+    this.#writer.writeFrame(frame, lengthBytes, (header) => void header.writeUInt32BE(frame.length), written);
   }
 
   trust(): void {
@@ -43,7 +43,7 @@ export class TcpConnection implements FrameConnection {
 
   end(ended: () => void): void {
     this.#socket.once('close', ended);
-    this.#writer.write(lengthOf(CLOSE));
+    this.#writer.write(lengthOf(closeMarker));
     // Ends only this side's half. What the peer still sends is read and ignored, because a reset could overtake our
     // last frame.
     this.#writer.end();

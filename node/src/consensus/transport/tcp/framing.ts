@@ -1,39 +1,39 @@
 import { ByteQueue } from '../stream/byte-queue.ts';
-import { FramingError, MAX_FRAME_BYTES, MAX_UNPROVEN_FRAME_BYTES } from '../stream/wire.ts';
+import { FramingError, maxFrameBytes, maxUnprovenFrameBytes } from '../stream/wire.ts';
 
 /**
  * Increase this when the bytes around the frames change. The frames themselves have their own version, in the
  * handshake.
  */
-const FRAMING_VERSION = 1;
+const framingVersion = 1;
 
 /** No text protocol begins with this byte, and neither does TLS or HTTP/2, so it identifies a tutti connection. */
-export const FIRST_BYTE = 0xf5;
+export const firstByte = 0xf5;
 
-const NAME = Buffer.from([FIRST_BYTE, ...Buffer.from('tutti')]);
+const protocolName = Buffer.from([firstByte, ...Buffer.from('tutti')]);
 
 /**
  * The first bytes from either side: the name, then two bytes of version, so that a mismatch can be reported precisely.
  */
-export const PREAMBLE = Buffer.concat([NAME, Buffer.from([0, FRAMING_VERSION])]);
+export const preambleBytes = Buffer.concat([protocolName, Buffer.from([0, framingVersion])]);
 
 /** The size of the big-endian length before each frame. */
-export const LENGTH_BYTES = 4;
+export const lengthBytes = 4;
 
 /**
  * Sent instead of a length when the sender closes the connection on purpose. If a connection ends without it, that
  * counts as a reset. No frame has this length, because no frame is empty.
  */
-export const CLOSE = 0;
+export const closeMarker = 0;
 
 /**
  * Sent instead of a length by the first release while it reads bulk data. It only shows that the sender is alive; this
  * version repeats a pong instead.
  */
-export const KEEPALIVE = 0xffff_ffff;
+export const keepalive = 0xffff_ffff;
 
 export function lengthOf(value: number): Buffer {
-  const bytes = Buffer.allocUnsafe(LENGTH_BYTES);
+  const bytes = Buffer.allocUnsafe(lengthBytes);
   bytes.writeUInt32BE(value);
   return bytes;
 }
@@ -46,11 +46,11 @@ export interface FrameReaderHandlers {
 /** Splits the bytes of a connection into frames. */
 export class FrameReader {
   readonly #handlers: FrameReaderHandlers;
-  #maxFrameBytes = MAX_UNPROVEN_FRAME_BYTES;
+  #maxFrameBytes = maxUnprovenFrameBytes;
   #hasPreamble = false;
   readonly #chunks = new ByteQueue();
   /** The size of the next preamble, length or frame. */
-  #wanted = PREAMBLE.length;
+  #wanted = preambleBytes.length;
   #isInFrame = false;
   #isOver = false;
 
@@ -58,9 +58,9 @@ export class FrameReader {
     this.#handlers = handlers;
   }
 
-  /** Accepts frames up to MAX_FRAME_BYTES from now on. */
+  /** Accepts frames up to `maxFrameBytes` from now on. */
   trust(): void {
-    this.#maxFrameBytes = MAX_FRAME_BYTES;
+    this.#maxFrameBytes = maxFrameBytes;
   }
 
   /** Ignores all further bytes. */
@@ -84,25 +84,26 @@ export class FrameReader {
   #take(whole: Buffer): void {
     if (!this.#hasPreamble) this.#takePreamble(whole);
     else if (this.#isInFrame) {
-      this.#expect(LENGTH_BYTES, false);
+      this.#expect(lengthBytes, false);
       this.#handlers.onFrame(whole);
     } else this.#takeLength(whole.readUInt32BE());
   }
 
   #takePreamble(preamble: Buffer): void {
-    if (!preamble.subarray(0, NAME.length).equals(NAME)) throw new FramingError('bytes of another protocol');
-    const version = preamble.readUInt16BE(NAME.length);
-    if (version !== FRAMING_VERSION) {
-      const problem = `speaks version ${version} of the TCP framing, but this node speaks version ${FRAMING_VERSION}`;
+    if (!preamble.subarray(0, protocolName.length).equals(protocolName))
+      throw new FramingError('bytes of another protocol');
+    const version = preamble.readUInt16BE(protocolName.length);
+    if (version !== framingVersion) {
+      const problem = `speaks version ${version} of the TCP framing, but this node speaks version ${framingVersion}`;
       throw new FramingError(problem, true);
     }
     this.#hasPreamble = true;
-    this.#expect(LENGTH_BYTES, false);
+    this.#expect(lengthBytes, false);
   }
 
   #takeLength(length: number): void {
-    if (length === KEEPALIVE) return;
-    if (length === CLOSE) {
+    if (length === keepalive) return;
+    if (length === closeMarker) {
       this.#handlers.onClose();
       return;
     }

@@ -1,7 +1,7 @@
 import type { Wire } from '../stream/wire.ts';
 import { secure } from '../tls/mutual-tls.ts';
 import { TcpConnection } from './connection.ts';
-import { FIRST_BYTE } from './framing.ts';
+import { firstByte } from './framing.ts';
 
 const alpnProtocol = 'tutti-peer';
 
@@ -9,7 +9,7 @@ const alpnProtocol = 'tutti-peer';
 export const tcpWire: Wire = {
   name: 'plain TCP',
   setting: 'tcp',
-  firstByte: FIRST_BYTE,
+  firstByte: firstByte,
   alpnProtocol,
   initiate: (socket, { tls }) => new TcpConnection(tls === null ? socket : secure(socket, tls, alpnProtocol)),
   accept: (socket, { onConnection }) => onConnection(new TcpConnection(socket)),

@@ -3,7 +3,7 @@ import { isPlainText } from '../../../lib/names.ts';
 import type { NodeId } from '../../raft/types.ts';
 
 /** A certificate may contain hundreds of names, and an unknown peer's must not flood the log. */
-const MAX_TEXT_LENGTH = 500;
+const maxTextLength = 500;
 
 /** The names in the certificate that a node presented on a connection with mutual TLS. */
 export interface CertificateNames {
@@ -24,7 +24,7 @@ export function namesInCertificate(certificate: X509Certificate): CertificateNam
   const names = certificate.subjectAltName ?? '';
   return {
     include: (id) => certificate.checkHost(id, { subject: 'never', wildcards: false }) === id,
-    text: names !== '' && isPlainText(names, MAX_TEXT_LENGTH) ? names : 'a name that cannot be displayed',
+    text: names !== '' && isPlainText(names, maxTextLength) ? names : 'a name that cannot be displayed',
   };
 }
 

@@ -5,7 +5,7 @@ import type { TlsIdentity } from '../options.ts';
 import { type CertificateNames, namesInCertificate, unknownCertificate } from './certificate-names.ts';
 
 /** All peers run tutti, so older versions of TLS are not needed. */
-const MIN_VERSION = 'TLSv1.3';
+const minVersion = 'TLSv1.3';
 
 /**
  * Returns the options for both ends of a connection with mutual TLS. Session resumption is disabled, so that each
@@ -13,7 +13,7 @@ const MIN_VERSION = 'TLSv1.3';
  */
 export function mutualTls({ cert, key, ca }: TlsIdentity): tls.TlsOptions & tls.ConnectionOptions {
   const secureOptions = constants.SSL_OP_NO_TICKET;
-  return { cert, key, ca, secureOptions, minVersion: MIN_VERSION, requestCert: true, rejectUnauthorized: true };
+  return { cert, key, ca, secureOptions, minVersion: minVersion, requestCert: true, rejectUnauthorized: true };
 }
 
 /** The dialler's side of one connection with mutual TLS. */

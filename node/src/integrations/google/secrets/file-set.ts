@@ -3,9 +3,9 @@ import { mkdir, open, readdir, readFile, readlink, rename, rm, symlink } from 'n
 import { join } from 'node:path';
 
 /** The link to the current set. */
-export const CURRENT = 'current';
-const SET = /^set-/;
-const HALF_DONE = /^\.current-/;
+export const currentLink = 'current';
+const setPrefix = /^set-/;
+const halfDone = /^\.current-/;
 
 /** The files of one set, by name. */
 export type FileSet = Readonly<Record<string, string>>;
@@ -17,7 +17,7 @@ export async function readSet(
 ): Promise<Readonly<Record<string, string | null>>> {
   const read = async (name: string): Promise<readonly [string, string | null]> => {
     try {
-      return [name, await readFile(join(folder, CURRENT, name), 'utf8')];
+      return [name, await readFile(join(folder, currentLink, name), 'utf8')];
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [name, null];
       throw error;
@@ -33,17 +33,17 @@ export async function readSet(
  */
 export async function writeSet(folder: string, files: FileSet): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  const before = await readlink(join(folder, CURRENT)).catch(noSuchLink);
+  const before = await readlink(join(folder, currentLink)).catch(noSuchLink);
   const name = `set-${randomBytes(8).toString('hex')}`;
   await mkdir(join(folder, name), { mode: 0o700 });
   for (const [file, text] of Object.entries(files)) await writeDurably(join(folder, name, file), text);
   await syncFolder(join(folder, name));
   const link = join(folder, `.current-${name}`);
   await symlink(name, link);
-  await rename(link, join(folder, CURRENT));
+  await rename(link, join(folder, currentLink));
   await syncFolder(folder);
   const isOld = (entry: string): boolean =>
-    (SET.test(entry) && entry !== name && entry !== before) || HALF_DONE.test(entry);
+    (setPrefix.test(entry) && entry !== name && entry !== before) || halfDone.test(entry);
   for (const entry of (await readdir(folder)).filter(isOld)) await rm(join(folder, entry), { recursive: true });
 }
 

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { GoogleFailure } from '../failure.ts';
 import type { GoogleAccess } from '../request.ts';
 import { TuttiError } from '../../../lib/errors.ts';
-import { CURRENT, type FileSet, readSet, writeSet } from './file-set.ts';
+import { currentLink, type FileSet, readSet, writeSet } from './file-set.ts';
 import { parseKeyPayload } from './key-payload.ts';
 import { readSecret } from './secret.ts';
 
@@ -42,10 +42,10 @@ export async function syncCredentials(options: SyncOptions, signal: AbortSignal)
     return { isChanged: true, lines };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    const what = `CREDENTIALS_DIR: cannot write ${folder}/${CURRENT} (${code ?? message})`;
+    const what = `CREDENTIALS_DIR: cannot write ${folder}/${currentLink} (${code ?? message})`;
     throw new TuttiError(
       'CREDENTIALS_FAILED',
-      `${what}; the folder must belong to this user, and ${CURRENT} in it must be a link`,
+      `${what}; the folder must belong to this user, and ${currentLink} in it must be a link`,
       {
         cause: error,
       },

@@ -1,6 +1,6 @@
 import { Metadata, makeClientConstructor, type ServiceError } from '@grpc/grpc-js';
 import { raftApiService } from '../../../consensus/member/raft-api/contract.ts';
-import { DEFAULT_CLUSTER_PORT } from '../../../consensus/transport/addresses.ts';
+import { defaultClusterPort } from '../../../consensus/transport/addresses.ts';
 import { PeerCredentials } from '../../../consensus/transport/grpc/peer-credentials.ts';
 import type { TlsSource } from '../../../consensus/transport/options.ts';
 import { TlsClient } from '../../../consensus/transport/tls/mutual-tls.ts';
@@ -50,7 +50,7 @@ function call(
   timeoutMs: number,
   { tls, token }: JoinOptions,
 ): Promise<unknown> {
-  const { host } = parseAddress(address, DEFAULT_CLUSTER_PORT) as { readonly host: string };
+  const { host } = parseAddress(address, defaultClusterPort) as { readonly host: string };
   const credentials = new PeerCredentials({ tls: tls === null ? null : new TlsClient(tls(), host) });
   // A proxy would see the token.
   const client = new RaftApi(address, credentials, { 'grpc.enable_http_proxy': 0 });

@@ -3,15 +3,15 @@ import net from 'node:net';
 import * as grpc from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../../../../node/src/consensus/transport/codec/codec.ts';
-import { PROTOCOL_VERSION, type WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
-import { MAX_UNPROVEN_CONNECTIONS } from '../../../../../node/src/consensus/transport/connect/listener.ts';
+import { protocolVersion, type WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
+import { maxUnprovenConnections } from '../../../../../node/src/consensus/transport/connect/listener.ts';
 import { createGrpcTransport } from '../../../../../node/src/consensus/transport/create-transport.ts';
-import { CONNECT_PATH } from '../../../../../node/src/consensus/transport/grpc/peer-service.ts';
+import { connectPath } from '../../../../../node/src/consensus/transport/grpc/peer-service.ts';
 import { grpcWire } from '../../../../../node/src/consensus/transport/grpc/wire.ts';
-import { HANDSHAKE_TIMEOUT_MS } from '../../../../../node/src/consensus/transport/handshake/handshake.ts';
-import { NONCE_BYTES } from '../../../../../node/src/consensus/transport/handshake/proof.ts';
+import { handshakeTimeoutMs } from '../../../../../node/src/consensus/transport/handshake/handshake.ts';
+import { nonceBytes } from '../../../../../node/src/consensus/transport/handshake/proof.ts';
 import type { PeerIdentity, Transport } from '../../../../../node/src/consensus/transport/transport.ts';
-import { PREAMBLE } from '../../../../../node/src/consensus/transport/tcp/framing.ts';
+import { preambleBytes } from '../../../../../node/src/consensus/transport/tcp/framing.ts';
 import { type Clock, systemClock } from '../../../../../node/src/lib/clock.ts';
 import { Random } from '../../../../simulation/world/random.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
@@ -66,7 +66,7 @@ function closedByPeer(port: number, bytes: Uint8Array): Promise<void> {
 const withoutHandshakeLimit: Clock = {
   nowMs: () => systemClock.nowMs(),
   at: (atMs, callback) =>
-    atMs - systemClock.nowMs() > HANDSHAKE_TIMEOUT_MS - 100 ? () => undefined : systemClock.at(atMs, callback),
+    atMs - systemClock.nowMs() > handshakeTimeoutMs - 100 ? () => undefined : systemClock.at(atMs, callback),
 };
 
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
@@ -89,7 +89,7 @@ describe.each(networkTransports)('%s transport: hostile and broken peers', (_, c
   it('closes connections that send random bytes, and disturbs no other peer', async () => {
     const pair = await connectedPair();
     const random = new Random(20_261_222, 'noise');
-    const starts = [Buffer.alloc(0), preface, PREAMBLE];
+    const starts = [Buffer.alloc(0), preface, preambleBytes];
     const noise = Array.from({ length: 30 }, (_, index) => {
       const bytes = Buffer.alloc(Math.floor(random.between(1, 200_000)));
       for (let at = 0; at < bytes.length; at++) bytes[at] = Math.floor(random.between(0, 256));
@@ -103,7 +103,7 @@ describe.each(networkTransports)('%s transport: hostile and broken peers', (_, c
     const pair = await connectedPair();
     const before = systemClock.nowMs();
     await closedByPeer(pair.port, new Uint8Array());
-    expect(systemClock.nowMs() - before).toBeGreaterThan(HANDSHAKE_TIMEOUT_MS - 100);
+    expect(systemClock.nowMs() - before).toBeGreaterThan(handshakeTimeoutMs - 100);
     await expectUndisturbed(pair);
   });
 
@@ -135,7 +135,7 @@ describe.each(networkTransports)('%s transport: hostile and broken peers', (_, c
     const a = cluster.make(0, 'a', { clock: new ManualClock() });
     const pair = { a, b: cluster.make(1, 'b'), atA: new Recorder(), atB: new Recorder() };
     await pair.a.start(pair.atA);
-    const unproven = Array.from({ length: MAX_UNPROVEN_CONNECTIONS }, () =>
+    const unproven = Array.from({ length: maxUnprovenConnections }, () =>
       net.connect(cluster.listed[0]!.port, '127.0.0.1').on('error', () => undefined),
     );
     await Promise.all(unproven.map((socket) => once(socket, 'connect')));
@@ -187,7 +187,7 @@ describe('grpc transport: streams of the gRPC library', () => {
     ['more than the size limit', Buffer.alloc(16 * 1024 * 1024 + 1)],
   ])('ends a stream that sends %s, and delivers nothing', async (_, bytes) => {
     const pair = await connect(createGrpcTransport);
-    const { stream, status } = call(pair.port, CONNECT_PATH);
+    const { stream, status } = call(pair.port, connectPath);
     stream.write(bytes);
     await status;
     await expectUndisturbed(pair);
@@ -195,7 +195,7 @@ describe('grpc transport: streams of the gRPC library', () => {
 
   it('answers a hello with a welcome', async () => {
     const pair = await connect(createGrpcTransport);
-    const { stream, answers, status } = call(pair.port, CONNECT_PATH);
+    const { stream, answers, status } = call(pair.port, connectPath);
     stream.write(Buffer.from(encodeFrame(helloOf(pair.atA.up[0]!, pair.port))));
     await once(stream, 'data');
     expect(decodeFrame(answers[0]!, { from: '', to: '' })).toMatchObject({
@@ -215,7 +215,7 @@ describe('grpc transport: streams of the gRPC library', () => {
     const rawPeer = await new RawPeer(createGrpcTransport).start();
     ({ cluster } = rawPeer);
     const handshake = rawPeer.handshake();
-    const { stream, status } = call(rawPeer.port, CONNECT_PATH);
+    const { stream, status } = call(rawPeer.port, connectPath);
     const steps: string[] = [];
     stream.on('data', (answer: Buffer) => {
       const step = handshake.receive(decodeFrame(answer, { from: 'a', to: 'b' }));
@@ -246,10 +246,10 @@ describe('grpc transport: streams of the gRPC library', () => {
 });
 
 function helloOf(identity: PeerIdentity, port: number): WireFrame {
-  const nonce = new Uint8Array(NONCE_BYTES);
+  const nonce = new Uint8Array(nonceBytes);
   return {
     kind: 'hello',
-    protocolVersion: PROTOCOL_VERSION,
+    protocolVersion: protocolVersion,
     identity,
     address: `127.0.0.1:${port}`,
     expectedId: null,

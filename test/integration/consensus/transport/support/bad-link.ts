@@ -1,7 +1,7 @@
 import net from 'node:net';
 
 /** The default speed of a slow link, 21 Mbit/s. */
-const SLOW_BYTES_PER_SECOND = 2.5 * 1024 * 1024;
+const slowBytesPerSecond = 2.5 * 1024 * 1024;
 
 /** A relay on loopback between two nodes that can hang or slow down. It never resets a connection. */
 export class BadLink {
@@ -29,7 +29,7 @@ export class BadLink {
   }
 
   /** Limits the speed from now on. */
-  slowDown(bytesPerSecond = SLOW_BYTES_PER_SECOND): void {
+  slowDown(bytesPerSecond = slowBytesPerSecond): void {
     this.#bytesPerSecond = bytesPerSecond;
   }
 

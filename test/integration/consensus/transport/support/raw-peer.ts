@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { encodeFrame } from '../../../../../node/src/consensus/transport/codec/codec.ts';
 import { DiallerHandshake } from '../../../../../node/src/consensus/transport/handshake/handshake.ts';
-import { NONCE_BYTES } from '../../../../../node/src/consensus/transport/handshake/proof.ts';
+import { nonceBytes } from '../../../../../node/src/consensus/transport/handshake/proof.ts';
 import type { CreateTransport } from './loopback.ts';
 import { identityOf, LoopbackCluster } from './loopback.ts';
 import { Recorder } from './recorder.ts';
@@ -28,7 +28,7 @@ export class RawPeer {
 
   handshake(): DiallerHandshake {
     const selfAddress = `127.0.0.1:${this.cluster.listed[1]!.port}`;
-    const settings = { self: identityOf('b'), selfAddress, secret: null, nonce: new Uint8Array(NONCE_BYTES) };
+    const settings = { self: identityOf('b'), selfAddress, secret: null, nonce: new Uint8Array(nonceBytes) };
     return new DiallerHandshake(settings, `127.0.0.1:${this.port}`, 'a');
   }
 

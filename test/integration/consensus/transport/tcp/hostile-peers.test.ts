@@ -4,9 +4,9 @@ import { decodeFrame, encodeFrame } from '../../../../../node/src/consensus/tran
 import type { WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
 import { createTcpTransport } from '../../../../../node/src/consensus/transport/create-transport.ts';
 import { PreJoinListener } from '../../../../../node/src/consensus/transport/peers/pre-join-listener.ts';
-import { MAX_REPORTS_PER_HOST } from '../../../../../node/src/consensus/transport/peers/problem-reporter.ts';
-import { MAX_FRAME_BYTES } from '../../../../../node/src/consensus/transport/stream/wire.ts';
-import { FrameReader, lengthOf, PREAMBLE } from '../../../../../node/src/consensus/transport/tcp/framing.ts';
+import { maxReportsPerHost } from '../../../../../node/src/consensus/transport/peers/problem-reporter.ts';
+import { maxFrameBytes } from '../../../../../node/src/consensus/transport/stream/wire.ts';
+import { FrameReader, lengthOf, preambleBytes } from '../../../../../node/src/consensus/transport/tcp/framing.ts';
 import { systemClock } from '../../../../../node/src/lib/clock.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { takePort } from '../../../../support/ports.ts';
@@ -41,7 +41,7 @@ function sendAfterHandshake(bytes: Uint8Array): Promise<void> {
     const handshake = rawPeer.handshake();
     let isAdmitted = false;
     const socket = net.connect(rawPeer.port, host, () =>
-      socket.write(Buffer.concat([PREAMBLE, framed(encodeFrame(handshake.hello))])),
+      socket.write(Buffer.concat([preambleBytes, framed(encodeFrame(handshake.hello))])),
     );
     const reader = new FrameReader({
       onClose: () => undefined,
@@ -68,10 +68,10 @@ function sendAfterHandshake(bytes: Uint8Array): Promise<void> {
  * proof, with a message that contains the id.
  */
 async function connectWithManyIds(port: number): Promise<void> {
-  for (let index = 0; index < 3 * MAX_REPORTS_PER_HOST; index += 1) {
+  for (let index = 0; index < 3 * maxReportsPerHost; index += 1) {
     const { hello } = rawPeer.handshake();
     const frame = encodeFrame({ ...hello, protocolVersion: 99, identity: identityOf(`x${index}`) });
-    await answerTo(Buffer.concat([PREAMBLE, framed(frame)]), port);
+    await answerTo(Buffer.concat([preambleBytes, framed(frame)]), port);
   }
 }
 
@@ -84,31 +84,34 @@ const framesIn = (answer: Buffer): WireFrame[] => {
 
 describe('tcp transport: hostile streams', () => {
   it.each([
-    ['half a preamble and then noise', () => Buffer.concat([PREAMBLE.subarray(0, 4), Buffer.alloc(100, 0x41)])],
-    ['a length above the limit for unproven peers', () => Buffer.concat([PREAMBLE, lengthOf(64 * 1024 + 1)])],
-    ['the second-largest length', () => Buffer.concat([PREAMBLE, lengthOf(0xffff_fffe)])],
-    ['a frame of noise', () => Buffer.concat([PREAMBLE, framed(Buffer.alloc(50, 0xff))])],
-    ['a Raft message before the handshake', () => Buffer.concat([PREAMBLE, framed(Buffer.from([0xa2, 1, 2, 8, 1]))])],
-    ['more after a close marker', () => Buffer.concat([PREAMBLE, lengthOf(0), framed(rawPeer.hello())])],
+    ['half a preamble and then noise', () => Buffer.concat([preambleBytes.subarray(0, 4), Buffer.alloc(100, 0x41)])],
+    ['a length above the limit for unproven peers', () => Buffer.concat([preambleBytes, lengthOf(64 * 1024 + 1)])],
+    ['the second-largest length', () => Buffer.concat([preambleBytes, lengthOf(0xffff_fffe)])],
+    ['a frame of noise', () => Buffer.concat([preambleBytes, framed(Buffer.alloc(50, 0xff))])],
+    [
+      'a Raft message before the handshake',
+      () => Buffer.concat([preambleBytes, framed(Buffer.from([0xa2, 1, 2, 8, 1]))]),
+    ],
+    ['more after a close marker', () => Buffer.concat([preambleBytes, lengthOf(0), framed(rawPeer.hello())])],
   ])('closes a connection that sends %s, and delivers nothing', async (_, bytes) => {
     await answerTo(bytes());
     await rawPeer.expectUnharmed();
   });
 
   it.each([
-    ['a truncated length', () => Buffer.concat([PREAMBLE, Buffer.from([0, 0])])],
-    ['a truncated frame', () => Buffer.concat([PREAMBLE, framed(rawPeer.hello()).subarray(0, -1)])],
+    ['a truncated length', () => Buffer.concat([preambleBytes, Buffer.from([0, 0])])],
+    ['a truncated frame', () => Buffer.concat([preambleBytes, framed(rawPeer.hello()).subarray(0, -1)])],
   ])('waits for the rest of %s until the time limit of the handshake', async (_, bytes) => {
     const answer = await answerTo(bytes());
-    expect(answer).toEqual(PREAMBLE);
+    expect(answer).toEqual(preambleBytes);
     await rawPeer.expectUnharmed();
   });
 
   it('reports another version of the framing on both sides', async () => {
-    const newer = Buffer.from(PREAMBLE);
+    const newer = Buffer.from(preambleBytes);
     newer.writeUInt16BE(2, 6);
     // The dialler learns the version from our preamble, which is sent before anything is read.
-    expect(await answerTo(Buffer.concat([newer, framed(rawPeer.hello())]))).toEqual(PREAMBLE);
+    expect(await answerTo(Buffer.concat([newer, framed(rawPeer.hello())]))).toEqual(preambleBytes);
     expect(rawPeer.seen.problems).toEqual([
       {
         address: host,
@@ -120,7 +123,7 @@ describe('tcp transport: hostile streams', () => {
   it('limits the problems from a peer that keeps changing its id, which cannot hide that of a member', async () => {
     const { cluster, seen } = rawPeer;
     await connectWithManyIds(rawPeer.port);
-    expect(seen.problems).toHaveLength(MAX_REPORTS_PER_HOST);
+    expect(seen.problems).toHaveLength(maxReportsPerHost);
     await cluster.make(1, 'c').start(new Recorder());
     await seen.until(() => seen.problems.some(({ reason }) => reason.includes('calls itself "c"')));
   });
@@ -140,18 +143,18 @@ describe('tcp transport: hostile streams', () => {
     await listener.listen();
     await connectWithManyIds(port);
     await listener.close();
-    expect(lines).toHaveLength(MAX_REPORTS_PER_HOST);
+    expect(lines).toHaveLength(maxReportsPerHost);
   });
 
   it('sends the reason to a peer that is refused', async () => {
     const ping = encodeFrame({ kind: 'ping', sequence: 1, sentMs: 0 });
-    const answer = framesIn(await answerTo(Buffer.concat([PREAMBLE, framed(ping)])));
+    const answer = framesIn(await answerTo(Buffer.concat([preambleBytes, framed(ping)])));
     expect(answer).toMatchObject([{ kind: 'refused', reason: expect.stringContaining('out of order') as string }]);
     await rawPeer.expectUnharmed();
   });
 
   it.each([
-    ['a frame above the largest size', () => lengthOf(MAX_FRAME_BYTES + 1)],
+    ['a frame above the largest size', () => lengthOf(maxFrameBytes + 1)],
     ['noise', () => framed(Buffer.alloc(50, 0xff))],
     ['a second hello', () => framed(rawPeer.hello())],
     ['the end of the connection in the middle of a length', () => Buffer.from([0, 0])],
@@ -161,7 +164,7 @@ describe('tcp transport: hostile streams', () => {
   });
 
   it('accepts a frame of the largest size from an admitted peer', async () => {
-    const largest = numbered(1, MAX_FRAME_BYTES - 100);
+    const largest = numbered(1, maxFrameBytes - 100);
     const { cluster, seen } = rawPeer;
     const b = cluster.make(1, 'b');
     await b.start(new Recorder());

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { CHUNK_BYTES } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
+import { chunkBytes } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
 import type { MemoryMember } from '../memory-cluster.ts';
 import { MemoryCluster } from '../memory-cluster.ts';
 import { lastOf, leftBehind, onRequest, trio, write } from '../snapshots/snapshot-trio.ts';
@@ -36,8 +36,8 @@ it('a returning member is recovering until it has everything that was committed 
 });
 
 it('a returning member is recovering until it has the snapshot, and the log after it', async () => {
-  const cluster = await trio({ ...onRequest, maxBytesPerSecond: 10 * CHUNK_BYTES });
-  const { leader, away } = await leftBehind(cluster, 20 * CHUNK_BYTES);
+  const cluster = await trio({ ...onRequest, maxBytesPerSecond: 10 * chunkBytes });
+  const { leader, away } = await leftBehind(cluster, 20 * chunkBytes);
   await comesBack(cluster, leader, away);
 });
 

@@ -8,7 +8,7 @@ import { maxInTurn, TurnLimiter } from '../../../../../node/src/consensus/member
 import { TuttiError } from '../../../../../node/src/lib/errors.ts';
 import { ManualTime, turn } from '../manual-time.ts';
 
-const MIB = 1024 * 1024;
+const mib = 1024 * 1024;
 
 interface Scene {
   readonly time: ManualTime;
@@ -78,7 +78,7 @@ async function outcomeOf(time: ManualTime, promise: Promise<string>): Promise<st
 
 it('a command that takes long to arrive is sent once', async () => {
   const { time, asked, commit } = memberWith(7_000);
-  expect(await outcomeOf(time, commit(MIB))).toBe('done');
+  expect(await outcomeOf(time, commit(mib))).toBe('done');
   expect(asked).toHaveLength(1);
 });
 
@@ -92,7 +92,7 @@ it('so are commands that wait behind each other', async () => {
 it('a command goes to another leader within a second of its election if the first one hangs', async () => {
   const { time, asked, commit, follow } = memberWith(100, ['b']);
   const fromMs = time.nowMs;
-  const committed = commit(MIB);
+  const committed = commit(mib);
   time.clock.at(fromMs + 2_500, () => follow('c'));
   expect(await outcomeOf(time, committed)).toBe('done');
   expect(asked.map(({ leader }) => leader)).toEqual(['b', 'c']);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { CHUNK_BYTES } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
+import { chunkBytes } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
 import type { PeerFrame } from '../../../../../node/src/consensus/transport/transport.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { encodeMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
@@ -77,9 +77,9 @@ describe('a member that lacks what the log no longer has', () => {
 
   it('gets only the rest after a broken connection (S4)', async () => {
     const cluster = await trio();
-    const { leader, away } = await leftBehind(cluster, 40 * CHUNK_BYTES);
+    const { leader, away } = await leftBehind(cluster, 40 * chunkBytes);
     let bytes = 0;
-    let breaksAt = 20 * CHUNK_BYTES;
+    let breaksAt = 20 * chunkBytes;
     cluster.onSend = (_from, to, frame) => {
       if (frame.kind !== 'snapshotChunk' || to !== away.id) return true;
       bytes += frame.data.length;
@@ -91,19 +91,19 @@ describe('a member that lacks what the log no longer has', () => {
     breaksAt = Infinity;
     cluster.rejoin(away.id);
     await cluster.time.until('the state', () => lastOf(away) === lastOf(leader));
-    expect(bytes).toBeLessThan(60 * CHUNK_BYTES);
+    expect(bytes).toBeLessThan(60 * chunkBytes);
     expect(away.machine.restores).toBe(1);
   });
 
   it('gets the rest from the next leader, if that took its snapshot at the same entry (S4)', async () => {
-    const cluster = await trio({ ...onRequest, maxBytesPerSecond: 10 * CHUNK_BYTES });
-    const { leader, away } = await leftBehind(cluster, 20 * CHUNK_BYTES);
+    const cluster = await trio({ ...onRequest, maxBytesPerSecond: 10 * chunkBytes });
+    const { leader, away } = await leftBehind(cluster, 20 * chunkBytes);
     const next = cluster.others(leader).find((member) => member !== away)!;
     await cluster.time.until('the same state', () => lastOf(next) === lastOf(leader));
     await cluster.outcome(next.consensus.snapshot());
     const sent = { [leader.id]: 0, [next.id]: 0 };
     cluster.onSend = (from, _to, frame) => {
-      if (frame.kind === 'snapshotChunk') sent[from]! += frame.data.length / CHUNK_BYTES;
+      if (frame.kind === 'snapshotChunk') sent[from]! += frame.data.length / chunkBytes;
       return true;
     };
     cluster.rejoin(away.id);
@@ -115,7 +115,7 @@ describe('a member that lacks what the log no longer has', () => {
 
   it('is sent two pieces while it does not answer, and the rest once it does (S11)', async () => {
     const cluster = await trio();
-    const { leader, away } = await leftBehind(cluster, 40 * CHUNK_BYTES);
+    const { leader, away } = await leftBehind(cluster, 40 * chunkBytes);
     let [sent, answers, isSilent] = [0, 0, true];
     cluster.onSend = (_from, _to, frame) => {
       if (frame.kind === 'snapshotChunk') sent = frame.offset + frame.data.length;
@@ -126,14 +126,14 @@ describe('a member that lacks what the log no longer has', () => {
     await cluster.time.until('a piece', () => sent > 0);
     const untilMs = cluster.time.nowMs + 500;
     await cluster.time.until('half a second of silence', () => cluster.time.nowMs > untilMs);
-    expect(sent).toBe(2 * CHUNK_BYTES);
+    expect(sent).toBe(2 * chunkBytes);
     isSilent = false;
     await cluster.time.until('the state', () => lastOf(away) === lastOf(leader));
   });
 
   it('gets the snapshot from the beginning after a restart during the transfer (S4)', async () => {
     const cluster = await trio();
-    const { leader, away } = await leftBehind(cluster, 40 * CHUNK_BYTES);
+    const { leader, away } = await leftBehind(cluster, 40 * chunkBytes);
     let chunks = 0;
     cluster.onSend = (_from, _to, frame) => frame.kind !== 'snapshotChunk' || (chunks += 1) !== 20;
     cluster.rejoin(away.id);
@@ -214,8 +214,8 @@ describe('a member that lacks what the log no longer has', () => {
   });
 
   it('does not disturb the cluster, however slowly it is sent and restored (S11)', async () => {
-    const cluster = await trio({ ...onRequest, maxBytesPerSecond: 10 * CHUNK_BYTES });
-    const { leader, away } = await leftBehind(cluster, 40 * CHUNK_BYTES);
+    const cluster = await trio({ ...onRequest, maxBytesPerSecond: 10 * chunkBytes });
+    const { leader, away } = await leftBehind(cluster, 40 * chunkBytes);
     const { term } = leader.consensus.status();
     const { isRestoring, open } = slowRestore(away);
     const beganMs = cluster.time.nowMs;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { CHUNK_BYTES, MAX_WINDOW_BYTES } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
+import { chunkBytes, maxWindowBytes } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
 import { SendWindow } from '../../../../../node/src/consensus/member/snapshots/send-window.ts';
 
-const FILE_BYTES = 32 * 1024 * 1024;
+const fileBytes = 32 * 1024 * 1024;
 
 interface Transfer {
   /** The share of what the link could have carried in that time. */
@@ -25,17 +25,17 @@ function transferOver(mbitPerSecond: number, roundTripMs: number): Transfer {
     const { offset } = answer;
     nowMs = answer.atMs;
     window.acknowledged(offset, nowMs);
-    while (sent < FILE_BYTES && sent - offset + CHUNK_BYTES <= window.bytes) {
-      sent += CHUNK_BYTES;
+    while (sent < fileBytes && sent - offset + chunkBytes <= window.bytes) {
+      sent += chunkBytes;
       window.sent(sent, nowMs);
-      freeMs = Math.max(freeMs, nowMs) + CHUNK_BYTES / bytesPerMs;
+      freeMs = Math.max(freeMs, nowMs) + chunkBytes / bytesPerMs;
       answers.push({ atMs: freeMs + roundTripMs, offset: sent });
     }
     longestWaitMs = Math.max(longestWaitMs, freeMs - nowMs);
     mostUnderWay = Math.max(mostUnderWay, sent - offset);
   }
-  expect(sent).toBe(FILE_BYTES);
-  return { share: FILE_BYTES / bytesPerMs / nowMs, longestWaitMs, mostUnderWay };
+  expect(sent).toBe(fileBytes);
+  return { share: fileBytes / bytesPerMs / nowMs, longestWaitMs, mostUnderWay };
 }
 
 describe('the send window of a snapshot', () => {
@@ -62,19 +62,19 @@ describe('the send window of a snapshot', () => {
   });
 
   it('is limited, however long and fast the link', () => {
-    expect(transferOver(100_000, 500).mostUnderWay).toBe(MAX_WINDOW_BYTES);
+    expect(transferOver(100_000, 500).mostUnderWay).toBe(maxWindowBytes);
   });
 
   it('adapts to other traffic on the link', () => {
     const window = new SendWindow();
     let [nowMs, end] = [0, 0];
     const send = (tookMs: number): void => {
-      window.sent((end += CHUNK_BYTES), nowMs);
+      window.sent((end += chunkBytes), nowMs);
       window.acknowledged(end, (nowMs += tookMs));
     };
     for (let at = 0; at < 20; at += 1) send(10);
-    expect(window.bytes).toBe(21 * CHUNK_BYTES);
+    expect(window.bytes).toBe(21 * chunkBytes);
     for (let at = 0; at < 30; at += 1) send(200);
-    expect(window.bytes).toBe(CHUNK_BYTES);
+    expect(window.bytes).toBe(chunkBytes);
   });
 });

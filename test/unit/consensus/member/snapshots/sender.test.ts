@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { CHUNK_BYTES } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
+import { chunkBytes } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
 import { SnapshotRecipients } from '../../../../../node/src/consensus/member/snapshots/recipients.ts';
 import { SnapshotSender } from '../../../../../node/src/consensus/member/snapshots/sender.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
@@ -12,10 +12,10 @@ import { ScriptedCore } from '../test-doubles.ts';
 const membership = initialMembership({ clusterId: 'c', voters: [{ id: 'a', incarnation: '1' }], unmet: 0 });
 const snapshot: StoredSnapshot = {
   metadata: { index: 9, term: 1, membership, membershipIndex: 1 },
-  fileBytes: 80 * CHUNK_BYTES,
+  fileBytes: 80 * chunkBytes,
   checksum: 7,
 };
-const inAll = snapshot.fileBytes / CHUNK_BYTES;
+const inAll = snapshot.fileBytes / chunkBytes;
 const answer = (offset: number, refusal: string | null = null): SnapshotAck => {
   return { kind: 'snapshotAck', index: 9, checksum: 7, offset, isDone: false, refusal };
 };
@@ -32,7 +32,7 @@ async function begun(): Promise<Begun> {
   const clock = new ManualClock();
   const chunks: SnapshotChunk[] = [];
   const ended: string[] = [];
-  const read = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(CHUNK_BYTES));
+  const read = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(chunkBytes));
   const store = { newest: () => snapshot, keep: () => undefined, read } as unknown as SnapshotStore;
   const sending = new SnapshotSender({
     store,
@@ -48,7 +48,7 @@ async function begun(): Promise<Begun> {
   sending.begin('b');
   sending.onAck('b', answer(0));
   await settled();
-  sending.onAck('b', answer(2 * CHUNK_BYTES));
+  sending.onAck('b', answer(2 * chunkBytes));
   await settled();
   expect(chunks.length).toBeGreaterThan(3);
   return { sending, clock, chunks, ended };
@@ -75,7 +75,7 @@ async function bringAll(
   chunkMs: number,
   isLost = (_at: number): boolean => false,
 ): Promise<number> {
-  let arrived = 2 * CHUNK_BYTES;
+  let arrived = 2 * chunkBytes;
   for (let at = 3; arrived < snapshot.fileBytes && at < 10 * inAll; at += 1) {
     while (at >= chunks.length) clock.advance(100);
     const { offset, data } = chunks[at]!;

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { defaultRaftLimits } from '../../../../../node/src/consensus/member/options.ts';
-import { CHUNK_BYTES, defaultSnapshotPolicy } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
+import { chunkBytes, defaultSnapshotPolicy } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
 import type { PeerFrame } from '../../../../../node/src/consensus/transport/transport.ts';
 import { MemoryCluster } from '../memory-cluster.ts';
 import type { MemoryMember } from '../memory-cluster.ts';
 
-const STATE_CHUNKS = 40;
+const stateChunks = 40;
 
 /** What was sent to the member that lacks the log: the bytes, and the number of snapshots. */
 interface Transferred {
@@ -25,7 +25,7 @@ interface Scene {
  * KB and keeps almost no log before it.
  */
 async function slowTransfer(): Promise<Scene> {
-  const policy = { ...defaultSnapshotPolicy, intervalMs: 1e9, logBytes: 3_000, maxBytesPerSecond: 10 * CHUNK_BYTES };
+  const policy = { ...defaultSnapshotPolicy, intervalMs: 1e9, logBytes: 3_000, maxBytesPerSecond: 10 * chunkBytes };
   const limits = { ...defaultRaftLimits, maxTrailingBytes: 1_000 };
   const cluster = await MemoryCluster.openWith({ policy, limits }, 'a', 'b', 'c');
   const leader = await cluster.leader();
@@ -34,7 +34,7 @@ async function slowTransfer(): Promise<Scene> {
   const [away] = cluster.others(leader) as [MemoryMember];
   cluster.isolate(away.id);
   for (let count = 0; count < 10; count += 1) await cluster.propose(leader, `${count}`.padEnd(1_000, 'x'));
-  for (const { machine } of cluster.members.values()) machine.padding = STATE_CHUNKS * CHUNK_BYTES;
+  for (const { machine } of cluster.members.values()) machine.padding = stateChunks * chunkBytes;
   await cluster.outcome(leader.consensus.snapshot());
   const transferred: Transferred = { bytes: 0, indexes: new Set() };
   cluster.onSend = (_from, to, frame) => {
@@ -69,7 +69,7 @@ it('a snapshot being sent arrives, and the log after it is kept, however much is
   await writeUntil(scene, () => hasAll(scene));
   expect(leader.machine.snapshots - taken).toBeGreaterThan(3);
   expect([away.machine.restores, transferred.indexes.size]).toEqual([1, 1]);
-  expect(transferred.bytes).toBeLessThan((STATE_CHUNKS + 10) * CHUNK_BYTES);
+  expect(transferred.bytes).toBeLessThan((stateChunks + 10) * chunkBytes);
 });
 
 it('a transfer continues after each broken connection, though newer snapshots were taken meanwhile (S4)', async () => {
@@ -77,7 +77,7 @@ it('a transfer continues after each broken connection, though newer snapshots we
   const { cluster, leader, away, transferred } = scene;
   for (const part of [0.25, 0.5, 0.75]) {
     cluster.rejoin(away.id);
-    await writeUntil(scene, () => transferred.bytes > part * STATE_CHUNKS * CHUNK_BYTES);
+    await writeUntil(scene, () => transferred.bytes > part * stateChunks * chunkBytes);
     cluster.isolate(away.id);
     const taken = leader.machine.snapshots;
     await writeUntil(scene, () => leader.machine.snapshots > taken + 2);
@@ -112,7 +112,7 @@ it('files and log kept for a member are dropped once it has caught up, or is awa
     await writeUntil(scene, () => leader.machine.snapshots > taken + 2);
   };
   cluster.rejoin(away.id);
-  await writeUntil(scene, () => transferred.bytes > 10 * CHUNK_BYTES);
+  await writeUntil(scene, () => transferred.bytes > 10 * chunkBytes);
   await nextSnapshots();
   expect(kept()).toBe(3);
   cluster.isolate(away.id);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Effects } from '../../../../../node/src/consensus/raft/core.ts';
 import { timingProfiles } from '../../../../../node/src/consensus/raft/types.ts';
-import { SILENT_AFTER_MS } from '../../../../../node/src/consensus/transport/stream/liveness.ts';
+import { silentAfterMs } from '../../../../../node/src/consensus/transport/stream/liveness.ts';
 import { Rig, sent, timings } from '../rig.ts';
 
 const { electionTimeoutMaxMs, electionTimeoutMinMs, heartbeatMs } = timings;
@@ -206,7 +206,7 @@ describe('a node that is asked to take over', () => {
 
   it.each([
     { profile: 'lan', standstillMs: electionTimeoutMaxMs },
-    { profile: 'wan', standstillMs: SILENT_AFTER_MS },
+    { profile: 'wan', standstillMs: silentAfterMs },
   ] as const)('T3: does not obey what waited while it stood still for $standstillMs ms ($profile)', (situation) => {
     for (const isReadFirst of [true, false]) {
       const rig = follower();

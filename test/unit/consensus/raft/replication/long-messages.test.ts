@@ -6,12 +6,12 @@ const { electionTimeoutMaxMs, electionTimeoutMinMs: leaseMs, heartbeatMs } = tim
 const lease = { maxClockDriftPpm: 10_000 };
 
 /** A message that takes ten election timeouts to arrive, with one part every 10 ms. */
-const PARTS = (10 * electionTimeoutMaxMs) / 10;
+const parts = (10 * electionTimeoutMaxMs) / 10;
 const part = (rig: Rig, from: string): Effects => rig.step({ kind: 'arriving', from });
 
 /** Returns what this node sends while parts arrive, including in its own ticks. */
 function whileArriving(rig: Rig, from: string): Effects[] {
-  return Array.from({ length: PARTS }, () => {
+  return Array.from({ length: parts }, () => {
     rig.nowMs += 10;
     const ticked = rig.nowMs >= rig.core.deadlineMs() ? [rig.step({ kind: 'tick' })] : [];
     return [...ticked, part(rig, from)];
@@ -38,7 +38,7 @@ describe('a long message that is still arriving', () => {
     const rig = new Rig({ lease });
     rig.heartbeat('n2', 1);
     const answers = whileArriving(rig, 'n2').flatMap((one) => sent(one, 'heartbeatResponse'));
-    expect(answers).toHaveLength((PARTS * 10) / heartbeatMs);
+    expect(answers).toHaveLength((parts * 10) / heartbeatMs);
     expect(new Set(answers.map(({ to, round, leaseMs: ms }) => `${to} ${round} ${ms}`))).toEqual(new Set(['n2 0 0']));
   });
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { ENTRY_OVERHEAD_BYTES } from '../../../../../node/src/consensus/raft/state/log.ts';
+import { entryOverheadBytes } from '../../../../../node/src/consensus/raft/state/log.ts';
 import { Rig, sent } from '../rig.ts';
 
 describe('proposals and the appends that carry them', () => {
   it('R16: are refused as busy beyond the limit on uncommitted bytes, until some are committed', () => {
-    const room = 2 * (10 + ENTRY_OVERHEAD_BYTES);
+    const room = 2 * (10 + entryOverheadBytes);
     const rig = new Rig({ limits: { maxUncommittedBytes: room } });
     rig.lead();
     rig.acknowledge('n2', 2);
@@ -16,7 +16,7 @@ describe('proposals and the appends that carry them', () => {
   });
 
   it("R16: are refused as busy while too much waits for the leader's own disk, even if the others have committed it", () => {
-    const rig = new Rig({ limits: { maxUncommittedBytes: 2 * (10 + ENTRY_OVERHEAD_BYTES) } });
+    const rig = new Rig({ limits: { maxUncommittedBytes: 2 * (10 + entryOverheadBytes) } });
     rig.lead();
     rig.acknowledge('n2', 2);
     for (const index of [3, 4]) {
@@ -71,7 +71,7 @@ describe('proposals and the appends that carry them', () => {
   });
 
   it('H1: are split into appends of limited size, where a larger entry goes alone', () => {
-    const rig = new Rig({ limits: { maxAppendBytes: 2 * (4 + ENTRY_OVERHEAD_BYTES) } });
+    const rig = new Rig({ limits: { maxAppendBytes: 2 * (4 + entryOverheadBytes) } });
     rig.lead();
     rig.acknowledge('n2', 2);
     const big = 'x'.repeat(500);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Effects } from '../../../../../node/src/consensus/raft/core.ts';
-import { EntriesLost, ENTRY_OVERHEAD_BYTES } from '../../../../../node/src/consensus/raft/state/log.ts';
+import { EntriesLost, entryOverheadBytes } from '../../../../../node/src/consensus/raft/state/log.ts';
 import { Rig, sent } from '../rig.ts';
 
 describe('replication and commit', () => {
@@ -93,7 +93,7 @@ describe('replication and commit', () => {
 
   it('R4: an append may hold as many entries as its size allows, however small they are', () => {
     const rig = new Rig();
-    const terms = Array.from({ length: (8 * 1024 * 1024) / ENTRY_OVERHEAD_BYTES }, () => 1);
+    const terms = Array.from({ length: (8 * 1024 * 1024) / entryOverheadBytes }, () => 1);
     expect(rig.append('n2', 1, [1, 1], terms).persist?.entries).toHaveLength(terms.length);
   });
 

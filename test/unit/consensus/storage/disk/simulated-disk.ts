@@ -1,6 +1,6 @@
 import type { Disk, DiskFile, Writes } from '../../../../../node/src/consensus/storage/disk/disk.ts';
 
-const SECTOR_BYTES = 512;
+const sectorBytes = 512;
 
 interface Inode {
   /** What a read sees: the page cache. */
@@ -263,7 +263,7 @@ function survivors(inode: Inode, random: () => number): Uint8Array {
   let content: Uint8Array = inode.durable.slice();
   for (const { position, bytes } of inode.pending) {
     for (let at = 0; at < bytes.length;) {
-      const end = Math.min(bytes.length, at + SECTOR_BYTES - ((position + at) % SECTOR_BYTES));
+      const end = Math.min(bytes.length, at + sectorBytes - ((position + at) % sectorBytes));
       if (random() >= 0.5) content = overwrite(content, position + at, bytes.subarray(at, end));
       at = end;
     }

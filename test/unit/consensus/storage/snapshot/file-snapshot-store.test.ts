@@ -5,7 +5,7 @@ import { SnapshotEncoder } from '../../../../../node/src/consensus/storage/snaps
 import type { StoredSnapshot } from '../../../../../node/src/consensus/storage/snapshot-store.ts';
 import { seededRandom } from '../wal/log-model.ts';
 import { errno, SimulatedDisk } from '../disk/simulated-disk.ts';
-import { DIRECTORY, metadataOf, storeOn, save, found } from './snapshot-rig.ts';
+import { directory, metadataOf, storeOn, save, found } from './snapshot-rig.ts';
 
 describe('a snapshot file', () => {
   it('is kept if it is one of the two newest, whatever the order in which they are saved', async () => {
@@ -175,8 +175,8 @@ describe('a snapshot file', () => {
     await store.open();
     await save(store, 10);
     const [path] = disk.names() as [string];
-    disk.place(`${DIRECTORY}/0000000000000099-3.snapshot`, disk.contents(path));
-    expect((await found(disk)).damaged).toEqual([`${DIRECTORY}/0000000000000099-3.snapshot`]);
+    disk.place(`${directory}/0000000000000099-3.snapshot`, disk.contents(path));
+    expect((await found(disk)).damaged).toEqual([`${directory}/0000000000000099-3.snapshot`]);
   });
 
   it('is reported with file, offset and remedy if it is damaged after the start (W9)', async () => {

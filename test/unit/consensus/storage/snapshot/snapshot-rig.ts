@@ -10,14 +10,14 @@ import type {
 } from '../../../../../node/src/consensus/storage/snapshot-store.ts';
 import type { SimulatedDisk } from '../disk/simulated-disk.ts';
 
-export const DIRECTORY = '/snapshots';
+export const directory = '/snapshots';
 
 export function metadataOf(index: number): SnapshotMetadata {
   const membership = initialMembership({ clusterId: 'c', voters: [{ id: 'n1', incarnation: 'i1' }], unmet: 2 });
   return { index, term: 3, membershipIndex: 1, membership };
 }
 
-export const storeOn = (disk: SimulatedDisk): SnapshotStore => createFileSnapshotStore({ directory: DIRECTORY, disk });
+export const storeOn = (disk: SimulatedDisk): SnapshotStore => createFileSnapshotStore({ directory: directory, disk });
 const dataOf = (index: number): Buffer => Buffer.from(`the state after entry ${index}, `.repeat(3));
 
 export async function save(store: SnapshotStore, index: number): Promise<StoredSnapshot> {

@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { TuttiError } from '../../../../../node/src/lib/errors.ts';
 import { createWalStore } from '../../../../../node/src/consensus/storage/wal/wal-store.ts';
-import { batch, DIRECTORY, entry, modelOf, printLog, recoverFrom, store, walOptions } from './log-model.ts';
+import { batch, directory, entry, modelOf, printLog, recoverFrom, store, walOptions } from './log-model.ts';
 import { SimulatedDisk } from '../disk/simulated-disk.ts';
 
 const mostlyZeros = new Uint8Array(1050);
@@ -258,7 +258,7 @@ describe('W6: bytes of another segment', () => {
     disk.place(stale, other.contents(stale));
     const outcome = await outcomeOf(disk);
     expect('error' in outcome && outcome.error.code).toBe('LOG_DAMAGED');
-    expect('error' in outcome && outcome.error.message).toContain(DIRECTORY);
+    expect('error' in outcome && outcome.error.message).toContain(directory);
   });
 });
 

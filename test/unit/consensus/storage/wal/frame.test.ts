@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
-  BATCH_FRAME,
+  batchFrame,
   finishFrame,
   frameBytes,
   frameStart,
@@ -10,14 +10,14 @@ import {
   readPayload,
   seedOf,
 } from '../../../../../node/src/consensus/storage/wal/frame.ts';
-import { FRAME_HEADER_BYTES, SECTOR_BYTES } from '../../../../../node/src/consensus/storage/wal/layout.ts';
+import { frameHeaderBytes, sectorBytes } from '../../../../../node/src/consensus/storage/wal/layout.ts';
 
 const seed = seedOf('00112233445566778899aabbccddeeff');
 
 function frameOf(payload: Uint8Array, offset: number): Buffer {
   const frame = Buffer.alloc(frameBytes(payload.length));
-  frame.set(payload, FRAME_HEADER_BYTES);
-  finishFrame(frame, { kind: BATCH_FRAME, sequence: 7, payloadBytes: payload.length, offset, seed });
+  frame.set(payload, frameHeaderBytes);
+  finishFrame(frame, { kind: batchFrame, sequence: 7, payloadBytes: payload.length, offset, seed });
   return frame;
 }
 
@@ -40,7 +40,7 @@ it('leaves at least four non-zero bytes in each sector it touches, whatever its 
     fc.property(payload, offset, (carried, at) => {
       const frame = frameOf(carried, at);
       for (let start = 0; start < frame.length;) {
-        const end = Math.min(frame.length, start + SECTOR_BYTES - ((at + start) % SECTOR_BYTES));
+        const end = Math.min(frame.length, start + sectorBytes - ((at + start) % sectorBytes));
         expect(frame.subarray(start, end).filter((byte) => byte !== 0).length).toBeGreaterThanOrEqual(4);
         start = end;
       }
@@ -53,7 +53,7 @@ it('reads back its payload, and has its header in one sector', () => {
     fc.property(payload, offset, (carried, at) => {
       const file = Buffer.alloc(at + frameBytes(carried.length));
       frameOf(carried, at).copy(file, at);
-      expect(Math.floor(at / SECTOR_BYTES)).toBe(Math.floor((at + FRAME_HEADER_BYTES - 1) / SECTOR_BYTES));
+      expect(Math.floor(at / sectorBytes)).toBe(Math.floor((at + frameHeaderBytes - 1) / sectorBytes));
       const header = readFrameHeader(file, at, seed);
       if (typeof header === 'string') throw new Error(header);
       expect(header.sequence).toBe(7);

@@ -29,11 +29,11 @@ export function printLog({ hardState, base, entries }: RecoveredLog): string {
   return [`${promised} behind ${base.index}@${base.term}`, ...lines].join('\n');
 }
 
-export const DIRECTORY = '/wal';
+export const directory = '/wal';
 
 export function walOptions(disk: SimulatedDisk, options: Partial<WalOptions> = {}): WalOptions {
   return {
-    directory: DIRECTORY,
+    directory: directory,
     disk,
     nodeId: 'node-1',
     incarnation: 'c0ffee',

@@ -2,7 +2,7 @@ import net from 'node:net';
 import { expect, it, vi } from 'vitest';
 import {
   identify,
-  IDENTIFY_TIMEOUT_MS,
+  identifyTimeoutMs,
   type IdentifyOptions,
 } from '../../../../../node/src/consensus/transport/connect/identify.ts';
 import { tcpWire } from '../../../../../node/src/consensus/transport/tcp/wire.ts';
@@ -27,5 +27,5 @@ it('identify has time left for the second address of a host name', async () => {
   expect(await identify({ wire: tcpWire, tls: null, clock: new ManualClock(), handshake }, '127.0.0.1:1')).toBeNull();
   const [{ autoSelectFamilyAttemptTimeout: firstMs }] = connect.mock.calls[0] as unknown as [net.TcpNetConnectOpts];
   connect.mockRestore();
-  expect(firstMs).toBeLessThanOrEqual(IDENTIFY_TIMEOUT_MS / 2);
+  expect(firstMs).toBeLessThanOrEqual(identifyTimeoutMs / 2);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { PROTOCOL_VERSION, type WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
+import { protocolVersion, type WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
 import {
   AcceptorHandshake,
   DiallerHandshake,
@@ -223,7 +223,7 @@ describe('handshake', () => {
   it('refuses another protocol version at the first frame', () => {
     const end = shakeHands({}, (frame) => (frame.kind === 'hello' ? { ...frame, protocolVersion: 9 } : frame));
     expect(end.acceptor).toMatchObject({ kind: 'refused', reason: expect.stringContaining('version 9') as string });
-    expect(end.dialler).toMatchObject({ reason: expect.stringContaining(`version ${PROTOCOL_VERSION}`) as string });
+    expect(end.dialler).toMatchObject({ reason: expect.stringContaining(`version ${protocolVersion}`) as string });
   });
 
   it('refuses a valid proof from another handshake', () => {

@@ -1,9 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ProblemReporter } from '../../../../../node/src/consensus/transport/peers/problem-reporter.ts';
-import {
-  MAX_REPORTS,
-  MAX_REPORTS_PER_HOST,
-} from '../../../../../node/src/consensus/transport/peers/problem-reporter.ts';
+import { maxReports, maxReportsPerHost } from '../../../../../node/src/consensus/transport/peers/problem-reporter.ts';
 import type { PeerProblem } from '../../../../../node/src/consensus/transport/transport.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 
@@ -48,8 +45,8 @@ describe('problem reporter', () => {
   it('limits the new problems from one host to a number in each minute', () => {
     const { reporter, seen, repeated, clock } = make();
     for (let index = 0; index < 1_000; index += 1) reporter.report('b:1', `name ${index}`, '10.0.0.9');
-    expect(seen).toHaveLength(MAX_REPORTS_PER_HOST);
-    expect(repeated).toHaveLength(1_000 - MAX_REPORTS_PER_HOST);
+    expect(seen).toHaveLength(maxReportsPerHost);
+    expect(repeated).toHaveLength(1_000 - maxReportsPerHost);
     reporter.report('10.0.0.8', 'another version', '10.0.0.8');
     expect(seen.at(-1)).toBe('10.0.0.8 another version');
     clock.advance(60_000);
@@ -68,7 +65,7 @@ describe('problem reporter', () => {
   it('limits the new problems from all hosts, but not those that this node finds itself', () => {
     const { reporter, seen } = make();
     for (let index = 0; index < 1_000; index += 1) reporter.report(`host-${index}`, 'another version', `host-${index}`);
-    expect(seen).toHaveLength(MAX_REPORTS);
+    expect(seen).toHaveLength(maxReports);
     reporter.report('b:1', 'wrong secret');
     expect(seen.at(-1)).toBe('b:1 wrong secret');
   });

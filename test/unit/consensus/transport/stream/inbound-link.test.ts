@@ -3,7 +3,7 @@ import { decodeFrame, encodeFrame } from '../../../../../node/src/consensus/tran
 import type { Pong } from '../../../../../node/src/consensus/transport/codec/frames.ts';
 import { ClockOffsetEstimator } from '../../../../../node/src/consensus/transport/stream/clock-offset.ts';
 import { InboundLink } from '../../../../../node/src/consensus/transport/stream/inbound-link.ts';
-import { PING_INTERVAL_MS } from '../../../../../node/src/consensus/transport/stream/liveness.ts';
+import { pingIntervalMs } from '../../../../../node/src/consensus/transport/stream/liveness.ts';
 import { PeerStream } from '../../../../../node/src/consensus/transport/stream/peer-stream.ts';
 import type { PeerIdentity } from '../../../../../node/src/consensus/transport/transport.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
@@ -45,7 +45,7 @@ describe('inbound link', () => {
   it('repeats pongs that are valid measurements of the clock offset', () => {
     const offset = new ClockOffsetEstimator();
     ping(1);
-    clock.advance(PING_INTERVAL_MS);
+    clock.advance(pingIntervalMs);
     connection.handlers.onProgress();
     const repeated = pongs()[1]!;
     offset.add(repeated, clock.nowMs() + 5);
@@ -54,7 +54,7 @@ describe('inbound link', () => {
 
   it('repeats nothing while pings arrive', () => {
     for (let sequence = 1; sequence <= 10; sequence += 1) {
-      clock.advance(PING_INTERVAL_MS - 1);
+      clock.advance(pingIntervalMs - 1);
       ping(sequence);
       connection.handlers.onProgress();
     }

@@ -2,15 +2,15 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { encodeFrame } from '../../../../../node/src/consensus/transport/codec/codec.ts';
 import type { WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
 import {
-  PING_INTERVAL_MS,
-  SILENT_AFTER_MS,
+  pingIntervalMs,
+  silentAfterMs,
   watchLiveness,
 } from '../../../../../node/src/consensus/transport/stream/liveness.ts';
 import {
-  MAX_QUEUED_BYTES,
-  MAX_QUEUED_CHUNK_BYTES,
+  queueLimitBytes,
+  maxQueuedChunkBytes,
   PeerStream,
-  PROGRESS_INTERVAL_MS,
+  progressIntervalMs,
 } from '../../../../../node/src/consensus/transport/stream/peer-stream.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 import { FakeConnection } from './fake-connection.ts';
@@ -37,8 +37,8 @@ describe('peer stream', () => {
   it('drops frames at the queue limit, and accepts frames again when bytes have left', () => {
     let accepted = 0;
     while (stream.send(bulk(1024 * 1024))) accepted += 1;
-    expect(accepted).toBe(MAX_QUEUED_BYTES / 1024 / 1024);
-    expect(stream.queuedBytes).toBeGreaterThanOrEqual(MAX_QUEUED_BYTES);
+    expect(accepted).toBe(queueLimitBytes / 1024 / 1024);
+    expect(stream.queuedBytes).toBeGreaterThanOrEqual(queueLimitBytes);
     connection.written[0]?.done();
     expect(stream.send(bulk(10))).toBe(true);
   });
@@ -63,7 +63,7 @@ describe('peer stream', () => {
     });
     let taken = 0;
     while (stream.send(chunk(taken))) taken += 1;
-    expect(taken * 60_000).toBeGreaterThan(MAX_QUEUED_CHUNK_BYTES - 120_000);
+    expect(taken * 60_000).toBeGreaterThan(maxQueuedChunkBytes - 120_000);
     expect(connection.written).toHaveLength(1);
     expect(stream.send(pong)).toBe(true);
     expect(connection.written).toHaveLength(2);
@@ -78,18 +78,18 @@ describe('peer stream', () => {
     let reports = 0;
     stream.handlers = { ...stream.handlers, onArriving: () => void (reports += 1) };
     for (let index = 0; index < 10; index += 1) {
-      clock.advance(PING_INTERVAL_MS);
+      clock.advance(pingIntervalMs);
       arrive(pong);
       connection.handlers.onProgress();
     }
     expect(reports).toBe(0);
-    for (let ms = 0; ms < 10 * PROGRESS_INTERVAL_MS; ms += 1) {
+    for (let ms = 0; ms < 10 * progressIntervalMs; ms += 1) {
       clock.advance(1);
       connection.handlers.onProgress();
     }
     expect(reports).toBe(10);
     stream.close();
-    clock.advance(PROGRESS_INTERVAL_MS);
+    clock.advance(progressIntervalMs);
     connection.handlers.onProgress();
     expect(reports).toBe(10);
   });
@@ -138,7 +138,7 @@ describe('liveness', () => {
   it('a peer that answers every ping stays alive', () => {
     watch();
     for (let index = 0; index < 100; index += 1) {
-      clock.advance(PING_INTERVAL_MS);
+      clock.advance(pingIntervalMs);
       arrive(pong);
     }
     expect([ticks, silent]).toEqual([100, 0]);
@@ -146,9 +146,9 @@ describe('liveness', () => {
 
   it('a silent peer is reported once, at most one interval after the limit', () => {
     watch();
-    clock.advance(SILENT_AFTER_MS);
+    clock.advance(silentAfterMs);
     expect(silent).toBe(0);
-    clock.advance(PING_INTERVAL_MS);
+    clock.advance(pingIntervalMs);
     expect(silent).toBe(1);
     clock.advance(60_000);
     expect(silent).toBe(1);
@@ -158,14 +158,14 @@ describe('liveness', () => {
     watch();
     clock.stall(30_000);
     expect(silent).toBe(0);
-    clock.advance(SILENT_AFTER_MS + 2 * PING_INTERVAL_MS);
+    clock.advance(silentAfterMs + 2 * pingIntervalMs);
     expect(silent).toBe(1);
   });
 
   it('a peer that sends keepalives is alive, even if its pong is late', () => {
     watch();
     for (let index = 0; index < 20; index += 1) {
-      clock.advance(SILENT_AFTER_MS / 2);
+      clock.advance(silentAfterMs / 2);
       connection.handlers.onProgress();
     }
     expect(silent).toBe(0);

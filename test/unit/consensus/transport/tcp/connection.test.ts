@@ -3,10 +3,15 @@ import { Duplex } from 'node:stream';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { encodeFrame } from '../../../../../node/src/consensus/transport/codec/codec.ts';
 import type { WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
-import { SILENT_AFTER_MS, watchLiveness } from '../../../../../node/src/consensus/transport/stream/liveness.ts';
-import { MAX_QUEUED_BYTES, PeerStream } from '../../../../../node/src/consensus/transport/stream/peer-stream.ts';
+import { silentAfterMs, watchLiveness } from '../../../../../node/src/consensus/transport/stream/liveness.ts';
+import { queueLimitBytes, PeerStream } from '../../../../../node/src/consensus/transport/stream/peer-stream.ts';
 import { TcpConnection } from '../../../../../node/src/consensus/transport/tcp/connection.ts';
-import { CLOSE, KEEPALIVE, lengthOf, PREAMBLE } from '../../../../../node/src/consensus/transport/tcp/framing.ts';
+import {
+  closeMarker,
+  keepalive,
+  lengthOf,
+  preambleBytes,
+} from '../../../../../node/src/consensus/transport/tcp/framing.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 
 /** A socket without a network. The test provides the incoming bytes, and decides when written bytes have left. */
@@ -58,14 +63,14 @@ describe('TCP connection', () => {
     stream.send(pong);
     stream.send(bulk(100_000));
     await turn();
-    expect(Buffer.concat(socket.written)).toEqual(Buffer.concat([PREAMBLE, framed(pong), framed(bulk(100_000))]));
+    expect(Buffer.concat(socket.written)).toEqual(Buffer.concat([preambleBytes, framed(pong), framed(bulk(100_000))]));
   });
 
   it('counts bytes as queued until the kernel has accepted them', async () => {
     socket.isStuck = true;
     let accepted = 0;
     while (accepted < 100 && stream.send(bulk(1024 * 1024))) accepted += 1;
-    expect(accepted * 1024 * 1024).toBeLessThanOrEqual(MAX_QUEUED_BYTES);
+    expect(accepted * 1024 * 1024).toBeLessThanOrEqual(queueLimitBytes);
     await turn();
     socket.isStuck = false;
     socket.stuck[0]?.();
@@ -75,14 +80,14 @@ describe('TCP connection', () => {
   });
 
   it('distinguishes a closed connection from a lost one', async () => {
-    await arrive(PREAMBLE, framed(pong), lengthOf(CLOSE));
+    await arrive(preambleBytes, framed(pong), lengthOf(closeMarker));
     expect(got).toEqual([pong]);
     expect(ended).toEqual([expect.stringMatching(/^lost: closed: /)]);
     expect(socket.destroyed).toBe(true);
   });
 
   it('treats an end without a close marker as a reset', async () => {
-    await arrive(PREAMBLE, framed(pong).subarray(0, -1));
+    await arrive(preambleBytes, framed(pong).subarray(0, -1));
     socket.push(null);
     await turn();
     expect(got).toEqual([]);
@@ -90,13 +95,13 @@ describe('TCP connection', () => {
   });
 
   it('ends at the first bytes that break the framing, and reports them', async () => {
-    await arrive(PREAMBLE, lengthOf(0x7fff_ffff), framed(pong));
+    await arrive(preambleBytes, lengthOf(0x7fff_ffff), framed(pong));
     expect(got).toEqual([]);
     expect(ended).toEqual([expect.stringMatching(/^lost: reset: .*2147483647 bytes/)]);
   });
 
   it('reports a peer with another version of the framing', async () => {
-    const other = Buffer.from(PREAMBLE);
+    const other = Buffer.from(preambleBytes);
     other.writeUInt16BE(2, 6);
     await arrive(other);
     expect(ended).toEqual([expect.stringMatching(/^version: .*version 2 .* version 1$/)]);
@@ -105,8 +110,8 @@ describe('TCP connection', () => {
   it('on close, sends the last frame and a close marker, ignores further data, and cuts a peer that does not close', async () => {
     await turn();
     stream.close({ kind: 'refused', reason: 'because' });
-    await arrive(PREAMBLE, framed(pong));
-    const sent = Buffer.concat([PREAMBLE, framed({ kind: 'refused', reason: 'because' }), lengthOf(CLOSE)]);
+    await arrive(preambleBytes, framed(pong));
+    const sent = Buffer.concat([preambleBytes, framed({ kind: 'refused', reason: 'because' }), lengthOf(closeMarker)]);
     expect(Buffer.concat(socket.written)).toEqual(sent);
     expect([got, ended, socket.destroyed]).toEqual([[], [], false]);
     clock.advance(1_000);
@@ -123,13 +128,13 @@ describe('TCP keepalives of the first release', () => {
       () => stream.send(bulk(500_000)),
       () => void silences.push(clock.nowMs()),
     );
-    await arrive(PREAMBLE);
+    await arrive(preambleBytes);
     for (let index = 0; index < 10; index += 1) {
-      clock.advance(SILENT_AFTER_MS / 2);
-      await arrive(lengthOf(KEEPALIVE));
+      clock.advance(silentAfterMs / 2);
+      await arrive(lengthOf(keepalive));
     }
     expect(silences).toEqual([]);
-    clock.advance(2 * SILENT_AFTER_MS);
+    clock.advance(2 * silentAfterMs);
     expect(silences).toHaveLength(1);
   });
 });

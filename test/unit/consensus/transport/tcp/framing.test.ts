@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { MAX_FRAME_BYTES } from '../../../../../node/src/consensus/transport/stream/wire.ts';
+import { maxFrameBytes } from '../../../../../node/src/consensus/transport/stream/wire.ts';
 import {
-  CLOSE,
+  closeMarker,
   FrameReader,
-  KEEPALIVE,
+  keepalive,
   lengthOf,
-  PREAMBLE,
+  preambleBytes,
 } from '../../../../../node/src/consensus/transport/tcp/framing.ts';
 
 let seen: string[];
@@ -30,7 +30,7 @@ describe('TCP framing', () => {
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1 }), (sent, cuts) => {
         const got: Uint8Array[] = [];
         const fresh = new FrameReader({ onFrame: (bytes) => void got.push(bytes.slice()), onClose: () => undefined });
-        let bytes = Buffer.concat([PREAMBLE, ...sent.map(framed)]);
+        let bytes = Buffer.concat([preambleBytes, ...sent.map(framed)]);
         for (let index = 0; bytes.length > 0; index += 1) {
           const size = cuts[index % cuts.length]!;
           fresh.push(bytes.subarray(0, size));
@@ -42,26 +42,26 @@ describe('TCP framing', () => {
   });
 
   it('waits for the end of a frame', () => {
-    reader.push(Buffer.concat([PREAMBLE, framed(Buffer.from('abcd'))]).subarray(0, -1));
+    reader.push(Buffer.concat([preambleBytes, framed(Buffer.from('abcd'))]).subarray(0, -1));
     expect(seen).toEqual([]);
     reader.push(Buffer.from('d'));
     expect(seen).toEqual(hex([Buffer.from('abcd')]));
   });
 
   it('waits for the end of the preamble', () => {
-    reader.push(PREAMBLE.subarray(0, 7));
-    reader.push(Buffer.concat([PREAMBLE.subarray(7), framed(Buffer.from('x')), lengthOf(CLOSE)]));
+    reader.push(preambleBytes.subarray(0, 7));
+    reader.push(Buffer.concat([preambleBytes.subarray(7), framed(Buffer.from('x')), lengthOf(closeMarker)]));
     expect(seen).toEqual([...hex([Buffer.from('x')]), 'close']);
   });
 
   it.each([0, 1, 5])('rejects a preamble with a different byte %i', (index) => {
-    const other = Buffer.from(PREAMBLE);
+    const other = Buffer.from(preambleBytes);
     other[index]! ^= 1;
     expect(() => reader.push(other)).toThrow('another protocol');
   });
 
   it('reports both versions if they differ', () => {
-    const other = Buffer.from(PREAMBLE);
+    const other = Buffer.from(preambleBytes);
     other.writeUInt16BE(258, 6);
     expect(() => reader.push(other)).toThrow(
       expect.objectContaining({
@@ -72,20 +72,20 @@ describe('TCP framing', () => {
   });
 
   it('accepts frames up to 64 KiB from an unproven peer', () => {
-    reader.push(Buffer.concat([PREAMBLE, framed(Buffer.alloc(64 * 1024))]));
+    reader.push(Buffer.concat([preambleBytes, framed(Buffer.alloc(64 * 1024))]));
     expect(seen).toHaveLength(1);
     expect(() => reader.push(lengthOf(64 * 1024 + 1))).toThrow('65537 bytes');
   });
 
   it('accepts frames up to the largest size from a trusted peer, and rejects a larger one by its length', () => {
     reader.trust();
-    reader.push(Buffer.concat([PREAMBLE, framed(Buffer.alloc(MAX_FRAME_BYTES))]));
+    reader.push(Buffer.concat([preambleBytes, framed(Buffer.alloc(maxFrameBytes))]));
     expect(seen).toHaveLength(1);
-    expect(() => reader.push(lengthOf(MAX_FRAME_BYTES + 1))).toThrow(`${MAX_FRAME_BYTES + 1} bytes`);
+    expect(() => reader.push(lengthOf(maxFrameBytes + 1))).toThrow(`${maxFrameBytes + 1} bytes`);
   });
 
   it('skips keepalives between frames', () => {
-    reader.push(Buffer.concat([PREAMBLE, lengthOf(KEEPALIVE), framed(Buffer.from('x')), lengthOf(KEEPALIVE)]));
+    reader.push(Buffer.concat([preambleBytes, lengthOf(keepalive), framed(Buffer.from('x')), lengthOf(keepalive)]));
     reader.push(framed(Buffer.from('y')));
     expect(seen).toEqual(hex([Buffer.from('x'), Buffer.from('y')]));
   });
@@ -99,8 +99,8 @@ describe('TCP framing', () => {
       },
       onClose: () => void frames.push(0),
     });
-    stopping.push(Buffer.concat([PREAMBLE, framed(Buffer.from('x')), framed(Buffer.from('y'))]));
-    stopping.push(lengthOf(CLOSE));
+    stopping.push(Buffer.concat([preambleBytes, framed(Buffer.from('x')), framed(Buffer.from('y'))]));
+    stopping.push(lengthOf(closeMarker));
     expect(frames).toEqual([1]);
   });
 });
