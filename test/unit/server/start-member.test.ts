@@ -41,6 +41,7 @@ it('a node that became leader again while it handed over its load hands over the
       identify: () => undefined,
     },
     source: null,
+    files: {},
     writeResult: null,
     self: { node: 'a', session: '1' },
     opened,

@@ -78,8 +78,22 @@ export function shortageWarning(plan: Plan, limits: ConnectionLimits): string | 
       `it has ports for ${formatCount(limits.perMachine)} to one address of the target: add addresses to SOURCE_ADDRESSES`,
     );
   }
-  if (problems.length === 0) return null;
+  if (problems.length === 0) return turnoverWarning(plan, limits);
   return `the plan needs about ${formatCount(onMachine)} connections on this machine, but ${problems.join(', and ')}`;
+}
+
+/** A closed connection keeps its port for this long, except on loopback. */
+const timeWaitMs = 60_000;
+
+function turnoverWarning(plan: Plan, { nodes, perMachine }: ConnectionLimits): string | null {
+  const { baseUrl, connections, durationMs, load, pool, resolve, scenarios } = plan;
+  const isLoopback = /^(?:localhost|127\.[\d.]+|\[?::1\]?)$/.test(resolve?.address ?? new URL(baseUrl).hostname);
+  const isPerRequest = connections === 'perRequest' || pool.maxIdlePerHost === 0;
+  if (load.model !== 'rps' || isLoopback || !(isPerRequest || connections === 'perUser')) return null;
+  const each = isPerRequest ? Math.max(...scenarios.map(({ steps }) => steps.length)) : 1;
+  const perSecond = Math.ceil((load.ratePerSecond * each) / nodes);
+  if ((perSecond * Math.min(durationMs, timeWaitMs)) / 1000 <= perMachine) return null;
+  return `the plan opens up to ${formatCount(perSecond)} connections a second on this machine, but its ports last for ${formatCount(Math.floor((perMachine * 1000) / timeWaitMs))} a second to one address of the target: add addresses to SOURCE_ADDRESSES`;
 }
 
 function peakConnections(plan: Plan): number {

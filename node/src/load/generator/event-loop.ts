@@ -1,4 +1,5 @@
 import { monotonicMs, systemClock, type Clock } from '../../lib/clock.ts';
+import { Queue } from './queue.ts';
 
 /**
  * How long one kind of work may keep the event loop before responses are read again. A response is timed when it is
@@ -28,3 +29,47 @@ export const systemLoop: EventLoop = {
     return (user + system) / 1000;
   },
 };
+
+/** Does work once all sockets have been read, in slices of time, so that it never delays the reading of a response. */
+export class WorkQueue<Item> {
+  readonly #loop: EventLoop;
+  readonly #work: (item: Item) => void;
+  #items = new Queue<Item>();
+  #isScheduled = false;
+
+  constructor(loop: EventLoop, work: (item: Item) => void) {
+    this.#loop = loop;
+    this.#work = work;
+  }
+
+  get first(): Item | undefined {
+    return this.#items.first;
+  }
+
+  push(item: Item): void {
+    this.#items.push(item);
+    if (!this.#isScheduled) this.#schedule();
+  }
+
+  /** Removes the items that are still waiting. */
+  takeAll(): Iterable<Item> {
+    const items = this.#items;
+    this.#items = new Queue();
+    return items;
+  }
+
+  #schedule(): void {
+    this.#isScheduled = true;
+    this.#loop.at(-Infinity, this.#workOneSlice);
+  }
+
+  readonly #workOneSlice = (): void => {
+    const endMs = this.#loop.nowMs() + sliceMs;
+    for (let item = this.#items.shift(); item !== undefined; item = this.#items.shift()) {
+      this.#work(item);
+      if (this.#loop.nowMs() >= endMs) break;
+    }
+    this.#isScheduled = false;
+    if (this.#items.length > 0) this.#schedule();
+  };
+}

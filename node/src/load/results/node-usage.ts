@@ -34,6 +34,7 @@ const kinds = {
   mostConnections: 'level',
   generators: 'level',
   peakDemandMs: 'level',
+  usersNotStarted: 'sum',
 } as const satisfies Record<keyof NodeUsage, 'sum' | 'maximum' | 'level'>;
 
 export const usageFields = Object.keys(kinds) as readonly (keyof NodeUsage)[];
@@ -77,7 +78,7 @@ export function withUsage(before: UsageSoFar | undefined, next: Usage | undefine
 
 export function usageReport(usage: NodeUsage): UsageReport {
   const { generators, elapsedMs, cpuMs, saturatedMs, loopDelayUs, loopSamples, maxLoopDelayUs } = usage;
-  const { readLate, shed, waitedForSocket } = usage;
+  const { readLate, shed, usersNotStarted, waitedForSocket } = usage;
   return {
     generators,
     elapsedMs,
@@ -87,6 +88,7 @@ export function usageReport(usage: NodeUsage): UsageReport {
     loopDelay: { mean: Math.round(loopDelayUs / Math.max(1, loopSamples)) / 1_000, max: maxLoopDelayUs / 1_000 },
     readLate,
     shed,
+    usersNotStarted,
     waitedForSocket,
     connections: { opened: usage.connectionsOpened, mostOpen: usage.mostConnections },
   };

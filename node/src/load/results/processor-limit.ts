@@ -32,7 +32,7 @@ export function processorReasons({ nodes, fellBehind, isUnpaced }: ProcessorInpu
   return more > 0 ? [...named, `the processor was also the limit on ${formatCounted(more, 'more node')}`] : named;
 }
 
-function isOftenSaturated({ saturatedMs, elapsedMs }: NodeUsage): boolean {
+export function isOftenSaturated({ saturatedMs, elapsedMs }: NodeUsage): boolean {
   return saturatedMs >= minSaturatedMs && saturatedMs > elapsedMs * maxSaturatedShare;
 }
 
@@ -45,6 +45,6 @@ function remedyFor({ peakDemandMs, cpuMs, elapsedMs, generators }: NodeUsage): s
   const cores = Math.max(Math.ceil(peakDemandMs / 1_000 / comfortableShare), Math.floor(usedCores) + 1);
   const enough = `${formatCounted(cores, 'core')} would have done`;
   return cores > generators
-    ? `${enough}, here or on several machines, with a generator for each (GENERATORS was ${formatCount(generators)})`
+    ? `${enough}; add cores or machines, and run a generator on each core (GENERATORS was ${formatCount(generators)})`
     : `${enough}, if nothing else had used ${cores === 1 ? 'it' : 'them'} (the generators got ${usedCores.toFixed(1)} on average)`;
 }

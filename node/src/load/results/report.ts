@@ -296,6 +296,8 @@ export interface UsageReport {
   readonly readLate: number;
   /** The part of `books.dropped` that a generator was too far behind to send. */
   readonly shed: number;
+  /** The virtual users that were still waiting for a busy generator to start them when the run ended. */
+  readonly usersNotStarted: number;
   /** Requests that waited for a connection, because the machine had no file descriptor or port for another. */
   readonly waitedForSocket: number;
   readonly connections: Connections;

@@ -21,6 +21,8 @@ export interface Usage {
   readonly readLate: number;
   /** The dropped arrivals that a generator was too far behind to send. The others met the limit of iterations in flight. */
   readonly shed: number;
+  /** In the last interval, the virtual users that a generator never got to start. */
+  readonly usersNotStarted: number;
   /** Requests that had to wait for a connection, because the machine had no file descriptor or port for another. */
   readonly waitedForSocket: number;
   /** Connections that were established. The first interval includes those that were opened before the start. */
@@ -39,6 +41,7 @@ export const noUsage: Usage = {
   maxLoopDelayUs: 0,
   readLate: 0,
   shed: 0,
+  usersNotStarted: 0,
   waitedForSocket: 0,
   connectionsOpened: 0,
   mostConnections: 0,

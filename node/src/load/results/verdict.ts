@@ -1,6 +1,6 @@
 import { exitCodes, type ExitCode } from '../../lib/exit-codes.ts';
 import type { UsageSoFar } from './node-usage.ts';
-import { processorReasons } from './processor-limit.ts';
+import { isOftenSaturated, processorReasons } from './processor-limit.ts';
 import { formatCount, formatCounted } from './text/format.ts';
 import type { IterationReport, NodeReport, RunReport, Verdict } from './report.ts';
 import { isTotalFailure } from './total-failure.ts';
@@ -68,7 +68,7 @@ function limitedReasons(judged: VerdictInput): readonly string[] {
   const nodes = judged.nodes.flatMap(({ node, usage }) =>
     usage === undefined ? [] : [{ name: isStandalone ? 'this machine' : `node ${node}`, usage: usage.total }],
   );
-  const sumOf = (field: 'readLate' | 'shed' | 'waitedForSocket'): number =>
+  const sumOf = (field: 'readLate' | 'shed' | 'waitedForSocket' | 'usersNotStarted'): number =>
     nodes.reduce((sum, { usage }) => sum + usage[field], 0);
   const [readLate, waited] = [sumOf('readLate'), sumOf('waitedForSocket')];
   const shed = Math.min(sumOf('shed'), books.dropped);
@@ -78,8 +78,10 @@ function limitedReasons(judged: VerdictInput): readonly string[] {
   const hasDropped = books.dropped > due * maxMissingShare;
   // If the two causes exceed the limit together, at least one of them exceeds half of it.
   const isCause = (dropped: number): boolean => hasDropped && dropped > (due * maxMissingShare) / 2;
-  const held = isStandalone ? heldReasons(judged) : [];
-  const fellBehind = (isLate && waited === 0) || isReadLate || isCause(shed) || held.length > 0;
+  const held = isHeldByOverload(judged) ? heldReasons(judged) : [];
+  const notStarted = sumOf('usersNotStarted');
+  const lacksUsers = notStarted * judged.run.durationMs > (books.plannedUserMs ?? Infinity) * maxLateShare;
+  const fellBehind = (isLate && waited === 0) || isReadLate || isCause(shed) || held.length > 0 || lacksUsers;
   return [
     isLate &&
       `${ofAll(late.requests, late.of)} requests were sent more than ${lateAboveMs} ms after their planned start`,
@@ -93,6 +95,7 @@ function limitedReasons(judged: VerdictInput): readonly string[] {
     isCause(books.dropped - shed) &&
       `${ofAll(books.dropped - shed, due)} planned iterations were dropped because the maximum number was already ` +
         'in flight (the target responds too slowly for this rate, or workers is too low)',
+    lacksUsers && `${formatCounted(notStarted, 'user')} never started because the generators could not keep up`,
     ...held,
     (isLate || hasDropped) &&
       waited > 0 &&
@@ -104,10 +107,22 @@ function limitedReasons(judged: VerdictInput): readonly string[] {
 
 const ofAll = (part: number, whole: number): string => `${formatCount(part)} of ${formatCount(whole)}`;
 
-/** Tells of load that could not start in time. Without a cluster, only the machine itself can be the cause. */
-function heldReasons({ books, nodes, withoutMajority, isStandalone = false }: VerdictInput): readonly string[] {
-  const why = isStandalone
-    ? 'because this machine was paused or overloaded'
+/**
+ * Returns whether the machines themselves kept load from starting in time: there is no cluster, or it had a majority
+ * throughout and each node that missed some was overloaded.
+ */
+function isHeldByOverload({ isStandalone = false, nodes, withoutMajority }: VerdictInput): boolean {
+  const held = nodes.filter(({ books }) => books.notFired + books.heldUserMs > 0);
+  const areOverloaded =
+    held.length > 0 && held.every(({ usage }) => usage !== undefined && isOftenSaturated(usage.total));
+  return isStandalone || (withoutMajority.length === 0 && areOverloaded);
+}
+
+/** Tells of load that could not start in time. */
+function heldReasons(judged: VerdictInput): readonly string[] {
+  const { books, nodes, withoutMajority, isStandalone = false } = judged;
+  const why = isHeldByOverload(judged)
+    ? `because ${isStandalone ? 'this machine was paused or' : 'these nodes were'} overloaded`
     : `because ${withoutMajority.length > 0 ? 'there was no majority, or because ' : ''}a node was out of contact or joined late`;
   const where = (count: 'notFired' | 'heldUserMs', written: (amount: number) => string): string =>
     isStandalone ? '' : ` (${byNode(nodes, (node) => node.books[count], written)})`;
@@ -149,7 +164,7 @@ function missingReasons(judged: VerdictInput): readonly string[] {
     const what = books.planned === null ? 'users' : 'planned iterations';
     reasons.push(`${formatCount(books.lost - byNodes)} ${what} were lost when a generator failed`);
   }
-  if (judged.isStandalone !== true) reasons.push(...heldReasons(judged));
+  if (!isHeldByOverload(judged)) reasons.push(...heldReasons(judged));
   const givenUp = settled ? nodes.reduce((sum, node) => sum + (node.lost === null ? node.inFlight : 0), 0) : 0;
   if (givenUp > books.fired * maxMissingShare) {
     reasons.push(

@@ -28,7 +28,8 @@ describe('with handshakes that would take several cores if every arrival had one
     const run = runAgainst({ ...given, responseMs: () => responseMs }, rate(perSecond));
     expect(run.steps.requests).toBe(8 * perSecond);
     expect(run.total('connectionsOpened')).toBe(run.connections);
-    expect(run.connections).toBeLessThan((3.5 * perSecond * responseMs) / 1000);
+    // Nothing is open in advance here, so each arrival connects until the first handshake and response have ended.
+    expect(run.connections).toBeLessThan((4 * perSecond * responseMs) / 1000);
     expect(ms(run.steps.responseUs, 0.5)).toBeLessThan(responseMs + 2);
     expect(run.total('readLate')).toBe(0);
   });
@@ -45,6 +46,26 @@ describe('with handshakes that would take several cores if every arrival had one
     expect(run.steps.requests).toBe(24_000);
     expect(run.intervals[3]!.connectionsOpened).toBeGreaterThan(300);
     expect(run.requestsPerSecond.slice(5, 8).map((count) => Math.round(count / 100))).toEqual([30, 30, 30]);
+  });
+
+  it('a target that never finishes a handshake gets every attempt, and each times out', () => {
+    const run = runAgainst({ responseMs: () => 50, roundTripMs: 60_000 }, rate(1_000, 'duration: 8s, timeout: 2s'));
+    expect([run.connections, run.steps.errors.get('timeout_error'), run.total('saturatedMs')]).toEqual([
+      8_000, 8_000, 0,
+    ]);
+  });
+
+  it('the cores for a slow target are estimated from more than the second that went into handshakes', () => {
+    const run = runAgainst({ responseMs: () => 1_000, handshakeCpuMs: 4 }, rate(2_000));
+    expect(run.total('shed')).toBeGreaterThan(0);
+    expect(Math.max(...run.intervals.map(({ demandMs }) => demandMs))).toBeLessThan(2_000 * 4);
+  });
+
+  it('of a million virtual users, those that could not start are counted, and none as held back', () => {
+    const config = 'duration: 3s, workers: 1000000, connections: perUser';
+    const run = runAgainst({ responseMs: () => 50 }, planWith('model: concurrent', config, 'thinkTime: 10s'));
+    expect(run.total('usersNotStarted')).toBe(1_000_000 - run.total('fired'));
+    expect(run.total('heldUserMs')).toBeLessThan(10_000);
   });
 
   it('virtual users with their own connections start as fast as the processor allows, and none is late', () => {

@@ -121,6 +121,17 @@ describe('the verdict', () => {
     expect(reasons).not.toContain('core');
   });
 
+  it('blames overload, not lost contact, for what a saturated node could not start', () => {
+    expect(reportOf(used([busy, busy, busy]), { notFired: 100 }).verdict.kind).toBe('generator-limited');
+    expect(reportOf(used([]), { notFired: 100 }).verdict.kind).toBe('degraded');
+  });
+
+  it('counts users that never started', () => {
+    expect(reasonsOf(used([{ usersNotStarted: 7 }]), {}, { planned: null, users: 10 })).toMatch(
+      /^7 users never started/,
+    );
+  });
+
   it('blames the machine, not a node, for what a standalone run could not start', () => {
     expect(reportOf(used([]), { notFired: 100 }, { isStandalone: true }).verdict).toEqual({
       kind: 'generator-limited',

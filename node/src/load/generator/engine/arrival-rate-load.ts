@@ -15,6 +15,7 @@ import { LoadShedder } from './load-shedder.ts';
  */
 export class ArrivalRateLoad implements LoadModel {
   isBehind = false;
+  readonly usersNotStarted = 0;
   readonly #shedder = new LoadShedder();
   readonly #plan: Plan;
   readonly #share: GeneratorShare;

@@ -65,7 +65,7 @@ export class IntervalRecorder {
 
   #close(final: boolean): void {
     const { measurements, inFlight } = this;
-    const usage = this.#meter?.take(this.#counts, measurements);
+    const usage = this.#meter?.take({ final, books: this.#counts, inFlight, measurements });
     this.#emit({ number: this.#number, final, books: this.#counts, inFlight, measurements, ...(usage && { usage }) });
     this.#number++;
     this.#counts = zeroCounts();

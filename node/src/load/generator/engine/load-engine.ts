@@ -216,7 +216,7 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     if (this.#loadModel === null) return;
     this.#runner.wake(nowMs);
     this.#pump(this.#options.clock.nowMs());
-    this.#options.meter?.observe(this.#loadModel.isBehind, this.backlogMs);
+    this.#options.meter?.observe(this.#loadModel, this.backlogMs);
     if (this.#isDone()) this.#finish();
     else this.#arm(this.#nextMs(nowMs));
   }

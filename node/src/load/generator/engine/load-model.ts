@@ -46,6 +46,8 @@ export interface LoadModel {
   nextDueMs(limits: TimeLimits): number;
   /** Whether the last `pump` left iterations that were due. */
   readonly isBehind: boolean;
+  /** The virtual users that are due, but that the generator has not been able to start. */
+  readonly usersNotStarted: number;
   /** Handles the end of an iteration of this user. Returns whether its next one is due now. */
   iterationEnded(user: number, runMs: number): boolean;
   /** Settles whatever was planned before `endMs` and is still undecided, without firing anything. */

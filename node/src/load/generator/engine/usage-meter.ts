@@ -1,6 +1,7 @@
-import type { IterationCounts, Measurements } from '../../results/measurements.ts';
+import type { Interval } from '../../results/measurements.ts';
 import type { Usage } from '../../results/usage.ts';
 import type { EventLoop } from '../event-loop.ts';
+import type { LoadModel } from './load-model.ts';
 import { onTimeMs } from './load-shedder.ts';
 
 /** What a client has counted since it was created. `mostConnections` covers only the time since it was last asked. */
@@ -20,6 +21,9 @@ export class UsageMeter {
   #since = { nowMs: 0, busyMs: 0, cpuMs: 0 };
   #sums = zeroSums();
   #observedMs = 0;
+  #usersNotStarted = 0;
+  /** Since the start of the run. */
+  readonly #totals = { cpuMs: 0, fired: 0 };
 
   constructor(loop: EventLoop, counts: () => ConnectionCounts, isClosedModel: boolean) {
     this.#loop = loop;
@@ -46,7 +50,8 @@ export class UsageMeter {
   }
 
   /** Records whether work has been waiting since the last call. */
-  observe(isBehind: boolean, backlogMs: number): void {
+  observe({ isBehind, usersNotStarted }: LoadModel, backlogMs: number): void {
+    this.#usersNotStarted = usersNotStarted;
     const nowMs = this.#loop.nowMs();
     if (isBehind || backlogMs > onTimeMs) this.#sums.behindMs += nowMs - this.#observedMs;
     this.#observedMs = nowMs;
@@ -57,24 +62,27 @@ export class UsageMeter {
   }
 
   /** Returns the usage of the interval with these results, and begins the next. */
-  take({ fired }: IterationCounts, measurements: Measurements): Usage {
+  take(interval: Omit<Interval, 'number'>): Usage {
     const [since, sums, before] = [this.#since, this.#sums, this.#countsBefore];
     this.begin();
     const counts = (this.#countsBefore = this.#counts());
     const elapsedMs = this.#since.nowMs - since.nowMs;
     const cpuMs = this.#since.cpuMs - since.cpuMs;
     const busy = (this.#since.busyMs - since.busyMs) / Math.max(1, elapsedMs);
+    this.#totals.cpuMs += cpuMs;
+    this.#totals.fired += interval.books.fired;
     const isBehind = sums.shed > 0 || sums.behindMs > elapsedMs / 2;
     const isSaturated = busy > (isBehind ? busyShare : this.#isClosedModel ? fullShare : Infinity);
     return {
       elapsedMs: Math.round(elapsedMs),
       cpuMs: Math.round(cpuMs),
       saturatedMs: isSaturated ? Math.round(elapsedMs) : 0,
-      demandMs: Math.round(isSaturated ? cpuMs * this.#plannedToSent(fired, sums.shed, measurements) : cpuMs),
+      demandMs: Math.round(isSaturated ? Math.max(cpuMs, this.#demandMs(interval, cpuMs, sums.shed)) : cpuMs),
       loopDelayUs: Math.round(sums.delayMs * 1000),
       loopSamples: sums.samples,
       maxLoopDelayUs: Math.round(sums.maxDelayMs * 1000),
       shed: sums.shed,
+      usersNotStarted: interval.final ? this.#usersNotStarted : 0,
       readLate: counts.readLate - before.readLate,
       waitedForSocket: counts.waitedForSocket - before.waitedForSocket,
       connectionsOpened: counts.connectionsOpened - before.connectionsOpened,
@@ -82,15 +90,17 @@ export class UsageMeter {
     };
   }
 
-  /** Returns by what factor the load would have been higher if the generator had kept up. */
-  #plannedToSent(fired: number, shed: number, { scenarios }: Measurements): number {
-    if (!this.#isClosedModel) return fired === 0 ? 1 : (fired + shed) / fired;
+  /** Estimates the processor time that the interval would have taken if the generator had kept up. */
+  #demandMs({ books, inFlight, measurements }: Omit<Interval, 'number'>, cpuMs: number, shed: number): number {
+    // One second says little about the cost of an iteration: it may have gone into handshakes or into older iterations.
+    if (!this.#isClosedModel) return ((books.fired + shed) * this.#totals.cpuMs) / Math.max(1, this.#totals.fired);
     let [totalUs, lateUs] = [0, 0];
-    for (const { durationUs, steps } of scenarios) {
+    for (const { durationUs, steps } of measurements.scenarios) {
       totalUs += durationUs.sum;
       for (const { latenessUs } of steps) lateUs += latenessUs.sum;
     }
-    return totalUs > lateUs ? totalUs / (totalUs - lateUs) : 1;
+    if (totalUs <= lateUs) return cpuMs;
+    return ((cpuMs * totalUs) / (totalUs - lateUs)) * (1 + this.#usersNotStarted / Math.max(1, inFlight));
   }
 }
 

@@ -5,9 +5,11 @@ import { userChanges, type UserChange } from '../schedule/curve.ts';
 import type { GeneratorShare, StripeTable } from '../schedule/types.ts';
 import { concurrencyOf, termsAt, usersUnder } from '../schedule/load-changes.ts';
 import { firstCountFrom, iterationNumber } from '../schedule/iteration-number.ts';
-import { residuesOf } from '../schedule/stripes.ts';
-import { usersOf } from '../schedule/users.ts';
+import { countBelow, nextWithin, residuesOf, type Residues } from '../schedule/stripes.ts';
 import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
+
+/** Further users are only numbers until it is their turn, so that a million of them cost no time at the start. */
+const maxNewUsers = 2_000;
 
 interface User {
   readonly user: number;
@@ -24,7 +26,12 @@ interface User {
 
 /** The table in effect, and the changes of the number of users that are still to come under it. */
 interface CurrentTable {
-  readonly owns: (user: number) => boolean;
+  readonly own: Residues;
+  /** Users from this number on had not run anywhere before the table. */
+  readonly firstUnused: number;
+  /** The number of users in the cluster now. Those of this generator from `nextUser` on have not been added yet. */
+  users: number;
+  nextUser: number;
   readonly changes: Iterator<UserChange, undefined>;
   next: UserChange | null;
 }
@@ -88,6 +95,12 @@ export class VirtualUserLoad implements LoadModel {
     return !this.#isHeld && this.#new.first !== undefined;
   }
 
+  get usersNotStarted(): number {
+    if (this.#current === null || this.#new.length === 0 || this.#crowdedUntilMs < this.#new.first!.dueMs) return 0;
+    const { own, users, nextUser } = this.#current;
+    return this.#new.length + Math.max(0, countBelow(own, users) - countBelow(own, nextUser));
+  }
+
   nextDueMs(limits: TimeLimits): number {
     const readyMs = this.#isHeld ? Infinity : ((this.#ready.first ?? this.#new.first)?.dueMs ?? Infinity);
     const soonest = Math.min(this.#nextTableMs(), this.#current?.next?.atMs ?? Infinity, readyMs);
@@ -128,6 +141,7 @@ export class VirtualUserLoad implements LoadModel {
   #startNew(runMs: number): void {
     for (let hasTime = true; hasTime && this.#new.length > 0 && this.#host.acceptsUsers; hasTime = this.#host.hasTime) {
       const user = this.#new.shift()!;
+      this.#addUsers(runMs);
       if (!user.isOwn) continue;
       const wasCrowded = user.dueMs <= this.#crowdedUntilMs;
       if (user.dueMs < this.#joinedMs) this.#release(user, this.#joinedMs);
@@ -188,25 +202,37 @@ export class VirtualUserLoad implements LoadModel {
     this.#tablesApplied++;
     const most = concurrencyOf(terms);
     const count = usersUnder(terms, fromMs);
-    const assigned = new Set(usersOf(table, most, this.#share));
+    const own = residuesOf(table, this.#share, most);
     for (const user of this.#users.values()) {
-      if (!assigned.has(user.user) || user.user >= count) this.#remove(user.user, fromMs);
-      if (!assigned.has(user.user)) user.iterations = null;
+      const isAssigned = own.own.includes(user.user % own.period);
+      if (!isAssigned || user.user >= count) this.#remove(user.user, fromMs);
+      if (!isAssigned) user.iterations = null;
     }
-    for (const user of assigned) if (user < count) this.#add(user, fromMs);
-    this.#usersSoFar = Math.max(this.#usersSoFar, count);
     const changes = terms.curve === undefined ? [].values() : userChanges(terms.curve, fromMs);
-    const { period, own } = residuesOf(table, this.#share, most);
-    this.#current = { owns: (user) => own.includes(user % period), changes, next: changes.next().value ?? null };
+    const next = changes.next().value ?? null;
+    this.#current = { own, firstUnused: this.#usersSoFar, users: count, nextUser: 0, changes, next };
+    this.#usersSoFar = Math.max(this.#usersSoFar, count);
+    this.#addUsers(fromMs);
   }
 
   /** Users come in the order of their numbers, and go in the reverse order. */
   #changeUsers(current: CurrentTable, { atMs, users }: UserChange): void {
-    const { owns, changes } = current;
-    current.next = changes.next().value ?? null;
-    if (owns(users)) this.#remove(users, atMs);
-    if (users > 0 && owns(users - 1)) this.#add(users - 1, atMs);
+    current.next = current.changes.next().value ?? null;
+    current.users = users;
+    current.nextUser = Math.min(current.nextUser, users);
     this.#usersSoFar = Math.max(this.#usersSoFar, users);
+    this.#remove(users, atMs);
+    this.#addUsers(atMs);
+  }
+
+  #addUsers(atMs: number): void {
+    const current = this.#current!;
+    while (this.#new.length < maxNewUsers && current.own.own.length > 0) {
+      const number = nextWithin(current.own, current.nextUser);
+      if (number >= current.users) return;
+      current.nextUser = number + 1;
+      this.#add(number, atMs);
+    }
   }
 
   #remove(number: number, atMs: number): void {
@@ -221,7 +247,8 @@ export class VirtualUserLoad implements LoadModel {
   #add(number: number, atMs: number): void {
     const known = this.#users.get(number);
     if (known?.isOwn === true) return;
-    const iterations = known?.iterations ?? (number < this.#usersSoFar ? this.#firstCountFrom(number, atMs) : 0);
+    const mayHaveRun = number < this.#current!.firstUnused;
+    const iterations = known?.iterations ?? (mayHaveRun ? this.#firstCountFrom(number, atMs) : 0);
     if (known?.isBusy === true) {
       known.isOwn = true;
       known.iterations = iterations;

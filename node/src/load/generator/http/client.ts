@@ -3,7 +3,7 @@ import type { Plan } from '../../plan/plan.ts';
 import type { ErrorCategory } from '../../results/measurements.ts';
 import { lateAboveMs } from '../../results/verdict.ts';
 import type { ConnectionCounts } from '../engine/usage-meter.ts';
-import { systemLoop, type EventLoop } from '../event-loop.ts';
+import { systemLoop, WorkQueue, type EventLoop } from '../event-loop.ts';
 import type { Address } from './addresses.ts';
 import type { Connection, OpenFailure } from './connection.ts';
 import type { Exchange } from './exchange.ts';
@@ -11,10 +11,10 @@ import { httpLimits } from './limits.ts';
 import { LinkedList } from './linked-list.ts';
 import { systemNetwork, type Network } from './network.ts';
 import { Origin } from './origin.ts';
+import { ResponseParser } from './parser.ts';
 import { ConnectionPool, type PoolOwner, type PoolSettings } from './pool.ts';
 import { isIdempotent, toHttp1, type HttpRequest } from './request.ts';
 import { Resolver, systemLookup, type Lookup } from './resolver.ts';
-import { ResponseQueue } from './response-queue.ts';
 import { createTargetContext } from './secure-context.ts';
 
 export type HttpSettings = PoolSettings & Pick<Plan, 'skipTlsVerify' | 'resolve'>;
@@ -32,6 +32,8 @@ export interface HttpPlatform {
 const stallMs = lateAboveMs + 20;
 /** Nothing is opened in advance to a target that accepts no connection within this time. */
 const unreachableAfterMs = 1_500;
+/** Enough for the responses of one turn of the event loop. */
+const maxSpareParsers = 256;
 
 /**
  * An HTTP/1.1 client with its own keep-alive connections. Redirects and cookies are up to its caller. The timeout covers
@@ -45,7 +47,9 @@ export class HttpClient implements PoolOwner {
   readonly #loop: EventLoop;
   readonly #resolver: Resolver;
   readonly #pool: ConnectionPool;
-  readonly #responses: ResponseQueue;
+  /** Decoding and checking one response must not count as the service time of another, so handlers run later. */
+  readonly #answered: WorkQueue<Exchange>;
+  readonly #spareParsers: ResponseParser[] = [];
   readonly #origins = new Map<string, Origin>();
   readonly #dynamicOrigins = new Map<string, Origin>();
   /**
@@ -66,7 +70,7 @@ export class HttpClient implements PoolOwner {
     this.#loop = loop;
     this.#environment = environment;
     this.#pool = new ConnectionPool(settings, this, loop, network);
-    this.#responses = new ResponseQueue(loop);
+    this.#answered = new WorkQueue(loop, (exchange) => this.#handle(exchange));
     this.#resolver = new Resolver(lookup, settings.resolve, () => loop.nowMs());
   }
 
@@ -76,7 +80,7 @@ export class HttpClient implements PoolOwner {
 
   /** Since when a request has waited for its turn, or a response for its handler. Infinity if none does. */
   get waitingSinceMs(): number {
-    return Math.min(this.#pool.waitingSinceMs, this.#responses.waitingSinceMs);
+    return Math.min(this.#pool.waitingSinceMs, this.#answered.first?.answeredAtMs ?? Infinity);
   }
 
   get shortage(): ConnectionPool['shortage'] {
@@ -190,8 +194,13 @@ export class HttpClient implements PoolOwner {
     for (let exchange = this.#exchangesInFlight.first; exchange !== null; exchange = this.#exchangesInFlight.first) {
       if (exchange.deadlineMs > nowMs) break;
       const isQueued = this.#pool.isQueued(exchange);
+      // The timeout starts with the request's turn, which will come unless sockets are lacking.
+      if (isQueued && this.#pool.shortage === 'processor') {
+        this.onWaited(exchange, 0);
+        continue;
+      }
       this.#cancel(exchange);
-      exchange.failureReason = isQueued ? 'this machine could not open a connection before the timeout' : '';
+      exchange.failureReason = isQueued ? 'this machine had no socket for it before the timeout' : '';
       if (isQueued) exchange.sentAtMs = nowMs;
       exchange.handler.onError(exchange, isQueued ? 'local_error' : 'timeout_error', nowMs);
     }
@@ -200,7 +209,7 @@ export class HttpClient implements PoolOwner {
   /** Closes all connections. Handlers of requests in flight are not called. */
   close(): void {
     this.#pool.close();
-    this.#responses.clear();
+    this.#answered.takeAll();
     for (let exchange = this.#exchangesInFlight.first; exchange !== null; exchange = this.#exchangesInFlight.first)
       this.#cancel(exchange);
   }
@@ -221,7 +230,9 @@ export class HttpClient implements PoolOwner {
     const followsStall = this.#hasStalled || nowMs - this.#checkedAtMs > stallMs;
     if (followsStall && nowMs - exchange.sentAtMs > lateAboveMs) this.#readLate++;
     this.#exchangesInFlight.remove(exchange);
-    connection.parser = this.#responses.add(exchange, connection.parser);
+    exchange.response = connection.parser;
+    connection.parser = this.#spareParsers.pop() ?? new ResponseParser();
+    this.#answered.push(exchange);
     if (reusable) this.#pool.release(connection, exchange.userConnections, nowMs);
     else connection.destroy();
   }
@@ -251,6 +262,14 @@ export class HttpClient implements PoolOwner {
       if (other === null) this.#fail(exchange, category, reason);
       else this.#sendTo(exchange, other, this.#loop.nowMs(), exchange.resent > 0);
     });
+  }
+
+  #handle(exchange: Exchange): void {
+    const response = exchange.response!;
+    exchange.response = null;
+    exchange.handler.onResponse(exchange, response, exchange.answeredAtMs);
+    response.clearBody();
+    if (this.#spareParsers.length < maxSpareParsers) this.#spareParsers.push(response);
   }
 
   #lookUp(exchange: Exchange, needsNew: boolean): void {

@@ -48,18 +48,25 @@ export class ConnectPacer {
     const weight = isSecure ? 1 : plainWeight;
     this.#lastStartMs = nowMs;
     this.#bookedMs = Math.max(this.#bookedMs, nowMs) + (this.#costMs * weight) / targetUse;
-    this.#sample.started++;
-    this.#sample.weight += weight;
+    this.#count('started', weight);
   }
 
   /** Reports that a connection has opened or has failed to. */
-  ended(): void {
-    const { busyMs, started, weight } = this.#sample;
-    const count = Math.min(started, ++this.#sample.ended);
-    if (count < sampleSize) return;
-    const measuredMs = (this.#loop.busyMs() - busyMs) / ((weight * count) / started);
-    this.#costMs = Math.min(maxCostMs, (this.#costMs + measuredMs) / 2);
-    this.#lowestCostMs = Math.min(this.#lowestCostMs, this.#costMs);
+  ended(isSecure: boolean): void {
+    this.#count('ended', isSecure ? 1 : plainWeight);
+  }
+
+  /** A start and an end count half each, so that handshakes that a target leaves hanging do not seem expensive. */
+  #count(event: 'started' | 'ended', weight: number): void {
+    const sample = this.#sample;
+    sample[event]++;
+    sample.weight += weight / 2;
+    const { busyMs, started, ended } = sample;
+    if (started + ended < 2 * sampleSize) return;
+    // Timeouts end many attempts at once, at almost no cost.
+    if (started > 0)
+      this.#costMs = Math.min(maxCostMs, (this.#costMs + (this.#loop.busyMs() - busyMs) / sample.weight) / 2);
+    if (Math.abs(started - ended) <= sampleSize) this.#lowestCostMs = Math.min(this.#lowestCostMs, this.#costMs);
     this.#beginSample();
   }
 

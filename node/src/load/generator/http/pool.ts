@@ -1,6 +1,6 @@
 import type { ConnectionOptions } from 'node:tls';
 import type { Plan } from '../../plan/plan.ts';
-import type { EventLoop } from '../event-loop.ts';
+import { WorkQueue, type EventLoop } from '../event-loop.ts';
 import { Queue } from '../queue.ts';
 import type { Address } from './addresses.ts';
 import { ConnectPacer } from './connect-pacer.ts';
@@ -73,6 +73,8 @@ export class ConnectionPool implements ConnectionOwner {
   readonly #queue = new Queue<Demand>();
   /** The demands that take any connection, oldest first. */
   readonly #waiting = new Map<Address, LinkedList<Demand>>();
+  /** Connections that a waiting request gets once all responses have been read. */
+  readonly #freed: WorkQueue<Connection>;
   readonly #demands = new Map<Exchange, Demand>();
   /** Oldest first. */
   readonly #attempts = new Map<Connection, Demand>();
@@ -90,6 +92,7 @@ export class ConnectionPool implements ConnectionOwner {
     this.#owner = owner;
     this.#loop = loop;
     this.#network = network;
+    this.#freed = new WorkQueue(loop, (connection) => this.#handOver(connection));
     this.#pacer = new ConnectPacer(loop);
     this.#idle = new IdlePool(connections === 'perRequest' ? { ...pool, maxIdlePerHost: 0 } : pool);
   }
@@ -148,11 +151,9 @@ export class ConnectionPool implements ConnectionOwner {
   /** Takes back an open connection without an exchange. `user` has the connections of the user who used it last. */
   release(connection: Connection, user: UserConnections | null, nowMs: number): void {
     connection.isReused = true;
-    if (this.#isClosed) return connection.destroy();
-    const demand = this.#waiting.size > 0 ? this.#waiting.get(connection.address)?.first : null;
-    if (demand != null && connection.keepAliveMs > 0) return this.#meet(demand, connection);
-    if (!this.#idle.keep(connection, nowMs)) connection.destroy();
-    else if (!this.isShared) user?.push(connection);
+    if (this.#isClosed) connection.destroy();
+    else if (this.#waiting.size > 0 && this.#waiting.has(connection.address)) this.#freed.push(connection);
+    else this.#keep(connection, user, nowMs);
   }
 
   /** Returns whether the exchange waits until a connection can be opened for it. */
@@ -186,7 +187,7 @@ export class ConnectionPool implements ConnectionOwner {
   close(): void {
     this.#isClosed = true;
     this.#cancelTimer?.();
-    for (const connection of this.#attempts.keys()) connection.destroy();
+    for (const connection of [...this.#attempts.keys(), ...this.#freed.takeAll()]) connection.destroy();
     this.#idle.close();
   }
 
@@ -209,6 +210,18 @@ export class ConnectionPool implements ConnectionOwner {
     } else if (demand.exchange !== null && failure !== null) this.#notOpened(demand, demand.exchange, failure);
     else demand.settle?.(null);
     if (this.#isFull) this.#connectLater(-Infinity);
+  }
+
+  #handOver(connection: Connection): void {
+    if (!connection.isOpen) return;
+    const demand = this.#waiting.get(connection.address)?.first;
+    if (demand != null && connection.keepAliveMs > 0) this.#meet(demand, connection);
+    else this.#keep(connection, null, this.#loop.nowMs());
+  }
+
+  #keep(connection: Connection, user: UserConnections | null, nowMs: number): void {
+    if (!this.#idle.keep(connection, nowMs)) connection.destroy();
+    else if (!this.isShared) user?.push(connection);
   }
 
   #notOpened(demand: Demand, exchange: Exchange, failure: OpenFailure): void {
@@ -301,7 +314,7 @@ export class ConnectionPool implements ConnectionOwner {
     if (demand === undefined) return undefined;
     this.#attempts.delete(connection);
     demand.attempt = null;
-    this.#pacer.ended();
+    this.#pacer.ended(demand.origin.secure);
     return demand;
   }
 

@@ -31,7 +31,7 @@ export function countStripe(
  * is the number of slots. If the maximum number of iterations in flight does not give each generator at least one,
  * fewer generators take part, because the others would drop all their arrivals.
  */
-interface Residues {
+export interface Residues {
   readonly period: number;
   /** In ascending order. Item i belongs to the share if and only if i mod period is one of them. */
   readonly own: readonly number[];
@@ -116,7 +116,8 @@ export class OwnArrivals {
   }
 }
 
-function nextWithin({ period, own }: Residues, index: number): number {
+/** Returns the first item of the share at or after `index`. The share must not be empty. */
+export function nextWithin({ period, own }: Residues, index: number): number {
   const round = index - (index % period);
   const residue = index - round;
   const found = own.find((candidate) => candidate >= residue);
@@ -124,7 +125,7 @@ function nextWithin({ period, own }: Residues, index: number): number {
 }
 
 /** Counts the items of the share in [0, end). */
-function countBelow({ period, own }: Residues, end: number): number {
+export function countBelow({ period, own }: Residues, end: number): number {
   if (own.length === 0) return 0;
   const residue = end % period;
   return ((end - residue) / period) * own.length + own.filter((candidate) => candidate < residue).length;

@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest';
+import { shortageWarning } from '../../../../node/src/load/generator/connection-needs.ts';
+import type { Plan } from '../../../../node/src/load/plan/plan.ts';
+import { aPlan, aStep } from './fixtures.ts';
+
+const limits = { nodes: 2, generators: 4, perGenerator: 10_000, perMachine: 28_000 };
+const scenarios = [{ name: 'visit', weight: 1, steps: [aStep({ thinkTime: { minMs: 5_000, maxMs: 5_000 } })] }];
+const users = { load: { model: 'concurrent' }, workers: 100_000, scenarios } as const;
+const rate = { load: { model: 'rps', ratePerSecond: 2_000 }, durationMs: 300_000, connections: 'perRequest' } as const;
+
+it.each<[Partial<Plan>, RegExp]>([
+  [users, /^$/],
+  [{ ...users, connections: 'perUser' }, /50,000 connections.*instead of 12,500.*ulimit.*SOURCE_ADDRESSES/],
+  [{ ...rate, baseUrl: 'https://shop.example' }, /1,000 connections a second.*466 a second.*SOURCE_ADDRESSES/],
+  [{ ...rate, baseUrl: 'https://shop.example', durationMs: 20_000 }, /^$/],
+  [rate, /^$/],
+])('warns of the limits that the share of this machine exceeds, and of no others (%#)', (plan, warning) => {
+  expect(shortageWarning(aPlan(plan), limits) ?? '').toMatch(warning);
+});
