@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { Clock } from './clock.ts';
+import { deferred } from './deferred.ts';
 import { TuttiError } from './errors.ts';
 
 const maxMemoryMb = 512;
@@ -82,7 +83,7 @@ export class JobThread<Job, Answer> {
     if (this.#isClosed) throw shuttingDown();
     const { timeoutMs, idleMs, errors } = this.#options;
     const worker = this.#started();
-    const { promise, resolve, reject } = Promise.withResolvers<Answer>();
+    const { promise, resolve, reject } = deferred<Answer>();
     const onError = (error: Error): void => reject(errors.threw(error));
     const onExit = (): void => reject(errors.ended(this.#isClosed));
     worker.on('message', resolve).on('error', onError).on('exit', onExit).ref();

@@ -31,7 +31,7 @@ export class Supervisor {
   /** Resolves when the turns so far have ended. */
   turns: Promise<void> = Promise.resolve();
   readonly #closing = new AbortController();
-  readonly closed = this.#closing.signal;
+  readonly closed: AbortSignal = this.#closing.signal;
   readonly #options: SupervisorOptions;
   readonly #turn: () => Promise<number>;
   #cancelNext: () => void = () => undefined;
