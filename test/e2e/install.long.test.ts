@@ -17,14 +17,15 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RunReport } from '../../node/src/load/results/report.ts';
 import { withoutSettings } from '../../scripts/lib/processes.ts';
+import { byDepth, depth } from '../support/depth.ts';
 import { memoryFolder } from '../support/memory-folder.ts';
 import { fetchPage } from '../support/page-files.ts';
 import { freePortRange } from '../support/ports.ts';
 import { TestCluster } from './support/cluster.ts';
 
 const repository = join(import.meta.dirname, '../..');
-/** The oldest Node.js that an installed tutti supports, and one of each later line. */
-const versions = ['20.20', '22', '24'];
+/** The oldest Node.js that an installed tutti supports, and for a soak run one of each later line. */
+const versions = byDepth({ all: ['20.20'], soak: ['20.20', '22', '24'] });
 const installTimeoutMs = 600_000;
 
 let directory: string;
@@ -167,15 +168,18 @@ describe('installed from its tarball', () => {
   });
 });
 
-it('installed with --global, tutti runs', { timeout: installTimeoutMs }, async () => {
-  const prefix = join(directory, 'global');
-  await run('npm', ['install', '--global', '--prefix', prefix, tarball]);
-  await expectToWork(join(prefix, 'bin/tutti'), versions[0]!);
-});
+// Each of these installs all dependencies again, which takes minutes.
+if (depth === 'soak') {
+  it('installed with --global, tutti runs', { timeout: installTimeoutMs }, async () => {
+    const prefix = join(directory, 'global');
+    await run('npm', ['install', '--global', '--prefix', prefix, tarball]);
+    await expectToWork(join(prefix, 'bin/tutti'), versions[0]!);
+  });
 
-it('installed from a git URL, tutti and tutti/consensus run', { timeout: installTimeoutMs }, async () => {
-  const project = emptyProject('git');
-  await run('npm', ['install', '--allow-git=all', `git+file://${repository}`], { cwd: project });
-  await expectToWork(join(project, 'node_modules/.bin/tutti'), versions[0]!);
-  await expectLibraryToWork(project, versions[0]!);
-});
+  it('installed from a git URL, tutti and tutti/consensus run', { timeout: installTimeoutMs }, async () => {
+    const project = emptyProject('git');
+    await run('npm', ['install', '--allow-git=all', `git+file://${repository}`], { cwd: project });
+    await expectToWork(join(project, 'node_modules/.bin/tutti'), versions[0]!);
+    await expectLibraryToWork(project, versions[0]!);
+  });
+}
