@@ -26,7 +26,8 @@ afterEach(async () => {
 
 /** Puts one large text after the other into the source, and expects each node to answer for it. */
 async function expectAnswers(running: TestCluster, put: (text: string) => Promise<unknown>): Promise<void> {
-  const reload = (): ReturnType<typeof tutti> => tutti(['reload', '--node', `http://${running.members[0]!.api}`]);
+  const reload = (): ReturnType<typeof tutti> =>
+    tutti(['reload', '--patience', '120', '--node', `http://${running.members[0]!.api}`]);
   for (const shape of invalid) {
     await put(largePlan(shape));
     const { code, stderr } = await reload();

@@ -5,7 +5,7 @@ import { arrived, runAgainstShop, succeeded } from './run-against-shop.ts';
  * Plans as users of the Rust tool write them: its spelling, its ways to do things, its ten kinds of tests. Each must do
  * what its author means.
  */
-it.concurrent.each([
+it.each([
   ['basic', { Health: 100 }, ['GET /health']],
   [
     'containers',

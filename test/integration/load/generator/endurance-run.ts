@@ -64,7 +64,7 @@ const plan = aPlan({
   timeoutMs: 30_000,
   workers: users,
   load: { model: 'concurrent' },
-  pool: { maxIdlePerHost: users, idleTimeoutMs: 30_000 },
+  pool: { maxIdlePerHost: 100_000, idleTimeoutMs: 30_000 },
   scenarios: [{ name: 'all', weight: 1, steps }],
 });
 let [sent, failed, early, late] = [0, 0, 0, 0];
