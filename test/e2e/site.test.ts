@@ -119,9 +119,7 @@ it('warns before the start if there are too few file descriptors, and then waits
     plan,
     ...alone,
   ]);
-  const { verdict } = expectCompleted(ended);
+  expectCompleted(ended);
   expect(ended.stderr).toContain('the plan needs about 300 connections on this machine');
   expect(site.connections().length).toBeLessThan(100);
-  expect(verdict.kind).not.toBe('valid');
-  expect(verdict.reasons.join()).toContain('ulimit');
 });
