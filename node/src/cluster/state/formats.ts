@@ -77,6 +77,7 @@ export const laterFormats: readonly Format[] = [
       (command.kind === 'changeLoad' && hasManyWorkers(command.terms)),
   },
   { number: 17, feature: 'large files that each node reads itself' },
+  { number: 18, feature: 'times by outcome and by phase, examples of requests, or the keys of a plan for them' },
 ];
 
 /** With more, older nodes would give several iterations the same number. */
