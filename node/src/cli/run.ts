@@ -14,6 +14,7 @@ import { addUrlOptions, type UrlOptions } from './url-plan.ts';
 interface RunOptions extends UrlOptions {
   readonly generators?: string;
   readonly sourceAddresses?: string;
+  readonly allowMetadataAddresses?: true;
   readonly metricsAddr?: string;
   readonly json?: true;
   readonly quiet?: true;
@@ -31,6 +32,10 @@ export function addRunCommands(program: Command): void {
     .description('Run a plan on this machine alone. The plan is a file, - for standard input, or a URL to request.')
     .option('--generators <count>', 'number of generator processes [GENERATORS, default: one per core]')
     .option('--source-addresses <list>', 'addresses of this machine to connect from, in turn [SOURCE_ADDRESSES]')
+    .option(
+      '--allow-metadata-addresses',
+      'let the plan send requests to link-local addresses and to the metadata servers of clouds [ALLOW_METADATA_ADDRESSES]',
+    )
     .option(
       '--metrics-addr <address>',
       'where to serve GET /metrics during the run, or none [METRICS_ADDR, default: 127.0.0.1:9090]',
@@ -58,6 +63,7 @@ function settingsFor(options: RunOptions): ReturnType<typeof readSettings> {
   const settings = readSettings(process.env, {
     ...(options.generators === undefined ? {} : { generators: options.generators }),
     ...(options.sourceAddresses === undefined ? {} : { sourceAddresses: options.sourceAddresses }),
+    ...(options.allowMetadataAddresses && { allowMetadataAddresses: 'true' }),
     ...(options.metricsAddr === undefined ? {} : { metricsAddress: options.metricsAddr }),
   });
   if (settings.clusterEnabled) {

@@ -251,6 +251,15 @@ export const settings = {
     'chosen by the system',
     'Addresses of this machine, separated by commas, from which connections to targets are opened in turn. Each allows about 28,000 connections to one address of a target.',
   ),
+  allowMetadataAddresses: {
+    ...setting(
+      'ALLOW_METADATA_ADDRESSES',
+      boolean.default(false),
+      'false',
+      "Lets plans send requests to link-local addresses and to the metadata servers of clouds, which hand out the machine's credentials.",
+    ),
+    isSwitch: true,
+  },
   // There are no flags, because generators read these two variables themselves.
   clientCertFile: {
     ...setting(
