@@ -1,15 +1,25 @@
 import { TuttiError } from '../../lib/errors.ts';
 import type { PlanFiles } from '../plan/files/plan-files.ts';
 import { parsePlan } from '../plan/parse.ts';
-import type { Plan, PlanParseResult } from '../plan/plan.ts';
+import type { Plan, PlanParseResult, PlanProblem } from '../plan/plan.ts';
 import { describePlanProblems } from '../plan/problems.ts';
 
 /** Checks the text of a plan and the files that came with it. Rejects with PLAN_INVALID; see `planOrThrow`. */
 export type CheckPlan = (planText: string, fileName?: string, files?: PlanFiles) => Promise<Plan>;
 
-/** Returns the plan, or throws PLAN_INVALID with one line for each problem, which begins with the file name. */
+/** PLAN_INVALID. Its message has one line for each problem, which begins with the file name. */
+export class InvalidPlanError extends TuttiError {
+  readonly problems: readonly PlanProblem[];
+
+  constructor(fileName: string, problems: readonly PlanProblem[]) {
+    super('PLAN_INVALID', describePlanProblems(fileName, problems));
+    this.problems = problems;
+  }
+}
+
+/** Returns the plan, or throws `InvalidPlanError`. */
 export function planOrThrow(parsed: PlanParseResult, fileName = 'plan'): Plan {
-  if (!parsed.ok) throw new TuttiError('PLAN_INVALID', describePlanProblems(fileName, parsed.problems));
+  if (!parsed.ok) throw new InvalidPlanError(fileName, parsed.problems);
   return parsed.plan;
 }
 

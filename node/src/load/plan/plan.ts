@@ -70,6 +70,8 @@ export interface PlanProblem {
   /** The path of the field, as in `scenarios[0].steps[1].request.method`. Empty for the document itself. */
   readonly field: string;
   readonly message: string;
+  /** Marks the problems for which a client may have a remedy of its own. */
+  readonly code?: 'missingFile';
 }
 
 export type PlanParseResult =

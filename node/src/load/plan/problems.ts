@@ -13,6 +13,7 @@ export interface Finding {
   /** The path to show, if the last key of `path` may be part of a secret. */
   readonly shownPath?: Path;
   readonly message: string;
+  readonly code?: NonNullable<PlanProblem['code']>;
   /**
    * What to point at: the value (the default), its key, or, for a missing field, the key of the mapping that lacks it.
    */
@@ -52,6 +53,7 @@ export function toProblems(
       ...lines.positionOf(offset),
       field: clip(fieldOf(finding.shownPath ?? finding.path), 300),
       message: finding.message,
+      ...(finding.code !== undefined && { code: finding.code }),
     };
     problems.set(JSON.stringify(problem), problem);
     rest--;

@@ -1,5 +1,6 @@
 import { planLimits } from '../limits.ts';
 import type { DataFormat, LargeFile } from '../plan.ts';
+import type { Finding, Path } from '../problems.ts';
 import type { ParseResult } from '../units.ts';
 
 /**
@@ -25,8 +26,12 @@ export interface NamedFile {
 
 export const noFiles: PlanFiles = {};
 
-export const missingFile =
-  'there is no such file in the folder of the plan or below it; put it there, or send it along with POST /config (multipart/form-data)';
+export const missingFileAt = (path: Path): Finding => ({
+  path,
+  code: 'missingFile',
+  message:
+    'there is no such file in the folder of the plan or below it; put it there, or send it along with POST /config (multipart/form-data)',
+});
 
 /** Looks up the files that a plan names, and lists the large ones among them. */
 export class GivenFiles {

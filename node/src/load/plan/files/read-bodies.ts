@@ -2,7 +2,7 @@ import { pack } from '../../../lib/packed.ts';
 import type { BodyFile } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
 import { at, listAt } from '../raw-values.ts';
-import { type GivenFiles, missingFile, normalized } from './plan-files.ts';
+import { type GivenFiles, missingFileAt, normalized } from './plan-files.ts';
 
 /** The files that the requests of a plan send. */
 export interface PlanBodies {
@@ -21,7 +21,7 @@ export function readBodies(root: unknown, given: GivenFiles): PlanBodies {
     if (positions.has(file)) continue;
     const content = given.at(file);
     if (content === null) {
-      findings.push({ path, message: missingFile });
+      findings.push(missingFileAt(path));
       continue;
     }
     positions.set(file, files.length);

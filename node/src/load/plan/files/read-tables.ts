@@ -5,7 +5,7 @@ import type { ParseResult } from '../units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { columnsOf } from './columns.ts';
 import { decodeText, encodingProblem } from './decode-text.ts';
-import { type FileSummary, type GivenFiles, missingFile, normalized } from './plan-files.ts';
+import { type FileSummary, type GivenFiles, missingFileAt, normalized } from './plan-files.ts';
 import { readCsv } from './read-csv.ts';
 import { readJson } from './read-json.ts';
 import { packTable, type Cell, type ReadTable } from './table.ts';
@@ -89,7 +89,7 @@ function readTable(
   if (typeof value !== 'string' || value.trim() === '') return { findings: [] };
   const isPath = source === 'path';
   const content = isPath ? files.at(value) : Buffer.from(value);
-  if (content === null) return { findings: [{ path: place, message: missingFile }] };
+  if (content === null) return { findings: [missingFileAt(place)] };
   const format = formatOf(data);
   if (format === null) return { findings: [] };
   const name = isPath ? value : `the data of scenario ${Number(path[1]) + 1}`;
