@@ -38,6 +38,8 @@ export function buildPlan(input: PlanInput, document: PlanDocument, { bodies, ta
     resolve: config.resolveTargetAddr ?? null,
     pool: { maxIdlePerHost: config.pool.maxIdlePerHost, idleTimeoutMs: config.pool.idleTimeoutSecs * 1000 },
     ...(config.connections !== 'shared' && { connections: config.connections }),
+    ...(config.showBodies && { showBodies: true }),
+    ...(config.traceparent && { traceparent: true }),
     load,
     ...(standby !== undefined &&
       standby.rps > 0 && { standby: { ratePerSecond: standby.rps, workers: standby.workers } }),

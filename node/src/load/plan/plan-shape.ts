@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { errorCategories } from './error-categories.ts';
-import { countMetrics, timeMetrics, type Threshold } from './thresholds.ts';
+import { countMetrics, outcomes, phaseMetrics, timeMetrics, type Threshold } from './thresholds.ts';
 
 /**
  * The keys of a parsed plan: their types (plan.ts), their shape in the log, and the format of the log that each needs.
@@ -128,7 +128,7 @@ const scenario = z.strictObject({
 });
 
 const threshold = z.strictObject({
-  metric: z.enum([...timeMetrics, ...countMetrics]),
+  metric: z.union([z.enum([...timeMetrics, ...countMetrics]), z.enum(phaseMetrics).meta({ since: 18 })]),
   statistic: z.union([
     z.enum(['min', 'mean', 'max', 'count', 'share', 'perSecond']),
     z.templateLiteral(['p', z.number()]),
@@ -139,6 +139,7 @@ const threshold = z.strictObject({
   step: since(15, z.string()),
   region: since(15, z.string()),
   status: since(15, expectedStatus),
+  outcome: since(18, z.enum(outcomes)),
   error: since(15, z.enum(errorCategories)),
   fromMs: since(15, z.number()),
   toMs: since(15, z.number()),
@@ -198,6 +199,10 @@ export const planShape = z.strictObject({
   pool: z.strictObject({ maxIdlePerHost: z.number(), idleTimeoutMs: z.number() }),
   /** Absent if all users share the connections. */
   connections: since(16, z.enum(['perUser', 'perRequest'])),
+  /** Examples of failed responses keep the start of their body, also where they are stored. */
+  showBodies: since(18, z.literal(true)),
+  /** Each request carries a W3C trace id. */
+  traceparent: since(18, z.literal(true)),
   load,
   /** Requests to baseUrl from the end of the run to the next plan, with at most `workers` in flight. */
   standby: since(12, z.strictObject({ ratePerSecond: z.number().positive(), workers: z.number() })),
@@ -212,7 +217,14 @@ export const planShape = z.strictObject({
 type FormatFinder = (value: unknown) => number;
 type Fields = Readonly<Record<string, unknown>>;
 
-export const formatOfPlan: FormatFinder = finderOf(planShape);
+const formatOfKeys = finderOf(planShape);
+
+/** Returns the newest format that a plan needs, or 0 if every version can read it. */
+export function formatOfPlan(plan: { readonly thresholds?: readonly Threshold[] }): number {
+  // Older nodes know both keys, but would judge the times of all requests.
+  const hasTimesByStatus = plan.thresholds?.some(({ metric, status }) => status !== undefined && metric !== 'requests');
+  return Math.max(formatOfKeys(plan), hasTimesByStatus === true ? 18 : 0);
+}
 
 /** Reads the shape only once, because the leader waits for the answer, even with the largest plan. */
 function finderOf(shape: z.core.$ZodType): FormatFinder {

@@ -20,20 +20,32 @@ export function thresholdFindings(root: unknown): readonly Finding[] {
   });
 }
 
+/** The keys that choose among requests, and the metrics that are measured separately for each choice. */
+const metricsOfFilter: Readonly<Record<string, readonly string[]>> = {
+  status: ['requests', 'responseTime', 'serviceTime'],
+  outcome: ['requests', 'responseTime', 'serviceTime'],
+  error: ['requests'],
+};
+
+function filterProblem(key: string, metric: unknown, first: string): string | null {
+  const metrics = metricsOfFilter[key]!;
+  if (metrics.includes(String(metric)))
+    return key === first ? null : `cannot be combined with ${first}; remove one of them`;
+  const remedy = metricsOfFilter['outcome']!.includes(String(metric))
+    ? 'write "outcome: failed" for the times of all failed requests'
+    : `remove it, or write "metric: ${isCountMetric(metric) ? 'requests' : (metrics[1] ?? 'requests')}"`;
+  return `applies only to ${metrics.join(', ')}; ${remedy}`;
+}
+
 /** Finds combinations that have no meaning, or that could never fail. */
 function metricFindings(threshold: unknown, path: Path): readonly Finding[] {
   const metric = at(threshold, 'metric');
   const findings: Finding[] = [];
-  const filters = ['status', 'error'].filter((key) => at(threshold, key) !== undefined);
-  if (metric !== 'requests')
-    for (const key of filters)
-      findings.push({ path: [...path, key], at: 'key', message: 'applies only to requests; write "metric: requests"' });
-  if (filters.length === 2)
-    findings.push({
-      path: [...path, 'error'],
-      at: 'key',
-      message: 'cannot be combined with status; remove one of them',
-    });
+  const filters = Object.keys(metricsOfFilter).filter((key) => at(threshold, key) !== undefined);
+  for (const key of filters) {
+    const problem = filterProblem(key, metric, filters[0]!);
+    if (problem !== null) findings.push({ path: [...path, key], at: 'key', message: problem });
+  }
   const isIterations = metric === 'iterations' || metric === 'failedIterations' || metric === 'iterationDuration';
   if (isIterations && at(threshold, 'step') !== undefined)
     findings.push({ path: [...path, 'step'], at: 'key', message: 'has no effect on iterations; use scenario instead' });
@@ -56,7 +68,7 @@ function mismatch(metric: string, statistic: Statistic, isAll: boolean): string 
     return `${metric} has no ${statistic}; use ${fitting}`;
   }
   if (statistic !== 'share' || !isAll) return null;
-  const instead = metric === 'requests' ? 'failedRequests, or add status or error' : 'failedIterations';
+  const instead = metric === 'requests' ? 'failedRequests, or add status, outcome or error' : 'failedIterations';
   return `the share of all ${metric} is always 100%; use ${instead}`;
 }
 

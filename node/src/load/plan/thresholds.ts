@@ -3,8 +3,11 @@ import { describeStatus, type ExpectedStatus } from './statuses.ts';
 import { clip, formatDurationMs, parseDurationMs, type ParseResult } from './units.ts';
 
 export const timeMetrics = ['responseTime', 'serviceTime', 'lateness', 'iterationDuration'] as const;
+/** The parts of a request's time, in the order in which they pass. */
+export const phaseMetrics = ['blocked', 'lookup', 'connect', 'tls', 'send', 'firstByte', 'download'] as const;
 export const countMetrics = ['requests', 'failedRequests', 'iterations', 'failedIterations'] as const;
-export type ThresholdMetric = (typeof timeMetrics | typeof countMetrics)[number];
+export type ThresholdMetric = (typeof timeMetrics | typeof phaseMetrics | typeof countMetrics)[number];
+export const outcomes = ['succeeded', 'failed'] as const;
 
 /** A condition on the merged measurements of a run. It decides whether the target passes the test. */
 export interface Threshold extends Condition {
@@ -13,8 +16,9 @@ export interface Threshold extends Condition {
   readonly scenario?: string;
   readonly step?: string;
   readonly region?: string;
-  /** Only for `requests`, which are then those with such a status or error. */
+  /** At most one of these three chooses among the requests. threshold-rules.ts says which metrics take which. */
   readonly status?: ExpectedStatus;
+  readonly outcome?: (typeof outcomes)[number];
   readonly error?: ErrorCategory;
   /** Whole seconds of run time. Without them, the threshold applies to the whole run. */
   readonly fromMs?: number;
@@ -79,9 +83,10 @@ function limitOf(statistic: Statistic, written: string): ParseResult<number> {
 
 /** Describes a threshold in the words of the plan, as in `responseTime p95 < 500ms (step Log in, from 1m to 5m)`. */
 export function describeThreshold(threshold: Threshold): string {
-  const { metric, statistic, operator, scenario, step, region, status, error, fromMs, toMs } = threshold;
+  const { metric, statistic, operator, scenario, step, region, status, outcome, error, fromMs, toMs } = threshold;
   const where = [
     ...(status === undefined ? [] : [`status ${describeStatus(status)}`]),
+    ...(outcome === undefined ? [] : [`outcome ${outcome}`]),
     ...(error === undefined ? [] : [error]),
     ...(scenario === undefined ? [] : [`scenario ${scenario}`]),
     ...(step === undefined ? [] : [`step ${step}`]),

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
+import { formatOfPlan } from '../../../../node/src/load/plan/plan-shape.ts';
 import { describeThreshold, type Threshold } from '../../../../node/src/load/plan/thresholds.ts';
 
 const planWith = (threshold: string): string => `version: "1.0"
@@ -68,12 +69,30 @@ describe('a threshold', () => {
       '{ metric: requests, error: timeout_error, expect: share < 1%, to: 5m }',
       'requests share < 1% (timeout_error, to 5m)',
     ],
+    ['{ metric: responseTime, outcome: failed, expect: max < 1s }', 'responseTime max < 1s (outcome failed)'],
+    ['{ metric: firstByte, step: list, expect: p95 < 100ms }', 'firstByte p95 < 100ms (step list)'],
     ['{ metric: iterations, expect: perSecond >= 49.5, from: 1m }', 'iterations perSecond >= 49.5 (from 1m)'],
   ])('is described in the words of the plan: %s', (written, text) => {
     expect(describeThreshold(thresholdOf(written))).toBe(text);
   });
 
   it.each([
+    ['{ metric: requests, status: 2xx, expect: count > 1 }', 15],
+    ['{ metric: responseTime, status: 2xx, expect: p95 < 1s }', 18],
+    ['{ metric: requests, outcome: succeeded, expect: share > 99% }', 18],
+    ['{ metric: tls, expect: p95 < 1s }', 18],
+  ])('needs the format of the nodes that can judge it: %s', (written, format) => {
+    expect(formatOfPlan({ thresholds: [thresholdOf(written)] })).toBe(format);
+  });
+
+  it.each([
+    ['{ metric: tls, outcome: failed, expect: p95 < 1s }', /^outcome: applies only to .*"metric: responseTime"/],
+    ['{ metric: responseTime, error: timeout_error, expect: p95 < 1s }', /^error: .*write "outcome: failed"/],
+    [
+      '{ metric: serviceTime, status: 200, outcome: failed, expect: p95 < 1s }',
+      /^outcome: cannot be combined with status/,
+    ],
+    ['{ metric: download, expect: count < 1 }', /^expect: download has no count; use mean/],
     ['{ metric: responseTime, expect: p95 < 500 }', /^expect: "500" has no unit; write 500s, 500ms/],
     ['{ metric: responseTime, expect: p95 }', /^expect: "p95" is not a condition; write .*p95 < 500ms/],
     ['{ metric: requests, expect: count == 0 }', /^expect: "count == 0" is not a condition; .*with <, <=, > or >=/],

@@ -69,6 +69,23 @@ export const configSchema = z
         mask: 'prose',
       })
       .default('shared'),
+    showBodies: z
+      .boolean()
+      .meta({
+        title: 'true or false',
+        description:
+          "Keeps the start of the body in the examples of failed responses. Reports, the cluster's log and buckets then contain it.",
+        mask: 'prose',
+      })
+      .default(false),
+    traceparent: z
+      .boolean()
+      .meta({
+        title: 'true or false',
+        description: 'Sends a W3C `traceparent` header with each request. The examples in reports name their trace id.',
+        mask: 'prose',
+      })
+      .default(false),
     pool: pool.prefault({}),
   })
   .meta({ title: 'a mapping with baseUrl and duration', description: 'Where the load goes, and for how long.' });

@@ -2,10 +2,18 @@ import * as z from 'zod';
 import { errorCategories } from '../error-categories.ts';
 import { planLimits } from '../limits.ts';
 import { parseExpectedStatus, statusFormat } from '../statuses.ts';
-import { conditionFormat, countMetrics, parseCondition, timeMetrics, type Threshold } from '../thresholds.ts';
+import {
+  conditionFormat,
+  countMetrics,
+  outcomes,
+  parseCondition,
+  phaseMetrics,
+  timeMetrics,
+  type Threshold,
+} from '../thresholds.ts';
 import { duration, parsedText, plainText, valueOrIssue } from './fields.ts';
 
-const metrics = [...timeMetrics, ...countMetrics] as const;
+const metrics = [...timeMetrics, ...phaseMetrics, ...countMetrics] as const;
 const windowBounds = { minMs: 0, maxMs: planLimits.durationMs };
 
 const threshold = z
@@ -25,7 +33,17 @@ const threshold = z
     status: z
       .union([z.number(), z.string(), z.array(z.union([z.number(), z.string()]))])
       .transform((written, context) => valueOrIssue(parseExpectedStatus(written), written, context))
-      .meta({ title: statusFormat, description: 'Only `requests` with such a status.' })
+      .meta({
+        title: statusFormat,
+        description: 'Only requests with such a status. For `requests`, `responseTime` and `serviceTime`.',
+      })
+      .optional(),
+    outcome: z
+      .enum(outcomes)
+      .meta({
+        title: outcomes.join(' or '),
+        description: 'Only requests that ended like this. For `requests`, `responseTime` and `serviceTime`.',
+      })
       .optional(),
     error: z
       .enum(errorCategories)
