@@ -2,7 +2,7 @@ import { defineConfig } from 'vitest/config';
 import { depth } from './test/support/depth.ts';
 import { LongestFirst } from './test/support/longest-first.ts';
 
-const exclude = depth === 'quick' ? ['test/**/*.long.test.ts'] : [];
+const exclude = { quick: ['test/**/*.{long,soak}.test.ts'], all: ['test/**/*.soak.test.ts'], soak: [] }[depth];
 /** Chromium cancels its requests when an address of the machine changes, so these run before the tests with containers. */
 const withBrowser = 'test/e2e/{live-page,reports}.long.test.ts';
 

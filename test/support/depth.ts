@@ -1,4 +1,7 @@
-/** `scripts/test` is quick, CI adds the long tests (`--all`), and `--soak` repeats them with new seeds and more rounds. */
+/**
+ * `scripts/test` is quick. CI (`--all`) adds the files named *.long.test.ts, and `--soak` those named *.soak.test.ts,
+ * with new seeds and more rounds.
+ */
 export type Depth = 'quick' | 'all' | 'soak';
 
 export const depth: Depth = (['all', 'soak'] as const).find((each) => each === process.env.TUTTI_TEST_DEPTH) ?? 'quick';
