@@ -73,3 +73,27 @@ it('tutti try shows a single scenario, with its secrets if asked', async () => {
   expect(unknown).toMatchObject({ code: 104, stdout: '' });
   expect(unknown.stderr).toContain('choose one of "member", "guest"');
 });
+
+it('tutti try keeps names and values on their lines, and hides what reports hide', async () => {
+  const plan = planFile(
+    mkdtempSync(join(directory, 'names-')),
+    `version: "1.0"
+config: { baseUrl: "http://127.0.0.1:${(server.address() as AddressInfo).port}", duration: 1h }
+load: { model: rps, target: 1 }
+scenarios:
+  - name: "s\\npassed"
+    steps:
+      - name: "a\\npassed"
+        request: { method: POST, path: "/\${env.SHOP}", headers: { X-Shop: "\${env.SHOP}" }, body: "in \${env.SHOP}" }
+      - request: { method: GET, path: /login }
+        assertions:
+          - { type: jsonPath, path: $.token, expected: hunter2 }
+          - { type: bodyContains, text: "b\\npassed" }
+`,
+  );
+  const { code, stdout, stderr } = await tutti(['try', plan], { PLAN_ENV: 'SHOP', SHOP: 'north end' });
+  expect(code, stderr).toBe(1);
+  expect(stdout).toContain('1. a\\npassed\n');
+  expect(stdout).toContain('   > X-Shop: ***\n');
+  expect(stdout).not.toMatch(/^passed|north|hunter2/m);
+});

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { visibleLines } from '../lib/escape/terminal.ts';
+import { visibleText } from '../lib/escape/terminal.ts';
 import { clip } from '../load/plan/units.ts';
 import { formatBytes, formatCount, formatMs } from '../load/results/text/format.ts';
 import type { Colors } from '../load/results/text/layout.ts';
@@ -16,7 +16,8 @@ const maskedCharacters = 64 * 1024;
 
 /** Describes a step of `tutti try`: its requests and responses, the values that were extracted, and what failed. */
 export function describeStep(step: TriedStep, number: number, mask: Mask, colors: Colors): readonly string[] {
-  const safe = (lines: readonly string[]): string[] => lines.map((line) => `   ${visibleLines(line)}`.trimEnd());
+  const safe = (lines: readonly string[]): string[] =>
+    lines.map((line) => `   ${line.split('\t').map(visibleText).join('\t')}`.trimEnd());
   // First, so that the response does not show in clear what its variable hides.
   for (const { name, value } of step.extracted) mask.value(name, value ?? '');
   const exchanges = step.exchanges.flatMap(({ request, response }) => [
@@ -32,7 +33,7 @@ export function describeStep(step: TriedStep, number: number, mask: Mask, colors
     (failed) => `FAILED: assertion ${failed.number}: ${mask.text(failed.expected)}; found ${mask.text(failed.found)}`,
   );
   return [
-    colors.bold(visibleLines(`${number}. ${step.name}`)),
+    colors.bold(visibleText(`${number}. ${mask.text(step.name)}`)),
     ...safe(exchanges),
     ...safe(extracted),
     // The assertions say more than their category.
@@ -56,7 +57,7 @@ function describeResponse({ status, ms, headers, body, bodyProblem }: ReceivedRe
   return [
     `< ${status} in ${formatMs(ms)}`,
     ...headers.map((line) => `< ${mask.header(line)}`),
-    ...(bodyProblem === null ? [] : [`< (${bodyProblem})`]),
+    ...(bodyProblem === null ? [] : [`< (${mask.text(bodyProblem)})`]),
     ...(body === '' ? [] : ['<', ...describeBody(text, Buffer.byteLength(body), mask).map((line) => `< ${line}`)]),
   ];
 }

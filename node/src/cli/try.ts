@@ -8,28 +8,33 @@ import { colorsFor } from '../load/results/text/layout.ts';
 import { readSettings } from '../settings/read.ts';
 import { printLine, printNote, wantsColor } from './output.ts';
 import { loadPlanOrUrl } from './plan-file.ts';
+import { addFlags } from './setting-flags.ts';
 
 interface TryOptions {
   readonly scenario?: string;
   readonly showSecrets?: true;
+  readonly allowMetadataAddresses?: string;
 }
 
 /** Adds `try`, which sends the requests of a plan once and shows them. */
 export function addTryCommand(program: Command): void {
-  program
+  const command = program
     .command('try <plan>')
     .description('Run one iteration of each scenario, and show every request, its response and what failed.')
     .option('--scenario <name>', 'try only this scenario')
     .option('--show-secrets', 'also show passwords, tokens and cookies')
     .addHelpText('after', '\nExample:\n  tutti try examples/checkout.yaml --scenario browse\n')
     .action(tryPlan);
+  addFlags(command, ['allowMetadataAddresses']);
 }
 
 async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const loaded = await loadPlanOrUrl(file, {});
   const { secretReader } = await import('../load/run/read-secrets.ts');
   const { withBaseUrl } = await import('../load/plan/secrets.ts');
-  const sources = { settings: readSettings(process.env), environment: process.env, machine: () => 'this machine' };
+  const { allowMetadataAddresses } = options;
+  const settings = readSettings(process.env, allowMetadataAddresses === undefined ? {} : { allowMetadataAddresses });
+  const sources = { settings, environment: process.env, machine: () => 'this machine' };
   const secrets = await secretReader(sources)(loaded.plan);
   const located = withBaseUrl(loaded.plan, secrets);
   if (!located.ok) throw new TuttiError('PLAN_INVALID', located.message);
@@ -37,9 +42,10 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const chosen = scenariosOf(plan, options.scenario);
   const { tryScenario } = await import('../load/trial/try-scenario.ts');
   const { describeStep } = await import('./try-text.ts');
-  const { noMask, SecretMask } = await import('../load/results/secrets/secret-mask.ts');
-  const mask = options.showSecrets === true ? noMask : new SecretMask();
-  for (const [name, value] of Object.entries(secrets)) mask.value(name, value);
+  const { noMask } = await import('../load/results/secrets/secret-mask.ts');
+  const { TryMask } = await import('./try-mask.ts');
+  const hiding = options.showSecrets === true ? null : new TryMask(secrets);
+  const mask = hiding ?? noMask;
   const colors = colorsFor(wantsColor(process.stdout));
   for (const index of chosen) {
     const { name, steps } = plan.scenarios[index]!;
@@ -49,8 +55,9 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
       plan,
       index,
       (step) => {
+        const shown = hiding?.assertionsOf(step, steps[ended]!.assertions) ?? step;
         ended++;
-        for (const line of describeStep(step, ended, mask, colors)) console.log(line);
+        for (const line of describeStep(shown, ended, mask, colors)) console.log(line);
       },
       secrets,
     );
@@ -69,5 +76,6 @@ function scenariosOf({ scenarios }: Plan, name: string | undefined): readonly nu
   const found = all.filter((index) => scenarios[index]!.name === name);
   if (found.length > 0) return found;
   const names = scenarios.map((scenario) => `"${scenario.name}"`).join(', ');
-  throw new TuttiError('SETTINGS_INVALID', `--scenario: the plan has no scenario "${name}"; choose one of ${names}`);
+  const message = `--scenario: the plan has no scenario "${name}"; choose one of ${names}`;
+  throw new TuttiError('SETTINGS_INVALID', visibleText(message));
 }

@@ -1,0 +1,38 @@
+import { hideValue } from '../load/plan/hide-value.ts';
+import type { Assertion } from '../load/plan/plan.ts';
+import type { SecretValues } from '../load/plan/secrets.ts';
+import { maskFailure } from '../load/results/secrets/mask-assertion.ts';
+import { SecretMask } from '../load/results/secrets/secret-mask.ts';
+import type { TriedStep } from '../load/trial/try-scenario.ts';
+
+/** Shorter values are no secrets, and would hide parts of ordinary words. */
+const minSecretLength = 4;
+
+/** Hides what looks like a secret, and what the reports hide too: the values that the plan reads from this machine. */
+export class TryMask extends SecretMask {
+  readonly #values: readonly string[];
+
+  constructor(secrets: SecretValues) {
+    super();
+    // The longest come first, because one value may contain another.
+    this.#values = Object.values(secrets)
+      .filter(({ length }) => length >= minSecretLength)
+      .sort((one, other) => other.length - one.length);
+  }
+
+  override text(text: string): string {
+    const shown = this.#values.reduce((rest, value) => hideValue(rest, value), text);
+    this.hasHidden ||= shown !== text;
+    return super.text(shown);
+  }
+
+  /** Hides in the failed assertions of a step what the reports hide in them. `assertions` are those of its plan. */
+  assertionsOf(step: TriedStep, assertions: readonly Assertion[]): TriedStep {
+    const failedAssertions = step.failedAssertions.map(({ number, expected, found }) => {
+      const shown = maskFailure(assertions[number - 1]!, found);
+      this.hasHidden ||= shown.expected !== expected || shown.example !== found;
+      return { number, expected: shown.expected, found: shown.example };
+    });
+    return { ...step, failedAssertions };
+  }
+}
