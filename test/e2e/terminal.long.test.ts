@@ -4,6 +4,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, type TestContext } from 'vitest';
+import { depth } from '../support/depth.ts';
 import { releaseOrSkip } from '../support/releases.ts';
 import { TestCluster } from './support/cluster.ts';
 import { prompt, Terminal } from './support/terminal.ts';
@@ -45,12 +46,12 @@ const stopAtFailure = 'thresholds: [{ metric: failedRequests, expect: count < 1,
 
 /** Every part of the view but the charts, from top to bottom, after responses have arrived. */
 const wholeView =
-  /^結果 shop · run-\w+ .*\nrunning [█░]+ .* of 5 min 0 s\n[^]*^now .*\/s[^]*^whole run .*\ds?m?s\n[^]*^errors[^]*^nodes[^]*^verdict/m;
+  /^結果 shop · run-\w+ .*\nrunning [█░]+ .* of 5 min 0 s\n[^]*^now .*\/s[^]*^whole run .*\ds?m?s\n[^]*^errors[^]*^nodes[^]*^(IN PROGRESS|FAILING)/m;
 /** A busy machine may spoil the verdict, whose reasons then take the place of the charts. */
 const inCharts = ({ source }: RegExp): RegExp => new RegExp(`${source}|^verdict (?:DEGRADED|GENERATOR)`, 'm');
 const charts = inCharts(/^requests ended per second +time +now +whole run\n[^]*^response time, p99/);
 const answering = /^\d+ iterations? in flight/m;
-const partsOfView = /shop · run|░|ended per second|┤|^verdict|^now /m;
+const partsOfView = /shop · run|░|ended per second|┤|^IN PROGRESS|^FAILING|^now /m;
 /** A progress bar whose row has exactly this width. */
 const barOf = (columns: number): RegExp => new RegExp(`^(?=running [█░]+ .* of 5 min 0 s$).{${columns - 1}}$`, 'm');
 
@@ -62,12 +63,16 @@ async function startRun(context: TestContext, terminal: Terminal): ReturnType<ty
   return target;
 }
 
-describe('tutti run in tmux', () => {
-  it.for([
-    [60, 20],
+const sizes = (
+  [
     [80, 24],
+    [60, 20],
     [160, 50],
-  ] as const)(
+  ] as const
+).slice(0, depth === 'soak' ? 3 : 1);
+
+describe('tutti run in tmux', () => {
+  it.for(sizes)(
     'at %dx%d shows an outage at once, and leaves only its log and its summary',
     async ([columns, rows], context) => {
       const terminal = await Terminal.open(context, columns, rows);
@@ -91,7 +96,7 @@ describe('tutti run in tmux', () => {
       );
       expect(everything).not.toMatch(partsOfView);
       expect(everything).toMatch(
-        /\n\n(VALID|GENERATOR-LIMITED|DEGRADED).*\n([ \d].*\n)*\nthresholds\n {2}FAILED .*\n1 OF 1 THRESHOLD FAILED.*\n( .*\n)?exit 99\n/,
+        /\nall steps [^]*\nthresholds\n {2}FAILED .*\n\nFAILED: 1 of 1 threshold failed\n[^]*\n(VALID|GENERATOR-LIMITED|DEGRADED).*\n( .*\n)*exit 99\n/,
       );
       expect(await terminal.isNormal()).toBe(true);
     },
@@ -108,7 +113,7 @@ describe('tutti run in tmux', () => {
     ] as const) {
       await terminal.resize(columns, rows);
       const screen = await terminal.shows(wholeView, charts, barOf(columns));
-      expect(screen.match(/^running |^verdict /gm), screen).toEqual(['running ', 'verdict ']);
+      expect(screen.match(/^running |^IN PROGRESS/gm), screen).toEqual(['running ', 'IN PROGRESS']);
     }
     await terminal.press('C-c');
     await terminal.shows(/^exit 105/m);

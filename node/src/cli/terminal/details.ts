@@ -1,16 +1,18 @@
 import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
 import type { NodeReport, RunReport, UsageReport } from '../../load/results/report.ts';
 import { formatCount, formatCounted, formatRate, formatRunTime, formatShare } from '../../load/results/text/format.ts';
+import { headlineOf } from '../../load/results/text/headline.ts';
 import { alignColumns, wrap } from '../../load/results/text/layout.ts';
 import { errorMeanings, errorsByCount } from '../../load/results/text/measurement-sections.ts';
 import { toneColors } from '../../load/results/text/render-report.ts';
+import { stepsOf } from '../../load/results/text/steps.ts';
 import { describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
 import { usageColumns } from '../../load/results/text/usage-text.ts';
-import { verdictText } from '../../load/results/text/verdict-text.ts';
+import { isDoubtful, verdictText } from '../../load/results/text/verdict-text.ts';
 import { clip } from '../../load/results/text/width.ts';
 import { compactMs } from './charts.ts';
 import { perSecond } from './progress-text.ts';
-import { type Row, rowWidth, span, type Style } from './rows.ts';
+import { type Row, span, type Style } from './rows.ts';
 import type { Size } from './screen.ts';
 
 /** A part of the view below the charts. The view shows as much of it as there is room for. */
@@ -28,6 +30,7 @@ export function details(progress: RunProgress, live: LiveRun | null, { width, he
     nodes: nodes(progress, live, width),
     ...(live !== null && {
       verdict: verdict(live.report, width),
+      failing: failingStep(live, width),
       usage: usage(live.report, width),
       events: events(live.report),
       steps: steps(live, width),
@@ -46,7 +49,7 @@ export function details(progress: RunProgress, live: LiveRun | null, { width, he
     shown.set(section, [...rows, []]);
     left = room - rows.length;
   }
-  const order = ['steps', 'errors', 'events', 'nodes', 'usage', 'verdict'] as const;
+  const order = ['steps', 'failing', 'errors', 'events', 'nodes', 'usage', 'verdict'] as const;
   const rows = order.flatMap((name) => shown.get(byImportance[name]) ?? []);
   return [...gap, ...(rows.at(-1)?.length === 0 ? rows.slice(0, -1) : rows)];
 }
@@ -63,7 +66,8 @@ function shortened(rows: readonly Row[], room: number): readonly Row[] {
   return [...rows.slice(0, room - 1), [span(`  and ${formatCount(rows.length - room + 1)} more`, 'dim')]];
 }
 
-const label = (name: string): Row => [span(name.padEnd(8), 'bold')];
+const labelWidth = 8;
+const label = (name: string): Row => [span(name.padEnd(labelWidth), 'bold')];
 
 function table(
   cells: readonly (readonly string[])[],
@@ -169,31 +173,43 @@ function usage({ nodes }: RunReport, width: number): Section {
   };
 }
 
-const maxReasonsShown = 3;
+/** Names the step that fails most now, or else in the whole run, because a small terminal has no table of steps. */
+function failingStep({ report, recentSteps }: LiveRun, width: number): Section {
+  const recent = recentSteps.flat();
+  const all = stepsOf(report).map((step, at) => ({ step, now: recent[at] ?? { failed: 0, requests: 0 } }));
+  const [worst, ...others] = all
+    .filter(({ step }) => step.failed > 0)
+    .sort((one, other) => other.now.failed - one.now.failed || other.step.failed - one.step.failed);
+  if (worst === undefined || all.length < 2) return { brief: [], full: [] };
+  const { step, now } = worst;
+  const count = now.failed > 0 ? `${formatShare(now.failed, now.requests)} now` : `${formatCount(step.failed)} earlier`;
+  const rest = `: ${count}${others.length === 0 ? '' : `, and ${formatCounted(others.length, 'more step')}`}`;
+  const text = clip(step.title, width - labelWidth - rest.length) + rest;
+  return { brief: [[...label('failed'), span(text, now.failed > 0 ? 'red' : undefined)]], full: [] };
+}
 
-/** Its texts are wrapped, because the end of a reason names the cause. */
+const maxReasonsShown = 3;
+const maxFailedThresholdsShown = 2;
+
+/** The headline, the thresholds, and the verdict if it is bad. Its reasons are wrapped, because their end names the cause. */
 function verdict(report: RunReport, width: number): Section {
-  const { title, sentence, tone, reasons, failures } = verdictText(report);
-  const style = toneColors[tone];
+  const { outcome, reason, tone } = headlineOf(report);
+  const { title, reasons } = verdictText(report);
   const { thresholds = [] } = report;
   const values = alignColumns(
     thresholds.map((each) => [`  ${outcomeOf(each)}`, describeActual(each)]),
     Infinity,
   );
-  const wrapped = (text: string, color?: Style): readonly Row[] =>
-    wrap(`  ${text}`, width, '    ').map((line) => [span(line, color)]);
-  const why = reasons.slice(0, maxReasonsShown).flatMap((reason) => wrapped(`- ${reason}`));
-  const failed = failures.flatMap((failure) => wrapped(failure, 'red'));
   const judged = thresholds.map(({ passed, text }, at) => [
     span(`${values[at]!}  ${text}`, passed === false ? 'red' : undefined),
   ]);
-  const short = [...label('verdict'), span(title, style)];
-  const long = [...label('verdict'), span(sentence, style)];
-  const head = rowWidth(long) <= width ? long : short;
-  const inOneRow = [...label('verdict'), span(`${title}; `, style), span(failures.join('; '), 'red')];
-  const start = failures.length > 0 && rowWidth(inOneRow) <= width ? [inOneRow] : [head, ...failed];
-  const more = [...why, ...failed, ...judged];
-  return { brief: [...start, ...why], full: more.length === 0 ? [] : [head, ...more] };
+  const failed = judged.filter((_, at) => thresholds[at]!.passed === false).slice(0, maxFailedThresholdsShown);
+  const why = reasons.slice(0, maxReasonsShown).flatMap((each) => wrap(`  - ${each}`, width, '    '));
+  const doubt = isDoubtful(report.verdict)
+    ? [[...label('verdict'), span(title)], ...why.map((line) => [span(line)])]
+    : [];
+  const head = [span(`${outcome.toUpperCase()}: ${reason}`, toneColors[tone])];
+  return { brief: [head, ...failed, ...doubt], full: judged.length > failed.length ? [head, ...judged, ...doubt] : [] };
 }
 
 const maxEventsShown = 4;

@@ -5,7 +5,7 @@ import { formatCount, formatCounted, formatMs, formatRate, formatRunTime } from 
 import { errorsByCount } from '../../load/results/text/measurement-sections.ts';
 import { silentSteps } from '../../load/results/text/silent-steps.ts';
 import { thresholdFailure } from '../../load/results/text/threshold-section.ts';
-import { verdictText } from '../../load/results/text/verdict-text.ts';
+import { isDoubtful, verdictText } from '../../load/results/text/verdict-text.ts';
 
 /** The progress of a run in words, for the plain line and for the view. */
 
@@ -54,16 +54,16 @@ export interface Warning {
 /** Returns what the plain line adds from the result so far: silent steps, failing thresholds and a bad verdict. */
 export function warningsOf(progress: RunProgress, live: LiveRun): readonly Warning[] {
   const { report } = live;
-  const { title, tone, reasons } = verdictText(report);
+  const { title, reasons } = verdictText(report);
   const silent = alarmText(progress) === null ? silentSteps(live).map(({ name }) => name) : [];
   const failing = (report.thresholds ?? []).filter(({ passed }) => passed === false).map(({ text }) => text);
   const lasting = [
     ...(silent.length > 0 ? [`NO RESPONSE TO ${silent.length > 1 ? 'STEPS' : 'STEP'} ${firstOf(silent.sort())}`] : []),
-    ...(failing.length > 0 ? [`${thresholdFailure(report)!}: ${firstOf(failing)}`] : []),
+    ...(failing.length > 0 ? [`${thresholdFailure(report)!.toUpperCase()}: ${firstOf(failing)}`] : []),
   ];
   return [
     ...lasting.map((text) => ({ what: text, text })),
-    ...(tone === 'good' ? [] : [{ what: title, text: `${title}: ${firstOf(reasons)}` }]),
+    ...(isDoubtful(report.verdict) ? [{ what: title, text: `${title}: ${firstOf(reasons)}` }] : []),
   ];
 }
 

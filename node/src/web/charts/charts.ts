@@ -3,13 +3,14 @@ import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import { errorCategories } from '../../load/plan/error-categories.ts';
 import { type Bins, binStartMs, type RunPeriod, type RunReport } from '../../load/results/report.ts';
+import { type Color, colorOfCause, seriesColors } from '../../load/results/series-colors.ts';
 import { formatCount, formatMs, formatRate, formatShare } from '../../load/results/text/format.ts';
 import { Chart, type ChartOptions } from './chart.ts';
 import { axis, binAxis, color, labelled } from './drawing.ts';
 import { binRange, edgesOf, humpsMs, perSecond, shortMs } from './series.ts';
 import { type Line, type Span, TimeChart } from './time-chart.ts';
 
-const rate = (name: string, tint: string, count: (period: RunPeriod) => number, isFilled = false): Line => ({
+const rate = (name: string, tint: Color, count: (period: RunPeriod) => number, isFilled = false): Line => ({
   name,
   color: tint,
   measure: (period) => perSecond(count(period), period),
@@ -17,36 +18,38 @@ const rate = (name: string, tint: string, count: (period: RunPeriod) => number, 
   isFilled,
 });
 
-const percentile = (name: 'p50' | 'p95' | 'p99', tint: string): Line => ({
+const percentile = (name: 'p50' | 'p95' | 'p99'): Line => ({
   name,
-  color: tint,
+  color: seriesColors[name],
   measure: ({ response }) => (response.count === 0 ? null : response[name]),
   format: formatMs,
 });
 
-const times = [percentile('p50', 'blue'), percentile('p95', 'violet'), percentile('p99', 'orange')];
+const times = (['p50', 'p95', 'p99'] as const).map(percentile);
 const inFlight: readonly Line[] = [
-  { name: 'Iterations in flight', color: 'teal', measure: (it) => it.inFlight, format: formatCount, isFilled: true },
-  { name: 'Requests waiting', color: 'orange', measure: (it) => it.waiting, format: formatCount },
+  {
+    name: 'Iterations in flight',
+    color: seriesColors.iterations,
+    measure: (it) => it.inFlight,
+    format: formatCount,
+    isFilled: true,
+  },
+  { name: 'Requests waiting', color: seriesColors.waiting, measure: (it) => it.waiting, format: formatCount },
 ];
-const causeColors = ['red', 'orange', 'violet', 'teal', 'blue', 'muted'];
 const minAxisMs = 30_000;
 
 /** All charts of a run. `lastMs` limits them to its end. */
 export function Charts({ report, lastMs }: { readonly report: RunReport; readonly lastMs: number }): ComponentChild {
   const span = useMemo(() => spanOf(report, lastMs), [report, lastMs]);
   const rates = [
-    rate('Requests', 'blue', ({ requests }) => requests, true),
-    rate('Iterations started', 'teal', ({ started }) => started),
-    ...(report.books.dropped > 0 ? [rate('Dropped', 'red', ({ dropped }) => dropped)] : []),
+    rate('Requests', seriesColors.requests, ({ requests }) => requests, true),
+    rate('Iterations started', seriesColors.iterations, ({ started }) => started),
+    ...(report.books.dropped > 0 ? [rate('Dropped', seriesColors.dropped, ({ dropped }) => dropped)] : []),
   ];
-  // In the order in which they were seen, so that a new cause does not change the colours of the others.
-  const seen = useRef(new Set<(typeof errorCategories)[number]>()).current;
-  for (const cause of errorCategories) if (report.totals.errors[cause]) seen.add(cause);
-  const errors = [...seen].map((cause, index) =>
-    rate(cause, causeColors[index % causeColors.length]!, (period) => period.errors[cause] ?? 0, true),
-  );
-  if (errors.length === 0) errors.push(rate('Failed requests', 'muted', ({ failed }) => failed));
+  const errors = errorCategories
+    .filter((cause) => report.totals.errors[cause])
+    .map((cause) => rate(cause, colorOfCause(cause), (period) => period.errors[cause] ?? 0, true));
+  if (errors.length === 0) errors.push(rate('Failed requests', 'grey', ({ failed }) => failed));
   return h(
     'div',
     { class: 'charts' },

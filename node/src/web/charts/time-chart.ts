@@ -2,6 +2,7 @@ import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import type { RunEvent, RunPeriod } from '../../load/results/report.ts';
+import type { Color } from '../../load/results/series-colors.ts';
 import { formatCounted, formatMs } from '../../load/results/text/format.ts';
 import { Chart, type ChartOptions } from './chart.ts';
 import { axis, binAxis, color, drawEvents, drawHeatMap, labelled } from './drawing.ts';
@@ -17,8 +18,7 @@ export interface Span {
 
 export interface Line {
   readonly name: string;
-  /** The name of a colour in page.css. */
-  readonly color: string;
+  readonly color: Color;
   /** Returns null if nothing was measured. */
   readonly measure: (period: RunPeriod) => number | null;
   readonly format: (value: number) => string;
@@ -51,7 +51,13 @@ export function TimeChart(props: TimeChartProps): ComponentChild {
   const period = points.at(cursor ?? -1)?.period ?? null;
   const keys = lines.map(({ name, color: tint, measure, format }) => {
     const value = period && measure(period);
-    return h('span', { class: `key ${tint}` }, name, ' ', h('b', null, value === null ? '–' : format(value)));
+    return h(
+      'span',
+      { class: 'key', style: { '--key': `var(--${tint})` } },
+      name,
+      ' ',
+      h('b', null, value === null ? '–' : format(value)),
+    );
   });
   const when = period === null ? '' : ` · ${clockTime(period.fromMs)} to ${clockTime(period.toMs)}`;
   const options = optionsOf(props, () => latest.current);

@@ -13,7 +13,8 @@ export function Downloads({ runId }: { readonly runId: string }): ComponentChild
   const save = async (extension: string): Promise<void> => {
     setPending(extension);
     setProblem(null);
-    const file = await download(extension === 'json' ? '/result' : `/result.${extension}`);
+    const path = extension === 'json' ? '/result' : `/result.${extension}`;
+    const file = await download(`${path}?run_id=${encodeURIComponent(runId)}`);
     setPending(null);
     if (typeof file === 'string') return setProblem(file);
     const href = URL.createObjectURL(file);

@@ -12,7 +12,7 @@ import { useDroppedFiles } from '../controls/plan-form.ts';
 import { loadText } from '../status.ts';
 import { Downloads } from './downloads.ts';
 import { Events, Figures, Verdict } from './summary.ts';
-import { Errors, Nodes, Regions, Steps, Usage } from './tables.ts';
+import { Errors, Nodes, Regions, Responses, Steps, Usage } from './tables.ts';
 
 interface RunViewProps {
   readonly view: LiveView;
@@ -50,6 +50,7 @@ export function RunView(props: RunViewProps): ComponentChild {
     hasFigures && h(Charts, { report, lastMs }),
     hasFigures && h(Steps, { run }),
     h(Errors, { run }),
+    h(Responses, { run }),
     h(Regions, { run }),
     h(Usage, { run }),
     h('div', { class: 'pair' }, h(Nodes, { view }), h(Events, { report })),

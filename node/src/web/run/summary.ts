@@ -2,6 +2,7 @@ import { type ComponentChild, h } from 'preact';
 import type { LiveRun, RecentFigures } from '../../load/results/progress.ts';
 import type { Period, RunReport } from '../../load/results/report.ts';
 import { formatCount, formatCounted, formatMs, formatRate, formatShare } from '../../load/results/text/format.ts';
+import { headlineOf, headlineText } from '../../load/results/text/headline.ts';
 import { describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
 import { verdictText } from '../../load/results/text/verdict-text.ts';
 import { clockTime, eventTone, perSecond } from '../charts/series.ts';
@@ -9,11 +10,10 @@ import { capitalized } from '../status.ts';
 
 /** The run in words and in a few figures. */
 
-/** The terminal needs capitals to stand out, but the page has bold type. Only the words at the start are tutti's own. */
-const calm = (text: string): string => capitalized(text.replace(/^[^a-z]+/, (words) => words.toLowerCase()));
-
+/** The headline, the verdict about the measurement, and the thresholds. */
 export function Verdict({ report }: { readonly report: RunReport }): ComponentChild {
-  const { title, meaning, tone, reasons, failures, failedRequests } = verdictText(report);
+  const headline = headlineOf(report);
+  const { sentence, reasons } = verdictText(report);
   const thresholds = (report.thresholds ?? []).map((threshold) =>
     h(
       'li',
@@ -21,7 +21,7 @@ export function Verdict({ report }: { readonly report: RunReport }): ComponentCh
       h(
         'span',
         { class: `status ${{ true: 'good', false: 'bad', null: '' }[`${threshold.passed}`]}` },
-        calm(outcomeOf(threshold)),
+        capitalized(outcomeOf(threshold).toLowerCase()),
       ),
       h('span', null, threshold.text),
       h('b', null, describeActual(threshold)),
@@ -29,13 +29,13 @@ export function Verdict({ report }: { readonly report: RunReport }): ComponentCh
   );
   return h(
     'section',
-    { class: `card verdict ${failures.length > 0 ? 'bad' : tone}`, 'aria-label': 'Verdict' },
+    { class: `card verdict ${headline.tone}`, 'aria-label': 'Verdict' },
     h(
       'div',
       null,
-      failures.map((failure) => h('p', null, h('strong', { class: 'bad' }, calm(failure)))),
-      h('p', null, h('strong', { class: tone }, calm(title)), `: ${meaning}.`),
-      report.run.ended !== null && failedRequests !== null && h('p', null, `${failedRequests}.`),
+      h('h2', null, headlineText(headline)),
+      headline.notes.map((note) => h('p', null, note)),
+      h('small', null, `Measurement ${sentence}.`),
       reasons.length > 0 &&
         h(
           'ul',

@@ -1,5 +1,6 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
+import { assertionTable, statusTable } from '../../load/results/formats/tables.ts';
 import type { ErrorCategory } from '../../load/results/measurements.ts';
 import type { LiveRun, LiveView } from '../../load/results/progress.ts';
 import type { NodeReport, Percentiles, Period } from '../../load/results/report.ts';
@@ -10,67 +11,7 @@ import { connectionsText, usageColumns, usageNote } from '../../load/results/tex
 import { perSecond } from '../charts/series.ts';
 import { originOf } from '../connection/follow.ts';
 import { timeOf } from './summary.ts';
-
-/** A plan may have a thousand steps, which would be slow to draw every second. */
-const rowsAtFirst = 30;
-
-interface Column<Row> {
-  readonly name: string;
-  /** The heading above this column and its neighbours of the same group. */
-  readonly group?: string;
-  readonly isText?: boolean;
-  readonly cell: (row: Row) => ComponentChildren;
-}
-
-interface TableProps<Row> {
-  readonly title: string;
-  /** The first one names the row. */
-  readonly columns: readonly Column<Row>[];
-  readonly rows: readonly Row[];
-  readonly note?: string;
-}
-
-function Table<Row>({ title, columns, rows, note }: TableProps<Row>): ComponentChild {
-  const [showsAll, setShowsAll] = useState(false);
-  const groups = [...Map.groupBy(columns, ({ group }) => group)].map(([name, { length }]) =>
-    name === undefined ? h('td', { colspan: length }) : h('th', { colspan: length, class: 'text first' }, name),
-  );
-  const classes = columns.map(
-    ({ isText, group }, at) => `${isText ? 'text' : ''} ${group === columns[at - 1]?.group ? '' : 'first'}`,
-  );
-  const headings = columns.map(({ name }, at) => h('th', { scope: 'col', class: classes[at] }, name));
-  const lines = (showsAll ? rows : rows.slice(0, rowsAtFirst)).map((row) =>
-    h(
-      'tr',
-      null,
-      columns.map(({ cell }, at) =>
-        at === 0 ? h('th', { scope: 'row', class: 'text' }, cell(row)) : h('td', { class: classes[at] }, cell(row)),
-      ),
-    ),
-  );
-  const toggle = showsAll ? `Show the first ${rowsAtFirst}` : `Show all ${formatCount(rows.length)}`;
-  return h(
-    'section',
-    { class: 'card' },
-    h(
-      'div',
-      { class: 'title' },
-      h('h2', null, title),
-      rows.length > rowsAtFirst && h('button', { class: 'quiet', onClick: () => setShowsAll(!showsAll) }, toggle),
-    ),
-    h(
-      'div',
-      { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': title },
-      h(
-        'table',
-        { 'aria-label': title },
-        h('thead', null, groups.length > 1 && h('tr', { class: 'groups' }, groups), h('tr', null, headings)),
-        h('tbody', null, lines),
-      ),
-    ),
-    note && h('small', { class: 'footnote' }, note),
-  );
-}
+import { type Column, sharedTable, Table } from './table.ts';
 
 /** The requests of a step or a region. */
 interface Requests {
@@ -85,7 +26,27 @@ interface Requests {
 const failures = ({ failed, requests }: Pick<Period, 'failed' | 'requests'>): ComponentChildren =>
   failed === 0 ? '0' : h('span', { class: 'bad' }, `${formatCount(failed)} (${formatShare(failed, requests)})`);
 
-function requestsTable(title: string, name: string, rows: readonly Requests[], { progress }: LiveRun): ComponentChild {
+/** Returns whether the window is as narrow as a phone. */
+function useIsNarrow(): boolean {
+  const [query] = useState(() => matchMedia('(max-width: 640px)'));
+  const [isNarrow, setNarrow] = useState(query.matches);
+  useEffect(() => {
+    const listener = (): void => setNarrow(query.matches);
+    query.addEventListener('change', listener);
+    return () => query.removeEventListener('change', listener);
+  }, []);
+  return isNarrow;
+}
+
+interface RequestsProps {
+  readonly title: string;
+  readonly name: string;
+  readonly rows: readonly Requests[];
+  readonly run: LiveRun;
+}
+
+function RequestsTable({ title, name, rows, run: { progress } }: RequestsProps): ComponentChild {
+  const isNarrow = useIsNarrow();
   const now = (heading: string, cell: (recent: Period, row: Requests) => ComponentChildren): Column<Requests> => ({
     name: heading,
     group: 'Last seconds',
@@ -107,7 +68,11 @@ function requestsTable(title: string, name: string, rows: readonly Requests[], {
       cell: ({ response }: Requests) => timeOf(response, time),
     })),
   ];
-  const figures = progress.recent ? [...recent, ...whole.map((column) => ({ ...column, group: 'Whole run' }))] : whole;
+  // On a phone, the columns that matter most come first, where they need no scrolling.
+  const isKey = (column: Column<Requests>): number => Number(['Failed', 'p95'].includes(column.name));
+  if (isNarrow) whole.sort((one, other) => isKey(other) - isKey(one));
+  const groups = progress.recent ? [recent, whole.map((column) => ({ ...column, group: 'Whole run' }))] : [whole];
+  const figures = (isNarrow ? groups.toReversed() : groups).flat();
   return h(Table<Requests>, {
     title,
     rows,
@@ -126,7 +91,7 @@ export function Steps({ run }: { readonly run: LiveRun }): ComponentChild {
       isSilent: silent.has(scenarios.length > 1 ? `${scenario.name}: ${step.name}` : step.name),
     })),
   );
-  return requestsTable('Steps', 'Step', rows, run);
+  return h(RequestsTable, { title: 'Steps', name: 'Step', rows, run });
 }
 
 /** Shown only if there are several regions. */
@@ -134,7 +99,7 @@ export function Regions({ run }: { readonly run: LiveRun }): ComponentChild {
   const rows = run.report.regions.flatMap(({ region, totals }, at) =>
     totals ? [{ ...totals, name: region, failed: totals.failedRequests, recent: run.recentRegions[at] ?? null }] : [],
   );
-  return rows.length < 2 ? null : requestsTable('Regions', 'Region', rows, run);
+  return rows.length < 2 ? null : h(RequestsTable, { title: 'Regions', name: 'Region', rows, run });
 }
 
 export function Errors({ run: { report, progress } }: { readonly run: LiveRun }): ComponentChild {
@@ -142,16 +107,10 @@ export function Errors({ run: { report, progress } }: { readonly run: LiveRun })
   const { errors, errorReasons } = report.totals;
   const rows = (Object.entries(errors) as Row[]).sort(([, one], [, other]) => other - one);
   if (rows.length === 0) return null;
-  const steps = report.scenarios.flatMap((scenario) => scenario.steps);
-  const assertions = steps
-    .flatMap((step) => (step.assertions.failures ?? []).map((failure) => ({ ...failure, step: step.name })))
-    .sort((one, other) => other.failed - one.failed)
-    .slice(0, 3)
-    .map(({ step, expected, example }) => `${step}: ${expected}; found ${example}`);
   const described = ([cause]: Row): ComponentChildren => {
-    const details = cause === 'assertion_failed' ? assertions : [errorReasons?.[cause]];
-    const lines = details.map((detail) => detail && h('small', null, detail));
-    return h('div', { class: 'name' }, cause, h('span', { class: 'muted' }, `: ${errorMeanings[cause]}`), lines);
+    const reason = errorReasons?.[cause];
+    const meaning = h('span', { class: 'muted' }, `: ${errorMeanings[cause]}`);
+    return h('div', { class: 'name' }, cause, meaning, reason && h('small', null, reason));
   };
   const { recent } = progress;
   const columns: Column<Row>[] = [
@@ -160,6 +119,16 @@ export function Errors({ run: { report, progress } }: { readonly run: LiveRun })
     { name: 'Whole run', cell: ([, count]) => formatCount(count) },
   ];
   return h(Table<Row>, { title: 'Errors by cause', rows, columns });
+}
+
+/** What the responses were: their status codes, and the assertions that they failed. */
+export function Responses({ run: { report } }: { readonly run: LiveRun }): ComponentChild {
+  return h(
+    'div',
+    { class: 'halves' },
+    sharedTable('Status codes', statusTable(report)),
+    sharedTable('Failed assertions', assertionTable(report)),
+  );
 }
 
 /** Shows whether the generators were the limit. Older nodes do not report that. */

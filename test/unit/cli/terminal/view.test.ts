@@ -67,7 +67,7 @@ describe('the view', () => {
 
   it('shows errors, nodes and the verdict at every height from 20 rows on', () => {
     for (let height = 17; height < 60; height++)
-      expect(view(outage(), 59, height)).toMatch(/^errors[^]*server_error[^]*^nodes[^]*^verdict/m);
+      expect(view(outage(), 59, height)).toMatch(/^errors[^]*server_error[^]*^nodes[^]*^FAILING/m);
   });
 
   it('keeps the verdict and its whole reason on a small terminal, whatever else it has to say', () => {
@@ -81,18 +81,33 @@ describe('the view', () => {
       report: { ...live!.report, verdict: { kind: 'generator-limited' as const, reasons: [reason] } },
     };
     for (let height = 17; height < 60; height++) {
-      expect(view({ progress: draining, live }, 59, height)).toMatch(/NO RESPONSE[^]*per second[^]*^verdict VALID/m);
+      expect(view({ progress: draining, live }, 59, height)).toMatch(/NO RESPONSE[^]*per second[^]*^FAILING/m);
       for (const now of [running, draining]) {
         const words = view({ progress: now, live: limited }, 59, height).replaceAll(/\s+/g, ' ');
-        for (const part of ['GENERATOR-LIMITED', '1 OF 1 THRESHOLD FAILED', reason]) expect(words).toContain(part);
+        for (const part of ['GENERATOR-LIMITED', '1 of 1 threshold failed', reason]) expect(words).toContain(part);
       }
     }
+  });
+
+  it('names the failing step and the failing threshold at 80 by 24, below its charts', () => {
+    const input = outage();
+    const { report, recentSteps } = input.live!;
+    const [browse, buy] = report.scenarios;
+    const scenarios = [browse!, { ...buy!, steps: [{ ...buy!.steps[0]!, failed: 40 }] }];
+    const live = {
+      ...input.live!,
+      report: { ...report, scenarios },
+      recentSteps: [recentSteps[0]!, [period(9, { failed: 20 })]],
+    };
+    expect(view({ ...input, live })).toMatch(
+      /┤[^]*^failed +buy \/ log in: 20\.0 % now$[^]*FAILED +4 % +failedRequests share/m,
+    );
   });
 
   it('warns of a step that gets no response while others do', () => {
     const now = progress({ recent: recent() });
     const shown = view({ progress: now, live: withSilentStep(liveRun(now)) }, 59, 17);
-    expect(shown).toMatch(/^NO RESPONSE TO STEP buy: log in, 80 waiting$[^]*^verdict/m);
+    expect(shown).toMatch(/^NO RESPONSE TO STEP buy: log in, 80 waiting$[^]*^IN PROGRESS/m);
     expect(view({ progress: now, live: liveRun(now) })).not.toContain('NO RESPONSE');
   });
 

@@ -1,9 +1,7 @@
 import { expect, it } from 'vitest';
-import { renderAs } from '../../../../node/src/load/results/formats/render.ts';
 import type { RunReport } from '../../../../node/src/load/results/report.ts';
 import { describeThreshold, type Threshold } from '../../../../node/src/load/plan/thresholds.ts';
-import { renderReport } from '../../../../node/src/load/results/text/render-report.ts';
-import { verdictText } from '../../../../node/src/load/results/text/verdict-text.ts';
+import { failedRequests } from '../../../../node/src/load/results/text/failed-requests.ts';
 import { reports, threshold } from './formats/reports.ts';
 
 /** Twelve requests of the step "list products" in the scenario "browse" have failed. */
@@ -12,16 +10,8 @@ function reportWith(change: Partial<Threshold>, passed: boolean | null = true): 
   return { ...reports['valid with failed requests'](), thresholds: [threshold(text, 12, passed)] };
 }
 
-const count = '12 of 2,700 requests failed (0.4 %)';
+const count = '12 of 2,700 requests failed (0.4 %), all in step browse / list products';
 const unjudged = `${count}, and no threshold judges that`;
-
-it('the verdict of a run that passed says in every format for people that requests failed', () => {
-  const report = reportWith({ metric: 'responseTime', statistic: 'p99' });
-  expect(renderReport(report, { color: false, width: 100 }).split('\n').slice(-5)).toContain(unjudged);
-  expect(renderAs('md', report)).toContain(`Passed: checkout\n\n**${unjudged}**`);
-  expect(/<div class="verdict.*?<\/div>/s.exec(renderAs('html', report))![0]).toContain(unjudged);
-  expect(renderAs('xml', report)).not.toContain('<failure');
-});
 
 it.each<[Partial<Threshold>, string]>([
   [{}, count],
@@ -33,15 +23,17 @@ it.each<[Partial<Threshold>, string]>([
   [{ step: 'log in' }, unjudged],
   [{ step: 'list' }, unjudged],
   [{ scenario: 'buy' }, unjudged],
-])('with a threshold of %j, the verdict says: %s', (change, expected) => {
-  expect(verdictText(reportWith(change)).failedRequests).toBe(expected);
+])('with a threshold of %j, the report says: %s', (change, expected) => {
+  expect(failedRequests(reportWith(change))?.text).toBe(expected);
 });
 
 it('a threshold whose time the run did not reach judges nothing', () => {
-  expect(verdictText(reportWith({ fromMs: 60_000 }, null)).failedRequests).toBe(unjudged);
+  expect(failedRequests(reportWith({ fromMs: 60_000 }, null))?.text).toBe(unjudged);
 });
 
-it('the verdict is silent if no request failed, and does not call a total failure unjudged', () => {
-  expect(verdictText(reports.valid()).failedRequests).toBeNull();
-  expect(verdictText(reports['total failure']()).failedRequests).toBe('2,000 of 3,000 requests failed (66.7 %)');
+it('the report is silent if no request failed, and does not call a total failure unjudged', () => {
+  expect(failedRequests(reports.valid())).toBeNull();
+  expect(failedRequests(reports['total failure']())?.text).toMatch(
+    /\(66\.7 %\), most often in step browse \/ list products$/,
+  );
 });

@@ -138,7 +138,7 @@ const outputs: Readonly<Record<string, Output>> = {
     escape: 'markdown.ts',
     write: (name) => renderAs('md', reportOf(name)),
     read(output) {
-      const title = /^## \S+ Failed: (.*)$/m.exec(output)![1]!;
+      const title = /^## \S+ Inconclusive: (.*)$/m.exec(output)![1]!;
       return /^(`+)( ?)(.*)\2\1$/.exec(title)?.[3] ?? title;
     },
     expected: visibleText,

@@ -13,6 +13,7 @@ import {
 import { renderReport } from '../../../../node/src/load/results/text/render-report.ts';
 import { alignColumns, sparkline, wrap } from '../../../../node/src/load/results/text/layout.ts';
 import { period } from '../../cli/terminal/sample.ts';
+import { reports } from './formats/reports.ts';
 import { degradedInput, input, measured, node } from './sample.ts';
 
 const text = (given: ReportInput, width = 100, color = false): string =>
@@ -83,26 +84,26 @@ describe('the text report', () => {
     );
   });
 
-  it('says in its last line that nearly nothing succeeded, and why', () => {
+  it('says in its headline that nearly nothing succeeded, and why', () => {
     const measurements = measured(10);
     const { scenarios } = measurements;
-    const lastLine = (): string =>
+    const headline = (): string =>
       text(input({ regions: [{ region: 'eu', measurements }] }), 200)
-        .split('\n')
+        .split('\n\n')
         .at(-1)!;
-    expect(lastLine()).toMatch(/^VALID: /);
+    expect(headline()).toMatch(/^COMPLETED: .*\nVALID: /);
     for (const scenario of scenarios) Object.assign(scenario, { succeeded: 0, failed: 1_000 });
     scenarios[0]!.steps[0]!.errors.set('client_error', 2);
     scenarios[0]!.steps[0]!.failed = 2;
-    expect(lastLine()).toMatch(/^NONE OF 2,000 ITERATIONS SUCCEEDED, .*client_error: the target/);
+    expect(headline()).toMatch(/^FAILED: none of 2,000 iterations succeeded, .*client_error: the target/);
     scenarios[0]!.succeeded = 3;
-    expect(lastLine()).toMatch(/^ONLY 3 OF 2,003 ITERATIONS SUCCEEDED, /);
+    expect(headline()).toMatch(/^FAILED: only 3 of 2,003 iterations succeeded, /);
     for (const step of scenarios.flatMap(({ steps }) => steps)) {
       step.failed = step.requests;
       step.errors.clear();
       step.errors.set('connect_error', step.requests);
     }
-    expect(lastLine()).toMatch(/^EVERY REQUEST FAILED, .*connect_error: the target/);
+    expect(headline()).toMatch(/^FAILED: every request failed, .*connect_error: the target/);
   });
 
   it('gives a reason for the errors that may have several', () => {
@@ -154,8 +155,8 @@ describe('the text report', () => {
       regions: [{ region: 'eu', measurements }],
     });
     const lines = text(given).split('\n');
-    const at = lines.findIndex((line) => line.startsWith(`  ${scenario!.steps[0]!.name}`));
-    expect(lines[at + 1]).toBe('    assertion 3 failed 10 times: $.status is "active"; found "Active"');
+    const at = lines.findIndex((line) => line.startsWith('    statuses: 200 × 10'));
+    expect(lines[at + 1]).toBe('    assertion 3 failed 10 times: $.status is "active"; found, for example, "Active"');
     expect(lines[at + 6]).toBe('    2 more assertions failed');
     expect(buildReport(given).scenarios[0]!.steps[0]!.assertions.failures?.[0]).toEqual({
       number: 1,
@@ -216,7 +217,8 @@ describe('the text report', () => {
 
   it('has the same text with and without colours', () => {
     const colored = text(degradedInput(), 100, true);
-    expect(colored).toContain('\u001b[31mDEGRADED');
+    expect(colored).toContain('\u001b[33mINCONCLUSIVE');
+    expect(colored).toContain('\nDEGRADED');
     expect(colored.replace(/\u001b\[\d+m/g, '')).toBe(text(degradedInput()));
   });
 
@@ -233,6 +235,17 @@ describe('the text report', () => {
     }
   });
 
+  it('keeps the headings, the times, the failed threshold and the failing step on the last screen of 80 by 24', () => {
+    const report = reports.eventful();
+    const [browse, buy] = report.scenarios;
+    const steps = Array.from({ length: 30 }, () => browse!.steps[0]!);
+    const [passed, failed] = report.thresholds!;
+    const thresholds = [failed!, ...Array.from({ length: 30 }, () => passed!)];
+    const large = { ...report, scenarios: [buy!, { ...browse!, steps }], thresholds };
+    const screen = renderReport(large, { width: 80, color: false }).split('\n').slice(-23).join('\n');
+    expect(screen).toMatch(/^response time .* p95 .*\nall steps [^]*FAILED .* p99 < 100ms[^]*in step buy \/ log in/m);
+  });
+
   it('says loudly when the iterations do not add up', () => {
     expect(text(input({ planned: 2_010 }))).toContain('DOES NOT ADD UP: off by 10');
   });
@@ -242,11 +255,11 @@ describe('the text report', () => {
     const none = { neverBegan: true, nodes: [], regions: [], firedPerSecond: [], endedPerSecond: [] };
     const page = (ended: string): string => text(input({ ...none, run: { ...run, ended }, planned: 50 }), 200);
     const lines = page('node c could not prepare').split('\n');
-    expect(lines).toHaveLength(8);
+    expect(lines).toHaveLength(9);
     expect(lines[0]).toBe('checkout  ·  run r-1  ·  0.0 s of 20.0 s  ·  aborted  ·  100 iterations/s');
     expect(lines[3]).toContain('planned 50 = 0 fired + 0 dropped + 50 not fired + 0 lost');
     expect(lines[4]).toContain('fired 0 = 0 answered + 0 failed + 0 unanswered');
-    expect(lines.slice(6)).toEqual(['ABORTED before the start: no load was sent', '  - node c could not prepare']);
+    expect(lines.slice(7)).toEqual(['ABORTED before the start: no load was sent', '  - node c could not prepare']);
     expect(page('stopped')).toMatch(/ABORTED .*\n {2}- it was stopped/);
     expect(page('stopped')).toContain('  planned 50 =');
   });

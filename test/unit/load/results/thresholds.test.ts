@@ -128,15 +128,15 @@ describe('a report with thresholds', () => {
     expect(exitCodeOf(reportOf([failing], { run, stoppedBy: 0 }))).toBe(99);
   });
 
-  it('ends with the verdict, the thresholds and how many of them failed', () => {
+  it('ends with the thresholds, how many of them failed, and the verdict', () => {
     const lines = textOf(reportOf([passing, failing])).split('\n');
     expect(lines.slice(-6)).toEqual([
-      'VALID: the load was sent as planned, and all measurements arrived',
-      '',
       'thresholds',
       '  passed    3,000  requests count > 5',
       '  FAILED  94.8 ms  responseTime p95 < 10ms (step log in)',
-      '1 OF 2 THRESHOLDS FAILED',
+      '',
+      'FAILED: 1 of 2 thresholds failed',
+      'VALID: the load was sent as planned, and all measurements arrived',
     ]);
     expect(textOf(reportOf([passing]))).not.toContain('FAILED');
     expect(textOf(reportOf([]))).not.toContain('thresholds');
@@ -147,7 +147,7 @@ describe('a report with thresholds', () => {
     const report = reportOf([failing, passing], { run, stoppedBy: 1 });
     expect(report.thresholds).toMatchObject([{ passed: false }, { passed: false, stoppedRun: true }]);
     expect(textOf(report)).toMatch(
-      /\n2 OF 2 THRESHOLDS FAILED, and the run was stopped because of requests count > 5$/,
+      /\nFAILED: 2 of 2 thresholds failed\nthe run was stopped because of requests count > 5\n/,
     );
   });
 });

@@ -1,7 +1,8 @@
 import { csvLine } from '../../../lib/escape/csv.ts';
 import { errorCategories } from '../measurements.ts';
 import type { Percentiles, RunReport, StepReport } from '../report.ts';
-import { requestsOfRegion, requestsOfRun, stepsOf } from './tables.ts';
+import { stepsOf } from '../text/steps.ts';
+import { requestsOfRegion, requestsOfRun } from './tables.ts';
 
 const times = ['min', 'mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 const firstColumns = ['run_id', 'scope', 'region', 'scenario', 'step', 'from_ms', 'to_ms', 'requests', 'failed'];

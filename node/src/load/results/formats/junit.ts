@@ -3,7 +3,9 @@ import { type Markup, markup, markupLines } from '../../../lib/escape/markup.ts'
 import { exitCodes } from '../../../lib/exit-codes.ts';
 import type { RunReport, StepReport, ThresholdReport } from '../report.ts';
 import { formatCount, formatCounted, formatMs } from '../text/format.ts';
-import { totalFailure } from '../text/measurement-sections.ts';
+import { totalFailure } from '../text/failed-requests.ts';
+import { assertionLines } from '../text/failure-sections.ts';
+import { headlineOf, headlineText } from '../text/headline.ts';
 import { describeActual } from '../text/threshold-section.ts';
 import { verdictText } from '../text/verdict-text.ts';
 import { isTotalFailure } from '../total-failure.ts';
@@ -52,7 +54,9 @@ ${suites.map((suite) => suiteOf(suite, report))}</testsuites>\n`;
 
 function verdictCase(report: RunReport): TestCase {
   const { sentence, reasons } = verdictText(report);
-  const common = { name: 'verdict', details: reasons };
+  const headline = headlineOf(report);
+  const details = [...reasons, headlineText(headline), ...headline.notes];
+  const common = { name: 'verdict', details };
   if (report.verdict.kind === 'running') return { ...common, outcome: 'skipped', message: 'the run is in progress' };
   // Each threshold has a case of its own.
   const isGood = exitCodeOf({ ...report, thresholds: [] }) === exitCodes.ok;
@@ -71,7 +75,6 @@ function stepCase(step: StepReport, report: RunReport): TestCase {
   const { name, requests, failed, response } = step;
   if (requests === 0) return { name, outcome: 'skipped', message: 'no request of this step has ended' };
   const times = (['p50', 'p95', 'p99', 'max'] as const).map((each) => `${each} ${formatMs(response[each])}`);
-  const assertions = (step.assertions.failures ?? []).toSorted((a, b) => b.failed - a.failed).slice(0, maxAssertions);
   return {
     name,
     outcome: failed > 0 && isTotalFailure(report) ? 'failure' : 'passed',
@@ -79,10 +82,7 @@ function stepCase(step: StepReport, report: RunReport): TestCase {
     details: [
       ...(response.count === 0 ? [] : [`response time: ${times.join(', ')}`]),
       ...problemsOf(step).map(({ cause, count, meaning }) => `${formatCount(count)} ${cause}: ${meaning}`),
-      ...assertions.map(
-        (each) =>
-          `assertion ${each.number} failed ${formatCounted(each.failed, 'time')}: ${each.expected}; found ${each.example}`,
-      ),
+      ...assertionLines(step, maxAssertions),
     ],
   };
 }

@@ -2,19 +2,20 @@ import { markdownCell, markdownText } from '../../../lib/escape/markdown.ts';
 import { clip } from '../../plan/units.ts';
 import type { RunReport } from '../report.ts';
 import { formatCount, formatRunTime } from '../text/format.ts';
+import { headlineOf } from '../text/headline.ts';
+import { notableSteps, stepsOf } from '../text/steps.ts';
 import { verdictText } from '../text/verdict-text.ts';
 import { storyOf } from './story.ts';
-import { factsOf, keyFigures, missingTimesNote, outcomeOfRun, titleOf } from './summary.ts';
+import { factsOf, keyFigures, missingTimesNote, titleOf } from './summary.ts';
 import {
   accountingTable,
   assertionTable,
   errorTable,
   nodeTable,
-  notableSteps,
   regionTable,
   requestsOfRun,
   requestTable,
-  stepsOf,
+  statusTable,
   type Table,
   thresholdTable,
   usageTable,
@@ -28,14 +29,7 @@ const maxBytes = 60_000;
 const maxRows = 64;
 const maxTextLength = 300;
 
-const icons = {
-  Passed: '✅',
-  Completed: '☑️',
-  Failed: '❌',
-  Stopped: '⏹️',
-  Aborted: '❌',
-  'In progress': '⏳',
-} as const;
+const icons = { good: '✅', warning: '⚠️', bad: '❌', neutral: '⏳' } as const;
 
 /** Renders a comment for a pull request, in GitHub's Markdown. Long tables are shortened until it fits into one. */
 export function renderMarkdown(report: RunReport): string {
@@ -48,14 +42,14 @@ export function renderMarkdown(report: RunReport): string {
 const inLine = (text: string): string => markdownText(clip(text, maxTextLength));
 
 function head(report: RunReport, rows: number): readonly string[] {
-  const { title, meaning, failures, failedRequests, reasons } = verdictText(report);
-  const outcome = outcomeOfRun(report);
+  const { outcome, reason, tone, notes } = headlineOf(report);
+  const { sentence, reasons } = verdictText(report);
   const facts = factsOf(report).map(([label, value]) => `${label}: ${inLine(value)}`);
   return [
-    `## ${icons[outcome]} ${outcome}: ${inLine(titleOf(report))}`,
-    ...failures.map((failure) => `**${inLine(failure)}**`),
-    ...(failedRequests === null ? [] : [`**${failedRequests}**`]),
-    `**${title}**: ${meaning}.`,
+    `## ${icons[tone]} ${outcome}: ${inLine(titleOf(report))}`,
+    `**${inLine(reason)}**`,
+    ...notes.map(inLine),
+    `Measurement ${sentence}.`,
     ...listOf(reasons.map(inLine), rows),
     facts.join(' · '),
   ];
@@ -76,6 +70,7 @@ function body(report: RunReport, rows: number): readonly string[] {
     ...section('Steps', stepTable(report, rows)),
     ...section('Errors', table(errorTable(report))),
     ...section('Failed assertions', table(assertionTable(report))),
+    ...folded('Status codes', table(statusTable(report))),
     ...folded('Regions', report.regions.length > 1 ? table(regionTable(report)) : []),
     ...folded('Story of the run', listOf(story, rows)),
     ...folded('Nodes and accounting', [

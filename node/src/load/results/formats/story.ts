@@ -1,6 +1,6 @@
 import type { RunPeriod, RunReport } from '../report.ts';
 import { formatCounted, formatRunTime } from '../text/format.ts';
-import { errorsByCount } from './tables.ts';
+import { errorsByCount } from '../text/measurement-sections.ts';
 
 export interface Moment {
   readonly atMs: number;

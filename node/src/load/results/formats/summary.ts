@@ -1,23 +1,9 @@
-import { exitCodes } from '../../../lib/exit-codes.ts';
 import type { RunReport } from '../report.ts';
 import { formatCount, formatCounted, formatMs, formatRate, formatShare } from '../text/format.ts';
 import { connectionsText } from '../text/usage-text.ts';
 import { runTimeText } from '../text/verdict-text.ts';
-import { exitCodeOf } from '../verdict.ts';
 
 export const titleOf = ({ run }: RunReport): string => run.planName ?? 'Unnamed plan';
-
-/** Says in a word what the exit code says: whether a pipeline would go on. */
-export function outcomeOfRun(
-  report: RunReport,
-): 'Passed' | 'Completed' | 'Failed' | 'Stopped' | 'Aborted' | 'In progress' {
-  if (report.run.ended === null) return 'In progress';
-  const code = exitCodeOf(report);
-  // Without thresholds, nothing has judged the target.
-  if (code === exitCodes.ok) return report.thresholds === undefined ? 'Completed' : 'Passed';
-  if (code === exitCodes.stopped) return 'Stopped';
-  return code === exitCodes.aborted ? 'Aborted' : 'Failed';
-}
 
 /** Lists what identifies the run, as labels and values. */
 export function factsOf({ run, nodes, totals }: RunReport): readonly (readonly [label: string, value: string])[] {

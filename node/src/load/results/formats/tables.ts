@@ -1,7 +1,7 @@
-import type { ErrorCategory } from '../measurements.ts';
 import type { NodeReport, Percentiles, RegionReport, RunReport, StepReport } from '../report.ts';
 import { formatCount, formatCounted, formatMs, formatRate, formatRunTime, formatShare } from '../text/format.ts';
-import { errorMeanings } from '../text/measurement-sections.ts';
+import { errorMeanings, errorsByCount } from '../text/measurement-sections.ts';
+import { statusesText, stepsOf } from '../text/steps.ts';
 import { describeActual, outcomeOf } from '../text/threshold-section.ts';
 import { usageColumns } from '../text/usage-text.ts';
 import { lossCounters } from '../step-counters.ts';
@@ -16,6 +16,8 @@ export interface Column {
   readonly title: string;
   /** `text` may contain what users wrote. `figure` never does, and is aligned to the right. */
   readonly kind: 'text' | 'figure';
+  /** A phone shows this column right after the first one, where it needs no scrolling. */
+  readonly isKey?: boolean;
 }
 
 export interface Row {
@@ -24,32 +26,10 @@ export interface Row {
   readonly badColumn?: number;
 }
 
-const texts = (...titles: readonly string[]): readonly Column[] => titles.map((title) => ({ title, kind: 'text' }));
-const figures = (...titles: readonly string[]): readonly Column[] => titles.map((title) => ({ title, kind: 'figure' }));
-
-export interface NamedStep extends StepReport {
-  readonly scenario: string;
-  /** The name of the step, after that of its scenario if the plan has several. */
-  readonly title: string;
-}
-
-/** Lists the steps of all scenarios, in the order of the plan. */
-export function stepsOf({ scenarios }: Pick<RunReport, 'scenarios'>): readonly NamedStep[] {
-  return scenarios.flatMap(({ name: scenario, steps }) =>
-    steps.map((step) => ({
-      ...step,
-      scenario,
-      title: scenarios.length > 1 ? `${scenario} / ${step.name}` : step.name,
-    })),
-  );
-}
-
-/** Chooses the steps that failed most often, then the slowest ones. They stay in the order of the plan. */
-export function notableSteps(steps: readonly NamedStep[], count: number): readonly NamedStep[] {
-  const worstFirst = steps.toSorted((a, b) => b.failed - a.failed || b.response.p95 - a.response.p95);
-  const chosen = new Set(worstFirst.slice(0, count));
-  return steps.filter((step) => chosen.has(step));
-}
+export const texts = (...titles: readonly string[]): readonly Column[] =>
+  titles.map((title) => ({ title, kind: 'text' }));
+export const figures = (...titles: readonly string[]): readonly Column[] =>
+  titles.map((title) => ({ title, kind: 'figure' }));
 
 export interface Requests {
   readonly requests: number;
@@ -84,7 +64,10 @@ export function requestTable(
   entries: readonly (Requests & { readonly title: string })[],
 ): Table {
   return {
-    columns: [...texts(heading), ...figures('Requests', 'Per s', 'Failed'), ...timeColumns],
+    columns: [...texts(heading), ...figures('Requests', 'Per s', 'Failed'), ...timeColumns].map((column) => ({
+      ...column,
+      isKey: column.title === 'Failed' || column.title === 'p95',
+    })),
     rows: entries.map(({ title, requests, failed, response }) => ({
       cells: [
         title,
@@ -138,11 +121,6 @@ export function thresholdTable({ thresholds = [] }: RunReport): Table {
   };
 }
 
-/** Lists the causes of errors with their counts, the most frequent first. */
-export function errorsByCount(errors: StepReport['errors']): readonly (readonly [ErrorCategory, number])[] {
-  return (Object.entries(errors) as [ErrorCategory, number][]).sort(([, a], [, b]) => b - a);
-}
-
 /** Returns a row for each step and cause, the most frequent first. */
 export function errorTable(report: RunReport): Table {
   const found = stepsOf(report).flatMap((step) => problemsOf(step).map((problem) => ({ step, ...problem })));
@@ -194,6 +172,16 @@ export function assertionTable(report: RunReport): Table {
     rows: failures
       .sort((a, b) => b.failed - a.failed)
       .map(({ title, expected, example, failed }) => ({ cells: [title, expected, example, formatCount(failed)] })),
+  };
+}
+
+/** Returns a row for each step that got responses, with their counts by status code. */
+export function statusTable(report: RunReport): Table {
+  return {
+    columns: texts('Step', 'Responses by status'),
+    rows: stepsOf(report)
+      .map(({ title, statuses }) => ({ cells: [title, statusesText(statuses)] }))
+      .filter(({ cells }) => cells[1] !== ''),
   };
 }
 

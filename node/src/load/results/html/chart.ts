@@ -3,7 +3,7 @@ import type { Moment } from '../formats/story.ts';
 import { formatRunTime } from '../text/format.ts';
 import type { Span } from './columns.ts';
 import type { Scale } from './scales.ts';
-import { type Color, colors } from './style.ts';
+import { type Color, colors } from '../series-colors.ts';
 
 /**
  * Shapes are drawn in a square of this size, which is stretched to the chart. Labels are placed in percent instead, so a

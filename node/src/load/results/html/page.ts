@@ -1,9 +1,9 @@
 import { type Markup, markup } from '../../../lib/escape/markup.ts';
 import type { ShownPlan } from '../formats/formats.ts';
 import { storyOf } from '../formats/story.ts';
-import { factsOf, keyFigures, missingTimesNote, outcomeOfRun, titleOf } from '../formats/summary.ts';
+import { factsOf, keyFigures, missingTimesNote, titleOf } from '../formats/summary.ts';
 import type { RunReport } from '../report.ts';
-import { formatCounted } from '../text/format.ts';
+import { headlineOf, headlineText } from '../text/headline.ts';
 import { verdictText } from '../text/verdict-text.ts';
 import { exitCodeOf } from '../verdict.ts';
 import { storyMarks } from './chart.ts';
@@ -28,7 +28,7 @@ export function renderHtml(report: RunReport, plan: ShownPlan): string {
 <meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="${contentPolicy}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${titleOf(report)} · ${outcomeOfRun(report)} · tutti</title>
+<title>${titleOf(report)} · ${headlineOf(report).outcome} · tutti</title>
 <link rel="icon" href="data:,">
 <style>${style}</style>
 </head>
@@ -71,24 +71,11 @@ function partsOf(report: RunReport, plan: ShownPlan): Readonly<Record<string, Ma
   };
 }
 
-const outcomeTones = {
-  Passed: 'good',
-  Completed: 'good',
-  Failed: 'bad',
-  Stopped: 'warning',
-  Aborted: 'bad',
-  'In progress': '',
-} as const;
-
 function verdict(report: RunReport): Markup {
-  const { title, meaning, tone, reasons, failures, failedRequests } = verdictText(report);
-  const { thresholds = [] } = report;
-  const outcome = outcomeOfRun(report);
-  const areMet = thresholds.length > 0 && thresholds.every(({ passed }) => passed === true);
-  const met = `${formatCounted(thresholds.length, 'threshold')} passed${report.run.ended === null ? ' so far' : ''}.`;
-  return markup`<div class="verdict ${outcomeTones[outcome]}"><h2>${outcome}</h2>
-${failures.map((failure) => markup`<p><strong class="bad">${failure}</strong></p>`)}${failedRequests === null ? null : markup`<p><strong class="warning">${failedRequests}</strong></p>`}
-<p><strong class="${tone}">${title}</strong>: ${meaning}. ${areMet ? met : null}</p>
+  const headline = headlineOf(report);
+  const { sentence, reasons } = verdictText(report);
+  return markup`<div class="verdict ${headline.tone}"><h2>${headlineText(headline)}</h2>
+${headline.notes.map((note) => markup`<p>${note}</p>`)}<p class="note">Measurement ${sentence}.</p>
 ${reasons.length === 0 ? null : markup`<ul>${reasons.map((reason) => markup`<li>${reason}</li>`)}</ul>`}</div>`;
 }
 

@@ -6,12 +6,11 @@ import {
   assertionTable,
   errorTable,
   nodeTable,
-  notableSteps,
   regionTable,
   requestsOfRun,
   requestTable,
   scenarioTable,
-  stepsOf,
+  statusTable,
   type Table,
   thresholdTable,
   timeTable,
@@ -19,6 +18,7 @@ import {
 } from '../formats/tables.ts';
 import type { Period, RunReport } from '../report.ts';
 import { formatBytes, formatCount, formatCounted, formatRunTime } from '../text/format.ts';
+import { notableSteps, stepsOf } from '../text/steps.ts';
 import { usageNote } from '../text/usage-text.ts';
 import { heatMap, histogramChart } from './distribution-charts.ts';
 import {
@@ -56,14 +56,28 @@ function table(
 ): Markup | null {
   if (rows.length === 0) return null;
   const hasTrends = trends.some((trend) => trend !== null);
-  const classes = (column: number, text: string, isBad = false): Markup | null => {
-    const kind = columns[column]!.kind === 'figure' ? ['n'] : text.length > 18 ? ['long'] : [];
-    const names = [...kind, ...(isBad ? ['bad'] : [])];
-    return names.length === 0 ? null : markup` class="${names.join(' ')}"`;
+  // A phone shows a copy of the key columns after the first one, and hides them in their usual place.
+  const usual = [...columns.keys()].map((column) => ({ column, isCopy: false }));
+  const copies = usual.filter(({ column }) => columns[column]!.isKey).map(({ column }) => ({ column, isCopy: true }));
+  const places = usual.toSpliced(1, 0, ...copies);
+  const attributes = ({ column, isCopy }: (typeof places)[number], text: string, isBad = false): Markup | null => {
+    const { kind, isKey = false } = columns[column]!;
+    const names = [
+      ...(kind === 'figure' ? ['n'] : text.length > 18 ? ['long'] : []),
+      ...(isBad ? ['bad'] : []),
+      ...(isKey ? [isCopy ? 'early' : 'minor'] : []),
+    ];
+    return names.length === 0 ? null : markup` class="${names.join(' ')}"${isCopy ? markup` hidden` : null}`;
   };
-  const head = columns.map(({ title }, column) => markup`<th${classes(column, title)}>${title}</th>`);
+  const head = places.map((place) => {
+    const { title } = columns[place.column]!;
+    return markup`<th${attributes(place, title)}>${title}</th>`;
+  });
   const body = rows.slice(0, maxRows).map(({ cells, badColumn }, index) => {
-    const data = cells.map((cell, column) => markup`<td${classes(column, cell, column === badColumn)}>${cell}</td>`);
+    const data = places.map((place) => {
+      const cell = cells[place.column]!;
+      return markup`<td${attributes(place, cell, place.column === badColumn)}>${cell}</td>`;
+    });
     const total = hasTotal === true && index === rows.length - 1 ? markup` class="total"` : null;
     return markup`<tr${total}>${data}${hasTrends ? markup`<td>${trends[index] ?? null}</td>` : null}</tr>\n`;
   });
@@ -72,6 +86,11 @@ function table(
   return markup`<div class="table" tabindex="0" role="group" aria-label="${label}"><table>
 <thead><tr>${head}${hasTrends ? markup`<th class="n">p95 over time</th>` : null}</tr></thead>
 <tbody>${body}</tbody></table></div>\n${note(more)}`;
+}
+
+/** Returns a table under a heading of its own, or null if it has no rows. */
+function titled(title: string, content: Table): Markup | null {
+  return content.rows.length === 0 ? null : markup`<h3>${title}</h3>${table(title, content)}`;
 }
 
 export const thresholds = (report: RunReport): Markup | null => table('Thresholds', thresholdTable(report));
@@ -143,6 +162,7 @@ export function steps(report: RunReport, axis: TimeAxis): Markup {
     chosen.length === 0 ? null : markup`<h3>Steps over time</h3>`,
     note(chosen.length < charted.length ? choice : null),
     details(axis, chosen),
+    titled('Status codes', statusTable(report)),
     markup`<h3>Duration of iterations</h3>`,
     table('Scenarios', scenarioTable(report)),
     markup`<h3>Response time and service time</h3>`,

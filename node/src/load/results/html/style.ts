@@ -1,16 +1,5 @@
 import type { Markup } from '../../../lib/escape/markup.ts';
-
-/** The colours of the charts, on a light and on a dark page. */
-export const colors = {
-  blue: ['#2563eb', '#6ea8fe'],
-  orange: ['#d97706', '#fbbf24'],
-  purple: ['#a21caf', '#e879f9'],
-  green: ['#0f766e', '#2dd4bf'],
-  red: ['#dc2626', '#f87171'],
-  grey: ['#9ca3af', '#6b7280'],
-} as const;
-
-export type Color = keyof typeof colors;
+import { colors } from '../series-colors.ts';
 
 const palette = (scheme: 0 | 1): string =>
   Object.entries(colors)
@@ -20,11 +9,11 @@ const palette = (scheme: 0 | 1): string =>
 export const style: Markup = {
   source: `
 :root { color-scheme: light; --page: #f5f6f8; --card: #fff; --text: #181c25; --soft: #565e6d; --line: #dfe2e8;
-  --good: #15713a; --warning: #8f5400; --bad: #b91c1c; --link: #1d4ed8 }
+  --good: #17753f; --warning: #935800; --bad: #c0272d; --link: #1d4ed8 }
 ${palette(0)}
 @media screen and (prefers-color-scheme: dark) {
   :root { color-scheme: dark; --page: #0f1218; --card: #181c25; --text: #e8eaef; --soft: #a3abba; --line: #2d3442;
-    --good: #56d384; --warning: #fbbf24; --bad: #fb8a8a; --link: #8ab8ff }
+    --good: #58cd8b; --warning: #efb650; --bad: #ff8a8a; --link: #8ab8ff }
   ${palette(1)}
 }
 * { box-sizing: border-box }
@@ -43,8 +32,9 @@ dt, footer, .note { color: var(--soft); font-size: 13px }
 .facts { display: flex; flex-wrap: wrap; gap: 6px 32px; margin-bottom: 20px }
 .verdict, .figures div, figure, .table, details, pre { border: 1px solid var(--line); border-radius: 8px; background: var(--card) }
 .verdict { padding: 14px 18px; border-left: 5px solid currentColor }
-.verdict h2 { margin: 0 0 2px; font-size: 22px }
-.verdict p, .verdict ul { color: var(--text) }
+.verdict h2 { margin: 0 0 2px; font-size: clamp(18px, 3vw, 22px) }
+.verdict p { color: var(--text) }
+.verdict .note, .verdict ul { color: var(--soft); font-size: 13px }
 .verdict ul { margin-top: 6px; padding-left: 20px }
 .good { color: var(--good) } .warning { color: var(--warning) } .bad { color: var(--bad) }
 .figures { display: grid; grid-template-columns: repeat(6, 1fr); gap: 12px; margin-top: 12px }
@@ -85,7 +75,12 @@ pre { padding: 14px; font: 13px/1.5 ui-monospace, Menlo, Consolas, monospace; wh
   .figures { grid-template-columns: repeat(3, 1fr); gap: 8px }
   .figures div { padding: 8px 10px }
 }
-@media screen and (max-width: 520px) { .minor { display: none } }
+@media screen and (max-width: 520px) {
+  .minor { display: none }
+  .early { display: table-cell }
+  th, td { padding-inline: 8px }
+  .long, td:first-child:has(+ .early) { min-width: 140px; white-space: normal }
+}
 @media print {
   body { padding: 0; background: none; zoom: .72 }
   nav { display: none }

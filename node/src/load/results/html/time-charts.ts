@@ -1,11 +1,11 @@
 import type { Markup } from '../../../lib/escape/markup.ts';
-import { errorsByCount } from '../formats/tables.ts';
 import type { Period, RunPeriod, RunReport, StepReport } from '../report.ts';
+import { type Color, colorOfCause, seriesColors } from '../series-colors.ts';
 import { formatMs, formatRate, formatRunTime } from '../text/format.ts';
+import { errorsByCount } from '../text/measurement-sections.ts';
 import { boxes, chart, line, type Mark, sparkline, type Tip, xOf, yOf } from './chart.ts';
 import { average, type Column, columnsOf, perSecond, type Span } from './columns.ts';
 import { countLabel, highest, linearScale, logScale, msLabel, type Scale, timeScale } from './scales.ts';
-import type { Color } from './style.ts';
 
 /** What all charts over time share, so that they line up. */
 export interface TimeAxis {
@@ -86,8 +86,13 @@ export function requestChart(axis: TimeAxis, periods: readonly Period[]): Markup
     title: 'Requests per second',
     unit: 'count',
     series: [
-      { name: 'all', color: 'blue', value: (column) => perSecond(column, ({ requests }) => requests) },
-      { name: 'failed', color: 'red', value: (column) => perSecond(column, ({ failed }) => failed), isOptional: true },
+      { name: 'all', color: seriesColors.requests, value: (column) => perSecond(column, ({ requests }) => requests) },
+      {
+        name: 'failed',
+        color: seriesColors.failed,
+        value: (column) => perSecond(column, ({ failed }) => failed),
+        isOptional: true,
+      },
     ],
   });
 }
@@ -98,8 +103,17 @@ export function iterationChart(axis: TimeAxis, periods: readonly RunPeriod[]): M
     title: 'Iterations per second',
     unit: 'count',
     series: [
-      { name: 'started', color: 'green', value: (column) => perSecond(column, ({ started }) => started) },
-      { name: 'dropped', color: 'red', value: (column) => perSecond(column, (part) => part.dropped), isOptional: true },
+      {
+        name: 'started',
+        color: seriesColors.iterations,
+        value: (column) => perSecond(column, ({ started }) => started),
+      },
+      {
+        name: 'dropped',
+        color: seriesColors.dropped,
+        value: (column) => perSecond(column, (part) => part.dropped),
+        isOptional: true,
+      },
     ],
   });
 }
@@ -109,8 +123,16 @@ export function inFlightChart(axis: TimeAxis, periods: readonly RunPeriod[]): Ma
     title: 'In flight',
     unit: 'count',
     series: [
-      { name: 'waiting requests', color: 'orange', value: (column) => average(column, ({ waiting }) => waiting) },
-      { name: 'iterations', color: 'green', value: (column) => average(column, ({ inFlight }) => inFlight) },
+      {
+        name: 'waiting requests',
+        color: seriesColors.waiting,
+        value: (column) => average(column, ({ waiting }) => waiting),
+      },
+      {
+        name: 'iterations',
+        color: seriesColors.iterations,
+        value: (column) => average(column, ({ inFlight }) => inFlight),
+      },
     ],
   });
 }
@@ -128,7 +150,7 @@ export function olderRateChart(axis: TimeAxis, { firedPerSecond, endedPerSecond 
     note: 'This result has no response times over time, because an older version of tutti measured it.',
     unit: 'count',
     series: [
-      { name: 'started', color: 'green', value: (column) => perSecond(column, ({ fired }) => fired) },
+      { name: 'started', color: seriesColors.iterations, value: (column) => perSecond(column, ({ fired }) => fired) },
       { name: 'ended', color: 'blue', value: (column) => perSecond(column, ({ ended }) => ended) },
     ],
   });
@@ -142,15 +164,13 @@ function percentileOf({ parts }: Column<Period>, percentile: Percentile): number
   return measured.length === 0 ? null : highest(measured.map(({ response }) => response[percentile]));
 }
 
-const percentileColors = { p50: 'blue', p95: 'orange', p99: 'purple', max: 'grey' } as const;
-
 export function responseChart(axis: TimeAxis, periods: readonly Period[]): Markup {
   return lineChart(axis, periods, {
     title: 'Response time',
     unit: 'ms',
-    series: (Object.keys(percentileColors) as Percentile[]).map((name) => ({
+    series: (['p50', 'p95', 'p99', 'max'] as const).map((name) => ({
       name,
-      color: percentileColors[name],
+      color: seriesColors[name],
       value: (column) => percentileOf(column, name),
     })),
   });
@@ -160,23 +180,15 @@ export function responseChart(axis: TimeAxis, periods: readonly Period[]): Marku
 export function responseSparkline({ endMs }: TimeAxis, periods: readonly Period[]): Markup {
   const points = columnsOf(periods, endMs / 32).map((column) => ({ ...column, value: percentileOf(column, 'p95') }));
   const y = linearScale(highest(points.map(({ value }) => value ?? 0)), msLabel);
-  return sparkline(line(points, timeScale(endMs), y, percentileColors.p95));
+  return sparkline(line(points, timeScale(endMs), y, seriesColors.p95));
 }
 
-const causeColors: readonly Color[] = ['red', 'orange', 'purple', 'blue', 'green'];
-
-/** Stacks the errors by cause. If there are more causes than colours, the rarest ones are drawn as one. */
+/** Stacks the errors by cause. */
 export function errorChart(axis: TimeAxis, periods: readonly Period[], errors: StepReport['errors']): Markup {
-  const causes = errorsByCount(errors).map(([cause]) => cause);
-  const others = causes.slice(causeColors.length);
-  const series: readonly Series<Period>[] = [
-    ...causes.slice(0, causeColors.length).map((name, index) => ({ name, color: causeColors[index]!, of: [name] })),
-    ...(others.length === 0 ? [] : [{ name: 'other causes', color: 'grey' as const, of: others }]),
-  ].map(({ name, color, of }) => ({
-    name,
-    color,
-    value: (column) =>
-      perSecond(column, (part) => of.reduce((sum, cause) => sum + (part.errors[cause] ?? 0), 0)) || null,
+  const series = errorsByCount(errors).map(([cause]): Series<Period> => ({
+    name: cause,
+    color: colorOfCause(cause),
+    value: (column) => perSecond(column, (part) => part.errors[cause] ?? 0) || null,
   }));
   const columns = columnsOn(axis, periods);
   const stacked = (column: Column<Period>, count: number): number =>

@@ -1,8 +1,6 @@
 import { formatBytes, formatCount, formatCounted, formatMs, formatRate, formatShare } from './format.ts';
 import type { ErrorCategory } from '../measurements.ts';
 import type { Percentiles, RunReport, StepReport } from '../report.ts';
-import { isTotalFailure } from '../total-failure.ts';
-import { failedAssertions } from './failed-assertions.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
 import { connectionsText } from './usage-text.ts';
 import { lossCounters } from '../step-counters.ts';
@@ -26,6 +24,9 @@ export function totals({ totals: sum }: RunReport, _colors: Colors, width: numbe
 /** Narrower terminals omit these columns, so that the names of the steps stay readable. */
 const minWidths: Readonly<Record<string, number>> = { p90: 90, p95: 76, 'per s': 68 };
 
+/** The headings of a longer table may have left the screen, so they are repeated above the row of all steps. */
+const maxRowsUnderHeadings = 8;
+
 export function steps(report: RunReport, colors: Colors, width: number): TextLines {
   const seconds = report.run.durationMs / 1_000;
   const shown = ['p50', 'p90', 'p95', 'p99', 'max'] as const;
@@ -41,8 +42,8 @@ export function steps(report: RunReport, colors: Colors, width: number): TextLin
   ];
   const { totals: sum } = report;
   const rows = report.scenarios.flatMap((scenario) => [
-    { cells: [scenario.name], below: [] },
-    ...scenario.steps.map((step) => ({ cells: row(`  ${step.name}`, step), below: failedAssertions(step, width) })),
+    { cells: [scenario.name], hasFailed: false },
+    ...scenario.steps.map((step) => ({ cells: row(`  ${step.name}`, step), hasFailed: step.failed > 0 })),
   ]);
   const table = alignColumns(
     [
@@ -55,10 +56,9 @@ export function steps(report: RunReport, colors: Colors, width: number): TextLin
     width,
   );
   const [head, ...body] = table;
-  const note =
-    'Response time starts at the planned start of a request, so it includes any delay in sending. Service time starts when the request is sent.';
-  const notes = [note, ...unansweredNote(report)];
-  const lines = body.flatMap((line, index) => [line, ...(rows[index]?.below ?? [])]);
+  const lines = body.map((line, index) => (rows[index]?.hasFailed === true ? colors.red(line) : line));
+  if (rows.length > maxRowsUnderHeadings) lines.splice(rows.length, 0, colors.bold(head!));
+  const notes = ['Response time = sent late by + service time.', ...unansweredNote(report)];
   return [colors.bold(head!), ...lines, ...notes.flatMap((each) => wrap(each, width, '')).map(colors.dim)];
 }
 
@@ -87,19 +87,6 @@ function unansweredNote({ run, totals: sum, books: { unanswered }, nodes }: RunR
       : []),
   ];
   return parts.length === 0 ? [] : [`Not included in these times: ${parts.join(', ')}.`];
-}
-
-/** Returns a warning if nearly no iteration succeeded, with the most frequent cause, or null. */
-export function totalFailure(report: RunReport): string | null {
-  if (!isTotalFailure(report)) return null;
-  const { requests, failedRequests, iterations, failedIterations, errors } = report.totals;
-  const succeeded = iterations - failedIterations;
-  const what =
-    failedRequests === requests
-      ? 'EVERY REQUEST FAILED'
-      : `${succeeded === 0 ? 'NONE' : `ONLY ${formatCount(succeeded)}`} OF ${formatCounted(iterations, 'ITERATION').toUpperCase()} SUCCEEDED`;
-  const [most] = errorsByCount(errors);
-  return `${what}${most === undefined ? '' : `, mostly because of ${most[0]}: ${errorMeanings[most[0]]}`}`;
 }
 
 /** Returns the causes of failed requests with their counts, the most frequent first. */

@@ -1,8 +1,10 @@
 import { mapTexts, visibleText } from '../../../lib/escape/terminal.ts';
 import type { RunReport } from '../report.ts';
-import { errors, steps, totalFailure, totals } from './measurement-sections.ts';
+import { failuresByStep } from './failure-sections.ts';
+import { headlineOf, type Headline } from './headline.ts';
+import { errors, steps, totals } from './measurement-sections.ts';
 import { events, iterationCounts, majorityGaps, nodes, timeline, usage } from './run-sections.ts';
-import { thresholds } from './threshold-section.ts';
+import { lastThresholds, manyThresholds } from './threshold-section.ts';
 import { colorsFor, wrap, type TextLines, type Colors } from './layout.ts';
 import { runTimeText, verdictText } from './verdict-text.ts';
 import { clip } from './width.ts';
@@ -15,8 +17,8 @@ export interface TextOptions {
 }
 
 /**
- * Renders the report as text that a first-time reader understands, without a final line break. The verdict and the
- * thresholds come last, where a terminal still shows them. Names in it cannot control the terminal or add lines.
+ * Renders the report as text that a first-time reader understands, without a final line break. The times, the
+ * thresholds and the headline come last, where a terminal still shows them. Names in it cannot control the terminal or add lines.
  */
 export function renderReport(given: RunReport, options: TextOptions): string {
   const report = mapTexts(given, visibleText);
@@ -25,20 +27,22 @@ export function renderReport(given: RunReport, options: TextOptions): string {
   // A run that never started has no measurements, and a page of empty tables would look like a result.
   const parts =
     report.verdict.kind === 'aborted'
-      ? [title, iterationCounts, verdict]
+      ? [title, iterationCounts, outcome]
       : [
           title,
-          totals,
-          steps,
-          errors,
           timeline,
           iterationCounts,
           majorityGaps,
           nodes,
           usage,
           events,
-          verdict,
-          thresholds,
+          manyThresholds,
+          failuresByStep,
+          errors,
+          totals,
+          steps,
+          lastThresholds,
+          outcome,
         ];
   const sections = parts.map((part) => part(report, colors, width));
   const filled = sections.filter((section) => section.length > 0);
@@ -52,15 +56,21 @@ function title({ run }: RunReport, colors: Colors, width: number): TextLines {
   return [colors.bold(clip(parts.join('  ·  '), width))];
 }
 
-function verdict(report: RunReport, colors: Colors, width: number): TextLines {
-  const { sentence, tone, reasons, failedRequests } = verdictText(report);
-  const failure = report.verdict.kind === 'aborted' ? null : totalFailure(report);
+/** The verdict begins its line, where scripts look for it. */
+function outcome(report: RunReport, colors: Colors, width: number): TextLines {
+  const { outcome: word, reason, tone, notes } = headlineOf(report);
+  const { sentence, reasons } = verdictText(report);
+  const painted = (line: string): string => colors.bold(tone === 'neutral' ? line : colors[toneColors[tone]](line));
   return [
-    ...wrap(sentence, width, '  ').map(colors[toneColors[tone]]),
-    ...reasons.flatMap((reason) => wrap(`  - ${reason}`, width, '    ')),
-    ...(failedRequests === null ? [] : wrap(failedRequests, width, '  ').map(colors.yellow)),
-    ...(failure === null ? [] : wrap(failure, width, '  ').map(colors.red)),
+    ...wrap(`${word.toUpperCase()}: ${reason}`, width, '  ').map(painted),
+    ...[...notes, sentence].flatMap((line) => wrap(line, width, '  ')),
+    ...reasons.flatMap((each) => wrap(`  - ${each}`, width, '    ')),
   ];
 }
 
-export const toneColors = { good: 'green', warning: 'yellow', bad: 'red' } as const;
+export const toneColors = {
+  good: 'green',
+  warning: 'yellow',
+  bad: 'red',
+  neutral: undefined,
+} as const satisfies Record<Headline['tone'], keyof Colors | undefined>;

@@ -2,19 +2,31 @@ import type { RunReport, ThresholdReport } from '../report.ts';
 import { formatCount, formatCounted, formatMs, formatRate } from './format.ts';
 import { alignColumns, wrap, type Colors, type TextLines } from './layout.ts';
 
-/** Says how many thresholds failed, and which of them stopped the run. Returns null if none failed. */
+/** Says how many thresholds failed. Returns null if none did. */
 export function thresholdFailure({ run, thresholds = [] }: RunReport): string | null {
   const failed = thresholds.filter(({ passed }) => passed === false).length;
   if (failed === 0) return null;
-  const count = `${formatCount(failed)} OF ${formatCounted(thresholds.length, 'THRESHOLD').toUpperCase()} FAILED`;
-  const cause = thresholds.find(({ stoppedRun }) => stoppedRun);
-  if (cause !== undefined) return `${count}, and the run was stopped because of ${cause.text}`;
-  return run.ended === null ? `${count} SO FAR` : count;
+  const count = `${formatCount(failed)} of ${formatCounted(thresholds.length, 'threshold')} failed`;
+  return run.ended === null ? `${count} so far` : count;
 }
 
-/** Lists the thresholds with their values, and then says how many failed. */
-export function thresholds(report: RunReport, colors: Colors, width: number): TextLines {
-  const all = report.thresholds ?? [];
+/** More thresholds than this would push the table of times off the last screen. */
+const maxOnLastScreen = 4;
+
+/** Lists all thresholds, if they are too many for the last screen. */
+export function manyThresholds({ thresholds = [] }: RunReport, colors: Colors, width: number): TextLines {
+  return thresholds.length > maxOnLastScreen ? listed('thresholds', thresholds, colors, width) : [];
+}
+
+/** Lists the thresholds on the last screen: all of a few, or the first ones that failed. */
+export function lastThresholds({ thresholds = [] }: RunReport, colors: Colors, width: number): TextLines {
+  if (thresholds.length <= maxOnLastScreen) return listed('thresholds', thresholds, colors, width);
+  const failed = thresholds.filter(({ passed }) => passed === false);
+  const title = failed.length > maxOnLastScreen ? 'the first failed thresholds' : 'failed thresholds';
+  return listed(title, failed.slice(0, maxOnLastScreen), colors, width);
+}
+
+function listed(title: string, all: readonly ThresholdReport[], colors: Colors, width: number): TextLines {
   if (all.length === 0) return [];
   const rows = alignColumns(
     all.map((each) => [`  ${outcomeOf(each)}`, describeActual(each)]),
@@ -24,8 +36,7 @@ export function thresholds(report: RunReport, colors: Colors, width: number): Te
     const wrapped = wrap(`${rows[index]!}  ${text}`, width, '    ');
     return passed === false ? wrapped.map(colors.red) : wrapped;
   });
-  const failure = thresholdFailure(report);
-  return [colors.bold('thresholds'), ...lines, ...(failure === null ? [] : wrap(failure, width, '  ').map(colors.red))];
+  return [colors.bold(title), ...lines];
 }
 
 export function outcomeOf({ passed }: ThresholdReport): string {

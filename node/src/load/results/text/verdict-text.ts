@@ -1,10 +1,10 @@
 import type { RunReport, Verdict } from '../report.ts';
-import { failedRequestsText } from './failed-requests.ts';
 import { formatRunTime } from './format.ts';
-import { totalFailure } from './measurement-sections.ts';
-import { thresholdFailure } from './threshold-section.ts';
 
-/** The verdict of a run in words. The texts contain names from the plan, so the caller escapes them for its medium. */
+/**
+ * How far the measurements can be trusted, in words. It says nothing about the target, so it has no colour of its own. The
+ * texts contain names, so the caller escapes them for its medium.
+ */
 export interface VerdictText {
   /** In capitals, such as "VALID" or "DEGRADED, AND STOPPED at 5.4 s of 20.0 s". */
   readonly title: string;
@@ -12,29 +12,13 @@ export interface VerdictText {
   readonly meaning: string;
   /** The title and its meaning as one sentence, without a full stop. */
   readonly sentence: string;
-  /** How far the measurements can be trusted. This says nothing about `failures`. */
-  readonly tone: 'good' | 'warning' | 'bad';
   readonly reasons: readonly string[];
-  /** What went wrong with the target, such as "1 OF 2 THRESHOLDS FAILED". A valid run may have failures. */
-  readonly failures: readonly string[];
-  /** Such as "135 of 280 requests failed (48.2 %), and no threshold judges that". This alone does not fail a run. */
-  readonly failedRequests: string | null;
 }
 
 /** Puts the verdict of a report into the words that the terminal, the page and the report files share. */
 export function verdictText(report: RunReport): VerdictText {
-  const { kind, reasons } = report.verdict;
   const [title, meaning] = wordsOf(report);
-  return {
-    title,
-    meaning,
-    sentence: `${title}: ${meaning}`,
-    tone: tones[kind],
-    reasons,
-    failures:
-      kind === 'aborted' ? [] : [totalFailure(report), thresholdFailure(report)].filter((each) => each !== null),
-    failedRequests: failedRequestsText(report),
-  };
+  return { title, meaning, sentence: `${title}: ${meaning}`, reasons: report.verdict.reasons };
 }
 
 /** Returns how long the run took, such as "20.0 s", or "5.4 s of 20.0 s" if it has not reached its planned end. */
@@ -62,10 +46,5 @@ const meanings = {
   aborted: 'no load was sent',
 } as const satisfies Record<Verdict['kind'], string>;
 
-const tones = {
-  valid: 'good',
-  running: 'good',
-  'generator-limited': 'warning',
-  degraded: 'bad',
-  aborted: 'bad',
-} as const satisfies Record<Verdict['kind'], VerdictText['tone']>;
+/** Returns whether the verdict says that the figures do not describe the planned load. */
+export const isDoubtful = ({ kind }: Verdict): boolean => kind === 'degraded' || kind === 'generator-limited';

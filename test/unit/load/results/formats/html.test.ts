@@ -70,17 +70,6 @@ it('draws the rate of an older node, and says why there is no more', () => {
   expect(texts(reports['older node'](), '#charts figure')).toEqual([expect.stringContaining('an older version')]);
 });
 
-it.each([
-  ['valid', 'Passed'],
-  ['valid with failed requests', 'Completed'],
-  ['total failure', 'Failed'],
-  ['stopped', 'Stopped'],
-  ['running', 'In progress'],
-  ['aborted', 'Aborted'],
-] as const)('names the outcome of a run that is %s', (kind, outcome) => {
-  expect(texts(reports[kind](), '.verdict h2')).toEqual([outcome]);
-});
-
 it('shows why a run was aborted, and no figures', () => {
   expect(texts(reports.aborted(), '.verdict li')).toEqual([expect.stringContaining('node b could not prepare')]);
   expect(find(reports.aborted(), '.figures, figure')).toEqual([]);

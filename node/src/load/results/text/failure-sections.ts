@@ -1,0 +1,42 @@
+import type { RunReport, StepReport } from '../report.ts';
+import { formatCount, formatCounted } from './format.ts';
+import { type Colors, wrap, type TextLines } from './layout.ts';
+import { notableSteps, statusesText, stepsOf } from './steps.ts';
+
+/** The sections of the text report that say what went wrong in each step. */
+
+/** A plan may have hundreds of steps, and a step a hundred assertions. The JSON result lists them all. */
+const maxSteps = 10;
+const maxAssertions = 5;
+
+/** Lists the steps that failed, with their statuses and failed assertions. */
+export function failuresByStep(report: RunReport, colors: Colors, width: number): TextLines {
+  const failing = stepsOf(report).filter(({ failed, assertions }) => failed > 0 || assertions.failures !== undefined);
+  if (failing.length === 0) return [];
+  const lines = notableSteps(failing, maxSteps).flatMap((step) => [
+    ...wrap(`  step ${step.title}: ${formatCount(step.failed)} failed`, width, '      '),
+    ...[...statusLines(step), ...assertionLines(step)].flatMap((line) => wrap(`    ${line}`, width, '      ')),
+  ]);
+  const more = failing.length - maxSteps;
+  return [
+    colors.bold('failures by step'),
+    ...lines,
+    ...(more > 0 ? [`  and ${formatCounted(more, 'more step')} (see the JSON result)`] : []),
+  ];
+}
+
+const statusLines = ({ statuses }: StepReport): TextLines =>
+  Object.keys(statuses).length === 0 ? [] : [`statuses: ${statusesText(statuses)}`];
+
+/** Says which assertions of a step failed, the most frequent first, and what one response had instead. */
+export function assertionLines({ assertions: { failures = [] } }: StepReport, most = maxAssertions): TextLines {
+  const lines = failures
+    .toSorted((one, other) => other.failed - one.failed)
+    .slice(0, most)
+    .map(
+      ({ number, expected, failed, example }) =>
+        `assertion ${number} failed ${formatCounted(failed, 'time')}: ${expected}; found, for example, ${example}`,
+    );
+  const more = failures.length - lines.length;
+  return more > 0 ? [...lines, `${formatCounted(more, 'more assertion')} failed`] : lines;
+}

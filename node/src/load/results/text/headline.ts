@@ -1,0 +1,62 @@
+import { exitCodes } from '../../../lib/exit-codes.ts';
+import type { RunReport } from '../report.ts';
+import { exitCodeOf } from '../verdict.ts';
+import { failedRequests, totalFailure } from './failed-requests.ts';
+import { formatCounted } from './format.ts';
+import { thresholdFailure } from './threshold-section.ts';
+import { isDoubtful, runTimeText } from './verdict-text.ts';
+
+/** How a run went. The texts contain names from the plan, so the caller escapes them for its medium. */
+export interface Headline {
+  /** Such as "Failed" or "Passed with failures". It begins with Passed or Completed if and only if the exit code is 0. */
+  readonly outcome: string;
+  /** Why, such as "1 of 2 thresholds failed". */
+  readonly reason: string;
+  /** The only colour above the figures. */
+  readonly tone: 'good' | 'warning' | 'bad' | 'neutral';
+  /** What else went wrong, as sentences without a full stop. */
+  readonly notes: readonly string[];
+}
+
+/** Puts the outcome of a run into the words that the terminal, the page and the report files share. */
+export function headlineOf(report: RunReport): Headline {
+  const { run, verdict, thresholds = [] } = report;
+  if (verdict.kind === 'aborted') {
+    const [outcome, tone] = run.ended === 'stopped' ? (['Stopped', 'warning'] as const) : (['Aborted', 'bad'] as const);
+    return { outcome, tone, reason: 'the run ended before its start', notes: [] };
+  }
+  const failed = failedRequests(report);
+  const failures = [thresholdFailure(report), totalFailure(report)].filter((text) => text !== null);
+  const findings = [
+    ...failures,
+    ...thresholds.filter(({ stoppedRun }) => stoppedRun).map(({ text }) => `the run was stopped because of ${text}`),
+    ...(failed === null ? [] : [failed.text]),
+  ];
+  const headline = (outcome: string, tone: Headline['tone'], ...first: readonly string[]): Headline => {
+    const [reason = '', ...notes] = [...first, ...findings];
+    return { outcome, tone, reason, notes };
+  };
+  const isWorrying = failed !== null && !failed.isAccepted;
+  const doubt = 'the figures do not describe the planned load';
+
+  if (run.ended === null) {
+    if (failures.length > 0) return headline('Failing', 'bad');
+    if (isDoubtful(verdict)) return headline('In progress', 'warning', doubt);
+    if (failed === null) return headline('In progress', 'neutral', 'nothing has failed so far');
+    return headline('In progress', isWorrying ? 'warning' : 'neutral');
+  }
+  const code = exitCodeOf(report);
+  if (code === exitCodes.stopped) return headline('Stopped', 'warning', `the run ended at ${runTimeText(run)}`);
+  if (code === exitCodes.aborted) return headline('Aborted', 'bad', run.ended);
+  if (failures.length > 0) return headline('Failed', 'bad');
+  if (isDoubtful(verdict)) return headline('Inconclusive', 'warning', doubt);
+  // Without thresholds, nothing has judged the target.
+  const judged = thresholds.filter(({ passed }) => passed === true).length;
+  const word = judged === 0 ? 'Completed' : 'Passed';
+  if (isWorrying) return headline(`${word} with failures`, 'warning');
+  if (judged === 0) return headline(word, 'good', 'no request failed, and no threshold judges the times');
+  return headline(word, 'good', `${judged} of ${formatCounted(thresholds.length, 'threshold')} passed`);
+}
+
+/** Returns the headline as one sentence, without a full stop. */
+export const headlineText = ({ outcome, reason }: Headline): string => `${outcome}: ${reason}`;

@@ -1,0 +1,80 @@
+import { type ComponentChild, type ComponentChildren, h } from 'preact';
+import { useState } from 'preact/hooks';
+import type * as Shared from '../../load/results/formats/tables.ts';
+import { formatCount } from '../../load/results/text/format.ts';
+
+/** A plan may have a thousand steps, which would be slow to draw every second. */
+const rowsAtFirst = 30;
+
+export interface Column<Row> {
+  readonly name: string;
+  /** The heading above this column and its neighbours of the same group. */
+  readonly group?: string;
+  readonly isText?: boolean;
+  readonly cell: (row: Row) => ComponentChildren;
+}
+
+interface TableProps<Row> {
+  readonly title: string;
+  /** The first one names the row. */
+  readonly columns: readonly Column<Row>[];
+  readonly rows: readonly Row[];
+  readonly note?: string | undefined;
+}
+
+export function Table<Row>({ title, columns, rows, note }: TableProps<Row>): ComponentChild {
+  const [showsAll, setShowsAll] = useState(false);
+  const groups = [...Map.groupBy(columns, ({ group }) => group)].map(([name, { length }]) =>
+    name === undefined ? h('td', { colspan: length }) : h('th', { colspan: length, class: 'text first' }, name),
+  );
+  const classes = columns.map(
+    ({ isText, group }, at) => `${isText ? 'text' : ''} ${group === columns[at - 1]?.group ? '' : 'first'}`,
+  );
+  const headings = columns.map(({ name }, at) => h('th', { scope: 'col', class: classes[at] }, name));
+  const lines = (showsAll ? rows : rows.slice(0, rowsAtFirst)).map((row) =>
+    h(
+      'tr',
+      null,
+      columns.map(({ cell }, at) =>
+        at === 0 ? h('th', { scope: 'row', class: 'text' }, cell(row)) : h('td', { class: classes[at] }, cell(row)),
+      ),
+    ),
+  );
+  const toggle = showsAll ? `Show the first ${rowsAtFirst}` : `Show all ${formatCount(rows.length)}`;
+  return h(
+    'section',
+    { class: 'card' },
+    h(
+      'div',
+      { class: 'title' },
+      h('h2', null, title),
+      rows.length > rowsAtFirst && h('button', { class: 'quiet', onClick: () => setShowsAll(!showsAll) }, toggle),
+    ),
+    h(
+      'div',
+      { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': title },
+      h(
+        'table',
+        { 'aria-label': title },
+        h('thead', null, groups.length > 1 && h('tr', { class: 'groups' }, groups), h('tr', null, headings)),
+        h('tbody', null, lines),
+      ),
+    ),
+    note && h('small', { class: 'footnote' }, note),
+  );
+}
+
+/** Draws a table that the reports have too, or nothing if it has no rows. */
+export function sharedTable(title: string, { columns, rows }: Shared.Table, note?: string): ComponentChild {
+  if (rows.length === 0) return null;
+  return h(Table<Shared.Row>, {
+    title,
+    rows,
+    note,
+    columns: columns.map(({ title: name, kind }, at) => ({
+      name,
+      isText: kind === 'text',
+      cell: ({ cells }: Shared.Row) => (kind === 'text' ? h('div', { class: 'name' }, cells[at]) : cells[at]),
+    })),
+  });
+}

@@ -1,0 +1,50 @@
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { renderAs } from '../../../../node/src/load/results/formats/render.ts';
+import type { RunReport } from '../../../../node/src/load/results/report.ts';
+import { colors } from '../../../../node/src/load/results/series-colors.ts';
+import { headlineOf } from '../../../../node/src/load/results/text/headline.ts';
+import { renderReport } from '../../../../node/src/load/results/text/render-report.ts';
+import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
+import { reports, threshold } from './formats/reports.ts';
+
+it.each<[keyof typeof reports, string, string]>([
+  ['valid', 'Passed', 'good'],
+  ['valid with failed requests', 'Completed with failures', 'warning'],
+  ['failed threshold', 'Failed', 'bad'],
+  ['total failure', 'Failed', 'bad'],
+  ['degraded', 'Inconclusive', 'warning'],
+  ['stopped', 'Stopped', 'warning'],
+  ['running', 'In progress', 'neutral'],
+  ['aborted', 'Aborted', 'bad'],
+])('a run that is %s has the headline "%s" in every format for people', (kind, outcome, tone) => {
+  const report = reports[kind]();
+  const { reason, ...headline } = headlineOf(report);
+  expect(headline).toMatchObject({ outcome, tone });
+  expect(/^(Passed|Completed)/.test(outcome)).toBe(exitCodeOf(report) === 0);
+  expect(renderReport(report, { color: false, width: 300 })).toContain(`\n\n${outcome.toUpperCase()}: ${reason}\n`);
+  expect(renderAs('md', report)).toContain(` ${outcome}: checkout\n\n**${reason}**`);
+  const box = /<div class="verdict.*?<\/div>/s.exec(renderAs('html', report))![0];
+  expect(box).toContain(`${tone}"><h2>${outcome}: ${reason}</h2>`);
+  expect(box.match(/\b(good|warning|bad|neutral)"/g)).toHaveLength(1);
+  if (kind !== 'running') expect(renderAs('xml', report)).toContain(`${outcome}: ${reason}`);
+});
+
+it('is green above failed requests only if they are few and a threshold judges them', () => {
+  const report = reports['valid with failed requests']();
+  const headline = (failedRequests: number, judgesFailures: boolean): string => {
+    const thresholds = [{ ...threshold(judgesFailures ? 'failedRequests share < 50%' : 'p95 < 1s', 0, true) }];
+    const changed: RunReport = { ...report, thresholds, totals: { ...report.totals, failedRequests } };
+    const { outcome, tone } = headlineOf(changed);
+    return `${outcome}, ${tone}`;
+  };
+  expect(headline(12, true)).toBe('Passed, good');
+  expect(headline(12, false)).toBe('Passed with failures, warning');
+  expect(headline(650, true)).toBe('Passed with failures, warning');
+});
+
+it('the page has the colours of the HTML report', () => {
+  const css = readFileSync(new URL('../../../../node/src/web/page.css', import.meta.url), 'utf8');
+  for (const [name, values] of Object.entries(colors))
+    expect([...css.matchAll(new RegExp(`--${name}: (.*);`, 'g'))].map(([, value]) => value)).toEqual(values);
+});
