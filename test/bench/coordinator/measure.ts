@@ -141,6 +141,7 @@ class BusyLeader {
           setTables: none,
           setHorizon: none,
           drain: none,
+          confirm: none,
           close: () => Promise.resolve(),
           aliveCount: () => 1,
           prepare: () => Promise.resolve({ ok: true, generators: 1 }),

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Run } from '../../../node/src/cluster/state/state.ts';
+import { timingProfiles } from '../../../node/src/consensus/raft/types.ts';
 import { checkFinished } from './checks.ts';
-import { others, runningAt, SimulatedCluster } from './simulated-cluster.ts';
+import { closedPlanText, others, planText, runningAt, SimulatedCluster } from './simulated-cluster.ts';
 
 describe('a node that shuts down in an orderly way during a run', () => {
   it.each([1, 2, 3, 4, 5, 6, 7, 8])(
@@ -37,7 +38,7 @@ describe('a node that shuts down in an orderly way during a run', () => {
     for (const id of others(sim, 'n0')) sim.kill(id);
     void sim.end('n0');
     expect(await sim.until(() => !sim.nodes.has('n0'))).toBe(true);
-    expect(sim.world.nowMs - sinceMs).toBeLessThan(5_000);
+    expect(sim.world.nowMs - sinceMs).toBeLessThan(6_000);
   });
 
   it('does not wait if it has no part in a run', async () => {
@@ -47,5 +48,101 @@ describe('a node that shuts down in an orderly way during a run', () => {
     void sim.end('n1');
     expect(await sim.until(() => !sim.nodes.has('n1'))).toBe(true);
     expect(sim.world.nowMs).toBe(sinceMs);
+  });
+});
+
+describe('between regions, where the horizon lies further ahead than a node can stay', () => {
+  async function runningFarAt(
+    runMs: number,
+    seed: number,
+    plan = planText(20, 40),
+    prepare = (_: SimulatedCluster): unknown => null,
+  ) {
+    const sim = new SimulatedCluster(seed, 3, timingProfiles.wan.electionTimeoutMaxMs);
+    Object.assign(sim.cluster, { distanceMs: 150, maxCommitMs: 300 });
+    prepare(sim);
+    await sim.untilFormed();
+    await sim.submit(plan);
+    await sim.until(() => (sim.runMs() ?? -Infinity) >= runMs);
+    return sim;
+  }
+
+  /** Stops a node as the cloud does: it is killed after ten seconds, of which leaving the membership may need four. */
+  async function stop(sim: SimulatedCluster, id: string): Promise<void> {
+    void sim.end(id);
+    expect(await sim.until(() => !sim.nodes.has(id), 6_000)).toBe(true);
+  }
+
+  async function finished(sim: SimulatedCluster) {
+    expect(await sim.untilOver()).toBe(true);
+    return checkFinished(sim);
+  }
+
+  const follower = (sim: SimulatedCluster): string => others(sim, sim.leader()!.id)[0]!;
+
+  // From 25 s on the horizon is the end of the plan.
+  it.each([-200, 700, 9_100, 20_300, 27_000, 33_500])('a stop at %i ms costs no arrival', async (atMs) => {
+    for (const isLeader of [false, true]) {
+      const sim = await runningFarAt(atMs, atMs + Number(isLeader));
+      const id = isLeader ? sim.leader()!.id : follower(sim);
+      await stop(sim, id);
+      const { report } = await finished(sim);
+      expect(report.books).toMatchObject({ planned: 800, fired: 800 });
+      expect(report.nodes.map(({ state }) => state)).toEqual(['finished', 'finished', 'finished']);
+      expect(report.events!.filter(({ kind }) => kind !== 'leaderElected')).toMatchObject([{ kind: 'nodeLost' }]);
+    }
+  });
+
+  it('a stop costs no arrival if the node has not yet heard of the start', async () => {
+    const sim = await runningFarAt(-Infinity, 1);
+    await sim.until(() => sim.run(sim.leader()!.id)!.phase.name === 'scheduled');
+    expect(sim.run(follower(sim))!.phase.name).toBe('ready');
+    await stop(sim, follower(sim));
+    expect((await finished(sim)).report.books).toMatchObject({ planned: 800, fired: 800 });
+  });
+
+  it.each([1, 2, 3])('a rolling restart costs no arrival, although heirs leave too (seed %i)', async (seed) => {
+    const sim = await runningFarAt(1_000, seed, planText(20, 60));
+    for (const id of ['n0', 'n1', 'n2']) {
+      await stop(sim, id);
+      sim.boot(id);
+      await sim.until(() => false, 3_000);
+    }
+    expect((await finished(sim)).report.books).toMatchObject({ planned: 1_200, fired: 1_200 });
+  });
+
+  it('a stop costs no arrival after the run was told to stop', async () => {
+    const sim = await runningFarAt(5_000, 1);
+    void sim.leader()!.runtime.runs.stop({ tenant: null, runId: null });
+    await sim.until(() => sim.run(follower(sim))!.phase.name === 'draining');
+    await stop(sim, follower(sim));
+    const { books } = (await finished(sim)).report;
+    expect(books.fired).toBe(books.planned);
+  });
+
+  it('virtual users go on at another node without a pause', async () => {
+    const sim = await runningFarAt(5_000, 1, closedPlanText(12, 30));
+    await stop(sim, follower(sim));
+    const { run, report } = await finished(sim);
+    expect(run.phase).toMatchObject({ lostSpans: [] });
+    expect(report.books.heldUserMs).toBe(0);
+    // 12 users start 75 iterations a second, and the 8 of two nodes 50.
+    expect(run.firedPerSecond.slice(9, 19).reduce((sum, each) => sum + each) / 10).toBeGreaterThan(68);
+  });
+
+  it('beside an older member the rest of the stripe is lost, and nothing that it cannot read is written', async () => {
+    const sim = await runningFarAt(5_000, 1, undefined, ({ cluster }) => cluster.formats.set('n2', 15));
+    await stop(sim, 'n0');
+    const { report } = await finished(sim);
+    expect(report.books.lost).toBeGreaterThan(70);
+    expect(sim.witness.firedBy.size).toBe(800 - report.books.lost);
+    expect(sim.leader()!.consensus.replicated.state().format).toBeLessThanOrEqual(15);
+  });
+
+  it('nothing is handed over, and so nothing repeated, if the generators read their order too late', async () => {
+    const sim = await runningFarAt(5_000, 1);
+    sim.nodes.get(follower(sim))!.generators!.readsAfterMs = 4_000;
+    await stop(sim, follower(sim));
+    expect((await finished(sim)).report.books.lost).toBeGreaterThan(0);
   });
 });

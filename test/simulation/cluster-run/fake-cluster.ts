@@ -18,6 +18,10 @@ export class FakeCluster {
   committed = 0;
   /** The longest time from a proposal to its commit. */
   maxCommitMs = 15;
+  /** What distance adds to the way of each request, answer and committed entry. */
+  distanceMs = 0;
+  /** The newest format that a node announces, if it is an older one. */
+  readonly formats = new Map<string, number>();
   term = 1;
   leader: FakeConsensus | null = null;
   readonly #cutOff = new Set<string>();
@@ -102,7 +106,7 @@ export class FakeCluster {
     for (const node of this.nodes.values()) {
       if (node === by) continue;
       const delayMs = this.world.random.between(1, this.world.random.chance(0.02) ? 400 : 20);
-      this.world.after(delayMs, () => node.catchUp());
+      this.world.after(this.distanceMs + delayMs, () => node.catchUp());
     }
   }
 

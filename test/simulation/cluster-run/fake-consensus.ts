@@ -68,7 +68,7 @@ export class FakeConsensus implements Consensus<CommandResult> {
       apiAddress: '',
       electionPriority: 0,
       isLearner: false,
-      readableFormat: newestFormat,
+      readableFormat: this.#cluster.formats.get(nodeId) ?? newestFormat,
     };
   }
 
@@ -149,7 +149,8 @@ export class FakeConsensus implements Consensus<CommandResult> {
       const cancel = world.after(timeoutMs, () =>
         this.#whenRunning(() => reject(new TuttiError('TIMEOUT', `${to} did not answer`))),
       );
-      const delay = (run: () => void): void => void world.after(to === this.id ? 0 : world.random.between(1, 15), run);
+      const delay = (run: () => void): void =>
+        void world.after(to === this.id ? 0 : this.#cluster.distanceMs + world.random.between(1, 15), run);
       if (to !== this.id && !this.#links.has(to)) {
         cancel();
         reject(new TuttiError('PEER_UNREACHABLE', `${to} is not connected`));

@@ -153,6 +153,9 @@ class FakeGenerator {
 /** Two generators of a node behind the interface that the agent uses, merged by the real merger. */
 export class FakeGenerators implements Generators {
   static readonly count = 2;
+  /** How long the generators go on firing before they read an order to drain. */
+  readsAfterMs = 0;
+  readonly #world: World;
   readonly #listener: GeneratorsListener;
   readonly #accounts: StripeAccounting;
   readonly #merger: IntervalMerger;
@@ -170,6 +173,7 @@ export class FakeGenerators implements Generators {
   }) {
     const { job, listener, witness } = of;
     const count = FakeGenerators.count;
+    this.#world = of.world;
     this.#listener = listener;
     this.#prepare = of.prepare;
     this.#accounts = new StripeAccounting({ plan: job.plan, slot: job.slot, generators: count });
@@ -236,7 +240,18 @@ export class FakeGenerators implements Generators {
 
   drain(atMs: number, deadlineMs: number): void {
     this.#accounts.drain(atMs);
-    for (const each of this.#all) each.drain = { atMs, deadlineMs };
+    this.#whenRead(() => {
+      for (const each of this.#all) each.drain = { atMs, deadlineMs };
+    });
+  }
+
+  confirm(onConfirmed: () => void): void {
+    this.#whenRead(onConfirmed);
+  }
+
+  #whenRead(then: () => void): void {
+    if (this.readsAfterMs === 0) then();
+    else this.#world.after(this.readsAfterMs, then);
   }
 
   close(): Promise<void> {

@@ -24,7 +24,9 @@ interface Simulated {
  */
 async function simulate(seed: number): Promise<Simulated> {
   const size = seed % 3 === 0 ? 5 : 3;
-  const sim = new SimulatedCluster(seed, size);
+  // With the far horizon of slow timings, a node that shuts down has to hand over its stripe.
+  const isFar = seed % 4 === 1;
+  const sim = new SimulatedCluster(seed, size, isFar ? 2_000 : 300);
   const { random } = sim.world;
   await sim.untilFormed();
   const seconds = Math.floor(random.between(5, 11));
@@ -44,7 +46,7 @@ async function simulate(seed: number): Promise<Simulated> {
   for (const victim of victims) {
     // Sometimes strikes again before the node has recovered: two stripe tables in quick succession, a node that flaps.
     for (let times = random.chance(0.4) ? random.between(2, 5) : 1; times >= 1; times--) {
-      const fault = random.pick(kinds);
+      const fault = isFar && random.chance(0.5) ? 'end' : random.pick(kinds);
       const lastsMs = random.between(20, random.chance(0.3) ? 400 : 6_000);
       sim.world.after(random.between(0, (seconds + 3) * 1_000), () => {
         leaderWasHit ||= sim.leader()?.id === victim;
@@ -125,6 +127,7 @@ describe('a run with faults on a minority of the nodes', () => {
       notFired: 0,
       abortedEarly: 0,
       loadChanged: 0,
+      handedOver: 0,
     };
     for (let seed = first; seed < first + seeds; seed++) {
       try {
@@ -139,6 +142,7 @@ describe('a run with faults on a minority of the nodes', () => {
         seen.stripesChanged += Number(run.tables.length > 1);
         seen.rejoined += Number(run.changes.some((change) => change.reason.includes('joined')));
         seen.loadChanged += Number(report.loadChanges.length > 0);
+        seen.handedOver += Number(run.tables.some(({ isHandOver }) => isHandOver));
         seen.stopped += Number(report.run.ended === 'stopped');
         seen.lost += Number(report.books.lost > 0);
         seen.notFired += Number(report.books.notFired > 0);

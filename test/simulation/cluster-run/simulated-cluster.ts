@@ -44,8 +44,10 @@ export class SimulatedCluster {
   /** Nodes that never become warm. */
   readonly cold = new Set<string>();
   #sessions = 0;
+  readonly #electionTimeoutMaxMs: number;
 
-  constructor(seed: number, size: number) {
+  constructor(seed: number, size: number, electionTimeoutMaxMs = 300) {
+    this.#electionTimeoutMaxMs = electionTimeoutMaxMs;
     this.world = new World(seed);
     this.cluster = new FakeCluster(this.world, size);
     for (let index = 0; index < size; index++) this.boot(`n${index}`);
@@ -78,7 +80,7 @@ export class SimulatedCluster {
         return generators;
       },
       warmUp: () => (this.cold.has(id) ? new Promise(() => undefined) : Promise.resolve()),
-      settings: { configTimeoutMs: 6_000, electionTimeoutMaxMs: () => 300 },
+      settings: { configTimeoutMs: 6_000, electionTimeoutMaxMs: () => this.#electionTimeoutMaxMs },
       clock,
       unixMs: () => this.world.nowMs,
       newRunId: () => `run-${random.next()}`,

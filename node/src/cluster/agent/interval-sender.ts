@@ -1,4 +1,5 @@
 import { agentMethods, encodeInterval } from '../state/agent-messages.ts';
+import { handOverFormat } from '../state/formats.ts';
 import type { StartQuality } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { EncodedInterval } from '../../load/results/measurements.ts';
@@ -26,7 +27,8 @@ export class IntervalSender {
   #sentTo: string | null = null;
   #sentUpTo = -1;
   #sentDead = false;
-  /** The leader and term that were last told that this agent will send no more load. */
+  #untilMs: number | null = null;
+  /** The leader and term that were last told that this agent will send no more load, and until when it does. */
   #knownDeadBy: string | null = null;
   #nextSendMs = -Infinity;
 
@@ -39,6 +41,11 @@ export class IntervalSender {
     this.outbox.add(interval);
   }
 
+  /** Tells this leader and every later one that the generators start nothing from this run time on. */
+  promise(untilMs: number): void {
+    this.#untilMs = untilMs;
+  }
+
   /**
    * Sends the oldest intervals if they are due. One message at a time is enough, because it contains everything that
    * the leader can count next. An agent that can send no more load tells each leader once, even without an interval to
@@ -48,27 +55,34 @@ export class IntervalSender {
     const head = this.outbox.head();
     const { leaderId, term } = this.#context.consensus.status();
     if (leaderId === null || this.#sending) return;
-    const leadership = `${leaderId} in term ${term}`;
+    const addressee = `${leaderId} in term ${term}, until ${this.#untilMs}`;
     const isDead = generators === 0 || isEnding;
-    if (head === null && !(isDead && this.#knownDeadBy !== leadership)) return;
+    if (head === null && !(isDead && this.#knownDeadBy !== addressee)) return;
     const last = head?.last ?? this.#sentUpTo;
-    const isNews = last > this.#sentUpTo || leadership !== this.#sentTo || isDead !== this.#sentDead;
+    const isNews = last > this.#sentUpTo || addressee !== this.#sentTo || isDead !== this.#sentDead;
     if (!isNews && this.#context.clock.nowMs() < this.#nextSendMs) return;
-    const message = { runId: this.#runId, agent: this.#context.self, start, generators, isEnding };
+    const promise = this.#untilMs !== null && this.#readsPromises(leaderId) && { untilMs: this.#untilMs };
+    const message = { runId: this.#runId, agent: this.#context.self, start, generators, isEnding, ...promise };
     this.#sentDead = isDead;
-    void this.#send(leaderId, leadership, encodeInterval(message, head?.texts ?? []), last);
+    void this.#send(leaderId, addressee, encodeInterval(message, head?.texts ?? []), last);
   }
 
-  async #send(leaderId: string, leadership: string, body: Uint8Array, last: number): Promise<void> {
+  #readsPromises(leaderId: string): boolean {
+    const { consensus, self } = this.#context;
+    const leader = consensus.peers().find(({ identity }) => identity?.nodeId === leaderId);
+    return leaderId === self.node || (leader?.identity?.readableFormat ?? 0) >= handOverFormat;
+  }
+
+  async #send(leaderId: string, addressee: string, body: Uint8Array, last: number): Promise<void> {
     const { clock, consensus, log } = this.#context;
     const isDead = this.#sentDead;
     this.#sending = true;
-    this.#sentTo = leadership;
+    this.#sentTo = addressee;
     this.#sentUpTo = last;
     try {
       await consensus.request(leaderId, agentMethods.interval, body, sendTimeoutMs);
       this.#nextSendMs = clock.nowMs() + resendAfterMs;
-      if (isDead) this.#knownDeadBy = leadership;
+      if (isDead) this.#knownDeadBy = addressee;
     } catch (thrown) {
       const { code, message } = TuttiError.from(thrown);
       log.debug(

@@ -1,13 +1,20 @@
 import { byAgent } from '../state/by-agent.ts';
 import { agentKey, type Run, type StartQuality } from '../state/state.ts';
 import type { AgentContext } from './context.ts';
-import type { GeneratorsListener } from '../../load/run/generators.ts';
+import type { Generators, GeneratorsListener } from '../../load/run/generators.ts';
 import { IntervalSender } from './interval-sender.ts';
 import { maxUnsentBytes } from './outbox.ts';
 import { RunPreparation } from './run-preparation.ts';
 import { RunTimeSync } from './run-time-sync.ts';
 import { UnsentIntervalSaver } from './unsent-interval-saver.ts';
 
+/**
+ * How long a node that is shutting down goes on sending load at most. The leader commits the hand-over meanwhile, which
+ * takes three round trips.
+ */
+const lastLoadMs = 3_000;
+/** The run clocks of an agent and its generators differ by far less than this. */
+const promiseMarginMs = 250;
 /** How long iterations in flight may take on a node that is shutting down, once others have taken over its stripe. */
 const endingGraceMs = 1_000;
 /**
@@ -33,8 +40,11 @@ export class LocalRun {
   #tablesGiven = 0;
   #horizonGivenMs = 0;
   #isHeld = false;
-  #isDraining = false;
-  #isEnding = false;
+  /** The run time from which the generators have been told to start nothing. */
+  #drainAtMs = Infinity;
+  /** Set while the process is shutting down: the time on this machine's clock at which its load ends. */
+  #lastLoadAtMs: number | null = null;
+  #hasLoweredHorizon = false;
   #isClosed = false;
 
   constructor(context: AgentContext, runId: string) {
@@ -63,12 +73,15 @@ export class LocalRun {
   }
 
   /**
-   * Gives up this agent's stripe because the process is shutting down. Returns false if this agent has not started the
-   * run, so there is nothing to hand over.
+   * Gives up this agent's stripe because the process is shutting down. Returns false if the run can still
+   * start without this agent, so there is nothing to hand over.
    */
   end(): boolean {
-    this.#isEnding = this.#startedWithMs !== null;
-    return this.#isEnding;
+    // Once all are ready, the leader may have given out stripes that this node has not heard of yet.
+    const isAboutToStart = this.#preparation.isReady && this.#context.state().run?.phase.name !== 'preparing';
+    if (this.#startedWithMs === null && !isAboutToStart) return false;
+    this.#lastLoadAtMs ??= this.#context.clock.nowMs() + lastLoadMs;
+    return true;
   }
 
   /** Returns whether the last interval of this agent has been counted. */
@@ -126,10 +139,33 @@ export class LocalRun {
       generators.start(startMs);
     }
     const end = run.phase.name === 'draining' ? run.phase.stop : this.#ownEnd(run, runClock.runMs(nowMs));
-    if (end !== null && !this.#isDraining) {
-      this.#isDraining = true;
+    if (end !== null && this.#drainAtMs === Infinity) {
+      this.#drainAtMs = end.atMs;
       generators.drain(end.atMs, end.deadlineMs);
     }
+    this.#lowerHorizon(generators);
+  }
+
+  /**
+   * Ends the load before the cluster's horizon if the process cannot stay that long. The leader may give the rest to
+   * others only once every generator has read the order in time, since a slow one would otherwise send it too.
+   */
+  #lowerHorizon(generators: Generators): void {
+    if (this.#lastLoadAtMs === null || this.#hasLoweredHorizon) return;
+    const leftMs = Math.max(0, this.#lastLoadAtMs - this.#context.clock.nowMs());
+    const untilMs = Math.max(0, Math.ceil(this.#runMs() + leftMs));
+    if (untilMs >= Math.min(this.#horizonGivenMs, this.#drainAtMs)) return;
+    this.#hasLoweredHorizon = true;
+    this.#drainAtMs = untilMs;
+    generators.drain(untilMs, untilMs + endingGraceMs);
+    generators.confirm(() => {
+      if (this.#runMs() + promiseMarginMs < untilMs) this.#sender.promise(untilMs);
+      this.#context.scheduleReconcile();
+    });
+  }
+
+  #runMs(): number {
+    return this.#runTime.clock!.runMs(this.#context.clock.nowMs());
   }
 
   /**
@@ -137,7 +173,7 @@ export class LocalRun {
    * stripe to others yet.
    */
   #ownEnd(run: Run, runMs: number): { readonly atMs: number; readonly deadlineMs: number } | null {
-    if (!this.#isEnding) return null;
+    if (this.#lastLoadAtMs === null) return null;
     const key = agentKey(this.#context.self);
     const last = run.tables.findLastIndex((table) => table.slots.includes(key));
     if (last === run.tables.length - 1) return null;
@@ -178,7 +214,8 @@ export class LocalRun {
     const progress = byAgent(run.agents).get(agentKey(self));
     if (progress !== undefined) this.#sender.outbox.counted(progress.lastInterval);
     const { generators, isReady } = this.#preparation;
-    if (isReady) this.#sender.reconcile(this.#startQuality(), generators?.aliveCount() ?? 0, this.#isEnding);
+    const isEnding = this.#lastLoadAtMs !== null;
+    if (isReady) this.#sender.reconcile(this.#startQuality(), generators?.aliveCount() ?? 0, isEnding);
     this.#unsentSaver.reconcile(run, this.#runTime.clock, generators, this.#horizonGivenMs);
   }
 }

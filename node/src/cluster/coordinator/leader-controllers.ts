@@ -3,6 +3,7 @@ import { isOver } from '../state/reducer/transitions.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Controller, LeaderContext } from './context.ts';
 import { FinishController } from './controllers/finish.ts';
+import { HandOverController } from './controllers/hand-over.ts';
 import { HorizonController } from './controllers/horizon.ts';
 import { IntervalCollector } from './controllers/interval-collector.ts';
 import { IntervalController } from './controllers/intervals.ts';
@@ -38,6 +39,7 @@ export class LeaderControllers {
     this.#controllers = Object.entries({
       prepare: new PrepareController(context),
       start: new StartController(context),
+      handOver: new HandOverController(context, this.collector),
       horizon: new HorizonController(context, whyNotFiring),
       intervals: new IntervalController(context, this.collector, this.slices),
       steps: new StepController(context),

@@ -49,6 +49,8 @@ export interface IntervalMessage {
    * are still to come.
    */
   readonly isEnding: boolean;
+  /** The promise of an agent that is shutting down: its generators start nothing from this run time on. */
+  readonly untilMs?: number;
   readonly cuts: readonly ReceivedInterval[];
 }
 
@@ -96,6 +98,7 @@ const intervalMessage = z.object({
   start: z.object({ clockErrorMs: z.number(), startedLateMs: z.number() }).nullable(),
   generators: z.int().nonnegative(),
   isEnding: z.boolean(),
+  untilMs: z.number().nonnegative().exactOptional(),
   cuts: z.array(interval).max(64),
 }) satisfies z.ZodType<IntervalMessage>;
 

@@ -99,6 +99,15 @@ export const command = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('extendHorizon'), ...common, runId, horizonMs: runMs, runMs }),
   z.strictObject({ kind: z.literal('assignStripes'), ...common, runId, slots, reason: z.string() }),
   z.strictObject({
+    kind: z.literal('handOver'),
+    ...common,
+    runId,
+    agent: z.string().min(1),
+    heir: z.string().min(1),
+    fromMs: runMs,
+    reason: z.string(),
+  }),
+  z.strictObject({
     kind: z.literal('changeLoad'),
     ...common,
     runId,

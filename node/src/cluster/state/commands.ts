@@ -74,6 +74,15 @@ export type CommandBody =
       readonly slots: readonly string[];
       readonly reason: string;
     }
+  /** Gives the stripe of an agent that has promised to start nothing from `fromMs` on to its heir. Both are keys. */
+  | {
+      readonly kind: 'handOver';
+      readonly runId: string;
+      readonly agent: string;
+      readonly heir: string;
+      readonly fromMs: number;
+      readonly reason: string;
+    }
   /**
    * Applies a plan that differs from the run's plan only in its load. The new load takes effect at the horizon that is
    * current when the command is applied.

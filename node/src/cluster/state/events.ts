@@ -21,13 +21,15 @@ export function eventsOf(run: Run): readonly RunEvent[] {
 
 /** Each stripe table after the first has a reason in `changes`. */
 function tableEvents({ agents, changes, tables }: Run): readonly RunEvent[] {
-  return changes.map(({ fromMs: atMs, reason }, index) => {
+  return changes.flatMap(({ fromMs: atMs, reason }, index): RunEvent | readonly RunEvent[] => {
     const { slots, terms } = tables[index + 1]!;
     if (terms !== undefined) return { atMs, kind: 'loadChanged', text: reason };
     const staying = new Set(slots);
     const before = tables[index]!;
     const gone = before.slots.filter((key) => !staying.has(key));
     const text = `${reason}; the load was shared out again`;
+    // After a hand-over, the same nodes only even out their stripes.
+    if (gone.length === 0 && staying.size === new Set(before.slots).size) return [];
     if (gone.length === 0) return { atMs, kind: 'nodeJoined', text };
     // The others take over only at the horizon, but the load drops where the node's measurements end.
     const endsMs = gone.map((key) => ((byAgent(agents).get(key)?.lastInterval ?? Infinity) + 1) * 1_000);

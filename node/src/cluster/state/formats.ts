@@ -21,6 +21,9 @@ export interface Format {
 /** The format that every version can read. Commands in this format have no `format` field. */
 export const firstFormat = 6;
 
+/** A leader of this format also reads `untilMs` in the messages of agents. */
+export const handOverFormat = 19;
+
 /**
  * Every later format, oldest first. Add a row for a new command or a new field: the leader then proposes it only once
  * every member can read it. Never remove a row, because old logs still contain its commands.
@@ -78,6 +81,11 @@ export const laterFormats: readonly Format[] = [
   },
   { number: 17, feature: 'large files that each node reads itself' },
   { number: 18, feature: 'times by outcome and by phase, examples of requests, or the keys of a plan for them' },
+  {
+    number: handOverFormat,
+    feature: 'the hand-over of a stripe before the horizon',
+    isUsedBy: (command) => command.kind === 'handOver',
+  },
 ];
 
 /** With more, older nodes would give several iterations the same number. */

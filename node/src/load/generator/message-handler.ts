@@ -42,6 +42,8 @@ export class MessageHandler {
         return engine.setTables(message.tables);
       case 'drain':
         return engine.drain(message.atMs, message.deadlineMs);
+      case 'confirm':
+        return this.#send({ kind: 'confirmed' });
     }
   }
 

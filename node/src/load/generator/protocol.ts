@@ -35,9 +35,11 @@ export type ToGenerator =
   | { readonly kind: 'tables'; readonly tables: readonly StripeTable[] }
   /**
    * No iteration starts at or after the run time `atMs` (the end of the plan, or a stop). Iterations in flight may
-   * finish before the deadline.
+   * finish before the deadline. It may be sent again with an earlier time.
    */
-  | { readonly kind: 'drain'; readonly atMs: number; readonly deadlineMs: number };
+  | { readonly kind: 'drain'; readonly atMs: number; readonly deadlineMs: number }
+  /** Asks for `confirmed`, which shows that the generator obeys all earlier messages. */
+  | { readonly kind: 'confirm' };
 
 export type FromGenerator =
   /** `cold` says why the generator could not warm up, in which case its first arrivals will be late. Null if it did. */
@@ -60,4 +62,5 @@ export type FromGenerator =
    * starts.
    */
   | { readonly kind: 'cut'; readonly cut: EncodedInterval }
+  | { readonly kind: 'confirmed' }
   | { readonly kind: 'fault'; readonly message: string };

@@ -48,6 +48,7 @@ class GeneratorPool implements Generators {
   readonly #processes: GeneratorProcess[] = [];
   readonly #prepared = new Set<number>();
   #settlePrepare: ((outcome: PrepareOutcome) => void) | null = null;
+  #confirmation: { readonly awaited: Set<number>; readonly onConfirmed: () => void } | null = null;
   #startMs = 0;
   #horizonMs = 0;
   #stallDetector: StallDetector | null = null;
@@ -144,6 +145,18 @@ class GeneratorPool implements Generators {
     this.#broadcast({ kind: 'drain', atMs, deadlineMs });
   }
 
+  confirm(onConfirmed: () => void): void {
+    const awaited = new Set(this.#processes.flatMap((each, index) => (each.isAlive ? [index] : [])));
+    this.#confirmation = { awaited, onConfirmed };
+    this.#broadcast({ kind: 'confirm' });
+    if (awaited.size === 0) onConfirmed();
+  }
+
+  #confirmedBy(index: number): void {
+    const confirmation = this.#confirmation;
+    if (confirmation?.awaited.delete(index) === true && confirmation.awaited.size === 0) confirmation.onConfirmed();
+  }
+
   async close(): Promise<void> {
     this.#closed = true;
     this.#cancelCheck();
@@ -194,6 +207,9 @@ class GeneratorPool implements Generators {
         this.#stallDetector?.received(index, message.cut.number);
         this.#emit(this.#merger.add(index, message.cut));
         return;
+      case 'confirmed':
+        this.#confirmedBy(index);
+        return;
       case 'fault':
         this.#listener.onFault(
           `generator ${index + 1} of ${this.#options.count}: ${hideSecrets(message.message, this.#secrets)}`,
@@ -208,6 +224,7 @@ class GeneratorPool implements Generators {
       else this.#settlePrepare({ ok: false, step: 'spawn generators', message: reason });
       return;
     }
+    this.#confirmedBy(index);
     const intervals = this.#merger.died(index);
     if (!this.#merger.isFinished(index)) {
       this.#listener.onFault(`generator ${index + 1} of ${this.#options.count} ended unexpectedly (${reason})`);

@@ -42,7 +42,7 @@ export class StripeAccounting {
 
   /** The order to drain comes after all tables and horizons, so everything before `atMs` is now settled. */
   drain(atMs: number): void {
-    this.#drainAtMs ??= atMs;
+    this.#drainAtMs = Math.min(atMs, this.#drainAtMs ?? Infinity);
   }
 
   /** Returns the run time up to which everything is settled, once the run has reached `reachedMs`. */

@@ -33,6 +33,7 @@ function scripted(
     setTables: () => undefined,
     setHorizon: () => undefined,
     drain: () => undefined,
+    confirm: () => undefined,
     close: () => Promise.resolve(),
     ...script,
   });

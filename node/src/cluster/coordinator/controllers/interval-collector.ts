@@ -16,6 +16,7 @@ interface Collected {
   readonly intervals: Map<number, ReceivedInterval>;
   generators: number;
   isEnding: boolean;
+  untilMs?: number;
   heardAtMs: number;
   /** The size of its last message, which holds about what is in `intervals`. */
   bytes: number;
@@ -67,6 +68,7 @@ export class IntervalCollector {
     known.start = message.start;
     known.generators = message.generators;
     known.isEnding = message.isEnding;
+    if (message.untilMs !== undefined) known.untilMs = message.untilMs;
     known.heardAtMs = nowMs;
     known.bytes = bytes;
     for (const interval of message.cuts) {
@@ -85,6 +87,12 @@ export class IntervalCollector {
     const known = this.#agents.get(key);
     if (known?.isEnding === true) return 'is shutting down';
     return known?.generators === 0 ? 'has no generator left' : null;
+  }
+
+  /** Returns the agents of a run that have promised to start nothing from a run time on. */
+  promises(runId: string): readonly { readonly key: string; readonly untilMs: number }[] {
+    if (runId !== this.#runId) return [];
+    return [...this.#agents].flatMap(([key, { untilMs }]) => (untilMs === undefined ? [] : [{ key, untilMs }]));
   }
 
   /**

@@ -1,6 +1,7 @@
 import { changePhase, wrongPhase, refuse, type ApplyResult, type RunOrRefusal } from './apply-result.ts';
 import type { Command } from '../commands.ts';
 import { countIntervals } from './count-intervals.ts';
+import { handOver } from './hand-over.ts';
 import { assignStripes, extendHorizon, scheduleStart } from './horizon.ts';
 import { changeLoad } from './load-change.ts';
 import { acknowledge, retryPrepare } from './preparing.ts';
@@ -83,6 +84,8 @@ function applyToRun(run: Run, command: RunCommand): RunOrRefusal {
       return extendHorizon(run, command);
     case 'assignStripes':
       return assignStripes(run, command);
+    case 'handOver':
+      return handOver(run, command);
     case 'countIntervals': {
       if (!isStarted(run)) return wrongPhase(run, 'it has no intervals yet');
       const counted = countIntervals(run, command);

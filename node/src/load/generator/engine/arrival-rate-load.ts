@@ -26,6 +26,7 @@ export class ArrivalRateLoad implements LoadModel {
   #own: OwnArrivals;
   /** All arrivals below this index are decided or belong to other generators. */
   #index = 0;
+  #decidedMs = 0;
   /** Undecided arrivals planned up to this time may no longer be fired. */
   #forfeitMs: number;
   /** The maximum number of iterations in flight under the current table, and the time until which it applies. */
@@ -43,6 +44,8 @@ export class ArrivalRateLoad implements LoadModel {
   }
 
   setTables(tables: readonly StripeTable[]): void {
+    // Arrivals that a hand-over gives to this generator too late are already accounted for as not fired.
+    this.#index = Math.max(this.#index, arrivalsBefore(this.#load, this.#decidedMs));
     this.#tables = tables;
     this.#load = loadWithChanges(this.#plan.load, tables);
     this.#own = this.#ownArrivals();
@@ -50,6 +53,12 @@ export class ArrivalRateLoad implements LoadModel {
   }
 
   pump(runMs: number, limits: TimeLimits): number {
+    const decidedMs = this.#decide(runMs, limits);
+    this.#decidedMs = Math.min(decidedMs, limits.endMs);
+    return decidedMs;
+  }
+
+  #decide(runMs: number, limits: TimeLimits): number {
     const load = this.#load;
     const mayDecide = Math.min(limits.horizonMs, limits.endMs);
     const lagMs = this.isBehind ? runMs - this.nextDueMs(limits) : 0;

@@ -113,10 +113,12 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
   }
 
   /**
-   * Replaces the list of tables. A new table takes effect at the horizon, beyond which nothing has been decided yet.
+   * Replaces the list of tables. A new table takes effect at the horizon, beyond which nothing has been decided yet,
+   * unless it is a hand-over.
    */
   setTables(tables: readonly StripeTable[]): void {
-    const addedMs = tables[this.#tables.length]?.fromMs ?? Infinity;
+    const atHorizon = (all: readonly StripeTable[]): readonly StripeTable[] => all.filter((each) => !each.isHandOver);
+    const addedMs = atHorizon(tables)[atHorizon(this.#tables).length]?.fromMs ?? Infinity;
     const settledMs = Math.min(this.#settledMs, this.#limits.endMs);
     invariant(
       addedMs >= settledMs,

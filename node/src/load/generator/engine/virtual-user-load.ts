@@ -5,7 +5,7 @@ import { userChanges, type UserChange } from '../schedule/curve.ts';
 import type { GeneratorShare, StripeTable } from '../schedule/types.ts';
 import { concurrencyOf, termsAt, usersUnder } from '../schedule/load-changes.ts';
 import { firstCountFrom, iterationNumber } from '../schedule/iteration-number.ts';
-import { countBelow, nextWithin, residuesOf, type Residues } from '../schedule/stripes.ts';
+import { countBelow, nextWithin, residuesOf, tableAt, type Residues } from '../schedule/stripes.ts';
 import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
 
 /** Further users are only numbers until it is their turn, so that a million of them cost no time at the start. */
@@ -36,6 +36,9 @@ interface CurrentTable {
   next: UserChange | null;
 }
 
+const isSameTable = (table: StripeTable, other: StripeTable | undefined): boolean =>
+  table.fromMs === other?.fromMs && table.slots.join() === other.slots.join();
+
 /**
  * A closed load model: each virtual user starts its next iteration when the previous one has ended, but only before the
  * horizon. Tables assign the users, and the plan may change their number. A user that moves to another node, or is no
@@ -49,6 +52,8 @@ export class VirtualUserLoad implements LoadModel {
   #tables: readonly StripeTable[] = [];
   /** The number of tables already in effect. */
   #tablesApplied = 0;
+  /** The run time up to which tables and changes of the number of users have been applied. */
+  #appliedMs = -Infinity;
   #current: CurrentTable | null = null;
   /** The users of this generator, and those that it had before. */
   readonly #users = new Map<number, User>();
@@ -71,12 +76,34 @@ export class VirtualUserLoad implements LoadModel {
   }
 
   setTables(tables: readonly StripeTable[]): void {
+    const known = this.#tables;
     this.#tables = tables;
+    const changedAt = tables.findIndex((table, at) => !isSameTable(table, known[at]));
+    const changed = tables[changedAt];
+    if (changed?.isHandOver === true && this.#current !== null && changed.fromMs <= this.#appliedMs)
+      this.#takeOverLate(known, changedAt);
+  }
+
+  /** Counts the inherited users as held back since the hand-over, and applies the table in effect by now once more. */
+  #takeOverLate(known: readonly StripeTable[], handOverAt: number): void {
+    const tables = this.#tables;
+    this.#tablesApplied = tables.findLastIndex((table) => table.fromMs <= this.#appliedMs);
+    for (let at = handOverAt; at <= this.#tablesApplied; at++) {
+      const { fromMs } = tables[at]!;
+      const terms = termsAt(this.#plan, tables, at);
+      const ownUnder = (table: StripeTable): number =>
+        countBelow(residuesOf(table, this.#share, concurrencyOf(terms)), usersUnder(terms, fromMs));
+      const inherited = ownUnder(tables[at]!) - ownUnder(tableAt(known, fromMs)!);
+      const untilMs = Math.min(tables[at + 1]?.fromMs ?? Infinity, this.#appliedMs);
+      if (inherited > 0) this.#host.addHeldTime(inherited * (untilMs - fromMs));
+    }
+    this.#applyTable(this.#appliedMs);
   }
 
   pump(runMs: number, limits: TimeLimits): number {
     // Beyond the horizon, a table that is still to come may change the number of users.
-    this.#applyChanges(Math.min(runMs, limits.horizonMs));
+    this.#appliedMs = Math.min(runMs, limits.horizonMs);
+    this.#applyChanges(this.#appliedMs);
     const wasHeld = this.#isHeld;
     this.#isHeld = runMs >= Math.min(limits.horizonMs, limits.endMs);
     if (!this.#isHeld) {

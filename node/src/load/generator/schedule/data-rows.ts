@@ -42,6 +42,15 @@ export function rowChoosers(plan: Plan, seed: number): readonly (RowChooser | nu
   });
 }
 
+/**
+ * Returns whether users take turns with unique rows. All nodes must then know a table before it takes effect, or two
+ * iterations would get the same row.
+ */
+export function sharesOutRows(plan: Plan): boolean {
+  const isUnique = (scenario: Scenario): boolean => scenario.data?.strategy === 'unique' && !keepsRows(plan, scenario);
+  return plan.load.model === 'concurrent' && plan.scenarios.some(isUnique);
+}
+
 function uniqueRows(plan: Plan, seed: number, table: number): RowChooser {
   const { rowCount } = plan.tables![table]!;
   const users = [...plan.scenarios.keys()].filter((index) => {

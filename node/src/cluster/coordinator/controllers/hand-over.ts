@@ -1,0 +1,59 @@
+import { TuttiError } from '../../../lib/errors.ts';
+import { byAgent } from '../../state/by-agent.ts';
+import { canHandOver } from '../../state/reducer/hand-over.ts';
+import type { AgentRef, Run } from '../../state/state.ts';
+import { assignedAgents, type Controller, type LeaderContext } from '../context.ts';
+import type { IntervalCollector } from './interval-collector.ts';
+
+/** Finds an heir for each agent that shuts down before the horizon, so that its last stripe is not lost. */
+export class HandOverController implements Controller {
+  readonly #context: LeaderContext;
+  readonly #collector: IntervalCollector;
+  /** The agents whose hand-over an older member could not have read. */
+  readonly #givenUp = new Set<string>();
+
+  constructor(context: LeaderContext, collector: IntervalCollector) {
+    this.#context = context;
+    this.#collector = collector;
+  }
+
+  async reconcile(run: Run): Promise<void> {
+    for (const { key, untilMs } of this.#collector.promises(run.id)) {
+      // What is already past is the loss of the node that left, not of its heir.
+      const fromMs = Math.max(untilMs, Math.ceil(this.#context.runMs(run.id) ?? Infinity));
+      if (this.#givenUp.has(key) || !canHandOver(run, key, fromMs)) continue;
+      await this.#context.exclusively(() => this.#handOver(run.id, key, fromMs));
+    }
+  }
+
+  async #handOver(runId: string, agent: string, fromMs: number): Promise<void> {
+    const { log, propose, state } = this.#context;
+    const { run } = state();
+    const heir = run?.id === runId ? this.#heirOf(run, agent, fromMs) : undefined;
+    if (run === null || heir === undefined) return;
+    const { node } = agentOf(run, agent);
+    try {
+      await propose({ kind: 'handOver', runId, agent, heir, fromMs, reason: `${node} is shutting down` });
+      log.info({ run: runId, from: node, to: agentOf(run, heir).node, fromMs }, 'handed over the load of a node');
+    } catch (thrown) {
+      const { code, message } = TuttiError.from(thrown);
+      if (code !== 'UPGRADE_NEEDED') throw thrown;
+      this.#givenUp.add(agent);
+      log.warn({ run: runId, from: node }, `the load of a node that shuts down is lost up to the horizon: ${message}`);
+    }
+  }
+
+  /** Prefers the agents that have inherited least, and among them one of the same region. */
+  #heirOf(run: Run, leaving: string, fromMs: number): string | undefined {
+    const { slots } = run.tables.findLast((table) => table.fromMs <= fromMs)!;
+    const { region } = agentOf(run, leaving);
+    const burden = (key: string): number =>
+      2 * slots.filter((slot) => slot === key).length + Number(agentOf(run, key).region !== region);
+    return assignedAgents(run)
+      .filter((key) => this.#collector.whyNotFiring(key) === null && this.#context.presence.downForMs(key) === 0)
+      .map((key) => ({ key, burden: burden(key) }))
+      .sort((a, b) => a.burden - b.burden)[0]?.key;
+  }
+}
+
+const agentOf = (run: Run, key: string): AgentRef => byAgent(run.acknowledgements).get(key)!.agent;
