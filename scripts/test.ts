@@ -27,6 +27,12 @@ const checks: readonly (readonly [name: string, ...command: string[]])[] = [
   ['types of the page', 'node_modules/typescript-native/bin/tsc', '-p', 'node/src/web'],
 ];
 
+/**
+ * Generators run ten steps nicer than their node, which beside other tests leaves them a tenth of a share of the
+ * processor. From here on only three steps are left, so they get half a share.
+ */
+const fairToGenerators = ['nice', '-n', '16'];
+
 const tally = { passed: 0, failed: 0, skipped: 0 };
 /** Printed again at the end, because a CI may keep only the last lines of a long log. */
 const failures: string[] = [];
@@ -39,7 +45,7 @@ await checked;
 
 if (tally.skipped > 0) console.log(`NOT CHECKED: ${tally.skipped} tests were skipped; each says why above`);
 if (!all) {
-  const { length } = globSync('test/**/*.long.test.ts');
+  const { length } = globSync('test/**/*.{long,soak}.test.ts');
   console.log(`Not run: ${length} test files that take longer or need more than Node.js (scripts/test --all, and CI)`);
 }
 console.log(`Slowest: ${slowest.join(', ')}`);
@@ -63,7 +69,7 @@ async function test(): Promise<void> {
   try {
     const reportFile = join(reportDirectory, 'report.json');
     const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default', '--reporter=json'];
-    const exitCode = await run([process.execPath, ...vitest, `--outputFile.json=${reportFile}`], {
+    const exitCode = await run([...fairToGenerators, process.execPath, ...vitest, `--outputFile.json=${reportFile}`], {
       TUTTI_TEST_DEPTH: depth,
     });
     const report = JSON.parse(readFileSync(reportFile, 'utf8')) as TestReport;
