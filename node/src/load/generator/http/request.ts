@@ -26,6 +26,10 @@ export interface HttpRequest {
 /** Returns whether the client may resend the request on its own (RFC 9110, section 9.2.2). */
 export const isIdempotent = ({ method }: HttpRequest): boolean => method !== 'POST' && method !== 'PATCH';
 
+/** Returns the value of the Host header, which a step may set to another name than that of its origin. */
+export const hostOf = ({ headers }: HttpRequest): string =>
+  headers.find(({ name }) => name.length === 4 && name.toLowerCase() === 'host')!.value.trim();
+
 /** Returns the request as HTTP/1.1 sends it. A streamed body is left out. */
 export function toHttp1(request: HttpRequest): Buffer {
   if (request.http1 !== null) return request.http1;

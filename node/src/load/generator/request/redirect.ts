@@ -1,6 +1,6 @@
 import { credentialHeader } from '../../results/secrets/secret-mask.ts';
 import type { Origin } from '../http/origin.ts';
-import type { HttpRequest } from '../http/request.ts';
+import { hostOf, type HttpRequest } from '../http/request.ts';
 import type { OriginOf } from './target.ts';
 
 /** Fetch allows 20 and the Rust tool 10. Beyond that, the pages probably refer to each other. */
@@ -28,7 +28,7 @@ export function followRedirect(
   if (url.protocol !== 'http:' && url.protocol !== 'https:')
     return `status ${status} to a ${url.protocol} address, which only an app can open; write followRedirects: false`;
 
-  const host = request.headers.find(({ name }) => name.toLowerCase() === 'host')!.value.trim();
+  const host = hostOf(request);
   // A step may name the host in a header of its own, while the connection goes to a certain server. That server only
   // knows this name, and uses it in its redirects.
   const isOwnHost = url.origin === URL.parse(`${scheme}://${host}`)?.origin;

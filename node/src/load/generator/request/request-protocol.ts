@@ -3,7 +3,7 @@ import type { ErrorCategory } from '../../results/measurements.ts';
 import type { HttpClient } from '../http/client.ts';
 import { Exchange, type ExchangeHandler } from '../http/exchange.ts';
 import { HeaderSelection } from '../http/header-selection.ts';
-import type { HttpRequest } from '../http/request.ts';
+import { hostOf, type HttpRequest } from '../http/request.ts';
 import type { Response } from '../response.ts';
 import type { Extractor } from '../scenario/extractor.ts';
 import type { Protocol, StartStep, StepContext } from '../scenario/protocol.ts';
@@ -103,7 +103,12 @@ class Call implements ExchangeHandler, EarlierCookies {
     const { status } = response;
     const cookies = response.headers('set-cookie');
     if (cookies.length > 0)
-      measured.cookiesRefused += context.state.setCookies(cookies, this.#request.origin, this.#request.path);
+      measured.cookiesRefused += context.state.setCookies(
+        cookies,
+        this.#request.origin,
+        this.#request.path,
+        hostOf(this.#request),
+      );
     const isRedirect = status >= 300 && this.#followsRedirects && redirectStatuses.includes(status);
     const next = isRedirect ? this.#afterRedirect(response) : null;
     if (next !== null && typeof next !== 'string') return this.#redirect(next, cookies, nowMs);
@@ -121,14 +126,17 @@ class Call implements ExchangeHandler, EarlierCookies {
 
   cookie(name: string): string | null {
     const { origin, path } = this.#request;
-    const known = this.#context.state.cookies?.find(origin, path).find(({ key }) => key === name);
+    const known = this.#context.state.cookies
+      ?.find(origin, path, hostOf(this.#request))
+      .find(({ key }) => key === name);
     return cookieIn(this.#redirectCookies, name) ?? known?.value ?? null;
   }
 
   #send(request: HttpRequest): void {
     this.#request = request;
     const { cookies } = this.#context.state;
-    const complete = cookies === null ? request : withCookies(request, cookies.find(request.origin, request.path));
+    const complete =
+      cookies === null ? request : withCookies(request, cookies.find(request.origin, request.path, hostOf(request)));
     this.#client.send(this.#exchange, complete);
   }
 

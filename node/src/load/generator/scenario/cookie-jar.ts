@@ -13,6 +13,7 @@ const maxCookies = 180;
 
 interface Found {
   readonly origin: Origin;
+  readonly host: string;
   readonly path: string;
   readonly cookies: readonly Cookie[];
   /** When the first of the cookies expires, in Unix time. */
@@ -30,10 +31,18 @@ export class CookieJar {
   #found: Found | null = null;
 
   /**
-   * Takes the value of a Set-Cookie header in the response to a request for `path`. Returns false if the cookie is not
-   * kept, because a browser would refuse it.
+   * Takes the value of a Set-Cookie header in the response to a request for `path`. `host` is the request's Host header,
+   * by which the server knows its domain. Returns false if the cookie is not kept, because a browser would refuse it.
    */
-  set(header: string, origin: Origin, path: string): boolean {
+  set(header: string, origin: Origin, path: string, host = origin.authority): boolean {
+    if (this.#set(header, origin, path)) return true;
+    const named = namedOrigin(origin, host);
+    if (named !== null && this.#set(header, named, path)) return true;
+    // Sites often delete cookies that they cannot have set.
+    return (Cookie.parse(header)?.expiryTime() ?? Infinity) <= Date.now();
+  }
+
+  #set(header: string, origin: Origin, path: string): boolean {
     const cookie = Cookie.parse(header);
     if (cookie === undefined) return false;
     // The library takes a name without dots, such as `localhost` or that of a container, for a public suffix.
@@ -43,27 +52,30 @@ export class CookieJar {
       cookie.expires = new Date(cookie.maxAge > 0 ? Date.now() + cookie.maxAge * 1000 : 0);
       cookie.maxAge = null;
     }
+    if (cookie.path !== null) cookie.path = asInRequests(cookie.path);
     const kept = this.#store.setCookieSync(cookie, urlOf(origin, path), { ignoreError: true });
-    // Sites often delete cookies that they cannot have set.
-    if (kept === undefined) return (cookie.expiryTime() ?? Infinity) <= Date.now();
+    if (kept === undefined) return false;
     this.#found = null;
     this.#isForAllPaths &&= kept.path === '/';
     return true;
   }
 
   /** Returns the cookies for a request for `path`, in the order in which the Cookie header lists them. */
-  find(origin: Origin, path: string): readonly Cookie[] {
+  find(origin: Origin, path: string, host = origin.authority): readonly Cookie[] {
     const known = this.#found;
     if (
       known?.origin === origin &&
+      known.host === host &&
       (this.#isForAllPaths || known.path === path) &&
       (known.untilMs === Infinity || Date.now() < known.untilMs)
     ) {
       return known.cookies;
     }
-    const cookies = this.#withoutSurplus(this.#store.getCookiesSync(urlOf(origin, path)));
+    const cookiesOf = (site: Origin | null): readonly Cookie[] =>
+      site === null ? [] : this.#store.getCookiesSync(urlOf(site, path));
+    const cookies = this.#withoutSurplus([...new Set([...cookiesOf(origin), ...cookiesOf(namedOrigin(origin, host))])]);
     const untilMs = Math.min(...cookies.map((cookie) => cookie.expiryTime() ?? Infinity));
-    this.#found = { origin, path, cookies, untilMs };
+    this.#found = { origin, host, path, cookies, untilMs };
     return cookies;
   }
 
@@ -76,5 +88,16 @@ export class CookieJar {
   }
 }
 
+/** Returns the site that a Host header names, or null if that is the origin itself or no site at all. */
+function namedOrigin({ authority, secure }: Origin, host: string): Origin | null {
+  const url = host === authority ? null : URL.parse(`http://${host.trim()}`);
+  return url === null ? null : { secure, host: url.hostname, authority: url.host };
+}
+
+/** Percent-encodes what a request cannot contain. Each character of a header is one byte. */
+const asInRequests = (path: string): string =>
+  path.replace(/[^!-~]|["<>`{}]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`);
+
+/** The library decodes the path of a URL but not that of a cookie, so the path is encoded once more. */
 const urlOf = (origin: Origin, path: string): string =>
-  `${origin.secure ? 'https' : 'http'}://${origin.authority}${path}`;
+  `${origin.secure ? 'https' : 'http'}://${origin.authority}${path.replaceAll('%', '%25')}`;

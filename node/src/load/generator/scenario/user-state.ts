@@ -23,9 +23,9 @@ export class UserState {
   #cached: Map<StepCache, CachedStep> | null = null;
 
   /** Returns the number of cookies that were refused. */
-  setCookies(headers: readonly string[], origin: Origin, path: string): number {
+  setCookies(headers: readonly string[], origin: Origin, path: string, host?: string): number {
     const jar = (this.cookies ??= new CookieJar());
-    return headers.filter((header) => !jar.set(header, origin, path)).length;
+    return headers.filter((header) => !jar.set(header, origin, path, host)).length;
   }
 
   /** Keeps the values that the step has just extracted. */

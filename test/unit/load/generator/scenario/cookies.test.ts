@@ -49,10 +49,33 @@ describe('a cookie', () => {
     ['a=1; Max-Age=0', 'http://shop.example/', { 'http://shop.example/': '' }],
     ['a=1; Expires=Thu, 01 Jan 1970 00:00:00 GMT', 'http://shop.example/', { 'http://shop.example/': '' }],
     ['a="1 2"; HttpOnly; SameSite=Strict', 'http://shop.example/', { 'http://shop.example/': 'a="1 2"' }],
+    [
+      'a=1; Path=/my%20app',
+      'http://shop.example/',
+      { 'http://shop.example/my%20app/x': 'a=1', 'http://shop.example/my': '' },
+    ],
+    ['a=1; Path=/my app', 'http://shop.example/', { 'http://shop.example/my%20app': 'a=1' }],
+    ['a=1; Path=/caf\xc3\xa9', 'http://shop.example/', { 'http://shop.example/café/x': 'a=1' }],
+    ['a=1', 'http://shop.example/my%20app/login', { 'http://shop.example/my%20app/x': 'a=1' }],
     ['nonsense', 'http://shop.example/', { 'http://shop.example/': '' }],
   ])('%s from %s is sent where it belongs', (header, from, expected) => {
     const sentTo = jarWith(from, header);
     expect(Object.fromEntries(Object.keys(expected).map((to) => [to, sentTo(to)]))).toEqual(expected);
+  });
+
+  it('may have the domain that the Host header names, although the request goes to an address', () => {
+    const [origin, path] = placeOf('http://10.0.0.7/');
+    const jar = new CookieJar();
+    const set = (header: string): boolean => jar.set(header, origin, path, 'www.shop.example');
+    expect(['a=1; Domain=shop.example', 'b=2', 'c=3; Domain=other.example'].map(set)).toEqual([true, true, false]);
+    const names = (host?: string): readonly string[] =>
+      jar
+        .find(origin, path, host)
+        .map(({ key }) => key)
+        .sort();
+    expect([names('api.shop.example'), names('other.example'), names()]).toEqual([['a', 'b'], ['b'], ['b']]);
+    set('a=; Domain=shop.example; Max-Age=0');
+    expect(names('www.shop.example')).toEqual(['b']);
   });
 
   it('is replaced and deleted by a later one with the same name', () => {
