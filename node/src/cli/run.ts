@@ -122,6 +122,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
       ...(onCreated && { onCreated }),
       generators: settings.generators,
       sourceAddresses: settings.sourceAddresses,
+      allowMetadataAddresses: settings.allowMetadataAddresses,
       metricsAddress: settings.metricsAddress,
       hostNames: settings.apiHostNames,
       onProgress: (progress, live) => shown.show(progress, live),

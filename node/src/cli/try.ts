@@ -60,6 +60,7 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
         for (const line of describeStep(shown, ended, mask, colors)) console.log(line);
       },
       secrets,
+      settings.allowMetadataAddresses,
     );
     const rest = steps.length - ended;
     const unsent = rest === 0 ? '' : `, so ${formatCounted(rest, 'later step')} did not run`;

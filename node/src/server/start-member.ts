@@ -56,6 +56,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
     createGenerators: createGeneratorPool({
       count: settings.generators,
       sourceAddresses: settings.sourceAddresses,
+      allowMetadataAddresses: settings.allowMetadataAddresses,
       clock: systemClock,
       log,
       readSecrets,

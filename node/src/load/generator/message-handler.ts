@@ -63,7 +63,7 @@ export class MessageHandler {
           started: (lateMs) => this.#send({ kind: 'started', lateMs }),
           emit: (interval) => this.#send({ kind: 'cut', cut: intervalToJson(interval) }),
         },
-        { network },
+        { network, allowMetadataAddresses: message.allowMetadataAddresses ?? false },
       );
       step = 'check source addresses';
       await checkSourceAddresses(sourceAddresses);

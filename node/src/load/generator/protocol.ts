@@ -20,6 +20,7 @@ export type ToGenerator =
       readonly nodes?: number;
       /** The addresses of this machine to connect from. If there are none, the system chooses. */
       readonly sourceAddresses?: readonly string[];
+      readonly allowMetadataAddresses?: boolean;
       /** How long the generator may take to open the connections that the start needs. Absent if it opens none. */
       readonly openWithinMs?: number;
     }

@@ -19,6 +19,7 @@ export interface GeneratorPoolOptions extends GeneratorLauncherOptions {
   readonly count: number;
   /** The addresses of this machine from which generators connect. If there are none, the system chooses. */
   readonly sourceAddresses?: readonly string[];
+  readonly allowMetadataAddresses?: boolean;
   readonly clock: Clock;
   /** Not needed for plans that read nothing from this machine. */
   readonly readSecrets?: ReadSecrets;
@@ -173,8 +174,18 @@ class GeneratorPool implements Generators {
     const share = { node: this.#job.slot, index, of: this.#options.count };
     const secrets = this.#secrets === noSecrets ? {} : { secrets: this.#secrets };
     const { seed, nodes = 1, openWithinMs = defaultOpenWithinMs } = this.#job;
-    const { sourceAddresses = [] } = this.#options;
-    child.send({ kind: 'prepare', plan: this.#plan, ...secrets, seed, share, nodes, sourceAddresses, openWithinMs });
+    const { sourceAddresses = [], allowMetadataAddresses = false } = this.#options;
+    child.send({
+      kind: 'prepare',
+      plan: this.#plan,
+      ...secrets,
+      seed,
+      share,
+      nodes,
+      sourceAddresses,
+      allowMetadataAddresses,
+      openWithinMs,
+    });
   }
 
   #onMessage(index: number, message: FromGenerator): void {

@@ -59,6 +59,7 @@ export interface StandaloneOptions {
   readonly launcher?: GeneratorLauncher;
   /** The addresses of this machine from which generators connect. If there are none, the system chooses. */
   readonly sourceAddresses?: readonly string[];
+  readonly allowMetadataAddresses?: boolean;
   /** Where to serve GET /metrics during the run. With null, the run opens no port. */
   readonly metricsAddress: { readonly host: string; readonly port: number } | null;
   /** Host names accepted on that port, in addition to those of this machine. */
@@ -211,6 +212,7 @@ class StandaloneRun implements RunControls {
       createGeneratorPool({
         count: usefulGenerators(plan, wanted),
         sourceAddresses,
+        allowMetadataAddresses: this.#options.allowMetadataAddresses ?? false,
         clock: this.#clock,
         log,
         ...(launcher !== undefined && { launcher }),

@@ -36,8 +36,8 @@ export interface ClientObserver {
 export class RecordingClient extends HttpClient {
   readonly #observer: ClientObserver;
 
-  constructor(plan: Plan, observer: ClientObserver) {
-    super(plan);
+  constructor(plan: Plan, allowMetadataAddresses: boolean, observer: ClientObserver) {
+    super(plan, { allowMetadataAddresses });
     this.#observer = observer;
   }
 

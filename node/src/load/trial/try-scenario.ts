@@ -40,6 +40,7 @@ export async function tryScenario(
   scenario: number,
   onStep: (step: TriedStep) => void,
   secrets: SecretValues = {},
+  allowMetadataAddresses = false,
 ): Promise<boolean> {
   const measurements = createMeasurements(plan);
   const measured = measurements.scenarios[scenario]!.steps;
@@ -60,7 +61,7 @@ export async function tryScenario(
     }
   };
 
-  const client = new RecordingClient(plan, {
+  const client = new RecordingClient(plan, allowMetadataAddresses, {
     onRequest(request) {
       reportEnded();
       exchanges[current]!.push({ request, response: null });

@@ -9,6 +9,7 @@ import type { Connection, OpenFailure } from './connection.ts';
 import type { Exchange } from './exchange.ts';
 import { httpLimits } from './limits.ts';
 import { LinkedList } from './linked-list.ts';
+import { MetadataAddressError } from './metadata-addresses.ts';
 import { systemNetwork, type Network } from './network.ts';
 import { Origin } from './origin.ts';
 import { ResponseParser } from './parser.ts';
@@ -26,6 +27,7 @@ export interface HttpPlatform {
   readonly lookup?: Lookup;
   /** Names the files with certificates (secure-context.ts). */
   readonly environment?: NodeJS.ProcessEnv;
+  readonly allowMetadataAddresses?: boolean;
 }
 
 /** The engine calls `expire` at least every 20 ms, so after this gap a response may have lain unread for too long. */
@@ -71,7 +73,7 @@ export class HttpClient implements PoolOwner {
     this.#environment = environment;
     this.#pool = new ConnectionPool(settings, this, loop, network);
     this.#answered = new WorkQueue(loop, (exchange) => this.#handle(exchange));
-    this.#resolver = new Resolver(lookup, settings.resolve, () => loop.nowMs());
+    this.#resolver = new Resolver(lookup, settings.resolve, () => loop.nowMs(), platform.allowMetadataAddresses);
   }
 
   get inFlight(): number {
@@ -276,7 +278,8 @@ export class HttpClient implements PoolOwner {
     const { requestId } = exchange;
     this.#resolver.resolve(exchange.request!.origin, exchange.turn, (address, error) => {
       if (exchange.requestId !== requestId) return;
-      if (address === null) this.#fail(exchange, 'dns_error', error!.message);
+      const category = error instanceof MetadataAddressError ? 'connect_error' : 'dns_error';
+      if (address === null) this.#fail(exchange, category, error!.message);
       else this.#sendTo(exchange, address, this.#loop.nowMs(), needsNew);
     });
   }

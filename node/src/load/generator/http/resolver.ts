@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import type { Plan } from '../../plan/plan.ts';
 import { Address, Addresses } from './addresses.ts';
 import { httpLimits } from './limits.ts';
+import { isMetadataAddress, MetadataAddressError } from './metadata-addresses.ts';
 import type { Origin, Resolution } from './origin.ts';
 
 /** Looks up the addresses of a host. The preferred ones come first. */
@@ -19,14 +20,18 @@ export const systemLookup: Lookup = (host, callback) => {
  * Resolves host names. getaddrinfo does not report how long a result is valid, so each name in use is looked up again
  * every 10 seconds, and sooner if an address refuses a connection. Load balancers publish their addresses for 60 seconds
  * or less, and a load test should follow them as its users do. Concurrent lookups of an origin share one query.
+ *
+ * Every address that is connected to comes from here, so this is also where metadata addresses are refused.
  */
 export class Resolver {
   readonly #lookup: Lookup;
   readonly #override: Plan['resolve'];
   readonly #nowMs: () => number;
+  readonly #allowsMetadata: boolean;
   readonly #callbacks = new Map<Origin, (() => void)[]>();
 
-  constructor(lookup: Lookup, override: Plan['resolve'], nowMs: () => number) {
+  constructor(lookup: Lookup, override: Plan['resolve'], nowMs: () => number, allowsMetadata = false) {
+    this.#allowsMetadata = allowsMetadata;
     this.#lookup = lookup;
     this.#override = override;
     this.#nowMs = nowMs;
@@ -76,18 +81,26 @@ export class Resolver {
     const fixed = this.#fixedAddress(origin);
     if (fixed !== null) {
       const never = { refreshMs: Infinity, expiresMs: Infinity, lookedUpAtMs: Infinity };
-      origin.resolution = { addresses: new Addresses([fixed]), error: null, ...never };
+      const error = this.#refusal(origin, fixed.address);
+      origin.resolution = { addresses: error === null ? new Addresses([fixed]) : null, error, ...never };
       return callback();
     }
     const callbacks = this.#callbacks.get(origin);
     if (callbacks !== undefined) return void callbacks.push(callback);
     this.#callbacks.set(origin, [callback]);
     this.#lookup(origin.host, (error, found) => {
-      origin.resolution = this.#resolution(origin, error, found);
+      // A name in a local network often has a link-local address beside others, which are enough.
+      const allowed = found.filter((address) => this.#refusal(origin, address) === null);
+      const refusal = allowed.length === 0 && found.length > 0 ? this.#refusal(origin, found[0]!) : null;
+      origin.resolution = this.#resolution(origin, error ?? refusal, allowed);
       const waiting = this.#callbacks.get(origin)!;
       this.#callbacks.delete(origin);
       for (const each of waiting) each();
     });
+  }
+
+  #refusal({ host }: Origin, address: string): Error | null {
+    return !this.#allowsMetadata && isMetadataAddress(address) ? new MetadataAddressError(host, address) : null;
   }
 
   #fixedAddress(origin: Origin): Address | null {
