@@ -1,19 +1,14 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { ClusterHealth } from '../../node/src/server/api/health.ts';
 import { TestAuthority } from '../integration/consensus/transport/support/certificates.ts';
 import { FakeGoogle } from '../unit/integrations/google/storage/fake-google.ts';
-import { TestCluster } from './support/cluster.ts';
-import { type Recorder, startRecorder } from './support/recorder.ts';
+import type { TestCluster } from './support/cluster.ts';
+import type { Recorder } from './support/recorder.ts';
+import { clusterForTest, recorderForTest } from './support/for-test.ts';
+import { depth } from '../support/depth.ts';
 
-const ratePerSecond = 200;
-const plan = (baseUrl: string): string => `
-version: "1.0"
-config: { baseUrl: "${baseUrl}", duration: 10m }
-load: { model: rps, target: ${ratePerSecond} }
-scenarios: [{ name: hit, steps: [{ request: { method: GET, path: "/hit/\${iteration}" } }] }]
-`;
+const ratePerSecond = 50;
 
 let cluster: TestCluster;
 let recorder: Recorder;
@@ -26,8 +21,8 @@ const authority = new TestAuthority();
 let founders: string | null;
 
 beforeEach(async () => {
-  recorder = await startRecorder();
-  cluster = await TestCluster.prepare(5);
+  recorder = await recorderForTest();
+  cluster = await clusterForTest(5);
   founders = null;
   const started = await Promise.all(cluster.members.map(async ({ id }) => [id, await FakeGoogle.start()] as const));
   machines = new Map(started);
@@ -36,8 +31,6 @@ beforeEach(async () => {
     google.onRequest = (asked) => (founders === null ? asked.answer(404) : asked.give(1, founders));
 });
 afterEach(async () => {
-  await cluster.stop();
-  await recorder.stop();
   for (const google of machines.values()) await google.stop();
 });
 
@@ -79,18 +72,14 @@ function start(id: string, leavesOnStop = false): void {
     { ...google, CLUSTER_LEAVE_ON_STOP: String(leavesOnStop) },
   );
 }
-const health = async (id: string): Promise<ClusterHealth> => {
-  const answer = await fetch(`http://${cluster.member(id).api}/health/cluster`);
-  return (await answer.json()) as ClusterHealth;
-};
 /** Waits until each of these nodes reports exactly them as connected members, and returns the id of the cluster. */
 async function formed(ids: string): Promise<string> {
   const seen = await Promise.all(
     ids.split('').map((id) =>
       cluster.until(`${id} to be in a cluster of ${ids}`, async () => {
-        const { cluster_formed: isFormed, cluster_id: cluster, members } = await health(id);
+        const { cluster_formed: isFormed, cluster_id: clusterId, members } = await cluster.health(id);
         const there = members.filter(({ role, connected }) => role !== null && connected).map((member) => member.id);
-        return isFormed && there.sort().join('') === ids && cluster !== null && cluster;
+        return isFormed && there.sort().join('') === ids && (clusterId ?? false);
       }),
     ),
   );
@@ -100,108 +89,85 @@ async function formed(ids: string): Promise<string> {
 const said = (id: string, words: string): Promise<unknown> =>
   cluster.until(`${id} to say: ${words}`, () => cluster.log(id).some(({ msg }) => msg.includes(words)));
 
-it(
-  'a cluster grows from three nodes to four and a learner, and shrinks again, during a run, as the lists of its machines change',
-  { timeout: 600_000 },
-  async () => {
-    try {
-      setList('abc', listOf('abc'));
-      for (const id of 'abc') start(id);
-      await said('a', 'waiting to learn who founds');
-      founders = `${listOf('abc')}\n`;
-      const founded = await formed('abc');
-      await cluster.submit(plan(recorder.baseUrl), 'changing');
-      await cluster.runReaches('running', 1000);
+it('a cluster grows from three nodes to four and a learner, and shrinks again, during a run, as the lists of its machines change', async () => {
+  setList('abc', listOf('abc'));
+  for (const id of 'abc') start(id);
+  await said('a', 'waiting to learn who founds');
+  founders = `${listOf('abc')}\n`;
+  const founded = await formed('abc');
+  await cluster.submit(recorder.plan('10m', ratePerSecond), 'changing');
+  await cluster.runReaches('running', 1000);
 
-      // The new nodes start before the others' lists name them.
-      setList('de', listOf('abcde'));
-      start('d');
-      start('e');
-      await said('d', 'waiting for its leader to admit this node');
-      setList('abc', listOf('abcde'));
-      expect(await formed('abcde')).toBe(founded);
-      await cluster.until('all to fire', async () => (await cluster.firing()) === 'abcde');
+  // The new nodes start before the others' lists name them.
+  setList('de', listOf('abcde'));
+  start('d');
+  start('e');
+  await said('d', 'waiting for its leader to admit this node');
+  setList('abc', listOf('abcde'));
+  expect(await formed('abcde')).toBe(founded);
+  await cluster.until('all to fire', async () => (await cluster.firing()) === 'abcde');
 
-      // d and e are killed, as when their machines are deleted. Only then do the others' lists change, one after the
-      // other.
-      await cluster.processes.kill('d', 'SIGKILL');
-      await cluster.processes.kill('e', 'SIGKILL');
-      for (const id of 'abc') setList(id, listOf('abc'));
-      expect(await formed('abc')).toBe(founded);
+  // d and e are killed, as when their machines are deleted. Only then do the others' lists change, one after the
+  // other.
+  await cluster.processes.kill('d', 'SIGKILL');
+  await cluster.processes.kill('e', 'SIGKILL');
+  for (const id of 'abc') setList(id, listOf('abc'));
+  expect(await formed('abc')).toBe(founded);
 
-      await cluster.until('the stripes without them', async () => (await cluster.firing()) === 'abc');
-      // The test has seen enough, so it does not wait for the rest of the run.
-      await cluster.client.post('/stop', {}, null);
-      await cluster.runReaches('finished');
-      const { books, run } = await cluster.report();
-      const { numbers } = await recorder.hits();
-      expect(new Set(numbers).size).toBe(numbers.length);
-      expect(books).toMatchObject({ planned: Math.ceil((ratePerSecond * run.durationMs) / 1000), balanced: true });
-    } catch (error) {
-      throw new Error(`${String(error)}\n${cluster.processes.lastWords()}`, { cause: error });
-    }
-  },
-);
+  await cluster.until('the stripes without them', async () => (await cluster.firing()) === 'abc');
+  const { books, run } = await cluster.stopRun();
+  const { numbers } = await recorder.hits();
+  expect(new Set(numbers).size).toBe(numbers.length);
+  expect(books).toMatchObject({ planned: Math.ceil((ratePerSecond * run.durationMs) / 1000), balanced: true });
+}, 600_000);
 
-it(
-  'a wrong list, a missing list and a missing metadata server change nothing, also for nodes that start again',
-  { timeout: 600_000 },
-  async () => {
-    try {
-      founders = `${listOf('abc')}\n`;
-      setList('abc', listOf('abc'));
-      for (const id of 'abc') start(id);
-      const founded = await formed('abc');
-      setList('a', 'a=nowhere:port');
-      setList('b', null);
-      await machines.get('c')!.stop();
-      await said('a', '"port" is not a port');
-      await said('b', 'has no attribute cluster-nodes');
-      await said('c', 'cannot read the attribute cluster-nodes');
-      await cluster.processes.kill('c', 'SIGTERM');
-      start('c');
-      expect(await formed('abc')).toBe(founded);
-      // Only b has a readable list without c. That is no majority of the remaining nodes, so c stays.
-      setList('b', listOf('ab'));
-      await said('b', 'the list of nodes has changed');
-      expect(await formed('abc')).toBe(founded);
-      setList('a', listOf('ab'));
-      await cluster.endOfNode();
-      await cluster.processes.kill('c', 'SIGKILL');
-      await said('c', 'was removed');
-      await cluster.until('c to be no member', async () => (await health('a')).members.every(({ id }) => id !== 'c'));
-      // Back in the lists, c begins anew: it has forgotten its votes, but not that there is a cluster.
-      const google = await FakeGoogle.start();
-      machines = new Map([...machines, ['c', google]]);
-      hosts = new Map([...hosts, ['c', google.host]]);
-      setList('abc', listOf('abc'));
-      start('c');
-      expect(await formed('abc')).toBe(founded);
-    } catch (error) {
-      throw new Error(`${String(error)}\n${cluster.processes.lastWords()}`, { cause: error });
-    }
-  },
-);
+if (depth === 'soak') {
+  it('a wrong list, a missing list and a missing metadata server change nothing, also for nodes that start again', async () => {
+    founders = `${listOf('abc')}\n`;
+    setList('abc', listOf('abc'));
+    for (const id of 'abc') start(id);
+    const founded = await formed('abc');
+    setList('a', 'a=nowhere:port');
+    setList('b', null);
+    await machines.get('c')!.stop();
+    await said('a', '"port" is not a port');
+    await said('b', 'has no attribute cluster-nodes');
+    await said('c', 'cannot read the attribute cluster-nodes');
+    await cluster.processes.kill('c', 'SIGTERM');
+    start('c');
+    expect(await formed('abc')).toBe(founded);
+    // Only b has a readable list without c. That is no majority of the remaining nodes, so c stays.
+    setList('b', listOf('ab'));
+    await said('b', 'the list of nodes has changed');
+    expect(await formed('abc')).toBe(founded);
+    setList('a', listOf('ab'));
+    await cluster.endOfNode();
+    await cluster.processes.kill('c', 'SIGKILL');
+    await said('c', 'was removed');
+    await cluster.until('c to be no member', async () =>
+      (await cluster.health('a')).members.every(({ id }) => id !== 'c'),
+    );
+    // Back in the lists, c begins anew: it has forgotten its votes, but not that there is a cluster.
+    const google = await FakeGoogle.start();
+    machines = new Map([...machines, ['c', google]]);
+    hosts = new Map([...hosts, ['c', google.host]]);
+    setList('abc', listOf('abc'));
+    start('c');
+    expect(await formed('abc')).toBe(founded);
+  }, 600_000);
 
-it(
-  'with CLUSTER_LEAVE_ON_STOP, nodes leave when they stop and join again when they start, although the list names them all the time',
-  { timeout: 300_000 },
-  async () => {
-    try {
-      founders = `${listOf('abc')}\n`;
-      setList('abc', listOf('abc'));
-      for (const id of 'abc') start(id, true);
-      const founded = await formed('abc');
-      await Promise.all(['b', 'c'].map((id) => cluster.processes.kill(id, 'SIGTERM')));
-      await cluster.until('a to be the only member', async () => {
-        const { leader_id: leader, members } = await health('a');
-        return leader === 'a' && members.filter(({ role }) => role !== null).length === 1;
-      });
-      await cluster.processes.kill('a', 'SIGTERM');
-      for (const id of 'bca') start(id, true);
-      expect(await formed('abc')).toBe(founded);
-    } catch (error) {
-      throw new Error(`${String(error)}\n${cluster.processes.lastWords()}`, { cause: error });
-    }
-  },
-);
+  it('with CLUSTER_LEAVE_ON_STOP, nodes leave when they stop and join again when they start, although the list names them all the time', async () => {
+    founders = `${listOf('abc')}\n`;
+    setList('abc', listOf('abc'));
+    for (const id of 'abc') start(id, true);
+    const founded = await formed('abc');
+    await Promise.all(['b', 'c'].map((id) => cluster.processes.kill(id, 'SIGTERM')));
+    await cluster.until('a to be the only member', async () => {
+      const { leader_id: leader, members } = await cluster.health('a');
+      return leader === 'a' && members.filter(({ role }) => role !== null).length === 1;
+    });
+    await cluster.processes.kill('a', 'SIGTERM');
+    for (const id of 'bca') start(id, true);
+    expect(await formed('abc')).toBe(founded);
+  }, 600_000);
+}

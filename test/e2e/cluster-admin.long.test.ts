@@ -3,6 +3,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TestCluster } from './support/cluster.ts';
 import { type Ended, tutti } from './support/tutti.ts';
+import { depth } from '../support/depth.ts';
+
+/** An election would hide the outcome of a command, so a busy machine must not cause one. */
+const timings = { timings: 'custom', 'heartbeat-ms': '100', 'election-timeout-ms': '4000' };
 
 describe('tutti cluster', () => {
   let cluster: TestCluster;
@@ -11,38 +15,38 @@ describe('tutti cluster', () => {
   const admin = (...args: readonly string[]): Promise<Ended> => tutti(['cluster', ...args, '--node', nodeUrls()]);
   const post = (path: string): ReturnType<TestCluster['postTo']> =>
     cluster.postTo('a', `/admin${path}`, { headers: { 'content-type': 'application/json' }, body: '{}' });
-  /** An election can fail a transfer, which may be repeated. */
-  const transferTo = (id: string): Promise<boolean> =>
-    cluster.until(`${id} to lead`, async () => {
-      const { code } = await admin('transfer', id);
-      return code === 0 && (await cluster.leader()) === id;
-    });
+  const succeeds = async (...args: readonly string[]): Promise<string> => {
+    const { code, stdout, stderr } = await admin(...args, '--patience', '120');
+    expect(code, stderr).toBe(0);
+    return stdout;
+  };
+  const start = (id: string, nodes = list('a', 'b', 'c')): void => cluster.startNode(id, { ...timings, nodes });
 
   beforeAll(async () => {
     cluster = await TestCluster.prepare(4);
-    for (const id of ['a', 'b', 'c']) cluster.startNode(id, { nodes: list('a', 'b', 'c') });
+    for (const id of ['a', 'b', 'c']) start(id);
     await cluster.formed();
   });
   afterAll(() => cluster.stop());
 
   it('moves the leadership, takes a snapshot, and says what cannot be done', async () => {
-    await transferTo('b');
-    await transferTo('c');
-    expect(await admin('stepdown')).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining('no longer leads') as string,
-    });
-    expect(await admin('snapshot')).toMatchObject({ code: 0, stdout: expect.stringContaining('a snapshot') as string });
+    expect(await succeeds('stepdown')).toContain('no longer leads');
+    await cluster.formed();
+    await succeeds('transfer', 'b');
+    await cluster.until('b to lead', async () => (await cluster.leader()) === 'b');
+    expect(await succeeds('snapshot')).toContain('a snapshot');
     const unknown = await admin('transfer', 'nobody');
     expect(unknown).toMatchObject({ code: 1, stderr: expect.stringContaining('nobody is not a voter') as string });
   });
 
   it('adds a node that waits to join, lists it, and removes it', async () => {
     const { raft } = cluster.member('d');
-    cluster.startNode('d', { nodes: `${list('a', 'b', 'c', 'd')}/learner` });
+    start('d', `${list('a', 'b', 'c', 'd')}/learner`);
+    await cluster.until('d to answer', () => cluster.health('d'));
     expect(await admin('add', 'd', raft)).toEqual({ code: 0, stdout: '"d" is a voter\n', stderr: '' });
     expect((await admin('nodes')).stdout.split('\n').map((line) => line[0])).toEqual(['a', 'b', 'c', 'd', undefined]);
     expect(await admin('remove', 'd')).toMatchObject({ code: 0, stdout: '"d" is no longer a member\n' });
+    await cluster.processes.kill('d', 'SIGKILL');
   });
 
   it('has an API that shows the replicated state and refuses commands', async () => {
@@ -51,47 +55,24 @@ describe('tutti cluster', () => {
     const refused = await post('/apply');
     expect(refused).toMatchObject({ status: 409, text: expect.stringContaining('its own coordinator') as string });
   });
-});
-
-describe('tutti cluster add, with a static list of voters', () => {
-  let cluster: TestCluster;
-  const nodes = (): string => ['a', 'b', 'c'].map((id) => `${id}=${cluster.member(id).raft}`).join(',');
-  const admin = (...args: readonly string[]): Promise<Ended> =>
-    tutti(['cluster', ...args, '--node', `http://${cluster.member('a').api}`]);
-  const listed = async (id: string): Promise<string> =>
-    (await admin('nodes')).stdout.split('\n').find((line) => line.startsWith(`${id} `)) ?? '';
-  /** An election can hide the outcome of a change, so the result decides. */
-  const remove = (id: string): Promise<boolean> =>
-    cluster.until(`${id} to be removed`, async () => {
-      const { code, stderr } = await admin('remove', id);
-      return code === 0 || stderr.includes('is not a member');
-    });
-
-  beforeAll(async () => {
-    cluster = await TestCluster.prepare(4);
-    for (const id of ['a', 'b', 'c']) cluster.startNode(id, { nodes: nodes() });
-    await cluster.formed();
-  });
-  afterAll(() => cluster.stop());
 
   it('brings back a voter that has lost its disk', async () => {
     await cluster.processes.kill('c', 'SIGKILL');
-    await remove('c');
+    await succeeds('remove', 'c');
     rmSync(join(cluster.directory, 'c'), { recursive: true });
-    cluster.startNode('c', { nodes: nodes() });
-    await cluster.until('c to be added', async () => (await admin('add', 'c', cluster.member('c').raft)).code === 0);
-    await cluster.until('c to vote', async () => /(follower|leader), active/.test(await listed('c')));
+    start('c');
+    await cluster.until('c to answer', () => cluster.health('c'));
+    await succeeds('add', 'c', cluster.member('c').raft);
+    await cluster.until('c to vote', async () => /^c .*follower, active/m.test(await succeeds('nodes')));
   });
 
-  it('refuses a further voter, and says how to remove it and how to grow', { timeout: 240_000 }, async () => {
-    cluster.startNode('d');
-    const add = (): Promise<Ended> => admin('add', 'd', cluster.member('d').raft);
-    let failed = await add();
-    // An election ends the wait with another message.
-    for (let more = 5; more > 0 && !failed.stderr.includes('as a learner'); more -= 1) failed = await add();
-    expect(failed.code).toBe(1);
-    expect(failed.stderr).toMatch(/`tutti cluster remove d`.*only as a learner/s);
-    await remove('d');
-    await cluster.until('d to be gone', async () => (await listed('d')) === '');
-  });
+  if (depth === 'soak') {
+    it('refuses a further voter of a static list, and says how to remove it and how to grow', async () => {
+      rmSync(join(cluster.directory, 'd'), { recursive: true });
+      start('d', list('a', 'b', 'c', 'd'));
+      const { code, stderr } = await admin('add', 'd', cluster.member('d').raft);
+      expect([code, stderr]).toEqual([1, expect.stringMatching(/`tutti cluster remove d`.*only as a learner/s)]);
+      await succeeds('remove', 'd');
+    });
+  }
 });

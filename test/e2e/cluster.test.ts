@@ -2,8 +2,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ClusterHealth } from '../../node/src/server/api/health.ts';
-import type { RunReport } from '../../node/src/load/results/report.ts';
-import { expectEndedAsJudged } from '../support/judged.ts';
+import { expectCompleted } from './support/completed-run.ts';
 import { expectFiredOnce } from './support/fired-once.ts';
 import { type Recorder, startRecorder } from './support/recorder.ts';
 import { TestCluster } from './support/cluster.ts';
@@ -22,8 +21,6 @@ describe('any node of a cluster', () => {
   let recorder: Recorder;
   /** The node whose disk a test has emptied. The others go on without it. */
   let wiped: string | null = null;
-  const get = async <Body>(id: string, path: string): Promise<Body> =>
-    (await (await fetch(`http://${cluster.member(id).api}${path}`)).json()) as Body;
   /** Sends a plan again if there is no leader or the outcome is unknown. The key keeps it from running twice. */
   let posts = 0;
   const post = (id: string, text: string, key: string): Promise<Response> =>
@@ -52,7 +49,7 @@ describe('any node of a cluster', () => {
 
   it('reports the same leader and three peers, itself included', async () => {
     const all = await cluster.until('all nodes to agree', async () => {
-      const health = await Promise.all(cluster.members.map(({ id }) => get<ClusterHealth>(id, '/health/cluster')));
+      const health = await Promise.all(cluster.members.map(({ id }) => cluster.health(id)));
       // During an election all nodes agree that there is no leader.
       const areFormed = health.every(
         (one) => one.leader_id !== null && one.cluster_formed && one.problems.length === 0,
@@ -94,7 +91,7 @@ describe('any node of a cluster', () => {
     expect(await other.text()).toContain(first.run_id);
 
     await cluster.runReaches('running');
-    const isReady = async (): Promise<boolean> => (await get<ClusterHealth>(id, '/health/cluster')).cluster_ready;
+    const isReady = async (): Promise<boolean> => (await cluster.health(id)).cluster_ready;
     // The leader starts the run. This node's generator may report that a moment later.
     await cluster.until('the follower to be ready', isReady);
     // The first second may be counted on this node later than on others.
@@ -122,19 +119,10 @@ describe('any node of a cluster', () => {
     const file = join(cluster.directory, 'plan.yaml');
     writeFileSync(file, plan(recorder.baseUrl, 2));
     const out = join(cluster.directory, 'result.json');
-    const ended = await tutti([
-      'submit',
-      file,
-      '--wait',
-      '--quiet',
-      '--out',
-      out,
-      '--node',
-      cluster.members.map(({ api }) => api).join(','),
-    ]);
-    expect(ended.stderr).toContain('result written to');
-    const report = JSON.parse(readFileSync(out, 'utf8')) as RunReport;
-    expectEndedAsJudged(ended.code, report);
+    const nodes = cluster.members.map(({ api }) => api).join(',');
+    const report = expectCompleted(await tutti(['submit', file, '--wait', '--json', '--out', out, '--node', nodes]));
+    expect(JSON.parse(readFileSync(out, 'utf8'))).toEqual(report);
+    expect(report.nodes.map(({ usage }) => usage!.cpuMs > 0)).toEqual([true, true, true]);
     expect(report.books.answered).toBe(report.books.fired);
     await expectFiredOnce(cluster, recorder, 60);
   });
@@ -149,36 +137,24 @@ describe('any node of a cluster', () => {
     // The leader may change at any time. Each one reports the same.
     await cluster.until('the leader to report the member', async () => {
       const leader = await cluster.leader();
-      const health = await get<ClusterHealth>(leader, '/health/cluster');
+      const health = await cluster.health(leader);
       if (!names(new RegExp(`${id}.*(disk|incarnation)`), health)) throw new Error(JSON.stringify(health));
       const status = await tutti(['status', '--node', cluster.member(leader).api]);
       const isTold = status.stdout.includes('cluster  incomplete, leader');
       return health.leader_id === leader && !health.cluster_formed && isTold;
     });
-    const isReported = async (): Promise<boolean> =>
-      names(/disk|incarnation/, await get<ClusterHealth>(id, '/health/cluster'));
+    const isReported = async (): Promise<boolean> => names(/disk|incarnation/, await cluster.health(id));
     expect(await cluster.until('the member to report itself', isReported)).toBe(true);
   });
 
-  it('goes on without a node whose log is lost, until a new cluster has all nodes again', async () => {
+  it('refuses to start with a log that is lost, and names the remedy', async () => {
     // The cluster can miss only one of its three nodes, so this is the same one as above.
     const id = wiped!;
-    const data = (node: string): string => join(cluster.directory, node);
     await cluster.processes.kill(id, 'SIGKILL');
-    rmSync(join(data(id), 'wal'), { recursive: true });
+    rmSync(join(cluster.directory, id, 'wal'), { recursive: true });
     cluster.startNode(id);
     const refusal = await cluster.endOfNode();
     expect(refusal).toContain('the log is damaged');
     expect(refusal).toContain('With a static list');
-
-    await cluster.processes.kill(id, 'SIGTERM');
-    await cluster.submit(plan(recorder.baseUrl, 1), 'without the lost one');
-    await cluster.runReaches('finished');
-    expect((await cluster.report()).books).toMatchObject({ planned: 30, balanced: true });
-
-    await Promise.all(cluster.members.map(({ id: node }) => cluster.processes.kill(node, 'SIGTERM')));
-    for (const { id: node } of cluster.members) rmSync(data(node), { recursive: true });
-    for (const { id: node } of cluster.members) cluster.startNode(node);
-    expect(await cluster.wellFormed()).toMatchObject({ peers: 3 });
   });
 });

@@ -1,12 +1,14 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { RunReport } from '../../node/src/load/results/report.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { lockMachine, lockTimeoutMs } from '../support/machine-lock.ts';
+import { depth } from '../support/depth.ts';
 
 /** A result that an earlier demo of the user may have left. */
 const usersResult = 'demo-result.json';
@@ -59,6 +61,16 @@ const processesOf = (folder: string): string[] =>
   });
 
 describe('scripts/demo', () => {
+  it('starts nothing if a port is in use, and names it', async ({ onTestFinished }) => {
+    const taken = createServer().listen(18_080, '127.0.0.1');
+    await once(taken, 'listening');
+    onTestFinished(() => void taken.close());
+    const { output, ended } = demo();
+    expect(await ended, output()).toBe(1);
+    expect(output()).toContain('The demo needs 127.0.0.1:18080');
+    expect(output()).not.toContain('1. Target');
+  });
+
   it('kills the leader, and ends with a complete result', { timeout: 300_000 }, async () => {
     const before = folders();
     const { output, ended } = demo();
@@ -72,37 +84,43 @@ describe('scripts/demo', () => {
     expect(folders()).toEqual(before);
   });
 
-  it('stops everything that it started on Ctrl-C', async () => {
-    const before = folders();
-    const { child, output, ended } = demo();
-    await waitFor(
-      'the run to start',
-      100_000,
-      () => /running \d/.test(output()),
-      () => (child.exitCode === null ? null : `the demo ended:\n${output()}`),
-    );
-    const folder = folders().find((name) => !before.includes(name))!;
-    expect(processesOf(folder).length).toBeGreaterThan(0);
-    child.kill('SIGINT');
-    expect(await ended).toBe(130);
-    expect(processesOf(folder)).toEqual([]);
-    expect(existsSync(`${tmpdir()}/${folder}`)).toBe(false);
-  });
+  if (depth === 'soak') {
+    it('stops everything that it started on Ctrl-C', async () => {
+      const before = folders();
+      const { child, output, ended } = demo();
+      await waitFor(
+        'the run to start',
+        100_000,
+        () => /running \d/.test(output()),
+        () => (child.exitCode === null ? null : `the demo ended:\n${output()}`),
+      );
+      const folder = folders().find((name) => !before.includes(name))!;
+      expect(processesOf(folder).length).toBeGreaterThan(0);
+      child.kill('SIGINT');
+      expect(await ended).toBe(130);
+      expect(processesOf(folder)).toEqual([]);
+      expect(existsSync(`${tmpdir()}/${folder}`)).toBe(false);
+    });
 
-  it('leaves the nodes running with --keep, and prints how to reach and stop them', { timeout: 300_000 }, async () => {
-    const { output, ended } = demo('--keep');
-    expect(await ended, output()).toBe(0);
-    const stop = /stop: +kill ([\d ]+); rm -r (\S+)/.exec(output());
-    expect(stop, output()).not.toBeNull();
-    const pids = stop![1]!.trim().split(' ').map(Number);
-    try {
-      const address = /node a: (http:\S+)/.exec(output())![1]!;
-      expect((await fetch(`${address}/health/cluster`)).status).toBe(200);
-      expect(pids).toHaveLength(4);
-    } finally {
-      for (const pid of pids) process.kill(pid, 'SIGTERM');
-      await waitFor('the kept processes to end', 60_000, () => pids.every((pid) => !existsSync(`/proc/${pid}`)));
-      rmSync(stop![2]!, { recursive: true, force: true });
-    }
-  });
+    it(
+      'leaves the nodes running with --keep, and prints how to reach and stop them',
+      { timeout: 300_000 },
+      async () => {
+        const { output, ended } = demo('--keep');
+        expect(await ended, output()).toBe(0);
+        const stop = /stop: +kill ([\d ]+); rm -r (\S+)/.exec(output());
+        expect(stop, output()).not.toBeNull();
+        const pids = stop![1]!.trim().split(' ').map(Number);
+        try {
+          const address = /node a: (http:\S+)/.exec(output())![1]!;
+          expect((await fetch(`${address}/health/cluster`)).status).toBe(200);
+          expect(pids).toHaveLength(4);
+        } finally {
+          for (const pid of pids) process.kill(pid, 'SIGTERM');
+          await waitFor('the kept processes to end', 60_000, () => pids.every((pid) => !existsSync(`/proc/${pid}`)));
+          rmSync(stop![2]!, { recursive: true, force: true });
+        }
+      },
+    );
+  }
 });

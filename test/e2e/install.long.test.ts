@@ -1,27 +1,18 @@
 import { execFile } from 'node:child_process';
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { RunReport } from '../../node/src/load/results/report.ts';
 import { withoutSettings } from '../../scripts/lib/processes.ts';
 import { byDepth, depth } from '../support/depth.ts';
 import { memoryFolder } from '../support/memory-folder.ts';
 import { fetchPage } from '../support/page-files.ts';
 import { freePortRange } from '../support/ports.ts';
 import { TestCluster } from './support/cluster.ts';
+import { expectCompleted } from './support/completed-run.ts';
+import type { Ended } from './support/tutti.ts';
 
 const repository = join(import.meta.dirname, '../..');
 /** The oldest Node.js that an installed tutti supports, and for a soak run one of each later line. */
@@ -33,14 +24,25 @@ let target: Server;
 let plan: string;
 let tarball: string;
 
+interface Where {
+  readonly cwd?: string;
+  readonly nodeVersion?: string;
+}
+
 /** Runs a command with this Node.js on the PATH, and without the variables of this test runner. */
-async function run(
-  command: string,
-  args: readonly string[],
-  { cwd = directory, nodeVersion = '' }: { readonly cwd?: string; readonly nodeVersion?: string } = {},
-): Promise<string> {
+function ended(command: string, args: readonly string[], { cwd = directory, nodeVersion = '' }: Where): Promise<Ended> {
   const env = { ...environment(nodeVersion), TMPDIR: memoryFolder() };
-  const { stdout } = await promisify(execFile)(command, args, { cwd, env, timeout: installTimeoutMs });
+  return new Promise((resolve) => {
+    const child = execFile(command, args, { cwd, env, timeout: installTimeoutMs }, (_error, stdout, stderr) =>
+      resolve({ code: child.exitCode, stdout, stderr }),
+    );
+  });
+}
+
+/** Expects a command to succeed, and returns its standard output. */
+async function run(command: string, args: readonly string[], where: Where = {}): Promise<string> {
+  const { code, stdout, stderr } = await ended(command, args, where);
+  expect(code, `${command} ${args.join(' ')}\n${stdout}${stderr}`).toBe(0);
   return stdout;
 }
 
@@ -94,23 +96,23 @@ afterAll(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** Checks `tutti run`, and three nodes that run a plan together and serve the live page. */
+/** Checks `tutti run`, and two nodes that run a plan together and serve the live page. */
 async function expectToWork(program: string, nodeVersion: string): Promise<void> {
-  const out = join(directory, 'result.json');
-  await run(program, ['run', plan, '--metrics-addr', 'none', '--quiet', '--out', out], { nodeVersion });
-  expect((JSON.parse(readFileSync(out, 'utf8')) as RunReport).books).toMatchObject({ planned: 20, balanced: true });
+  const alone = ['run', plan, '--metrics-addr', 'none', '--generators', '1', '--json'];
+  expect(expectCompleted(await ended(program, alone, { nodeVersion })).books.planned).toBe(20);
 
-  const cluster = await TestCluster.prepare(3);
+  const cluster = await TestCluster.prepare(2);
   const [path] = nodeFolder(nodeVersion);
   try {
     const variables = path === undefined ? {} : { PATH: `${path}${delimiter}${process.env['PATH'] ?? ''}` };
     for (const { id } of cluster.members) cluster.startNode(id, {}, variables, program);
     await cluster.formed();
     const node = `http://${cluster.members[0]!.api}`;
-    await run(program, ['submit', plan, '--wait', '--quiet', '--node', node], { nodeVersion });
-    const report = JSON.parse(await run(program, ['result', '--json', '--node', node], { nodeVersion })) as RunReport;
+    const report = expectCompleted(
+      await ended(program, ['submit', plan, '--wait', '--json', '--node', node], { nodeVersion }),
+    );
     expect(report.books).toMatchObject({ planned: 20, balanced: true });
-    expect(report.nodes).toHaveLength(3);
+    expect(report.nodes).toHaveLength(2);
     expect([...(await fetchPage(node)).keys()]).toContain('/page/web/app.js');
   } finally {
     await cluster.stop();
@@ -132,7 +134,7 @@ async function expectLibraryToWork(project: string, nodeVersion: string): Promis
     'counter.ts',
     'embedding.ts',
   ];
-  for (const compiler of ['typescript', 'typescript-native']) {
+  for (const compiler of byDepth({ all: ['typescript-native'], soak: ['typescript', 'typescript-native'] })) {
     await run(process.execPath, [join(repository, 'node_modules', compiler, 'bin/tsc'), ...options], { cwd: project });
   }
   const ports = String(await freePortRange(3));

@@ -6,6 +6,7 @@ import { TestAuthority } from '../integration/consensus/transport/support/certif
 import { type LogLine, TestCluster } from './support/cluster.ts';
 import { expectFiredOnce } from './support/fired-once.ts';
 import { type Recorder, startRecorder } from './support/recorder.ts';
+import { byDepth } from '../support/depth.ts';
 
 const takes = /^using the new keys/;
 const ratePerSecond = 50;
@@ -20,13 +21,6 @@ afterEach(async () => {
   await cluster.stop();
   await recorder.stop();
 });
-
-const plan = (): string => `
-version: "1.0"
-config: { baseUrl: "${recorder.baseUrl}", duration: 10m }
-load: { model: rps, target: ${ratePerSecond} }
-scenarios: [{ name: hit, steps: [{ request: { method: GET, path: "/hit/\${iteration}" } }] }]
-`;
 
 let sets = 0;
 /** Replaces a complete set of keys by one rename, as `tutti credentials sync` does. */
@@ -57,7 +51,7 @@ async function rotate(keysOf: (id: string) => TlsIdentity): Promise<void> {
   await cluster.until('all nodes to take their keys', () => lines(takes).length === before + cluster.members.length);
 }
 
-describe.each(['grpc', 'tcp'])(
+describe.each(byDepth({ all: ['grpc'], soak: ['grpc', 'tcp'] }))(
   'renewing keys under load with CLUSTER_TRANSPORT=%s',
   { timeout: 600_000 },
   (transport) => {
@@ -69,7 +63,7 @@ describe.each(['grpc', 'tcp'])(
         startNode(id, transport);
       }
       await cluster.formed();
-      await cluster.submit(plan(), 'rotation');
+      await cluster.submit(recorder.plan('10m', ratePerSecond), 'rotation');
       await cluster.runReaches('running', 1_000);
       const isLost = (): readonly LogLine[] => lines(/^lost: |^now (preCandidate|candidate)/);
       // Starting the generators can cause an election on a busy machine, so only what follows counts.
@@ -82,10 +76,7 @@ describe.each(['grpc', 'tcp'])(
       expect(isLost().slice(lostBefore)).toEqual([]);
       expect([await cluster.leader(), lines(/^elected leader/).length]).toEqual([leader, elections]);
       expect((await cluster.runReaches('running')).state).toBe('running');
-      // The test has seen enough, so it does not wait for the rest of the run.
-      await cluster.client.post('/stop', {}, null);
-      await cluster.runReaches('finished');
-      const { run } = await cluster.report();
+      const { run } = await cluster.stopRun();
       await expectFiredOnce(cluster, recorder, Math.ceil((ratePerSecond * run.durationMs) / 1000));
       // The existing connections use keys that no node trusts any more. A new connection needs the new keys.
       const follower = cluster.members.find(({ id }) => id !== leader)!.id;

@@ -59,7 +59,9 @@ for (const [transport, leases] of kinds.slice(0, byDepth({ all: 1, soak: 2 }))) 
     async () => {
       // Odd seeds read by lease (run-inside.ts).
       const seed = String(2 * byDepth({ all: 1, soak: Date.now() % 500_000 }) + leases);
-      const { exitCode, result, said } = await run('--seconds', '60', '--seed', seed, '--transport', transport);
+      // Each kind of fault has its turn, however few seconds there are.
+      const seconds = byDepth({ all: '25', soak: '60' });
+      const { exitCode, result, said } = await run('--seconds', seconds, '--seed', seed, '--transport', transport);
       // The output names the files of a failure, and how to repeat it.
       const account = `${said}\n${JSON.stringify(result, null, 2)}`;
       expect(result.verdict, account).toBe('linearizable');
@@ -94,7 +96,7 @@ it(
   },
 );
 
-for (const signal of ['SIGINT', 'SIGKILL'] as const) {
+for (const signal of byDepth<readonly NodeJS.Signals[]>({ all: [], soak: ['SIGINT', 'SIGKILL'] })) {
   it(
     `${signal} in the middle of it leaves nothing behind, not even a node that was stopped`,
     { timeout: slackMs },

@@ -4,54 +4,41 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ClusterHealth } from '../../node/src/server/api/health.ts';
 import { expectFiredOnce } from './support/fired-once.ts';
-import { startRecorder } from './support/recorder.ts';
-import { TestCluster } from './support/cluster.ts';
 import { tutti } from './support/tutti.ts';
-
-const plan = (baseUrl: string, seconds: number): string => `
-version: "1.0"
-metadata: { name: plan-file, tenant: shop }
-config: { baseUrl: "${baseUrl}", duration: ${seconds}s }
-load: { model: rps, target: 30 }
-scenarios: [{ name: hit, steps: [{ request: { method: GET, path: "/hit/\${iteration}" } }] }]
-`;
+import { clusterForTest, recorderForTest } from './support/for-test.ts';
+import { byDepth, depth } from '../support/depth.ts';
 
 describe('CLUSTER_CONFIG_SOURCE=file', () => {
-  it('runs the plan once, also after restarts and with a new leader', async () => {
-    const recorder = await startRecorder();
-    const cluster = await TestCluster.prepare(3);
-    try {
-      const file = join(cluster.directory, 'plan.yaml');
-      writeFileSync(file, plan(recorder.baseUrl, 2));
-      const startAll = (): void =>
-        cluster.members.forEach(({ id }) => cluster.startNode(id, { 'config-source': 'file', 'config-file': file }));
-      startAll();
-      const first = await cluster.runReaches('finished');
-      expect(await expectFiredOnce(cluster, recorder, 60)).toBe(0);
-      for (const { id } of cluster.members) await cluster.processes.kill(id, 'SIGKILL');
-      startAll();
-      await cluster.until('the leader to find that the file is this run already', () =>
-        cluster.processes.lastWords().includes('the plan file has already started this run'),
-      );
-      expect((await cluster.runReaches('finished')).runId).toBe(first.runId);
-      expect(await expectFiredOnce(cluster, recorder, 60)).toBe(0);
-    } finally {
-      await cluster.stop();
-      await recorder.stop();
-    }
+  it('runs the plan once, also after a restart', async () => {
+    const recorder = await recorderForTest();
+    const cluster = await clusterForTest(byDepth({ all: 1, soak: 3 }));
+    const file = join(cluster.directory, 'plan.yaml');
+    writeFileSync(file, recorder.plan('2s'));
+    const startAll = (): void =>
+      cluster.members.forEach(({ id }) => cluster.startNode(id, { 'config-source': 'file', 'config-file': file }));
+    startAll();
+    const first = await cluster.runReaches('finished');
+    expect(await expectFiredOnce(cluster, recorder, 40)).toBe(0);
+    for (const { id } of cluster.members) await cluster.processes.kill(id, 'SIGKILL');
+    startAll();
+    await cluster.until('the leader to find that the file is this run already', () =>
+      cluster.processes.lastWords().includes('the plan file has already started this run'),
+    );
+    expect((await cluster.runReaches('finished')).runId).toBe(first.runId);
+    expect(await expectFiredOnce(cluster, recorder, 40)).toBe(0);
   });
 
-  it('reports a plan that was refused during another run, and does not run it after a restart either', async () => {
-    const recorder = await startRecorder();
-    const cluster = await TestCluster.prepare(1);
-    const start = (flags: Record<string, string> = {}): void => cluster.startNode('a', flags);
-    try {
+  if (depth === 'soak') {
+    it('reports a plan that was refused during another run, and does not run it after a restart either', async () => {
+      const recorder = await recorderForTest();
+      const cluster = await clusterForTest(1);
+      const start = (flags: Record<string, string> = {}): void => cluster.startNode('a', flags);
       const file = join(cluster.directory, 'plan.yaml');
-      writeFileSync(file, plan(recorder.baseUrl, 1));
+      writeFileSync(file, recorder.plan('1s'));
       const fromFile = { 'config-source': 'file', 'config-file': file };
       start();
       await cluster.formed();
-      const { run_id: other } = await cluster.submit(plan(recorder.baseUrl, 600), 'somebody-else');
+      const { run_id: other } = await cluster.submit(recorder.plan('600s'), 'somebody-else');
       await cluster.runReaches('running');
       await cluster.processes.kill('a', 'SIGKILL');
       const problem = (): Promise<string> =>
@@ -66,11 +53,8 @@ describe('CLUSTER_CONFIG_SOURCE=file', () => {
       start(fromFile);
       expect(await problem()).toMatch(new RegExp(`not run.*${other}`));
       expect((await cluster.runReaches('aborted')).runId).toBe(other);
-    } finally {
-      await cluster.stop();
-      await recorder.stop();
-    }
-  });
+    });
+  }
 
   it('keeps a node from starting if the file is missing or invalid', async () => {
     const file = join(tmpdir(), `tutti-no-plan-${process.pid}.yaml`);

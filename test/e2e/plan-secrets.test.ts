@@ -18,7 +18,7 @@ beforeAll(async () => {
   });
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   const target = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  cluster = await TestCluster.prepare(3);
+  cluster = await TestCluster.prepare(1);
   for (const { id } of cluster.members)
     cluster.startNode(id, { 'plan-env': 'TARGET,API_TOKEN' }, { TARGET: target, API_TOKEN: token });
   await cluster.formed();

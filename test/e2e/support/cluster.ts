@@ -130,9 +130,14 @@ export class TestCluster {
   /** Waits until this node itself knows that it is a member. The others know that before its own log does. */
   async hasJoined(id: string): Promise<void> {
     await this.until(`${id} to have itself in its log`, async () => {
-      const health = (await (await fetch(`http://${this.member(id).api}/health/cluster`)).json()) as ClusterHealth;
+      const health = await this.health(id);
       return health.applied_index > 0 && health.members.some((member) => member.id === id && member.role !== null);
     });
+  }
+
+  /** Returns the health as this node sees it. */
+  async health(id: string): Promise<ClusterHealth> {
+    return (await (await fetch(`http://${this.member(id).api}/health/cluster`)).json()) as ClusterHealth;
   }
 
   #healthOnce(what: string, matches: (health: ClusterHealth) => boolean): Promise<ClusterHealth> {
@@ -211,6 +216,22 @@ export class TestCluster {
 
   report(): Promise<RunReport> {
     return this.client.get<RunReport>('/result');
+  }
+
+  /** Waits for the final report of the run after the one with this id. A node that is behind still shows that one. */
+  reportAfter(runId: string): Promise<RunReport> {
+    return this.until('the next run to finish', async () => {
+      const report = await this.report();
+      if (report.run.state !== 'finished') throw new Error(JSON.stringify(report.run));
+      return report.run.id !== runId && report;
+    });
+  }
+
+  /** Stops the run, and returns its final report. */
+  async stopRun(): Promise<RunReport> {
+    await this.client.post('/stop', {}, null);
+    await this.runReaches('finished');
+    return this.report();
   }
 
   /** Returns the complete lines that the node has logged since its first start. */

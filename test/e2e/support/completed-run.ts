@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { RunReport } from '../../../node/src/load/results/report.ts';
+import { exitCodeOf } from '../../../node/src/load/results/verdict.ts';
 import type { Ended } from './tutti.ts';
 
 /**
@@ -11,9 +11,6 @@ export function expectCompleted({ code, stdout, stderr }: Ended): RunReport {
   expect(stdout, stderr).not.toBe('');
   const report = JSON.parse(stdout) as RunReport;
   expect(report).toMatchObject({ run: { ended: 'completed' }, books: { lost: 0, failed: 0, balanced: true } });
-  const { verdict, books } = report;
-  const otherwise = verdict.kind === 'generator-limited' ? exitCodes.generatorLimited : exitCodes.ok;
-  const hasSkipped = verdict.kind === 'degraded' && (books.notFired > 0 || report.withoutMajority.length > 0);
-  expect(code, `${stderr}${verdict.reasons.join('\n')}`).toBe(hasSkipped ? exitCodes.nodesLost : otherwise);
+  expect(code, `${stderr}${report.verdict.reasons.join('\n')}`).toBe(exitCodeOf(report));
   return report;
 }

@@ -1,7 +1,6 @@
 import { Resolver } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import type { ConsulAgent } from '../../support/consul/agent.ts';
 import { TestCluster } from './cluster.ts';
 
@@ -64,17 +63,12 @@ export class ConsulCluster {
     for (const id of ids) this.nodes.startNode(id, { ...own, ...this.#flags, ...flags }, { ...this.#env, ...env });
   }
 
-  async health(id: string): Promise<ClusterHealth> {
-    const answer = await fetch(`http://${this.nodes.member(id).api}/health/cluster`);
-    return (await answer.json()) as ClusterHealth;
-  }
-
   /**
    * Waits until each of these nodes reports a cluster of exactly them, all connected. Returns the id of the cluster.
    */
   formed(ids: readonly string[] = this.ids): Promise<string> {
     const clusterOf = async (id: string): Promise<string | null> => {
-      const { cluster_formed: isFormed, cluster_id: cluster, members } = await this.health(id);
+      const { cluster_formed: isFormed, cluster_id: cluster, members } = await this.nodes.health(id);
       const bound = members.filter((member) => member.bound && member.connected).map((member) => member.id);
       return isFormed && bound.sort().join() === [...ids].sort().join() ? cluster : null;
     };
@@ -88,7 +82,7 @@ export class ConsulCluster {
   /** Waits until all of these nodes name one of themselves as the leader. */
   leader(among: readonly string[] = this.ids): Promise<string> {
     return this.nodes.until(`one leader of ${among.join(', ')}`, async () => {
-      const leaders = await Promise.all(among.map(async (id) => (await this.health(id)).leader_id));
+      const leaders = await Promise.all(among.map(async (id) => (await this.nodes.health(id)).leader_id));
       const [leader] = leaders;
       return new Set(leaders).size === 1 && leader != null && among.includes(leader) && leader;
     });
@@ -144,7 +138,7 @@ export class ConsulCluster {
    */
   correctlyTagged(ids: readonly string[] = this.ids): Promise<string> {
     return this.nodes.until(`Consul to know the roles of ${ids.join(', ')}`, async () => {
-      const said = await Promise.all(ids.map(async (id) => [id, (await this.health(id)).state] as const));
+      const said = await Promise.all(ids.map(async (id) => [id, (await this.nodes.health(id)).state] as const));
       const entries = (await this.catalogue()).filter(({ isPassing }) => isPassing);
       for (const role of roles) {
         const truth = said.filter(([, state]) => state === role).map(([id]) => id);

@@ -1,5 +1,4 @@
 import type { TestContext } from 'vitest';
-import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { ConsulAgent, type ConsulOptions } from '../../support/consul/agent.ts';
 import { findConsul } from '../../support/consul/find.ts';
@@ -12,10 +11,9 @@ export async function startConsul(context: TestContext, options: ConsulOptions =
 
 /** Waits until every node reports a problem with this reason. */
 export async function everyoneReports(cluster: TestCluster, reason: RegExp): Promise<void> {
-  for (const { api } of cluster.members) {
-    await cluster.until(`${api} to report ${reason.source}`, async () => {
-      const answer = await fetch(`http://${api}/health/cluster`);
-      const { cluster_ready: isReady, problems } = (await answer.json()) as ClusterHealth;
+  for (const { id } of cluster.members) {
+    await cluster.until(`${id} to report ${reason.source}`, async () => {
+      const { cluster_ready: isReady, problems } = await cluster.health(id);
       return !isReady && problems.some((problem) => reason.test(problem.reason));
     });
   }

@@ -15,6 +15,8 @@ export interface Hits {
 
 export interface Recorder {
   readonly baseUrl: string;
+  /** Returns a plan whose iterations each send their number to this target. */
+  plan(duration: string, ratePerSecond?: number): string;
   hits(): Promise<Hits>;
   stop(): Promise<void>;
 }
@@ -27,6 +29,12 @@ export async function startRecorder(): Promise<Recorder> {
   const baseUrl = `http://127.0.0.1:${port}`;
   return {
     baseUrl,
+    plan: (duration, ratePerSecond = 20) => `
+version: "1.0"
+config: { baseUrl: "${baseUrl}", duration: ${duration} }
+load: { model: rps, target: ${ratePerSecond} }
+scenarios: [{ name: hit, steps: [{ request: { method: GET, path: "/hit/\${iteration}" } }] }]
+`,
     hits: async () => (await (await fetch(`${baseUrl}/dump`)).json()) as Hits,
     stop: () => disconnect(child),
   };

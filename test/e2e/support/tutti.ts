@@ -28,14 +28,3 @@ export async function run(
   const [code] = (await once(child, 'close')) as [number | null];
   return { code, stdout, stderr };
 }
-
-/**
- * Runs `tutti reload`, and returns the id of the run that it names. The plan may already be running if the leader
- * changed after it had submitted the plan.
- */
-export async function reloadedRun(node: string): Promise<string> {
-  const { code, stdout, stderr } = await tutti(['reload', '--node', node]);
-  const runId = /^(?:accepted: |nothing new: .* )(run-\w+)/.exec(stdout)?.[1];
-  if (code !== 0 || runId === undefined) throw new Error(`tutti reload ended with ${code}: ${stdout}${stderr}`);
-  return runId;
-}

@@ -2,7 +2,7 @@ import { afterEach, expect, it } from 'vitest';
 import type { ClusterHealth } from '../../node/src/server/api/health.ts';
 import { TestCluster } from './support/cluster.ts';
 import { FakeApiServer } from './support/fake-api-server.ts';
-import { smallPlan } from './support/plan-file.ts';
+import { recorderForTest } from './support/for-test.ts';
 
 const server = new FakeApiServer();
 let cluster: TestCluster;
@@ -37,7 +37,7 @@ it('nodes that stop at the same moment leave the others a majority, and the last
 
   for (const id of ['a', 'b', 'c']) start(id);
   const founded = await formed('abc');
-  const { run_id: runId } = await cluster.submit(smallPlan, 'before');
+  const { run_id: runId } = await cluster.submit((await recorderForTest()).plan('1s'), 'before');
   await cluster.runReaches('finished');
   await Promise.all(['a', 'b'].map((id) => cluster.processes.kill(id, 'SIGTERM')));
   expect(await formed('c')).toBe(founded);

@@ -10,6 +10,7 @@ import { TestCluster } from './support/cluster.ts';
 import { expectCompleted } from './support/completed-run.ts';
 import { planFile } from './support/plan-file.ts';
 import { run, tutti } from './support/tutti.ts';
+import { byDepth } from '../support/depth.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-site-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -43,7 +44,7 @@ scenarios: [{ name: visit, steps: [${'{ request: { method: GET, path: "/${user}"
 const alone = ['--json', '--generators', '1', '--metrics-addr', 'none'];
 
 describe('against an HTTPS site, the report agrees with what the site counted', () => {
-  it.each(['alone', 'on three nodes'])('%s', async (where) => {
+  it.each(byDepth({ all: ['alone'], soak: ['alone', 'on three nodes'] }))('%s', async (where) => {
     const site = await startSite();
     const plan = site.plan('model: rps, target: 600', 'duration: 3s');
     let command = ['run', plan, ...alone];

@@ -1,6 +1,8 @@
 import { spawnSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { RunProgress } from '../../node/src/load/results/progress.ts';
+import type { LiveView, RunProgress } from '../../node/src/load/results/progress.ts';
 import type { RunReport } from '../../node/src/load/results/report.ts';
 import { type LogLine, TestCluster } from './support/cluster.ts';
 import { expectFiredOnce } from './support/fired-once.ts';
@@ -8,13 +10,7 @@ import { type Recorder, startRecorder } from './support/recorder.ts';
 
 const ratePerSecond = 60;
 
-/** Longer than any machine needs: each test stops its run when it has seen enough. */
-const plan = (baseUrl: string): string => `
-version: "1.0"
-config: { baseUrl: "${baseUrl}", duration: 10m }
-load: { model: rps, target: ${ratePerSecond} }
-scenarios: [{ name: hit, steps: [{ request: { method: GET, path: "/hit/\${iteration}" } }] }]
-`;
+const snapshotsOften = { 'snapshot-interval-secs': '1', 'snapshot-threshold': '5' };
 
 describe('a cluster whose leader goes during a run', () => {
   let cluster: TestCluster;
@@ -22,7 +18,7 @@ describe('a cluster whose leader goes during a run', () => {
 
   beforeAll(async () => {
     recorder = await startRecorder();
-    cluster = await TestCluster.start(3);
+    cluster = await TestCluster.start(3, snapshotsOften);
   });
   afterAll(async () => {
     await cluster.stop();
@@ -30,19 +26,19 @@ describe('a cluster whose leader goes during a run', () => {
   });
 
   async function startRun(key: string): Promise<string> {
-    const { run_id: run } = await cluster.submit(plan(recorder.baseUrl), key);
+    // Longer than any machine needs: each test stops its run when it has seen enough.
+    const { run_id: run } = await cluster.submit(recorder.plan('10m', ratePerSecond), key);
     await cluster.runReaches('running', 2_000);
     return run;
   }
 
-  /** Lets the others send the share of `gone` for a second, then stops the run. */
-  async function reportWithout(gone: string): Promise<RunReport> {
-    await cluster.until(`the others to take over from ${gone}`, async () => !(await cluster.firing()).includes(gone));
+  const takeoverFrom = (gone: string): Promise<boolean> =>
+    cluster.until(`the others to take over from ${gone}`, async () => !(await cluster.firing()).includes(gone));
+
+  async function reportAfterASecond(): Promise<RunReport> {
     const { elapsedMs } = await cluster.client.get<RunProgress>('/run');
     await cluster.runReaches('running', elapsedMs + 1_000);
-    await cluster.client.post('/stop', {}, null);
-    await cluster.runReaches('finished');
-    return cluster.report();
+    return cluster.stopRun();
   }
 
   const plannedIn = ({ run }: RunReport): number => Math.ceil((ratePerSecond * run.durationMs) / 1_000);
@@ -56,8 +52,18 @@ describe('a cluster whose leader goes during a run', () => {
   const lineAfter = (id: string, count: number, matches: (line: LogLine) => boolean): Promise<LogLine> =>
     cluster.until(`a line in the log of ${id}`, () => cluster.log(id).slice(count).find(matches) ?? false);
 
-  it('loses only the share of a killed leader, and reports what was lost', async () => {
+  it('loses only the share of a killed leader, which starts from its snapshot and takes part at the changed rate', async () => {
     const run = await startRun('killed');
+    await cluster.client.post(
+      '/load',
+      { 'content-type': 'application/json' },
+      JSON.stringify({ run_id: run, rate: 90 }),
+    );
+    await cluster.until('each node to have taken a snapshot', () =>
+      cluster.members.every(({ id }) =>
+        readdirSync(join(cluster.directory, id, 'snapshots')).some((name) => name.endsWith('.snapshot')),
+      ),
+    );
     const leader = await cluster.leader();
     const before = logLengths(survivorsOf(leader));
     await cluster.processes.kill(leader, 'SIGKILL');
@@ -66,9 +72,16 @@ describe('a cluster whose leader goes during a run', () => {
       expect(lost).toMatchObject({ node: id, run, term: expect.any(Number) as number });
     }
 
-    const report = await reportWithout(leader);
-    const { books, nodes, verdict } = report;
-    expect(books).toMatchObject({ planned: plannedIn(report), balanced: true });
+    await takeoverFrom(leader);
+    cluster.startNode(leader, snapshotsOften);
+    await lineAfter(leader, 0, ({ msg }) => msg.startsWith('restored the state after entry'));
+    await cluster.until('all to send load again', async () => (await cluster.firing()) === 'abc');
+
+    const { books, loadChanges, nodes, timeline, totals, verdict } = await reportAfterASecond();
+    expect(books.balanced).toBe(true);
+    expect(loadChanges).toMatchObject([{ ratePerSecond: 90 }]);
+    const ofLeader = nodes.filter(({ node }) => node === leader).map(({ state }) => state);
+    expect(ofLeader.sort()).toEqual(['finished', 'lost']);
     expect(nodes.filter(({ lost }) => lost !== null).map(({ node }) => node)).toEqual([leader]);
     expect(verdict.kind).toBe('degraded');
     expect(verdict.reasons.join(' ')).toContain(leader);
@@ -83,16 +96,14 @@ describe('a cluster whose leader goes during a run', () => {
     const missingOf = (stripe: number): number => missing.filter((number) => number % 3 === stripe).length;
     const missingOfSurvivors = missing.length - Math.max(missingOf(0), missingOf(1), missingOf(2));
     expect(missingOfSurvivors).toBeLessThanOrEqual(books.notFired + books.dropped);
-  });
 
-  it('takes the killed node back', async () => {
-    const killed = (await cluster.report()).nodes.find(({ lost }) => lost !== null)!.node;
-    const before = logLengths(survivorsOf(killed));
-    cluster.startNode(killed);
-    await cluster.wellFormed();
-    for (const [id, count] of before) {
-      const back = await lineAfter(id, count, ({ msg, peer }) => msg === 'connected' && peer === killed);
-      expect(back.run).toBeUndefined();
+    expect(timeline!.reduce((sum, { requests }) => sum + requests, 0)).toBe(totals.requests);
+    for (const { id, api } of cluster.members) {
+      const own = await cluster.until<RunReport>(`the replica of ${id} to have the end`, async () => {
+        const { run: live } = (await (await fetch(`http://${api}/live`)).json()) as LiveView;
+        return live?.progress.state === 'finished' && live.report;
+      });
+      expect(own.timeline).toEqual(timeline);
     }
   });
 
@@ -107,7 +118,8 @@ describe('a cluster whose leader goes during a run', () => {
     for (const each of [pid, ...stdout.trim().split(/\s+/).map(Number)]) process.kill(each, 'SIGTERM');
     await cluster.processes.kill(leader, 'SIGTERM');
 
-    const report = await reportWithout(leader);
+    await takeoverFrom(leader);
+    const report = await reportAfterASecond();
     expect(report.stripeChanges.map(({ reason }) => reason)).toContain(`${leader} is shutting down`);
     const losing = report.nodes.filter(({ lost }) => lost !== null).map(({ node }) => node);
     // A node warns when it has to end before the cluster has everything from it, which a busy machine can cause.

@@ -8,11 +8,16 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { exitCodes } from '../../node/src/lib/exit-codes.ts';
 import type { RunReport } from '../../node/src/load/results/report.ts';
 import { freePorts } from '../support/ports.ts';
-import { planFile, smallPlan } from './support/plan-file.ts';
+import { planFile } from './support/plan-file.ts';
 import { Started } from './support/started.ts';
 import { tutti } from './support/tutti.ts';
+import { byDepth, depth } from '../support/depth.ts';
 
 const program = resolve('node/bin/tutti');
+const signals = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
+/** Returns this signal for CI, and all of them for a soak run. */
+const inCi = (signal: NodeJS.Signals): readonly NodeJS.Signals[] =>
+  byDepth<readonly NodeJS.Signals[]>({ all: [signal], soak: signals });
 
 let target: Server;
 let directory: string;
@@ -35,6 +40,16 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
+const planFor = (duration: string): string =>
+  planFile(
+    directory,
+    `version: "1.0"
+config: { baseUrl: "http://127.0.0.1:${(target.address() as AddressInfo).port}", duration: ${duration} }
+load: { model: rps, target: 5 }
+scenarios: [{ name: s, steps: [{ request: { method: GET, path: / } }] }]
+`,
+  );
+
 function start(...given: ConstructorParameters<typeof Started>): Started {
   const command = new Started(...given);
   commands.push(command);
@@ -54,33 +69,27 @@ describe('tutti run ends with a complete report', () => {
   const result = (): RunReport => JSON.parse(readFileSync(resultFile(), 'utf8')) as RunReport;
 
   function runCommand(...command: readonly string[]): readonly string[] {
-    const { port } = target.address() as AddressInfo;
-    const plan = `version: "1.0"
-config: { baseUrl: "http://127.0.0.1:${port}", duration: 1h }
-load: { model: rps, target: 20 }
-scenarios: [{ name: s, steps: [{ request: { method: GET, path: / } }] }]
-`;
-    const options = ['--generators', '2', '--metrics-addr', 'none', '--out', resultFile()];
-    return [...command, 'run', planFile(directory, plan), ...options];
+    const options = ['--generators', '1', '--metrics-addr', 'none', '--out', resultFile()];
+    return [...command, 'run', planFor('1h'), ...options];
   }
 
-  it.each(['SIGTERM', 'SIGINT', 'SIGHUP'] as const)('when its whole process group gets %s', async (signal) => {
+  it.each(inCi('SIGHUP'))('when its whole process group gets %s', async (signal) => {
     const run = start(runCommand(program));
     await once(target, 'request');
     // timeout(1) signals the process and then its group.
     run.child.kill(signal);
     run.signalGroup(signal);
-    expect(await run.closed).toBe(105);
-    expect(run.stdout).toContain('VALID UNTIL IT WAS STOPPED');
+    expect(await run.closed, run.stderr).toBe(105);
+    expect(run.stdout, run.stderr).toContain(result().run.id);
     expect(result()).toMatchObject({ run: { ended: 'stopped' }, books: { lost: 0, balanced: true } });
   });
 
-  it.each(['SIGTERM', 'SIGINT', 'SIGHUP'] as const)('when npx, which started it, gets %s', async (signal) => {
+  it.each(inCi('SIGINT'))('when npx, which started it, gets %s', async (signal) => {
     const npx = start(runCommand('npx', 'tutti'));
     await once(target, 'request');
     // The output closes only after tutti has ended, too.
     await signalUntilClosed(npx, signal);
-    expect(npx.stdout).toContain('VALID UNTIL IT WAS STOPPED');
+    expect(npx.stdout, npx.stderr).toContain(result().run.id);
     expect(result().run.ended).toBe('stopped');
   });
 
@@ -91,7 +100,7 @@ scenarios: [{ name: s, steps: [{ request: { method: GET, path: / } }] }]
     run.child.stderr!.destroy();
     await once(target, 'request');
     run.child.kill('SIGTERM');
-    expect(await run.closed).toBe(105);
+    expect(await run.closed, run.stderr).toBe(105);
     expect(result().run.ended).toBe('stopped');
   });
 });
@@ -101,21 +110,30 @@ describe('tutti node', () => {
     const [raft, api] = await freePorts(2);
     const addresses = ['--nodes', `a=127.0.0.1:${raft}`, '--bind-addr', `127.0.0.1:${raft}`];
     const own = ['--node-id', 'a', '--health-addr', `127.0.0.1:${api}`, '--data-dir', join(directory, 'data')];
-    const common = ['--config-source', 'api', '--generators', '1', '--log-format', 'json'];
+    const common = [
+      '--config-source',
+      'api',
+      '--config-timeout-secs',
+      '120',
+      '--generators',
+      '1',
+      '--log-format',
+      'json',
+    ];
     return { command: [...command, 'node', ...addresses, ...own, ...common], api: `http://127.0.0.1:${api}` };
   }
 
   /** Expects a complete run, which takes longer than a node needs to notice that its parent has ended. */
   async function expectToWork(api: string): Promise<void> {
-    const { stdout, stderr } = await tutti(['submit', planFile(directory, smallPlan), '--wait', '--node', api]);
+    const { stdout, stderr } = await tutti(['submit', planFor('1s'), '--wait', '--node', api]);
     expect(stdout, stderr).toContain('planned 5 =');
   }
 
-  it.each(['SIGTERM', 'SIGINT'] as const)('ends in order when npx, which started it, gets %s', async (signal) => {
+  it('ends in order when npx, which started it, gets SIGTERM', async () => {
     const { command } = await nodeCommand('npx', 'tutti');
     const npx = start(command);
     await npx.says('node is up');
-    await signalUntilClosed(npx, signal);
+    await signalUntilClosed(npx, 'SIGTERM');
     expect(npx.stderr).toContain('node is down');
   });
 
@@ -133,35 +151,37 @@ describe('tutti node', () => {
     expect(stdout, stderr).toContain('planned 5 =');
   });
 
-  it('goes on when an npm script has started it in the background', async () => {
-    const { command, api } = await nodeCommand(program);
-    // The shell ends when its input does.
-    const scripts = { cluster: `${command.join(' ')} & cat` };
-    writeFileSync(join(directory, 'package.json'), JSON.stringify({ scripts }));
-    const npm = start(['npm', 'run', 'cluster'], { cwd: directory, stdin: 'pipe' });
-    const exited = once(npm.child, 'exit');
-    await npm.says('node is up');
-    npm.child.stdin!.end();
-    await exited;
-    await expectToWork(api);
-    npm.signalGroup('SIGTERM');
-    await npm.closed;
-    expect(npm.stderr).toContain('node is down');
-  });
+  if (depth === 'soak') {
+    it('goes on when an npm script has started it in the background', async () => {
+      const { command, api } = await nodeCommand(program);
+      // The shell ends when its input does.
+      const scripts = { cluster: `${command.join(' ')} & cat` };
+      writeFileSync(join(directory, 'package.json'), JSON.stringify({ scripts }));
+      const npm = start(['npm', 'run', 'cluster'], { cwd: directory, stdin: 'pipe' });
+      const exited = once(npm.child, 'exit');
+      await npm.says('node is up');
+      npm.child.stdin!.end();
+      await exited;
+      await expectToWork(api);
+      npm.signalGroup('SIGTERM');
+      await npm.closed;
+      expect(npm.stderr).toContain('node is down');
+    });
 
-  it('goes on when the terminal of `nohup npx tutti node &` is closed', async () => {
-    const { command, api } = await nodeCommand('nohup', 'npx', 'tutti');
-    // nohup(1) replaces a terminal by this.
-    const stdin = openSync('/dev/null', 'w');
-    const npx = start(command, { stdin });
-    closeSync(stdin);
-    const exited = once(npx.child, 'exit');
-    await npx.says('node is up');
-    npx.signalGroup('SIGHUP');
-    await exited;
-    await expectToWork(api);
-    npx.signalGroup('SIGTERM');
-    await npx.closed;
-    expect(npx.stderr).toContain('node is down');
-  });
+    it('goes on when the terminal of `nohup npx tutti node &` is closed', async () => {
+      const { command, api } = await nodeCommand('nohup', 'npx', 'tutti');
+      // nohup(1) replaces a terminal by this.
+      const stdin = openSync('/dev/null', 'w');
+      const npx = start(command, { stdin });
+      closeSync(stdin);
+      const exited = once(npx.child, 'exit');
+      await npx.says('node is up');
+      npx.signalGroup('SIGHUP');
+      await exited;
+      await expectToWork(api);
+      npx.signalGroup('SIGTERM');
+      await npx.closed;
+      expect(npx.stderr).toContain('node is down');
+    });
+  }
 });

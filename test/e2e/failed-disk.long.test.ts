@@ -26,15 +26,7 @@ afterAll(async () => {
 it('a leader whose disk fails ends with the reason, and the next leader runs the plan that it had accepted (L11)', async () => {
   const leader = await cluster.leader();
   writeFileSync(triggerOf(leader), '');
-  await cluster.submit(
-    `
-version: "1.0"
-config: { baseUrl: "${recorder.baseUrl}", duration: 1s }
-load: { model: rps, target: 30 }
-scenarios: [{ name: hit, steps: [{ request: { method: GET, path: "/hit/\${iteration}" } }] }]
-`,
-    'the-one-run',
-  );
+  await cluster.submit(recorder.plan('1s', 30), 'the-one-run');
   const ended = await cluster.endOfNode();
   expect(ended).toContain(`${leader} ended (exit code ${exitCodes.unexpected})`);
   expect(ended).toContain('EIO');

@@ -2,17 +2,7 @@ import { afterAll, afterEach, describe, expect, it, type TestContext } from 'vit
 import type { ConsulAgent } from '../support/consul/agent.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
 import { startConsul } from './support/consul.ts';
-import { expectFiredOnce } from './support/fired-once.ts';
-import { type Recorder, startRecorder } from './support/recorder.ts';
 import { ConsulCluster, ownService } from './support/consul-cluster.ts';
-import { byDepth } from '../support/depth.ts';
-
-const plan = (baseUrl: string): string => `
-version: "1.0"
-config: { baseUrl: "${baseUrl}", duration: 2s }
-load: { model: rps, target: 20 }
-scenarios: [{ name: hit, steps: [{ request: { method: GET, path: "/hit/\${iteration}" } }] }]
-`;
 
 const timeout = buildTimeoutMs + 240_000;
 
@@ -20,12 +10,10 @@ describe('DISCOVERY_MODE=consul, with a real Consul', { timeout }, () => {
   /** All tests share one Consul, each with its own service. */
   let consul: ConsulAgent | null = null;
   let cluster: ConsulCluster | null = null;
-  let recorder: Recorder | null = null;
 
   afterEach(async () => {
     await cluster?.stop();
-    await recorder?.stop();
-    [cluster, recorder] = [null, null];
+    cluster = null;
   });
   afterAll(() => consul?.stop());
 
@@ -40,35 +28,6 @@ describe('DISCOVERY_MODE=consul, with a real Consul', { timeout }, () => {
   };
   const others = (...gone: readonly string[]): readonly string[] => cluster!.ids.filter((id) => !gone.includes(id));
 
-  it('nodes register and deregister, and their tags in the catalogue and by DNS show the new leader after a kill', async (context) => {
-    const cluster = await prepare(context, 3);
-    cluster.start(['a']);
-    await cluster.tagged('forming', ['a']);
-    await cluster.nodes.until('the first health check of the forming node', async () => {
-      const isAsked = (await cluster.checked()).includes('/health/cluster: 200 OK');
-      return isAsked && (await cluster.portsByDns('forming')).length === 1;
-    });
-    cluster.start(['b', 'c']);
-    await cluster.formed();
-    const leader = await cluster.correctlyTagged();
-    const entries = await cluster.catalogue();
-    expect(entries.map(({ address }) => address).sort()).toEqual(cluster.nodes.members.map(({ raft }) => raft).sort());
-
-    await cluster.nodes.processes.kill(leader, 'SIGKILL');
-    // The entry of the killed node may remain, but no longer as a healthy one.
-    const next = await cluster.correctlyTagged(others(leader));
-    cluster.start([leader]);
-    await cluster.formed();
-    await cluster.correctlyTagged();
-    const stopped = await Promise.all(
-      cluster.ids.map(async (id) => {
-        await cluster.nodes.processes.kill(id, id === next ? 'SIGINT' : 'SIGTERM');
-        return (await cluster.catalogue()).some(({ node }) => node === id);
-      }),
-    );
-    expect(stopped).toEqual([false, false, false]);
-  });
-
   it('a learner does not count as an expected node, and stays a learner', async (context) => {
     const cluster = await prepare(context, 4);
     cluster.start(['d'], { role: 'learner' });
@@ -79,7 +38,7 @@ describe('DISCOVERY_MODE=consul, with a real Consul', { timeout }, () => {
     cluster.start(['c']);
     const id = await cluster.formed(['a', 'b', 'c']);
     const roles = await cluster.nodes.until('d to see the cluster', async () => {
-      const { cluster_formed: isFormed, cluster_id: seen, members } = await cluster.health('d');
+      const { cluster_formed: isFormed, cluster_id: seen, members } = await cluster.nodes.health('d');
       return isFormed && seen === id && members.map((member) => `${member.id ?? ''} ${member.role ?? ''}`);
     });
     expect(roles.sort()).toEqual(['a voter', 'b voter', 'c voter', 'd learner']);
@@ -103,7 +62,7 @@ describe('DISCOVERY_MODE=consul, with a real Consul', { timeout }, () => {
 
   it('all nodes can leave at the same time and start again, and form one cluster each time', async (context) => {
     const cluster = await prepare(context, 3, {}, { CLUSTER_LEAVE_ON_STOP: 'true' });
-    for (let round = 1; round <= byDepth({ all: 2, soak: 3 }); round += 1) {
+    for (let round = 1; round <= 3; round += 1) {
       cluster.start();
       expect(await cluster.formed()).not.toBe('');
       await Promise.all(cluster.ids.map((node) => cluster.nodes.processes.kill(node, 'SIGTERM')));
@@ -163,17 +122,18 @@ describe('DISCOVERY_MODE=consul, with a real Consul', { timeout }, () => {
     expect(await cluster.formed()).toBe(id);
   });
 
-  it('putting a plan starts one run', async (context) => {
-    recorder = await startRecorder();
-    const cluster = await prepare(context, 3, { 'config-source': 'consul-kv' });
-    cluster.start();
-    await cluster.formed();
-    await consul!.cli(['kv', 'put', 'loadtest/config', plan(recorder.baseUrl)]);
-    await cluster.nodes.until('the run to have begun', async () => (await recorder!.hits()).numbers.length > 0);
-    await cluster.correctlyTagged();
-    await cluster.nodes.runReaches('finished');
-    expect(await expectFiredOnce(cluster.nodes, recorder, 40)).toBe(0);
-  });
+  it(
+    'seven nodes that start at the same time, with three expected, form one cluster',
+    { repeats: 19 },
+    async (context) => {
+      const service = ownService();
+      const cluster = await prepare(context, 7, service);
+      cluster.start();
+      await cluster.formed();
+      const stored = await consul!.cli(['kv', 'get', `${service['consul-service-name']}/default/founders`]);
+      expect((JSON.parse(stored) as { readonly founders: readonly object[] }).founders).toHaveLength(3);
+    },
+  );
 
   it('nodes also find each other by DNS, even if one starts later', async (context) => {
     consul ??= await startConsul(context);

@@ -5,11 +5,10 @@ import { Random } from '../simulation/world/random.ts';
 import type { HealingCluster } from '../../scripts/lib/healing-cluster.ts';
 import { startHealingCluster } from './support/api-server.ts';
 import { startRecorder } from './support/recorder.ts';
-import { byDepth } from '../support/depth.ts';
 
 /** A fixed seed, so that the same hosts are killed in every run. */
 const seed = 20_261_222;
-const durationMs = byDepth({ all: 20_000, soak: 120_000 });
+const durationMs = 120_000;
 const minAccepted = 4;
 /** How much longer a busy machine may take to accept that many plans. */
 const overtimeMs = 240_000;
