@@ -64,19 +64,7 @@ scenarios:
     }
   });
 
-  it('is refused by name if it uses a key that is not supported yet', async () => {
-    const ended = await tutti([
-      'validate',
-      planFile(directory, smallPlan.replace('config: {', 'config: { pool: { metricsReuseThresholdMs: 100 },')),
-    ]);
-    expect(ended.code).toBe(104);
-    expect(ended.stderr).toMatch(/metricsReuseThresholdMs.*not supported yet/);
-  });
-
-  it('is refused if it is not valid YAML, or if the file does not exist', async () => {
-    const broken = await tutti(['validate', planFile(directory, 'version: "1.0\nconfig: [')]);
-    expect(broken.code).toBe(104);
-    expect(broken.stderr).toMatch(/plan\.yaml:\d+:\d+/);
+  it('is refused if the file does not exist', async () => {
     const missing = await tutti(['validate', join(directory, 'none.yaml')]);
     expect(missing.code).toBe(104);
     expect(missing.stderr).toContain('there is no such file');

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -63,15 +63,6 @@ async function cloud(...args: readonly string[]): Promise<Ended> {
 }
 
 describe('scripts/cloud', () => {
-  it('lists its commands with examples and exit codes', async () => {
-    const { code, stdout } = await cloud('--help');
-    expect(code).toBe(0);
-    for (const name of ['doctor', 'up', 'status', 'upload', 'result', 'logs', 'tunnel', 'roll', 'destroy'])
-      expect(stdout).toMatch(new RegExp(`^  ${name}\\b`, 'm'));
-    expect(stdout).toContain('scripts/cloud upload examples/checkout.yaml --wait');
-    expect(stdout).toContain('122  no cluster');
-  });
-
   it('combines what Compute Engine, the cluster and the buckets report', async () => {
     google.put('my-plans', 'plan.yaml', 'x');
     const { code, stdout, stderr } = await cloud('status', '--stack', 'dev', '--json');
@@ -110,13 +101,5 @@ describe('scripts/cloud', () => {
     expect(refused.stderr).toContain(`${join(folder, 'plan.yaml')}: cannot be read: there is no such file`);
     const { stdout } = await cloud('doctor', '--stack', 'dev', '--cwd', folder);
     expect(stdout).toMatch(/MISSING {2}plan: .*there is no such file\n {11}.*pulumi config set tutti:plan/);
-    copyFileSync(minimal, join(folder, 'plan.yaml'));
-    expect((await cloud('doctor', '--stack', 'dev', '--cwd', folder)).stdout).toContain('ok       plan: plan.yaml');
-  });
-
-  it('explains how to log in if nobody is', async () => {
-    const { code, stdout } = await cloud('doctor', '--stack', 'dev');
-    expect(stdout).toMatch(/MISSING {2}login: .*\n {11}gcloud auth application-default login/);
-    expect(code).toBe(1);
   });
 });

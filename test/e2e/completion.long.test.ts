@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { availableOrSkip } from '../support/available.ts';
 import { findDebianProgram } from '../support/find-program.ts';
 import { prompt, Terminal } from './support/terminal.ts';
+import { byDepth } from '../support/depth.ts';
 
 const shells = {
   bash: { flags: ['--norc'], setUp: 'source <(tutti completion bash)' },
@@ -14,7 +15,7 @@ const shells = {
   },
 } as const;
 
-/** What the user types, with a Tab at each |, and what the line holds then. */
+/** What the user types, with a Tab at each |, and what the line holds then. Each Tab starts the program. */
 const cases = [
   ['tutti wat|--tok|my|', 'tutti watch --token-file my-plan.yaml'],
   ['tutti run --rate 5 my|', 'tutti run --rate 5 my-plan.yaml'],
@@ -35,7 +36,7 @@ it.for(['bash', 'zsh', 'fish'] as const)('%s completes commands, options, values
   writeFileSync(join(terminal.directory, 'my-plan.yaml'), '');
   await terminal.press(`${setUp}; echo loaded`, 'Enter');
   await terminal.shows(new RegExp(`^loaded\\n${prompt}`, 'm'));
-  for (const [index, [typed, expected]] of cases.entries()) {
+  for (const [index, [typed, expected]] of cases.slice(0, byDepth({ all: 3, soak: cases.length })).entries()) {
     await terminal.press(typed.replaceAll('|', '\t'), 'C-a', `echo line${index} `, 'Enter');
     const printed = new RegExp(`^line${index} (.*)\\n${prompt}`, 'm');
     expect(printed.exec(await terminal.shows(printed))![1]).toBe(expected);

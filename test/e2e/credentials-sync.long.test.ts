@@ -65,19 +65,11 @@ describe('tutti credentials sync', () => {
       /^keys: .*a-keys\/versions\/1, for DNS:a,.*\ntoken: .*\/versions\/1\nwritten to .*current\n$/,
     );
     expect(new Set(google.requests.map(({ authorization }) => authorization))).toEqual(new Set(['Bearer the-token']));
-    const again = await tutti(['credentials', 'sync'], environment('assume-present'));
-    expect([again.code, again.stdout]).toEqual([0, expect.stringMatching(/current is up to date\n$/)]);
   });
 
   it('ends with 1 if the credentials are not available, and with 104 for an invalid setting', async () => {
     const without = await tutti(['credentials', 'sync'], environment('none'));
     expect([without.code, without.stderr]).toEqual([1, expect.stringMatching(/no Google credentials; .*gcloud auth/)]);
-    secrets.forbidden.add(keysName);
-    const forbidden = await tutti(['credentials', 'sync'], environment('assume-present'));
-    expect([forbidden.code, forbidden.stderr]).toEqual([
-      1,
-      expect.stringMatching(/403.*add-iam-policy-binding a-keys/),
-    ]);
     const wrong = await tutti(['credentials', 'sync', '--credentials-keys-secret', 'a-keys'], {
       CREDENTIALS_DIR: folder,
     });

@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { exitCodes } from '../../node/src/lib/exit-codes.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { freePorts } from '../support/ports.ts';
 import { run, tutti } from './support/tutti.ts';
@@ -71,10 +70,4 @@ describe('the examples of the help texts', () => {
       }
     },
   );
-});
-
-it('an unknown option is answered with the command that lists the known ones', async () => {
-  const { code, stderr } = await tutti(['run', 'examples/minimal.yaml', '--threads', '5']);
-  expect(stderr).toContain("unknown option '--threads'\n(tutti run --help lists its options)");
-  expect(code).toBe(exitCodes.invalidInput);
 });

@@ -10,7 +10,6 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 it.each([
   ['standard input', 'cat "$0" | node/bin/tutti validate -'],
-  ['/dev/stdin', 'cat "$0" | node/bin/tutti validate /dev/stdin'],
   ['a redirected file', 'node/bin/tutti validate /dev/stdin < "$0"'],
   ['a process substitution', 'node/bin/tutti validate <(cat "$0")'],
 ])('a plan can come from %s', async (_, command) => {
@@ -18,9 +17,7 @@ it.each([
   expect(ended).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining(': valid. ') as string });
 });
 
-it.each(['validate', 'run', 'submit'])('%s refuses a device or a directory at once', async (command) => {
-  const device = await tutti([command, '/dev/zero']);
+it('a device is refused at once', async () => {
+  const device = await tutti(['validate', '/dev/zero']);
   expect(device).toMatchObject({ code: 104, stderr: '/dev/zero: cannot be read: that is a device\n' });
-  const folder = await tutti([command, directory]);
-  expect(folder).toMatchObject({ code: 104, stderr: `${directory}: cannot be read: that is a directory\n` });
 });

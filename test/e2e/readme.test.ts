@@ -45,8 +45,9 @@ describe('README.md', () => {
 
   it.each(commands)('%s', { timeout: 200_000 }, async (command) => {
     const { code, text } = await ended(command);
-    // A busy machine may send some requests late. The command has still worked, and says so.
-    expect(code, text).toBe(text.includes('GENERATOR-LIMITED') ? exitCodes.generatorLimited : exitCodes.ok);
+    // A busy machine may send some requests late, or skip some. The command has still worked, and says so.
+    const late = text.includes('DEGRADED') ? exitCodes.nodesLost : exitCodes.generatorLimited;
+    expect(code, text).toBe(/DEGRADED|GENERATOR-LIMITED/.test(text) ? late : exitCodes.ok);
     if (command.includes(' run ')) expect(text).toContain('planned 50 = ');
   });
 

@@ -5,7 +5,7 @@ import { rehearse } from '../support/docker/rehearsal.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
 import { byDepth } from '../support/depth.ts';
 
-const names = byDepth<ProfileName[]>({ all: ['consul', 'heal'], soak: Object.keys(profiles) as ProfileName[] });
+const names = byDepth<ProfileName[]>({ all: ['consul'], soak: Object.keys(profiles) as ProfileName[] });
 /** The first rehearsal may have to build tools and base images. */
 const timeout = buildTimeoutMs + 600_000;
 

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LiveRun, LiveView } from '../../node/src/load/results/progress.ts';
 import type { RunReport } from '../../node/src/load/results/report.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
+import { expectEndedAsJudged } from '../support/judged.ts';
 import { Started } from './support/started.ts';
 
 describe('tutti run --open', () => {
@@ -95,14 +96,13 @@ scenarios: [{ name: two, steps: [{ request: { method: GET, path: /a } }, { reque
   it('runs another plan from the page, and ends at Ctrl-C after printing its result', async () => {
     const { run_id: runId } = (await (await post('/config', plan(), 'application/yaml')).json()) as { run_id: string };
     await until('its end', ({ progress }) => progress.runId === runId && progress.state === 'finished');
-    const { scenarios } = (await (await fetch(`${origin}/result`)).json()) as RunReport;
-    for (const { requests, timeline } of scenarios[0]!.steps)
+    const report = (await (await fetch(`${origin}/result`)).json()) as RunReport;
+    for (const { requests, timeline } of report.scenarios[0]!.steps)
       expect(timeline!.reduce((sum, period) => sum + period.requests, 0)).toBe(requests);
     const download = await fetch(`${origin}/result.html`, { headers: { authorization: `Bearer ${token}` } });
     expect(await download.text()).toContain('path: /b');
     command.signalGroup('SIGINT');
-    // A busy machine may keep the generator from its schedule.
-    expect([0, 120]).toContain(await command.closed);
+    expectEndedAsJudged(await command.closed, report);
     expect(command.stdout).toContain(runId);
   });
 });

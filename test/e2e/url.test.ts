@@ -14,11 +14,22 @@ afterEach(() => target.close());
 
 it('tutti run loads a URL without a plan file', async () => {
   const url = `http://127.0.0.1:${target.port}/a?b=c`;
-  const options = ['--rate', '20', '--duration', '1', '--json', '--quiet', '--metrics-addr', 'none'];
+  const options = [
+    '--rate',
+    '20',
+    '--duration',
+    '1',
+    '--json',
+    '--quiet',
+    '--generators',
+    '1',
+    '--metrics-addr',
+    'none',
+  ];
   const ended = await tutti(['run', url, ...options]);
   expect(ended.stderr).toBe('');
   const { books } = expectCompleted(ended);
-  expect(books).toMatchObject({ planned: 20, answered: 20 - books.notFired });
+  expect(books).toMatchObject({ planned: 20, answered: books.fired });
   expect(target.requests()).toBe(books.answered);
 });
 

@@ -11,15 +11,14 @@ const longest = [
   'simulation/whole/session-mutants.long.test.ts',
   'simulation/cluster-run/random-faults.test.ts',
   'e2e/rehearse-compose.long.test.ts',
-  'e2e/demo.long.test.ts',
   'e2e/rehearse-cloud.long.test.ts',
+  'e2e/upgrade.long.test.ts',
   'e2e/linearizability.long.test.ts',
   'e2e/install.long.test.ts',
+  'cloud/scripts.long.test.ts',
   'e2e/live-page.long.test.ts',
-  'e2e/election-settings.long.test.ts',
   'e2e/cluster.test.ts',
-  'e2e/leader-failure.test.ts',
-  'e2e/ending.test.ts',
+  'e2e/readme.test.ts',
 ];
 
 export class LongestFirst extends BaseSequencer {

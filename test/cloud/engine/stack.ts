@@ -37,9 +37,10 @@ export class Stack {
     return stack;
   }
 
-  /** Sets a value; `key` has the syntax of `pulumi config set --path`. */
-  async configure(key: string, value: string): Promise<void> {
-    await this.run('config', 'set', '--stack', this.#name, '--path', key, value);
+  /** Sets values, whose keys have the syntax of `pulumi config set --path`. */
+  async configure(values: Readonly<Record<string, string>>): Promise<void> {
+    const pairs = Object.entries(values).flatMap(([key, value]) => ['--plaintext', `${key}=${value}`]);
+    await this.run('config', 'set-all', '--stack', this.#name, '--path', ...pairs);
   }
 
   async unset(key: string): Promise<void> {

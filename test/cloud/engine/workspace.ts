@@ -1,4 +1,5 @@
 import { chmodSync, copyFileSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { PulumiPrograms } from '../../support/pulumi/find.ts';
@@ -51,6 +52,8 @@ export function makeWorkspace(
     folder,
     environment: {
       PATH: [bin, dirname(process.execPath), process.env.PATH ?? ''].join(delimiter),
+      // Each command loads the program and Pulumi's libraries anew.
+      NODE_COMPILE_CACHE: join(homedir(), '.cache/tutti/compiled'),
       PULUMI_HOME: home,
       PULUMI_BACKEND_URL: `file://${state}`,
       PULUMI_CONFIG_PASSPHRASE: 'for a rehearsal',

@@ -14,6 +14,8 @@ export function containerScript(command: RunCommand, image: Image, readText: (pa
   const env = {
     PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
     HOME: uid === '0' ? '/root' : '/',
+    // All machines share the processor of this one, so generators may start slowly.
+    CLUSTER_CONFIG_TIMEOUT_SECS: '120',
     ...image.env,
     ...Object.assign({}, ...command.envFiles.map((path) => parseEnvFile(readText(path)))),
     ...parseEnvFile(command.env.join('\n')),

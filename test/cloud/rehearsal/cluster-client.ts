@@ -1,6 +1,6 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import type { RunProgress } from '../../../node/src/cluster/coordinator/run-service.ts';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { earliestEndMs, leaderAmong } from '../../support/rehearsed-run.ts';
 import type { Machines } from './machines.ts';
@@ -69,10 +69,6 @@ export class ClusterClient {
     });
   }
 
-  async report(): Promise<RunReport> {
-    return this.ask<RunReport>('/result');
-  }
-
   /** Returns the health of all nodes that answer. */
   async all(): Promise<readonly Node[]> {
     const asked = this.#machines.names.map(async (machine) => ({
@@ -95,7 +91,9 @@ export class ClusterClient {
   }
 
   #waitFor<Value>(what: string, timeoutMs: number, ask: () => Promise<Value | false>): Promise<Value> {
-    return waitFor(what, timeoutMs, ask, () =>
+    // Each question starts curl several times, which takes processor time from the nodes.
+    const askLater = (): Promise<Value | false> => delay(500).then(ask);
+    return waitFor(what, timeoutMs, askLater, () =>
       this.#signal.aborted ? 'was interrupted' : this.#machines.firstEnded(),
     );
   }

@@ -28,7 +28,9 @@ export class CloudScripts {
     this.#world = world;
     this.#google = google;
     this.#environment = environment;
-  } /** The caller must close it. */
+  }
+
+  /** The caller must close it. */
   static async open(world: SimulatedCloud, { nodes }: StackOutputs): Promise<CloudScripts> {
     const google = await FakeGoogleCloud.start();
     const bin = join(world.sandbox.directory, 'gcloud-bin');
@@ -99,17 +101,19 @@ export class CloudScripts {
 
 /**
  * Does what a user does between `up` and `destroy`: checks the status, runs another plan, and restarts all machines.
+ * Without a plan, it only checks the status.
  */
 export async function operateCluster(
   world: SimulatedCloud,
   outputs: StackOutputs,
-  { plan, say }: { readonly plan: string; readonly say: (line: string) => void },
+  { plan, say }: { readonly plan: string | null; readonly say: (line: string) => void },
 ): Promise<void> {
   const scripts = await CloudScripts.open(world, outputs);
   try {
     say(
       `scripts/cloud status: reached a cluster of ${outputs.nodes.length} nodes through a tunnel; the leader is ${await scripts.leader()}`,
     );
+    if (plan === null) return;
     // A busy machine may send its load late, which the report shows and which is not an error here.
     const late = [exitCodes.ok, exitCodes.generatorLimited, exitCodes.nodesLost];
     const { run, verdict, books } = JSON.parse(

@@ -1,11 +1,12 @@
 import { strict as assert } from 'node:assert';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunReport } from '../../../node/src/load/results/report.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
+import { depth } from '../../support/depth.ts';
 import { assertLosses } from '../../support/rehearsed-run.ts';
 import { Stack, type Step } from '../engine/stack.ts';
-import { outputsSchema } from '../../../infra/src/outputs.ts';
+import { outputsSchema, type StackOutputs } from '../../../infra/src/outputs.ts';
 import { operateCluster } from './operate-cluster.ts';
 import { ClusterClient } from './cluster-client.ts';
 import { project, type Programs, targetUrl, SimulatedCloud } from './simulated-cloud.ts';
@@ -18,9 +19,19 @@ const runTimeoutMs = 180_000;
 /** The time under load before the leader's machine fails. It is longer than the horizon. */
 const loadBeforeFailureMs = 5_000;
 /** Long enough that even a busy machine notices the run before it ends. */
-const firstSecs = 40;
-const runAttempts = 3;
+const failureRunSecs = 40;
+/** CI leaves out what happens between the first result and `pulumi destroy`, which takes minutes. */
+const isWhole = depth !== 'all';
 const regions = ['us-central1', 'europe-west1', 'asia-northeast1'];
+
+interface Rehearsal {
+  readonly world: SimulatedCloud;
+  readonly stack: Stack;
+  readonly outputs: StackOutputs;
+  readonly nodes: ClusterClient;
+  readonly say: Report;
+  readonly signal: AbortSignal;
+}
 
 /** Returns a plan with a low rate. */
 const plan = (name: string, durationSecs: number): string => `version: '1.0'
@@ -44,11 +55,18 @@ export async function rehearse(programs: Programs, say: Report, signal: AbortSig
   try {
     const stack = await prepare(world);
     const nodes = new ClusterClient(world.machines, signal);
-    await firstTest(world, stack, nodes, say, signal);
-    await secondTest(world, stack, nodes, say, signal);
-    await addAndRemoveRegion(world, stack, nodes, say);
-    await operateByScripts(world, stack, say);
-    await destroyStack(world, stack, say);
+    const made = google(await stack.up());
+    say(`pulumi up: created ${made.length} resources, including ${world.machines.names.length} machines`);
+    checkState(world, say);
+    const outputs = outputsSchema.parse(await stack.outputs());
+    const rehearsal = { world, stack, outputs, nodes, say, signal };
+    await runFirstPlan(rehearsal);
+    if (isWhole) {
+      await failLeader(rehearsal);
+      await addAndRemoveRegion(rehearsal);
+    }
+    await operateByScripts(rehearsal);
+    await destroyStack(rehearsal);
   } catch (error) {
     throw new Error(`${(error as Error).message}\n${world.machines.lastOutput()}`, { cause: error });
   } finally {
@@ -58,76 +76,63 @@ export async function rehearse(programs: Programs, say: Report, signal: AbortSig
 
 async function prepare(world: SimulatedCloud): Promise<Stack> {
   const stack = await Stack.init(world.sandbox.workspace, 'dev');
-  writeFileSync(join(world.sandbox.directory, 'plan.yaml'), plan('first', firstSecs));
-  const config = {
+  writeFileSync(join(world.sandbox.directory, 'plan.yaml'), plan('first', 3));
+  await stack.configure({
     'gcp:project': project,
     'tutti:plan': '../plan.yaml',
     ...Object.fromEntries(regions.map((region, at) => [`tutti:regions[${at}]`, region])),
-  };
-  for (const [key, value] of Object.entries(config)) await stack.configure(key, value);
+  });
   return stack;
 }
 
-async function firstTest(
-  world: SimulatedCloud,
-  stack: Stack,
-  nodes: ClusterClient,
-  say: Report,
-  signal: AbortSignal,
-): Promise<void> {
-  const made = google(await stack.up());
-  say(`pulumi up: created ${made.length} resources, including ${world.machines.names.length} machines`);
+/** Checks that no current or earlier state of the stack holds a secret in plain text. */
+function checkState({ sandbox }: SimulatedCloud, say: Report): void {
+  const kept = readdirSync(join(sandbox.directory, 'state'), { recursive: true, withFileTypes: true })
+    .filter((one) => one.isFile())
+    .map((one) => readFileSync(join(one.parentPath, one.name), 'utf8'))
+    .join('');
+  assert.ok(kept.includes('tutti-dev-us-central1-1-keys'), 'the state must name the secrets');
+  const secrets = sandbox.project.resources
+    .filter(({ type }) => type.endsWith(':SecretVersion'))
+    .map(({ inputs }) => inputs.secretData as string)
+    // In JSON, the ends of the lines of a key are escaped.
+    .map((text) => (/-----BEGIN [A-Z ]*PRIVATE KEY-----\\n([^-]+?)\\n/.exec(text)?.[1] ?? text).slice(0, 40));
+  assert.equal(secrets.length, regions.length + 1);
+  for (const secret of [...secrets, 'PRIVATE KEY']) assert.ok(!kept.includes(secret), 'the state holds a secret');
+  say('state: keys and token are encrypted');
+}
+
+async function runFirstPlan(rehearsal: Rehearsal): Promise<void> {
+  const { world, nodes, say } = rehearsal;
   const formed = await nodes.formed(regions.length, formingTimeoutMs);
   say(`cluster: formed; the leader is ${formed.health.node_id}, on ${formed.machine}`);
-  const { name, endMs } = await startRun(world, stack, nodes, say);
-  // The leader may have changed since the cluster formed.
+  await checkResult(rehearsal, 'first');
+  await checkFirewall(world, say);
+  const seen = Object.keys(await world.seenByTarget());
+  assert.ok(seen.length > 0 && seen.every((address) => address.startsWith('203.0.113.')), `load from ${seen.join()}`);
+  say(`target: received requests from ${seen.length} external addresses`);
+}
+
+/** Uploads a second plan without scripts/cloud, and cuts the power of the leader's machine during its run. */
+async function failLeader(rehearsal: Rehearsal): Promise<void> {
+  const { world, stack, outputs, nodes, say } = rehearsal;
+  const [, bucket, object] = /^gs:\/\/([^/]+)\/(.+)$/.exec(outputs.plan)!;
+  await world.store.upload(bucket!, object!, plan('second', failureRunSecs));
+  const run = await nodes.running('second', loadBeforeFailureMs, runTimeoutMs);
+  if ('over' in run) throw new Error(`the second run ended too early: ${run.over}`);
   const { machine, health } = await nodes.leader(formingTimeoutMs);
-  say(`run: started the plan from the bucket; now simulating a power failure of ${machine}`);
+  say(`run: started an uploaded plan; now simulating a power failure of ${machine}`);
   await world.machines.get(machine).powerOff();
-  const isInTime = performance.now() < endMs;
+  const isCertain = performance.now() < run.endMs;
   const next = await nodes.newLeader(health.node_id, formingTimeoutMs);
   await world.machines.get(machine).start();
   await nodes.formed(regions.length, formingTimeoutMs);
   say(`run: ${next} took over as leader, and ${health.node_id} rejoined with the log on its disk`);
-  const report = await resultOf(world, stack, name, signal);
-  await checkFirewall(world, say);
-  checkReport(report, say);
-  assertLosses(report, [{ node: health.node_id, isCertain: isInTime }]);
-  const seen = await world.seenByTarget();
-  assert.deepEqual(
-    Object.keys(seen).filter((address) => !address.startsWith('203.0.113.')),
-    [],
-    'the load comes from external addresses',
-  );
-  say(`target: received requests from ${Object.keys(seen).length} external addresses, one for each machine`);
-}
-
-/**
- * Waits for the run, and returns the name of its plan and the earliest time of its end. If this machine is too busy to
- * prepare the run in time, the plan is uploaded again, as a user would do.
- */
-async function startRun(
-  world: SimulatedCloud,
-  stack: Stack,
-  nodes: ClusterClient,
-  say: Report,
-): Promise<{ readonly name: string; readonly endMs: number }> {
-  for (let attempt = 1; ; attempt += 1) {
-    const name = attempt === 1 ? 'first' : `first-${attempt}`;
-    if (attempt > 1) await upload(world, stack, plan(name, firstSecs));
-    const run = await nodes.running(name, loadBeforeFailureMs, runTimeoutMs);
-    if ('endMs' in run) return { name, endMs: run.endMs };
-    const { over } = run;
-    if (attempt === runAttempts) throw new Error(`the run of ${name} ended too early: ${over}`);
-    say(`run: ${name} ended too early (${over}), probably because this machine is busy; uploading the plan again`);
-  }
-}
-
-/** Uploads a plan to its bucket without scripts/cloud. */
-async function upload(world: SimulatedCloud, stack: Stack, text: string): Promise<void> {
-  const { plan: where } = (await stack.outputs()) as { readonly plan: string };
-  const [, bucket, object] = /^gs:\/\/([^/]+)\/(.+)$/.exec(where)!;
-  await world.store.upload(bucket!, object!, text);
+  assertLosses(await checkResult(rehearsal, 'second'), [{ node: health.node_id, isCertain }]);
+  assert.deepEqual(await stack.up(), [], '`pulumi up` must keep an uploaded plan');
+  assert.match(await world.store.read(bucket!, object!), /name: second/);
+  say('pulumi up: no changes, and the second plan is still in place');
+  await nodes.formed(regions.length, formingTimeoutMs);
 }
 
 /** Checks that nodes can reach each other only on port 7000, but not by SSH or the HTTP API. */
@@ -140,34 +145,11 @@ async function checkFirewall({ machines }: SimulatedCloud, say: Report): Promise
   say('firewall: port 7000 is open between the machines; SSH and the HTTP API are closed');
 }
 
-async function secondTest(
-  world: SimulatedCloud,
-  stack: Stack,
-  nodes: ClusterClient,
-  say: Report,
-  signal: AbortSignal,
-): Promise<void> {
-  const { plan: where } = (await stack.outputs()) as { readonly plan: string };
-  const [, bucket, object] = /^gs:\/\/([^/]+)\/(.+)$/.exec(where)!;
-  await upload(world, stack, plan('second', 5));
-  say('upload: uploaded a second plan');
-  checkReport(await resultOf(world, stack, 'second', signal), say);
-  assert.deepEqual(await stack.up(), [], '`pulumi up` must keep an uploaded plan');
-  assert.match(await world.store.read(bucket!, object!), /name: second/);
-  say('pulumi up: no changes, and the second plan is still in place');
-  await nodes.formed(regions.length, formingTimeoutMs);
-}
-
 /** Adds a region and removes it again while the cluster runs. */
-async function addAndRemoveRegion(
-  world: SimulatedCloud,
-  stack: Stack,
-  nodes: ClusterClient,
-  say: Report,
-): Promise<void> {
+async function addAndRemoveRegion({ world, stack, nodes, say }: Rehearsal): Promise<void> {
   const before = world.machines.names;
   const starts = world.machines.startsOf(before);
-  await stack.configure(`tutti:regions[${regions.length}]`, 'us-west1');
+  await stack.configure({ [`tutti:regions[${regions.length}]`]: 'us-west1' });
   const added = google(await stack.up());
   assert.deepEqual(
     added.filter(({ op }) => op !== 'create' && op !== 'update'),
@@ -184,17 +166,16 @@ async function addAndRemoveRegion(
 }
 
 /** Operates the cluster with scripts/cloud. */
-async function operateByScripts(world: SimulatedCloud, stack: Stack, say: Report): Promise<void> {
+async function operateByScripts({ world, outputs, say }: Rehearsal): Promise<void> {
   const file = join(world.sandbox.directory, 'third.yaml');
   writeFileSync(file, plan('third', 5));
-  await operateCluster(world, outputsSchema.parse(await stack.outputs()), { plan: file, say });
+  await operateCluster(world, outputs, { plan: isWhole ? file : null, say });
 }
 
 /** The other objects in the results bucket are the same results in other formats. */
 const isJson = (object: string): boolean => object.endsWith('.json');
 
-async function destroyStack(world: SimulatedCloud, stack: Stack, say: Report): Promise<void> {
-  const { results } = (await stack.outputs()) as { readonly results: string };
+async function destroyStack({ world, stack, outputs: { results }, say }: Rehearsal): Promise<void> {
   await stack.destroy();
   const left = world.sandbox.project.resources
     .filter(({ type }) => type !== 'gcp:projects/service:Service')
@@ -205,11 +186,10 @@ async function destroyStack(world: SimulatedCloud, stack: Stack, say: Report): P
   say(`pulumi destroy: only the results bucket is left, with ${kept.length} results: ${kept.join(', ')}`);
 }
 
-/** Waits for the result of a plan in the results bucket. */
-async function resultOf(world: SimulatedCloud, stack: Stack, name: string, signal: AbortSignal): Promise<RunReport> {
-  const { results } = (await stack.outputs()) as { readonly results: string };
+/** Waits for the result of a plan in the results bucket, and checks that its run was complete. */
+async function checkResult({ world, outputs: { results }, say, signal }: Rehearsal, name: string): Promise<RunReport> {
   const bucket = results.replace('gs://', '');
-  return waitFor(
+  const report = await waitFor(
     `the result of ${name} in ${results}`,
     runTimeoutMs,
     async () => {
@@ -219,14 +199,13 @@ async function resultOf(world: SimulatedCloud, stack: Stack, name: string, signa
     },
     () => (signal.aborted ? 'was interrupted' : null),
   );
-}
-
-function checkReport({ run, books }: RunReport, say: Report): void {
+  const { run, books } = report;
   say(
     `result: ${run.ended ?? ''}; of ${books.planned ?? 0} iterations ${books.answered} answered, ${books.failed} failed, ${books.notFired} not fired, ${books.lost} lost`,
   );
   assert.ok(books.balanced, `the iterations do not add up: ${JSON.stringify(books)}`);
   assert.equal(run.ended, 'completed');
+  return report;
 }
 
 const google = (steps: readonly Step[]): readonly Step[] => steps.filter(({ type }) => type.startsWith('gcp:'));

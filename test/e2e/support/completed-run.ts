@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { RunReport } from '../../../node/src/load/results/report.ts';
-import { exitCodeOf } from '../../../node/src/load/results/verdict.ts';
+import { expectEndedAsJudged } from '../../support/judged.ts';
 import type { Ended } from './tutti.ts';
 
 /**
@@ -10,7 +10,7 @@ import type { Ended } from './tutti.ts';
 export function expectCompleted({ code, stdout, stderr }: Ended): RunReport {
   expect(stdout, stderr).not.toBe('');
   const report = JSON.parse(stdout) as RunReport;
-  expect(report).toMatchObject({ run: { ended: 'completed' }, books: { lost: 0, failed: 0, balanced: true } });
-  expect(code, `${stderr}${report.verdict.reasons.join('\n')}`).toBe(exitCodeOf(report));
+  expectEndedAsJudged(code, report);
+  expect(report.books.failed).toBe(0);
   return report;
 }

@@ -10,6 +10,7 @@ import { availableOrSkip } from '../../support/available.ts';
 import { FakeGoogleCloud } from '../../support/cloud/fake-google-cloud.ts';
 import { buildTimeoutMs } from '../../support/go-build.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
+import { depth } from '../../support/depth.ts';
 
 /** For a dozen commands of the engine, each of which takes seconds, on a busy machine. */
 const timeout = buildTimeoutMs + 600_000;
@@ -41,7 +42,7 @@ async function withStack(context: TestContext, use: (rehearsed: Rehearsed) => Pr
   const google = await FakeGoogleCloud.start();
   try {
     const stack = await Stack.init(sandbox.workspace, 'dev');
-    for (const [key, value] of Object.entries(config)) await stack.configure(key, value);
+    await stack.configure(config);
     copyFileSync(pathOf('examples/minimal.yaml'), join(sandbox.directory, 'plan.yaml'));
     const cloud = async (...args: readonly string[]): Promise<Ended> => {
       const command = [pathOf('scripts/cloud.ts'), ...args, '--cwd', sandbox.workspace.folder];
@@ -65,7 +66,7 @@ async function withStack(context: TestContext, use: (rehearsed: Rehearsed) => Pr
 const count = (sandbox: PulumiSandbox, kind: string): number =>
   sandbox.project.resources.filter(({ type }) => type.endsWith(`:${kind}`)).length;
 
-it('scripts/cloud creates, changes and deletes a stack with the real engine', { timeout }, (context) =>
+it('scripts/cloud creates and deletes a stack with the real engine', { timeout }, (context) =>
   withStack(context, async ({ sandbox, stack, cloud }) => {
     const made = await cloud('up', '--yes', '--no-wait');
     expect([made.code, made.stderr]).toEqual([
@@ -76,40 +77,21 @@ it('scripts/cloud creates, changes and deletes a stack with the real engine', { 
     expect(made.stdout).toMatch(/^next: scripts\/cloud result --wait --stack dev$/m);
     expect(count(sandbox, 'Instance')).toBe(3);
 
-    const again = await cloud('up', '--yes', '--no-wait', '--json');
-    expect(JSON.parse(again.stdout)).toMatchObject({
-      formed: false,
-      stack: 'dev',
-      nodes: [{ id: 'us-central1-1' }, {}, {}],
-    });
-    expect(again.stderr).not.toMatch(/^ {2}(created|updated|deleted)/m);
+    if (depth === 'soak') {
+      const again = await cloud('up', '--yes', '--no-wait', '--json');
+      expect(JSON.parse(again.stdout)).toMatchObject({
+        formed: false,
+        stack: 'dev',
+        nodes: [{ id: 'us-central1-1' }, {}, {}],
+      });
+      expect(again.stderr).not.toMatch(/^ {2}(created|updated|deleted)/m);
 
-    const changes = (stderr: string): readonly string[] => stderr.match(/^ {2}(?:created|updated|deleted).*/gm) ?? [];
-    copyFileSync(pathOf('examples/checkout.yaml'), join(sandbox.directory, 'plan.yaml'));
-    const planned = await cloud('up', '--yes', '--no-wait');
-    expect(
-      new Set(changes(planned.stderr).map((line) => line.replace(/^ {2}\S+( replacement| replaced)? | \(.*/g, ''))),
-    ).toEqual(new Set(['BucketObject tutti-dev-config-plan']));
-
-    await stack.configure('tutti:regions[3]', 'us-west1');
-    const more = await cloud('up', '--yes', '--no-wait');
-    expect(changes(more.stderr)).toContainEqual(expect.stringMatching(/^ {2}created Instance tutti-dev-us-west1-1/));
-    expect(changes(more.stderr).filter((line) => /deleted|replacement/.test(line))).toEqual([]);
-    expect(changes(more.stderr).filter((line) => line.startsWith('  created') && !line.includes('us-west1'))).toEqual(
-      [],
-    );
-    await stack.unset('tutti:regions[3]');
-    const fewer = await cloud('up', '--yes', '--no-wait');
-    expect(changes(fewer.stderr)).toContainEqual(expect.stringMatching(/^ {2}deleted Instance tutti-dev-us-west1-1/));
-    expect(changes(fewer.stderr).filter((line) => line.includes('created'))).toEqual([]);
-    expect(count(sandbox, 'Instance')).toBe(3);
-
-    // The command fails with the message of the provider.
-    await stack.configure('tutti:runtime.kind', 'gce');
-    await stack.configure('tutti:runtime.machineType', 'e2-standard-4');
-    const refused = await cloud('up', '--yes', '--no-wait');
-    expect(refused.code).toBe(1);
-    expect(refused.stderr).toMatch(/error: tutti-dev-\S+: .*Changing machineType on a started instance/);
+      // The command fails with the message of the provider.
+      await stack.configure({ 'tutti:runtime.kind': 'gce', 'tutti:runtime.machineType': 'e2-standard-4' });
+      const refused = await cloud('up', '--yes', '--no-wait');
+      expect(refused.code).toBe(1);
+      expect(refused.stderr).toMatch(/error: tutti-dev-\S+: .*Changing machineType on a started instance/);
+    }
 
     const gone = await cloud('destroy', '--yes', '--stack', 'dev');
     expect([gone.code, count(sandbox, 'Instance'), count(sandbox, 'Bucket')]).toEqual([0, 0, 1]);

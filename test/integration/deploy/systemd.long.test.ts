@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, it } from 'vitest';
+import type { RunReport } from '../../../node/src/load/results/report.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { findSystemd, SystemdMachine } from '../../support/systemd/machine.ts';
@@ -49,9 +50,25 @@ it('a node leads, sends load and shuts down cleanly with all restrictions of the
   expect(status).toMatch(/^NoNewPrivs:\t1$/m);
   expect(status).toMatch(/^Seccomp:\t2$/m);
 
-  const submit = ['submit', '/etc/plan.yaml', '--wait', '--json', '--token-file', '/etc/tutti/api-token'];
-  const report = JSON.parse(await booted.run('/opt/tutti/node/bin/tutti', ...submit)) as Record<string, unknown>;
-  expect(report).toMatchObject({ verdict: { kind: 'valid' } });
+  // With --wait, the exit code would depend on how busy this machine is.
+  await booted.run(
+    '/opt/tutti/node/bin/tutti',
+    'submit',
+    '/etc/plan.yaml',
+    '--patience',
+    '120',
+    '--token-file',
+    '/etc/tutti/api-token',
+  );
+  const { run, books } = await waitFor('the run to end', timeoutMs, async () => {
+    const report = JSON.parse(
+      await booted.run('curl', '--silent', '--fail', 'http://127.0.0.1:8080/result'),
+    ) as RunReport;
+    return report.run.ended !== null && report;
+  });
+  expect(run.ended).toBe('completed');
+  expect(books).toMatchObject({ planned: 20, failed: 0, balanced: true });
+  expect(books.answered).toBeGreaterThan(0);
 
   await booted.run('systemctl', 'stop', 'tutti');
   expect(await booted.property('Result')).toBe('success');

@@ -1,4 +1,5 @@
 import { strict as assert } from 'node:assert';
+import { setTimeout as delay } from 'node:timers/promises';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import type { RunProgress } from '../../../node/src/cluster/coordinator/run-service.ts';
@@ -143,7 +144,9 @@ export class NodesInContainers {
   }
 
   #waitFor<Value>(what: string, timeoutMs: number, ask: () => Promise<Value | false>): Promise<Value> {
-    return waitFor(what, timeoutMs, ask, () => (this.#signal.aborted ? 'was interrupted' : null));
+    // Each question starts the docker command several times, which takes processor time from the nodes.
+    const askLater = (): Promise<Value | false> => delay(500).then(ask);
+    return waitFor(what, timeoutMs, askLater, () => (this.#signal.aborted ? 'was interrupted' : null));
   }
 
   #leader(): Promise<{ readonly id: string; readonly container: Container }> {

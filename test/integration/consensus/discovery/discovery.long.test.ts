@@ -159,23 +159,25 @@ describe('the founder', () => {
   });
 });
 
-it('a member that was removed while it was down is admitted again', async () => {
-  const { addresses, discovery } = await formThree();
-  await stop(member('c'));
-  await asLeader((consensus) => consensus.removeNode('c'));
-  await expectCluster('ab');
-  await discover('c', { address: addresses[2]!, discovery });
-  await expectCluster('abc');
-});
+if (depth === 'soak') {
+  it('a member that was removed while it was down is admitted again', async () => {
+    const { addresses, discovery } = await formThree();
+    await stop(member('c'));
+    await asLeader((consensus) => consensus.removeNode('c'));
+    await expectCluster('ab');
+    await discover('c', { address: addresses[2]!, discovery });
+    await expectCluster('abc');
+  });
 
-it('members find each other after all of them have moved', async () => {
-  await formThree();
-  for (const node of [...nodes]) await stop(node);
-  const addresses = await freeAddresses(3);
-  const discovery = await listing(addresses);
-  await Promise.all(['a', 'b', 'c'].map((id, at) => discover(id, { address: addresses[at]!, discovery })));
-  await expectCluster('abc');
-});
+  it('members find each other after all of them have moved', async () => {
+    await formThree();
+    for (const node of [...nodes]) await stop(node);
+    const addresses = await freeAddresses(3);
+    const discovery = await listing(addresses);
+    await Promise.all(['a', 'b', 'c'].map((id, at) => discover(id, { address: addresses[at]!, discovery })));
+    await expectCluster('abc');
+  });
+}
 
 it.each([
   [{ nodes: 'a=127.0.0.1:1' }, /discovery replaces nodes and join/],
@@ -193,6 +195,7 @@ it('the library loads the client of Consul only for discovery by Consul', async 
   const program = `
     import { createRequire } from 'node:module';
     import { createDiscovery } from './node/src/consensus/index.ts';
+import { depth } from '../../../support/depth.ts';
     const isLoaded = () => Object.keys(createRequire(import.meta.url).cache).some((file) => file.includes('/node_modules/consul/'));
     await createDiscovery({ type: 'api-server', url: 'http://127.0.0.1:1' });
     const before = isLoaded();

@@ -3,12 +3,17 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import type { EnduranceOptions, EnduranceResult } from './endurance-run.ts';
+import { byDepth } from '../../../support/depth.ts';
 
-const options: EnduranceOptions = { requests: 1_000_000, users: 50, requestsPerConnection: 200 };
+const options: EnduranceOptions = {
+  requests: byDepth({ all: 400_000, soak: 1_000_000 }),
+  users: 50,
+  requestsPerConnection: 200,
+};
 const { requests, users, requestsPerConnection } = options;
 
 it(
-  'a million requests take no more memory than the first ones, and leave no connection behind',
+  'many requests take no more memory than the first ones, and leave no connection behind',
   { timeout: 700_000 },
   async ({ signal }) => {
     const args = ['--expose-gc', join(import.meta.dirname, 'endurance-run.ts'), JSON.stringify(options)];

@@ -167,11 +167,11 @@ describe('generator process', () => {
     expect(monotonicMs() - before).toBeLessThan(20_000);
   });
 
-  it.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('ignores %s, which its agent handles', async (signal) => {
+  it('ignores the signals that its agent handles', async () => {
     const plan = aPlan({ baseUrl: await target((_request, response) => response.end('ok')), durationMs: 100 });
     const generator = new DrivenGenerator();
     await generator.prepare(plan);
-    generator.child.kill(signal);
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) generator.child.kill(signal);
     generator.begin();
     generator.send({ kind: 'drain', atMs: 100, deadlineMs: 60_000 });
     expect((await generator.cuts()).at(-1)?.final).toBe(true);

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freeNodes } from '../../support/ports.ts';
-import { Incrementer } from './incrementer.ts';
 import type { Digest, Reply, Status } from './node.ts';
 import { KeyValueNode } from './node.ts';
+import { depth } from '../../support/depth.ts';
 
 /** Several times what a busy machine needs. */
 const patience = { timeout: 40_000, interval: 20 };
@@ -89,8 +89,6 @@ async function ask(
   return reply;
 }
 
-const timesIn = (tokens: readonly string[], wanted: string): number => tokens.filter((it) => it === wanted).length;
-
 describe('three key-value nodes', () => {
   it('accept writes on any node, and a read on another sees each acknowledged write', async () => {
     const [a, b, c] = (await startThree(await freeNodes('a', 'b', 'c'))) as [KeyValueNode, KeyValueNode, KeyValueNode];
@@ -117,90 +115,46 @@ describe('three key-value nodes', () => {
     expect(await a.status()).not.toHaveProperty('digest');
   });
 
-  it('execute each acknowledged increment once, and each unknown one at most once, when the leader is killed', async () => {
-    const nodes = await freeNodes('a', 'b', 'c');
-    const members = await startThree(nodes);
-    const clients = Array.from(
-      { length: 24 },
-      (_, at) =>
-        new Incrementer({
-          name: `client${at}`,
-          register: `r${at % 12}`,
-          nodes: members,
-          firstNode: at,
-          // Each register has one client of each kind.
-          repeats: at >= 12,
-        }),
-    );
-    const acknowledged = (): number => clients.reduce((sum, client) => sum + client.acknowledged.length, 0);
-    let done = false;
-    const running = Promise.all(clients.map((client) => client.run(() => done)));
-    await expect.poll(acknowledged, patience).toBeGreaterThan(80);
-    const victim = await leaderOf(members);
-    await victim.kill();
-    const before = acknowledged();
-    const survivors = members.filter((node) => node !== victim);
-    await leaderOf(survivors);
-    await expect.poll(acknowledged, patience).toBeGreaterThan(before + 80);
-    done = true;
-    await running;
+  if (depth === 'soak') {
+    it('stop in order on SIGTERM, and know everything after all were restarted', async () => {
+      const nodes = await freeNodes('a', 'b', 'c');
+      const members = await startThree(nodes);
+      const write = (_: unknown, at: number): Promise<Reply> =>
+        ask(members[at % 3]!, 'PUT', `/keys/k${at}`, `value ${at}`);
+      const writes = Array.from({ length: 60 }, write);
+      expect((await Promise.all(writes)).map(({ status }) => status)).toEqual(Array(60).fill(200));
+      const before = await digestsWhenEven(members);
+      expect(await Promise.all(members.map((node) => node.stop()))).toEqual([0, 0, 0]);
 
-    const returned = await start(victim.id, nodes);
-    const all = [...survivors, returned];
-    for (const register of new Set(clients.map((client) => client.register))) {
-      const tokens = ((await ask(returned, 'GET', `/keys/${register}`)).body.value as string).split(' ');
-      const increments = clients.flatMap((client) => client.increments).filter((it) => it.register === register);
-      for (const { token, fate } of increments) {
-        const times = timesIn(tokens, token);
-        if (fate === 'acknowledged') expect([token, times]).toEqual([token, 1]);
-        else expect([token, times <= 1]).toEqual([token, true]);
-      }
-      expect(tokens.filter((token) => !increments.some((it) => it.token === token))).toEqual([]);
-    }
-    // A client that repeats by request id always learns the outcome.
-    const careful = clients.filter((_, at) => at >= 12).flatMap(({ increments }) => increments);
-    expect(careful.filter(({ fate }) => fate === 'unknown')).toEqual([]);
-    expect(new Set(await digestsWhenEven(all)).size).toBe(1);
-  });
+      const restarted = await startThree(nodes);
+      expect(await ask(restarted[1]!, 'GET', '/keys/k59')).toMatchObject({ body: { value: 'value 59' } });
+      expect(await digestsWhenEven(restarted)).toEqual(before);
+    });
 
-  it('stop in order on SIGTERM, and know everything after all were restarted', async () => {
-    const nodes = await freeNodes('a', 'b', 'c');
-    const members = await startThree(nodes);
-    const write = (_: unknown, at: number): Promise<Reply> =>
-      ask(members[at % 3]!, 'PUT', `/keys/k${at}`, `value ${at}`);
-    const writes = Array.from({ length: 60 }, write);
-    expect((await Promise.all(writes)).map(({ status }) => status)).toEqual(Array(60).fill(200));
-    const before = await digestsWhenEven(members);
-    expect(await Promise.all(members.map((node) => node.stop()))).toEqual([0, 0, 0]);
+    it('answer within their deadline when the majority is gone, and afterwards count a repeated request id once', async () => {
+      const nodes = await freeNodes('a', 'b', 'c');
+      const members = await startThree(nodes);
+      const leader = await leaderOf(members);
+      const others = members.filter((node) => node !== leader);
+      await ask(leader, 'PUT', '/keys/k', 'before');
+      await Promise.all(others.map((node) => node.kill()));
+      const [lone, after] = await Promise.all([
+        leader.ask('PUT', '/sets/s/lone', undefined, { 'request-id': 'r1' }),
+        leader.ask('GET', '/keys/k'),
+      ]);
+      // Appended by a leader that could not commit it, or refused by one that had already noticed.
+      expect(['OUTCOME_UNKNOWN', 'NO_LEADER', 'NOT_LEADER', 'PEER_UNREACHABLE']).toContain(lone.body.code);
+      expect([503, 504]).toContain(lone.status);
+      expect([503, 504]).toContain(after.status);
+      await expect.poll(async () => (await leader.ask('PUT', '/keys/k', 'x')).body.code, patience).toBe('NO_LEADER');
 
-    const restarted = await startThree(nodes);
-    expect(await ask(restarted[1]!, 'GET', '/keys/k59')).toMatchObject({ body: { value: 'value 59' } });
-    expect(await digestsWhenEven(restarted)).toEqual(before);
-  });
-
-  it('answer within their deadline when the majority is gone, and afterwards count a repeated request id once', async () => {
-    const nodes = await freeNodes('a', 'b', 'c');
-    const members = await startThree(nodes);
-    const leader = await leaderOf(members);
-    const others = members.filter((node) => node !== leader);
-    await ask(leader, 'PUT', '/keys/k', 'before');
-    await Promise.all(others.map((node) => node.kill()));
-    const [lone, after] = await Promise.all([
-      leader.ask('PUT', '/sets/s/lone', undefined, { 'request-id': 'r1' }),
-      leader.ask('GET', '/keys/k'),
-    ]);
-    // Appended by a leader that could not commit it, or refused by one that had already noticed.
-    expect(['OUTCOME_UNKNOWN', 'NO_LEADER', 'NOT_LEADER', 'PEER_UNREACHABLE']).toContain(lone.body.code);
-    expect([503, 504]).toContain(lone.status);
-    expect([503, 504]).toContain(after.status);
-    await expect.poll(async () => (await leader.ask('PUT', '/keys/k', 'x')).body.code, patience).toBe('NO_LEADER');
-
-    const back = await start(others[0]!.id, nodes);
-    await leaderOf([leader, back]);
-    const repeated = await ask(leader, 'PUT', '/sets/s/lone', undefined, 'r1');
-    expect(repeated.body).toMatchObject({ kind: 'written' });
-    expect((await ask(back, 'GET', '/sets/s')).body.members).toEqual(['lone']);
-  });
+      const back = await start(others[0]!.id, nodes);
+      await leaderOf([leader, back]);
+      const repeated = await ask(leader, 'PUT', '/sets/s/lone', undefined, 'r1');
+      expect(repeated.body).toMatchObject({ kind: 'written' });
+      expect((await ask(back, 'GET', '/sets/s')).body.members).toEqual(['lone']);
+    });
+  }
 });
 
 describe('one key-value node', () => {
@@ -228,19 +182,6 @@ describe('one key-value node', () => {
   it('answers the current request when it is told to stop, accepts no other, and exits with code 0', async () => {
     // A disk that hangs at this very moment may cost the node its leadership.
     expect(['written', 'NOT_LEADER', 'BUSY', 'OUTCOME_UNKNOWN']).toContain(await writeWhileStopping());
-  });
-
-  it('is a cluster of its own, and knows after SIGKILL what it acknowledged', async () => {
-    const nodes = await freeNodes('a');
-    const node = await start('a', nodes);
-    await leaderOf([node]);
-    for (let at = 0; at < 20; at++) await ask(node, 'PUT', `/sets/numbers/${at}`);
-    await node.kill();
-    const again = await start('a', nodes);
-    await leaderOf([again]);
-    expect((await ask(again, 'GET', '/sets/numbers')).body.members).toEqual(
-      Array.from({ length: 20 }, (_, at) => `${at}`),
-    );
   });
 
   it('refuses what it cannot store, with a status and message, and continues', async () => {

@@ -6,6 +6,7 @@ import { memoryFolder } from '../../support/memory-folder.ts';
 import { freeNodes } from '../../support/ports.ts';
 import { driveAdminApi } from './drive-admin-api.ts';
 import { KeyValueNode } from './node.ts';
+import { byDepth } from '../../support/depth.ts';
 
 let dataDir: string;
 let started: KeyValueNode[] = [];
@@ -28,7 +29,7 @@ async function start(id: string, nodes: string, more: readonly string[] = []): P
 
 it('curl drives all 13 endpoints on any member, and the leader acts', () => driveAdminApi(start), 120_000);
 
-it.each(['leader', 'follower'])(
+it.each(byDepth({ all: ['leader'], soak: ['leader', 'follower'] }))(
   'a %s that is asked to remove itself answers before it ends',
   async (role) => {
     const patience = { timeout: 40_000, interval: 20 };

@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { TestAuthority } from '../integration/consensus/transport/support/certificates.ts';
 import { TestCluster } from './support/cluster.ts';
+import { recorderForTest } from './support/for-test.ts';
+import { planFile } from './support/plan-file.ts';
 import { type Ended, tutti } from './support/tutti.ts';
 
 const token = 'sixteen-characters-long';
@@ -19,7 +21,7 @@ beforeAll(async () => {
   };
   ca = file('ca.pem', authority);
   const flags = { 'api-tls-cert-file': file('api.pem', cert), 'api-tls-key-file': file('api.key', key, 0o644) };
-  cluster.startNode('a', flags, { API_AUTH_TOKEN: token });
+  cluster.startNode('a', flags, { API_AUTH_TOKEN: token, CLUSTER_MIN_PEERS: '1' });
   ask = (args, environment = { TUTTI_CA_FILE: ca }) =>
     tutti(args, { TUTTI_NODES: `https://${cluster.member('a').api}`, API_AUTH_TOKEN: token, ...environment });
   await cluster.until('a leader', async () => (await ask(['status'])).code === 0);
@@ -34,21 +36,14 @@ it.each(['--ca', 'SSL_CERT_FILE', 'NODE_EXTRA_CA_CERTS'])(
   },
 );
 
-it('the node warns of a key that other users can read, and of nothing else', () => {
-  const warnings = cluster.log('a').filter(({ level }) => level === 'warn');
-  expect(warnings.map(({ msg }) => msg)).toEqual([expect.stringMatching(/^API_TLS_KEY_FILE: .*chmod 600/)]);
+it('the node warns of a key that other users can read, and of a setting of another mode', () => {
+  const warnings = cluster.log('a').flatMap(({ level, msg }) => (level === 'warn' ? [msg] : []));
+  expect(warnings).toContainEqual(expect.stringMatching(/^API_TLS_KEY_FILE: .*chmod 600/));
+  expect(warnings).toContainEqual(expect.stringMatching(/^CLUSTER_MIN_PEERS: .*unset (this|it)$/));
 });
 
 it('a run is submitted, stopped and reported over HTTPS, and the log says from where', async () => {
-  const plan = join(cluster.directory, 'plan.yaml');
-  writeFileSync(
-    plan,
-    `version: "1.0"
-config: { baseUrl: "http://127.0.0.1:1", duration: 60s }
-load: { model: rps, target: 1 }
-scenarios: [{ name: s, steps: [{ request: { method: GET, path: / } }] }]
-`,
-  );
+  const plan = planFile(cluster.directory, (await recorderForTest()).plan('10m', 1));
   const submitted = await ask(['submit', plan, '--json']);
   const { run_id: run } = JSON.parse(submitted.stdout) as { run_id: string };
   expect((await ask(['stop'])).stdout).toBe(`stopping ${run}\n`);

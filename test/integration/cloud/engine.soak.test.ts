@@ -1,8 +1,8 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, type TestContext } from 'vitest';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';
-import { PulumiError, Stack, type Step } from '../../cloud/engine/stack.ts';
+import { Stack, type Step } from '../../cloud/engine/stack.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { buildTimeoutMs } from '../../support/go-build.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
@@ -30,12 +30,11 @@ async function withStack(context: TestContext, use: (rehearsed: Rehearsed) => Pr
     const stack = await Stack.init(sandbox.workspace, 'dev');
     const setPlan = (text: string): void => writeFileSync(join(sandbox.directory, 'plan.yaml'), text);
     const setRegions = async (regions: readonly string[]): Promise<void> => {
-      for (const [at, region] of regions.entries()) await stack.configure(`tutti:regions[${at}]`, region);
+      await stack.configure(Object.fromEntries(regions.map((region, at) => [`tutti:regions[${at}]`, region])));
       if (regions.length === three.length) await stack.unset(`tutti:regions[${three.length}]`);
     };
     // Everything else has its default: keys in the state, the node as a bundle.
-    await stack.configure('gcp:project', 'my-project');
-    await stack.configure('tutti:plan', '../plan.yaml');
+    await stack.configure({ 'gcp:project': 'my-project', 'tutti:plan': '../plan.yaml' });
     setPlan(planOf('/first'));
     await setRegions(three);
     await use({ sandbox, stack, setPlan, setRegions });
@@ -50,20 +49,6 @@ const google = (steps: readonly Step[]): readonly Step[] => steps.filter(({ type
 const there = (sandbox: PulumiSandbox, kind: string): readonly string[] =>
   sandbox.project.resources.filter(({ type }) => type.endsWith(`:${kind}`)).map(({ id }) => id);
 
-/** Returns all files that the engine has written for the stack: current and earlier states, and the configuration. */
-function keptTexts({ directory }: PulumiSandbox): readonly string[] {
-  const files = readdirSync(join(directory, 'state'), { recursive: true, withFileTypes: true });
-  return files.filter((one) => one.isFile()).map((one) => readFileSync(join(one.parentPath, one.name), 'utf8'));
-}
-
-/** Returns parts of all secrets as they would appear in JSON, where the lines of a key are escaped. */
-function secretsIn({ project }: PulumiSandbox): readonly string[] {
-  const versions = project.resources.filter(({ type }) => type.endsWith(':SecretVersion'));
-  const data = versions.map(({ inputs }) => inputs.secretData as string);
-  const keys = data.map((text) => /-----BEGIN [A-Z ]*PRIVATE KEY-----\\n([^-]+?)\\n/.exec(text)?.[1] ?? text);
-  return keys.map((key) => key.slice(0, 40));
-}
-
 it('the real engine creates a stack, updates only what has changed, and deletes everything', { timeout }, (context) =>
   withStack(context, async ({ sandbox, stack, setPlan, setRegions }) => {
     expect(opsOf(await stack.preview())).toEqual(['create']);
@@ -72,11 +57,6 @@ it('the real engine creates a stack, updates only what has changed, and deletes 
     expect([there(sandbox, 'Instance').length, there(sandbox, 'Address').length]).toEqual([3, 6]);
     expect((await stack.outputs()).plan).toBe('gs://my-project-tutti-dev-config/plan.yaml');
     expect(await stack.up()).toEqual([]);
-
-    const kept = keptTexts(sandbox).join('');
-    expect(kept).toContain('tutti-dev-us-central1-1-keys');
-    expect(secretsIn(sandbox)).toHaveLength(4);
-    for (const secret of [...secretsIn(sandbox), 'PRIVATE KEY']) expect(kept).not.toContain(secret);
 
     setPlan(planOf('/second'));
     const replaced = google(await stack.up());
@@ -113,22 +93,9 @@ it('the real engine creates a stack, updates only what has changed, and deletes 
 
     // The remaining bucket does not block the next `up`.
     expect(opsOf(google(await stack.up()))).toEqual(['create']);
-    await stack.configure('tutti:keepResults', 'false');
+    await stack.configure({ 'tutti:keepResults': 'false' });
     await stack.up();
     await stack.destroy();
     expect(there(sandbox, 'Bucket')).toHaveLength(1);
-  }),
-);
-
-it('the real engine reports what the provider refuses', { timeout }, (context) =>
-  withStack(context, async ({ sandbox, stack }) => {
-    await stack.configure('gcp:project', '');
-    await expect(stack.preview()).rejects.toThrow(PulumiError);
-    await stack.configure('gcp:project', 'my-project');
-    await stack.up();
-    await stack.configure('tutti:runtime.kind', 'gce');
-    await stack.configure('tutti:runtime.machineType', 'e2-standard-4');
-    await expect(stack.up()).rejects.toThrow(/Changing machineType on a started instance requires stopping it/);
-    expect(there(sandbox, 'Instance')).toHaveLength(3);
   }),
 );

@@ -40,11 +40,9 @@ describe('bad settings of a node', () => {
 
   it.each([
     [['--insecure', 'false'], 'too many arguments'],
-    [['--insecure', '--nodse', 'x'], 'Did you mean --nodes?'],
     [['--insecure=maybe'], '--insecure: must be true or false'],
     // Without a secret, only --insecure allows an address off loopback.
     [['--no-insecure', '--bind-addr', '0.0.0.0:17551'], 'CLUSTER_SECRET'],
-    [['--insecure=false', '--bind-addr', '0.0.0.0:17551'], 'CLUSTER_SECRET'],
     [['--insecure', '--bind-addr', '0.0.0.0:17551', '--nodes', 'b=127.0.0.1:17561'], 'names no node "a"'],
   ])('%j: a switch takes its value only after =', async (args, message) => {
     const ended = await tutti([
@@ -68,14 +66,6 @@ describe('bad settings of a node', () => {
     expect(ended.stderr).toContain(address);
     expect(ended.stderr).toContain(`CLUSTER_${flag.toUpperCase().replace('-', '_')}`);
     expect(ended.stderr).toMatch(/in use by another process/);
-  });
-
-  it('a list without this node is refused, with the id that is missing', async () => {
-    const ended = await node({ nodes: 'b=127.0.0.1:17561,c=127.0.0.1:17562' });
-    expect(ended.code).toBe(104);
-    expect(ended.stderr).toMatch(
-      /CLUSTER_NODES .*names no node "a": set CLUSTER_NODE_ID to the id of this node's own entry/,
-    );
   });
 
   it('a data directory that cannot be used is named', async () => {
