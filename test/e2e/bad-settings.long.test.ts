@@ -68,6 +68,12 @@ describe('bad settings of a node', () => {
     expect(ended.stderr).toMatch(/in use by another process/);
   });
 
+  it('CLUSTER_ROLE must match the list', async () => {
+    const ended = await node({ role: 'learner' });
+    expect(ended.code).toBe(104);
+    expect(ended.stderr).toContain('CLUSTER_ROLE is learner, but CLUSTER_NODES has this node as a voter');
+  });
+
   it('a data directory that cannot be used is named', async () => {
     const file = join(directory, 'a-file');
     writeFileSync(file, '');

@@ -60,7 +60,7 @@ it('each upload to a bucket starts one run, whose result goes to another bucket'
     const texts = await gcs.results();
     return texts.length >= 2 && texts.map((text) => JSON.parse(text) as RunReport);
   });
-  expect(reports.map((each) => each.run.submission)).toEqual(
+  expect(reports.map((each) => each.run.submission?.replace(/\+files:\w+$/, ''))).toEqual(
     generations.map((each) => `gs://plans/team/plan.yaml#${each}`),
   );
   expect(reports[1]).toEqual(last);

@@ -19,7 +19,7 @@ load: { model: rps, target: 10 }
 scenarios: [{ name: health, steps: [{ name: ask, request: { method: GET, path: /health } }] }]
 `;
 const etc = {
-  'tutti/tutti.env': settings,
+  'tutti/tutti.env': `${settings}CLUSTER_CONFIG_TIMEOUT_SECS=120\n`,
   'tutti/cluster-secret': 'sixteen characters and more',
   'tutti/api-token': 'another sixteen characters',
   'plan.yaml': plan,

@@ -8,6 +8,7 @@ import { createEngine } from '../../../node/src/load/generator/create-engine.ts'
 import type { Load, Plan, Step } from '../../../node/src/load/plan/plan.ts';
 import { addMeasurements, createMeasurements } from '../../../node/src/load/results/merge.ts';
 import type { Measurements, ScenarioMeasurements } from '../../../node/src/load/results/measurements.ts';
+import { loopWith } from '../../support/loop-with.ts';
 import { planOf } from '../../unit/load/plan/a-plan.ts';
 
 /** The address in the example plans. */
@@ -86,23 +87,28 @@ function hurried(plan: Plan, load: Load, amount: Pick<Plan, 'durationMs' | 'work
 /** Runs a plan to its end, or until `onDrain` calls the function that it receives. */
 async function run(plan: Plan, onDrain?: (drain: () => void) => void): Promise<Measurements> {
   const measurements = createMeasurements(plan);
+  const startMs = monotonicMs();
+  // An engine that is behind for two seconds drops arrivals, so time passes slowly once all of them are due.
+  const nowMs = (): number => Math.min(monotonicMs(), startMs + 1_000 + (monotonicMs() - startMs) / 50);
   const client = await new Promise<ReturnType<typeof createEngine>['client']>((resolve) => {
-    const { engine, client } = createEngine({
-      plan,
-      seed: 1,
-      share: { node: 'a', index: 0, of: 1 },
-      started: () => undefined,
-      emit(interval) {
-        addMeasurements(measurements, interval.measurements);
-        if (interval.final) resolve(client);
+    const { engine, client } = createEngine(
+      {
+        plan,
+        seed: 1,
+        share: { node: 'a', index: 0, of: 1 },
+        started: () => undefined,
+        emit(interval) {
+          addMeasurements(measurements, interval.measurements);
+          if (interval.final) resolve(client);
+        },
       },
-    });
-    const startMs = monotonicMs();
+      { loop: loopWith(nowMs) },
+    );
     engine.setTables([{ fromMs: 0, slots: ['a'] }]);
     engine.extendHorizon(plan.durationMs);
     engine.start(startMs, startMs);
     if (onDrain === undefined) engine.drain(plan.durationMs, hourMs);
-    else onDrain(() => engine.drain(Math.ceil(monotonicMs() - startMs), hourMs));
+    else onDrain(() => engine.drain(Math.ceil(nowMs() - startMs), hourMs));
   });
   client.close();
   return measurements;

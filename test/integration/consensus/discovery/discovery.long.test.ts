@@ -10,6 +10,7 @@ import {
   TuttiError,
 } from '../../../../node/src/consensus/index.ts';
 import { FakeApiServer } from '../../../e2e/support/fake-api-server.ts';
+import { depth } from '../../../support/depth.ts';
 import { NameServer } from '../../../unit/consensus/discovery/name-server.ts';
 import { eventually } from '../member/eventually.ts';
 import {
@@ -195,7 +196,6 @@ it('the library loads the client of Consul only for discovery by Consul', async 
   const program = `
     import { createRequire } from 'node:module';
     import { createDiscovery } from './node/src/consensus/index.ts';
-import { depth } from '../../../support/depth.ts';
     const isLoaded = () => Object.keys(createRequire(import.meta.url).cache).some((file) => file.includes('/node_modules/consul/'));
     await createDiscovery({ type: 'api-server', url: 'http://127.0.0.1:1' });
     const before = isLoaded();

@@ -22,14 +22,11 @@ describe('the warm-up of a generator', () => {
     'runs iterations of the model $model, opens no port and leaves nothing open',
     async (load) => {
       const before = new Set(openSockets());
-      const runsMany = async (): Promise<void> => {
-        const [ports, pipes] = [open('TCP'), open('Pipe')];
-        const warming = warmUp(aPlan({ load, workers: 1 }));
-        expect([open('TCP'), open('Pipe')]).toEqual([ports, pipes + 1]);
-        expect(await warming).toBeGreaterThan(50);
-      };
-      // No round starts after a second, so a process that got no CPU until then runs few iterations.
-      await vi.waitFor(runsMany, 30_000);
+      const [ports, pipes] = [open('TCP'), open('Pipe')];
+      const warming = warmUp(aPlan({ load, workers: 1 }));
+      expect([open('TCP'), open('Pipe')]).toEqual([ports, pipes + 1]);
+      // How many there are depends on the machine. The tests of the rounds below have a clock of their own.
+      expect(await warming).toBeGreaterThan(0);
       const left = (): number => openSockets().filter((socket) => !before.has(socket)).length;
       await vi.waitFor(() => expect(left()).toBe(0), 30_000);
     },

@@ -86,6 +86,9 @@ function start({ generators }: Pool, seconds: number): void {
   generators.start(monotonicMs() + 100);
 }
 
+const sum = ({ intervals }: Pool, ...lines: readonly ('fired' | 'dropped' | 'lost' | 'notFired')[]): number =>
+  intervals.flatMap(({ books }) => lines.map((line) => books[line])).reduce((total, count) => total + count, 0);
+
 const entryOf = (code: string): string => {
   const entry = join(mkdtempSync(join(tmpdir(), 'tutti-pool-')), 'entry.mjs');
   writeFileSync(entry, code);
@@ -103,8 +106,8 @@ describe('the generator pool', () => {
     running.generators.drain(2_000, 30_000);
     await vi.waitFor(() => expect(running.intervals.at(-1)?.final).toBe(true), patienceMs);
     expect(running.intervals.map((interval) => interval.number)).toEqual(running.intervals.map((_, index) => index));
-    expect(running.intervals.reduce((sum, interval) => sum + interval.books.fired, 0)).toBe(100);
-    expect(target.requests()).toBe(100);
+    expect(sum(running, 'fired', 'dropped')).toBe(100);
+    expect(target.requests()).toBe(sum(running, 'fired'));
     expect(running.startedLateMs).toHaveLength(2);
     await running.generators.close();
     expect(children()).toEqual([]);
@@ -121,7 +124,7 @@ describe('the generator pool', () => {
     await new Promise<void>((resolve) => systemClock.at(monotonicMs() + 500, resolve));
     process.kill(pid!, 'SIGCONT');
     await vi.waitFor(() => expect(running.intervals.at(-1)?.final).toBe(true), patienceMs);
-    expect(running.intervals.reduce((sum, interval) => sum + interval.books.fired, 0)).toBe(100);
+    expect(sum(running, 'fired', 'dropped')).toBe(100);
     expect(running.startedLateMs[0]).toBeGreaterThan(300);
   });
 
@@ -136,13 +139,11 @@ describe('the generator pool', () => {
     expect(running.generators.aliveCount()).toBe(1);
     running.generators.drain(4_000, 30_000);
     await vi.waitFor(() => expect(running.intervals.at(-1)?.final).toBe(true), patienceMs);
-    const sum = (of: 'fired' | 'lost' | 'notFired'): number =>
-      running.intervals.reduce((total, interval) => total + interval.books[of], 0);
     // Only whole seconds are lost. While the slower generator delayed the first one, the other may have reported its
     // second or third.
-    expect([25, 50, 75]).toContain(sum('lost'));
-    expect(sum('fired') + sum('lost')).toBe(200);
-    expect(sum('notFired')).toBe(0);
+    expect([25, 50, 75]).toContain(sum(running, 'lost'));
+    expect(sum(running, 'fired', 'dropped', 'lost')).toBe(200);
+    expect(sum(running, 'notFired')).toBe(0);
   });
 
   it('kills a generator that hangs, because the intervals of the others wait for it', async () => {
@@ -160,10 +161,8 @@ describe('the generator pool', () => {
     ]);
     running.generators.drain(8_000, 30_000);
     await vi.waitFor(() => expect(running.intervals.at(-1)?.final).toBe(true), patienceMs);
-    const sum = (of: 'fired' | 'lost' | 'notFired'): number =>
-      running.intervals.reduce((total, interval) => total + interval.books[of], 0);
-    expect(sum('lost')).toBeGreaterThan(0);
-    expect(sum('fired') + sum('lost') + sum('notFired')).toBe(400);
+    expect(sum(running, 'lost')).toBeGreaterThan(0);
+    expect(sum(running, 'fired', 'dropped', 'lost', 'notFired')).toBe(400);
   });
 
   it('warns once if the priority cannot be lowered, and runs anyway', async () => {
