@@ -96,7 +96,7 @@ function silentStepRows({ progress, live }: ViewInput, width: number): readonly 
   ].map((text) => [span(text, 'red')]);
 }
 
-type Times = Partial<Record<keyof Percentiles, number | null>>;
+type Times = Partial<Record<Exclude<keyof Percentiles, 'atLeast'>, number | null>>;
 
 /** Compares the last seconds with the whole run. The columns have fixed widths, so that they stand still. */
 function figures({ progress, live }: ViewInput, width: number): readonly Row[] {

@@ -1,4 +1,5 @@
 import type { IterationCounts, ErrorCategory } from './measurements.ts';
+import type { Phase } from './phases.ts';
 import type { StepCounts } from './step-counters.ts';
 
 /**
@@ -25,14 +26,28 @@ export interface RunReport {
     readonly plannedDurationMs: number;
     /** The load of the plan in words, such as "ramp from 10 to 200 iterations/s". Reports of older nodes lack it. */
     readonly load?: string;
+    /** The base URL of the plan, without credentials. Reports of older nodes lack it. */
+    readonly target?: string;
     /** Why the run ended: completed, stopped, or the reason for an abort. Null while it is in progress. */
     readonly ended: string | null;
+    /**
+     * The rules by which the run was counted. Omitted for the first ones, which apply if a node of an earlier release was
+     * a member when the run was submitted: the times then leave out requests without an answer, `requests` includes the
+     * steps that could not be built, and there are no outcomes, phases, examples or stalls.
+     */
+    readonly rules?: 2;
+    /**
+     * Whether examples have the start of their body. `shown`: the plan has `config.showBodies`. `terminal`: it has not, and
+     * this is the report that `tutti run` prints. Omitted with `rules`.
+     */
+    readonly bodies?: 'shown' | 'terminal' | 'withheld';
   };
   readonly verdict: Verdict;
   /** In the order of the plan. Omitted if it has none. */
   readonly thresholds?: readonly ThresholdReport[];
-  readonly totals: {
+  readonly totals: Breakdown & {
     readonly requests: number;
+    /** Includes `notBuilt`. */
     readonly failedRequests: number;
     readonly requestsPerSecond: number;
     readonly iterations: number;
@@ -87,13 +102,71 @@ export interface RunReport {
   readonly timeline?: readonly RunPeriod[];
   /** What happened to the run, in the order of time. Reports of older nodes lack it. */
   readonly events?: readonly RunEvent[];
+  /** In the order of time. Omitted if there are none. */
+  readonly stalls?: readonly Stall[];
+}
+
+/** A time in which at least a tenth of the requests got no answer for much longer than usual. */
+export interface Stall {
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** The longest that a request had waited by then. */
+  readonly longestWaitMs: number;
+}
+
+/** What explains the figures of a step, a region or the run. A run without `rules` has none of it. */
+export interface Breakdown {
+  /**
+   * Steps that could not be built (`template_error`). They count as failed but not as requests, so the share of failures
+   * is failed / (requests + notBuilt). Omitted if there are none.
+   */
+  readonly notBuilt?: number;
+  /**
+   * The response times by outcome. Requests without an answer are among the failed ones. Omitted if `response` has no
+   * failed request.
+   */
+  readonly outcomes?: { readonly succeeded: Percentiles; readonly failed: Percentiles };
+  /** Where the time went. Leaves out the phases that no request had. */
+  readonly phases?: Readonly<Partial<Record<Phase, PhaseReport>>>;
+}
+
+/**
+ * The times of the requests that had the phase. Only those that opened a connection have `lookup`, `connect` and `tls`.
+ * The percentiles are exact to 2.5 %.
+ */
+export interface PhaseReport extends Omit<Percentiles, 'p999'> {
+  /** The mean over all requests, including those without this phase. These add up, so they can be stacked. */
+  readonly perRequest: number;
+}
+
+/** One request. All its texts come from outside and are masked, but not escaped. */
+export interface RequestExample {
+  /** The run time at which it was planned to start. */
+  readonly atMs: number;
+  /** Its response time, or the time until it failed or was given up. */
+  readonly ms: number;
+  readonly node: string;
+  /** Omitted if there was no response. */
+  readonly status?: number;
+  /** Omitted if it succeeded, or was still unanswered at the end of the run. */
+  readonly error?: ErrorCategory;
+  /** Present if it timed out or was still unanswered at the end, so that `ms` is a lower bound. */
+  readonly unanswered?: true;
+  /** The trace id of its `traceparent` header, if it had one. */
+  readonly traceId?: string;
+  /** Up to 200 characters from its body (see `run.bodies`), with an ellipsis if it is cut. Not in `slowest`. */
+  readonly body?: string;
 }
 
 export interface RegionReport {
   readonly region: string;
   readonly scenarios: readonly ScenarioReport[];
   /** The requests of all steps. Reports of older nodes lack it. */
-  readonly totals?: { readonly requests: number; readonly failedRequests: number; readonly response: Percentiles };
+  readonly totals?: Breakdown & {
+    readonly requests: number;
+    readonly failedRequests: number;
+    readonly response: Percentiles;
+  };
   /** The region over time. Omitted if it is the only one: the timeline of the run is the same. */
   readonly timeline?: readonly Period[];
 }
@@ -107,10 +180,15 @@ export interface Period {
   readonly toMs: number;
   readonly requests: number;
   readonly failed: number;
+  /** As in `Breakdown`. */
+  readonly notBuilt?: number;
   readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;
   /** The requests that were waiting for a response at the end of a second, averaged over the period. */
   readonly waiting: number;
-  /** From a merged histogram. The percentiles are exact to 2.5 %, the rest is exact. */
+  /**
+   * From a merged histogram. The percentiles are exact to 2.5 %, the rest is exact. Requests that are overdue at the end
+   * of the period count as unanswered: they have waited for over a second, and longer than any answer of the period took.
+   */
   readonly response: Omit<Percentiles, 'p999'>;
 }
 
@@ -152,8 +230,17 @@ export interface ThresholdReport {
   readonly limit: number;
   /** Null if nothing was measured. */
   readonly actual: number | null;
+  /** Present if `actual` falls among requests without an answer. It is then a lower bound, and fails every upper limit. */
+  readonly atLeast?: true;
+  /**
+   * Present if the threshold passes only thanks to failed requests. It is the value of the successful ones alone, or null
+   * if there are none.
+   */
+  readonly withoutFailed?: number | null;
   /** Null if there is nothing to judge: the run has not reached the time window, or it ended before. */
   readonly passed: boolean | null;
+  /** Present if the threshold counts failures, and covers a step that has some. */
+  readonly judgesFailures?: boolean;
   /** Present if the run was stopped because this threshold failed (`abortOnFail`). */
   readonly stoppedRun?: boolean;
 }
@@ -197,7 +284,16 @@ export interface Percentiles {
   readonly p99: number;
   readonly p999: number;
   readonly max: number;
+  /**
+   * How many of `count` got no answer: they timed out, or were still unanswered at the end. They count with the time that
+   * they waited. Omitted if there are none.
+   */
+  readonly unanswered?: number;
+  /** The values that fall among those requests, and so are lower bounds. Omitted with `unanswered`. */
+  readonly atLeast?: readonly Rank[];
 }
+
+export type Rank = 'min' | 'p50' | 'p90' | 'p95' | 'p99' | 'p999' | 'max';
 
 export interface ScenarioReport {
   readonly name: string;
@@ -207,9 +303,10 @@ export interface ScenarioReport {
   readonly steps: readonly StepReport[];
 }
 
-export interface StepReport extends Readonly<StepCounts> {
+export interface StepReport extends Readonly<StepCounts>, Breakdown {
   readonly name: string;
   readonly requests: number;
+  /** Includes `notBuilt`. */
   readonly failed: number;
   readonly statuses: Readonly<Record<string, number>>;
   readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;
@@ -224,6 +321,13 @@ export interface StepReport extends Readonly<StepCounts> {
   readonly response: Percentiles;
   readonly service: Percentiles;
   readonly lateness: Percentiles;
+  /**
+   * Up to three failed requests for each cause, in the order of the causes. Omitted if there are none, and for the steps of
+   * a region.
+   */
+  readonly examples?: readonly RequestExample[];
+  /** The three slowest requests, slowest first. Omitted like `examples`. */
+  readonly slowest?: readonly RequestExample[];
   /**
    * The step over time. Omitted if the plan has no other step, since the timeline of the run is the same then, and for
    * the steps of a region.
