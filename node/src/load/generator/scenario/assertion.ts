@@ -4,7 +4,7 @@ import { acceptsStatus } from '../../plan/statuses.ts';
 import { parseTemplate } from '../../plan/template.ts';
 import { clip } from '../../plan/units.ts';
 import { keptBodyBytes } from '../response.ts';
-import { compileJsonPath } from './json-path.ts';
+import { compileJsonPath, describeMatches } from './json-path.ts';
 import { compileRegexTemplate } from './regex.ts';
 import type { ResponseView } from './response-view.ts';
 import { isStatic } from './variables.ts';
@@ -87,8 +87,8 @@ function compileJsonAssertion(path: string, expected: string | null): CompiledAs
   const template = expected === null ? null : parseTemplate(expected);
   return {
     passes: ({ json, variables }) => {
-      const node = json === null ? 'nothing' : find(json.value, variables);
-      if (json === null || typeof node === 'string') return false;
+      const node = json === null ? 0 : find(json.value, variables);
+      if (json === null || typeof node === 'number') return false;
       if (template === null) return true;
       const wanted = variables.render(template);
       if (Number.isSafeInteger(node.value) && wanted === String(node.value)) return true;
@@ -99,8 +99,7 @@ function compileJsonAssertion(path: string, expected: string | null): CompiledAs
       const { json, variables } = view;
       if (json === null) return notJson(view);
       const node = find(json.value, variables);
-      if (node === 'nothing') return 'no such value';
-      if (node === 'several') return 'more than one value';
+      if (typeof node === 'number') return describeMatches(node);
       const wanted = template === null || isStatic(template) ? '' : variables.render(template);
       if (wanted === null) return unset;
       const text = json.textOf(node);
@@ -115,7 +114,8 @@ const unset = 'a variable of the assertion is not set';
 
 const quoted = (text: string): string => `"${clip(text, longestQuote)}"`;
 
-function notJson({ body, response }: ResponseView): string {
+/** Says what a response has instead of JSON. */
+export function notJson({ body, response }: ResponseView): string {
   if (response.bodyProblem !== null) return response.bodyProblem;
   if (body === '') return 'an empty body';
   return response.isBodyCut ? `a body longer than ${keptBody}` : 'a body that is not JSON';

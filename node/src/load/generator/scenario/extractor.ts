@@ -1,7 +1,8 @@
 import type { Extraction } from '../../plan/plan.ts';
 import { parseTemplate } from '../../plan/template.ts';
+import { notJson } from './assertion.ts';
 import { libraries } from './html-document.ts';
-import { compileJsonPath } from './json-path.ts';
+import { compileJsonPath, describeMatches } from './json-path.ts';
 import { compileRegexTemplate } from './regex.ts';
 import type { ResponseView } from './response-view.ts';
 import type { Variables } from './variables.ts';
@@ -50,13 +51,23 @@ export class Extractor {
   }
 }
 
+/** Says why an extraction takes no value from the response. It searches again, so it is too slow for every response. */
+export function whyMissing(extraction: Extraction, view: ResponseView): string {
+  if (extraction.type !== 'jsonPath') return notFound;
+  if (view.json === null) return `found ${notJson(view)}`;
+  const match = compileJsonPath(extraction.jsonPath)(view.json.value, view.variables);
+  return typeof match === 'number' && match > 0 ? `found ${describeMatches(match)}` : notFound;
+}
+
+const notFound = 'not found in the response';
+
 function compileExtraction(extraction: Extraction): Find {
   switch (extraction.type) {
     case 'jsonPath': {
       const find = compileJsonPath(extraction.jsonPath);
       return ({ json, variables }) => {
-        const node = json === null ? 'nothing' : find(json.value, variables);
-        if (json === null || typeof node === 'string') return null;
+        const node = json === null ? 0 : find(json.value, variables);
+        if (json === null || typeof node === 'number') return null;
         return { text: json.textOf(node), isJson: typeof node.value !== 'string' };
       };
     }

@@ -9,8 +9,8 @@ export interface JsonNode {
   readonly path: readonly (string | number)[];
 }
 
-/** What a JSONPath found. There may be one node, none or several, but only a single one is of use. */
-export type JsonMatch = JsonNode | 'nothing' | 'several';
+/** What a JSONPath found: the only node, or else how many nodes match. */
+export type JsonMatch = JsonNode | number;
 export type JsonPath = (document: unknown, variables: Variables) => JsonMatch;
 
 /**
@@ -23,7 +23,7 @@ export function compileJsonPath(text: string): JsonPath {
   let last: { readonly text: string; readonly find: (document: unknown) => JsonMatch } | null = null;
   return (document, variables) => {
     const rendered = render(template, variables);
-    if (rendered === null) return 'nothing';
+    if (rendered === null) return 0;
     if (last?.text !== rendered) last = { text: rendered, find: compileFixed(rendered) };
     return last.find(document);
   };
@@ -31,15 +31,22 @@ export function compileJsonPath(text: string): JsonPath {
 
 function compileFixed(text: string): (document: unknown) => JsonMatch {
   const segments = singularSegments(text);
-  if (segments !== null) return (document) => nodeAt(document, segments) ?? 'nothing';
+  if (segments !== null) return (document) => nodeAt(document, segments) ?? 0;
   return (document) => {
-    const found: JsonNode[] = [];
+    let first: JsonNode | undefined;
+    let count = 0;
     exec(document as Parameters<typeof exec>[0], text, (value, path) => {
-      if (found.length < 2) found.push({ value, path: [...path] });
+      if (++count === 1) first = { value, path: [...path] };
     });
-    return found.length > 1 ? 'several' : (found[0] ?? 'nothing');
+    return count === 1 ? first! : count;
   };
 }
+
+/** Says why the nodes that match are of no use, and what to do if there are too many. */
+export const describeMatches = (count: number): string =>
+  count === 0
+    ? 'no such value'
+    : `${count} values, but the JSONPath must match exactly one; choose it with an index such as [0], or with a filter`;
 
 /**
  * Puts values into a path: in quotes as text, whatever characters they contain, and elsewhere as numbers, true, false or

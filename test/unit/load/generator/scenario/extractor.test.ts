@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Extractor } from '../../../../../node/src/load/generator/scenario/extractor.ts';
+import { Extractor, whyMissing } from '../../../../../node/src/load/generator/scenario/extractor.ts';
 import type { Extraction } from '../../../../../node/src/load/plan/plan.ts';
 import { aResponse, someVariables } from './a-response.ts';
 
@@ -58,6 +58,14 @@ it.each<WithoutName<Extraction>>([
   { type: 'jsonPath', jsonPath: '$' },
 ])('a value that the response does not have is counted: %j', (extraction) => {
   expect(extract(extraction)).toBeNull();
+});
+
+it.each([
+  ['[1, 2, 3, 4, 5]', /^found 5 values, but the JSONPath must match exactly one; choose it with an index/],
+  ['[]', /^not found in the response$/],
+  ['<p>', /^found a body that is not JSON$/],
+])('an extraction says why it takes nothing from %s', (body, reason) => {
+  expect(whyMissing({ type: 'jsonPath', name: 'id', jsonPath: '$[*]' }, aResponse({ body }))).toMatch(reason);
 });
 
 it('a hostile page cannot block the generator', () => {

@@ -18,15 +18,15 @@ describe('a JSONPath', () => {
         const path = `$${chosen.join('')}`;
         const found: readonly unknown[] = query(document, path);
         const match = find(path, document);
-        expect(typeof match === 'string' ? [] : [match.value]).toEqual(found);
+        expect(typeof match === 'number' ? [] : [match.value]).toEqual(found);
       }),
     );
   });
 
   it('must match exactly one node in the library, too', () => {
     expect(find('$.a.b[?@ == 2]', document)).toEqual({ value: 2, path: ['a', 'b', 1] });
-    expect(find('$.a.b[*]', document)).toBe('several');
-    expect(find('$.a.b[?@ == 3]', document)).toBe('nothing');
+    expect(find('$.a.b[*]', document)).toBe(2);
+    expect(find('$.a.b[?@ == 3]', document)).toBe(0);
     expect(find("$['x\\u002dy']", document)).toMatchObject({ value: true });
   });
 });
@@ -49,17 +49,17 @@ describe('a JSONPath with variables', () => {
   });
 
   it('finds nothing without a value, or with one that could change the path', () => {
-    expect(find('$.items[${at}]', document)).toBe('nothing');
-    expect(find('$.items[${at}]', document, { at: '*' })).toBe('nothing');
-    expect(find("$.items[?@.id == '${id}']", document, { id: "' || true || '" })).toBe('nothing');
+    expect(find('$.items[${at}]', document)).toBe(0);
+    expect(find('$.items[${at}]', document, { at: '*' })).toBe(0);
+    expect(find("$.items[?@.id == '${id}']", document, { id: "' || true || '" })).toBe(0);
   });
 });
 
 describe('the text of a JSON value', () => {
   const textAt = (text: string, path = '$'): string | null => {
     const document = JsonDocument.parse(text);
-    const match = document === null ? 'nothing' : find(path, document.value);
-    return document === null || typeof match === 'string' ? null : document.textOf(match);
+    const match = document === null ? 0 : find(path, document.value);
+    return document === null || typeof match === 'number' ? null : document.textOf(match);
   };
 
   it.each([
