@@ -26,5 +26,16 @@ export const strayQuote = (line: number): string =>
 export const unnamedCell = (cells: readonly string[], columns: readonly string[]): number =>
   cells.findIndex((cell, index) => cell !== '' && (columns[index] ?? '') === '');
 
-export const unnamedValue = (line: number, position: number): string =>
-  `has a value in line ${line}, column ${position + 1}, which has no name in the first row; name the column, or put text that contains a separator in quotes`;
+/** Spreadsheets are exported with at most a few rows above the names of the columns. */
+const maxTitleRows = 5;
+
+/** `row` counts the rows below the first one, from 0 on. */
+export function unnamedValue(line: number, position: number, row: number, columns: readonly string[]): string {
+  const remedy = 'name the column, or put text that contains a separator in quotes';
+  const withoutTitle = 'remove it, so that the names of the columns come first';
+  const isEarly = row < maxTitleRows;
+  if (isEarly && columns.filter((name) => name !== '').length === 1)
+    return `seems to begin with a title, because its first row has one value and line ${line} has more; ${withoutTitle}; if it is no title, ${remedy}`;
+  const problem = `has a value in line ${line}, column ${position + 1}, which has no name in the first row; ${remedy}`;
+  return isEarly ? `${problem}; if the first row is a title, ${withoutTitle}` : problem;
+}

@@ -55,7 +55,7 @@ export function indexCsv(bytes: Buffer, isChecked = false): ParseResult<IndexedT
       continue;
     }
     const unnamed = unnamedCell(cells, names);
-    if (unnamed !== -1) return refused(unnamedValue(lineAt(bytes, end), unnamed));
+    if (unnamed !== -1) return refused(unnamedValue(lineAt(bytes, end), unnamed, rowCount, names));
     if (rowCount === planLimits.rows)
       return refused(`has more than ${planLimits.rows / 1e6} million rows; remove some`);
     add(start);

@@ -36,9 +36,9 @@ export function readCsv(text: string): ParseResult<ReadTable> {
   const columns = columnsOf(header.cells);
   if (!columns.ok) return columns;
   const used = columns.value.flatMap((name, index) => (name === '' ? [] : [index]));
-  for (const { cells, number } of rows) {
+  for (const [row, { cells, number }] of rows.entries()) {
     const unnamed = unnamedCell(cells, columns.value);
-    if (unnamed !== -1) return refused(unnamedValue(number, unnamed));
+    if (unnamed !== -1) return refused(unnamedValue(number, unnamed, row, columns.value));
   }
   return {
     ok: true,

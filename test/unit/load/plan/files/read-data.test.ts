@@ -84,9 +84,9 @@ it.each([
   ['name\n', 'has no rows below the names of its columns'],
   [
     'List of users,\nname,password\nann,secret\n',
-    'has a value in line 2, column 2, which has no name in the first row',
+    'seems to begin with a title, because its first row has one value and line 2 has more; remove it',
   ],
-  ['name\n\nann,x\n', 'has a value in line 3, column 2'],
+  ['name,id\n\nann,1,x\n', 'has a value in line 3, column 3, which has no name in the first row'],
   ['name,name\nann,x\n', 'has two columns for ${name}; rename one of them'],
   ['name,x\nann,5" wide\n', 'has a quotation mark in line 2 that does not enclose a whole value'],
 ])('refuses %j', (content, message) => {
