@@ -25,6 +25,14 @@ export interface LoadedPlan {
  * and column. The parser is loaded only when it is needed: it would take up a fifth of the time of every other command.
  */
 export async function loadPlan(file: string): Promise<LoadedPlan> {
+  const loaded = await loadPlanSilently(file);
+  // A misspelled variable would be sent as text, so this cannot wait until somebody runs `tutti validate`.
+  for (const warning of loaded.plan.warnings ?? []) console.error(`warning: ${visibleText(warning)}`);
+  return loaded;
+}
+
+/** Like `loadPlan`, for a command that shows the warnings of the plan itself. */
+export async function loadPlanSilently(file: string): Promise<LoadedPlan> {
   const displayName = file === '-' ? 'standard input' : visibleText(file);
   return parse(await readPlan(file, displayName), displayName, isInput(file) ? '.' : dirname(file));
 }

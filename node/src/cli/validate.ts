@@ -1,3 +1,4 @@
+import { visibleText } from '../lib/escape/terminal.ts';
 import { arrivalsBefore } from '../load/generator/schedule/arrivals.ts';
 import { totalAt } from '../load/generator/schedule/curve.ts';
 import { describeLoad } from '../load/plan/describe-load.ts';
@@ -5,14 +6,14 @@ import type { LoadCurve, Plan } from '../load/plan/plan.ts';
 import { formatCount, formatCounted, formatRunTime } from '../load/results/text/format.ts';
 import { sparkline } from '../load/results/text/layout.ts';
 import { printJson, printLine } from './output.ts';
-import { loadPlan } from './plan-file.ts';
+import { loadPlanSilently } from './plan-file.ts';
 import { meanThinkMs, planWarnings } from '../load/check/warnings/plan-warnings.ts';
 
 const plotWidth = 60;
 
 /** Runs `tutti validate`. Other programs read its first line and its JSON. */
 export async function validate(file: string, options: { readonly json?: true }): Promise<void> {
-  const { plan } = await loadPlan(file);
+  const { plan } = await loadPlanSilently(file);
   if (options.json) return printJson(plan, true);
   const steps = plan.scenarios.reduce((count, scenario) => count + scenario.steps.length, 0);
   printLine(
@@ -25,7 +26,11 @@ export async function validate(file: string, options: { readonly json?: true }):
 export function describeRun(plan: Plan): readonly string[] {
   const { curve } = plan.load;
   const plot = curve === undefined ? [] : plotLoad(curve, plan.durationMs);
-  return [...plot, `requests  ${expectedRequests(plan)}`, ...planWarnings(plan).map((text) => `warning   ${text}`)];
+  return [
+    ...plot,
+    `requests  ${expectedRequests(plan)}`,
+    ...planWarnings(plan, Infinity).map((text) => `warning   ${visibleText(text)}`),
+  ];
 }
 
 function plotLoad(curve: LoadCurve, durationMs: number): readonly string[] {

@@ -1,5 +1,7 @@
 import type { CommandResult } from '../state/commands.ts';
 import type { ClusterState, Run } from '../state/state.ts';
+import { formatOf } from '../state/formats.ts';
+import { templatesFormat } from '../state/literal-fields.ts';
 import { standbyOf } from '../state/standby.ts';
 import { isOver } from '../state/reducer/transitions.ts';
 import { mayChangeLoad } from '../state/reducer/horizon.ts';
@@ -10,6 +12,7 @@ import { changedTerms, type LoadChange } from '../../load/generator/schedule/req
 import { TuttiError } from '../../lib/errors.ts';
 import { planHash } from '../../load/check/plan-hash.ts';
 import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import { toLiteralFields } from '../../load/plan/literal-text.ts';
 import { buildReport } from '../../load/results/build-report.ts';
 import type { LiveRun } from '../../load/results/progress.ts';
 import type { RunReport } from '../../load/results/report.ts';
@@ -40,9 +43,9 @@ export async function submitAsLeader(
   { planText, files, submissionId, source, fileName }: PlanSubmission,
   runId: string,
 ): Promise<Submitted> {
-  const plan = await context.checkPlan(planText, fileName, files);
+  const { warnings, ...plan } = await context.checkPlan(planText, fileName, files);
   const missing = mayStartRun(context.state(), { planText, submissionId }) ? await context.waitForMembers() : [];
-  const result = await context.propose({
+  const command = {
     kind: 'submitRun',
     runId,
     planText,
@@ -53,6 +56,13 @@ export async function submitAsLeader(
     expected: context.members(),
     missing,
     submittedAtUnixMs: Math.round(context.unixMs()),
+  } as const;
+  const result = await context.propose(command).catch((thrown: unknown) => {
+    if (warnings === undefined || !(thrown instanceof TuttiError) || thrown.code !== 'UPGRADE_NEEDED') throw thrown;
+    // Nodes of version 0.1.0 cannot read the escapes that the parser has added, but run the plan as it was written.
+    const asWritten = { ...command, plan: toLiteralFields(plan) };
+    if ((formatOf(asWritten)?.number ?? 0) >= templatesFormat) throw thrown;
+    return context.propose(asWritten);
   });
   const accepted = runIdOrThrow(result);
   const created = accepted === runId;
@@ -69,7 +79,7 @@ export async function changeLoadAsLeader(
   context: LeaderContext,
   { planText, files, submissionId, source, fileName }: PlanSubmission,
 ): Promise<{ readonly runId: string } | null> {
-  const plan = await context.checkPlan(planText, fileName, files);
+  const { warnings: _, ...plan } = await context.checkPlan(planText, fileName, files);
   return context.exclusively(async () => {
     const { run } = context.state();
     if (run === null || !differInLoadAlone(run.plan, plan) || !takesNewLoad(run)) return null;

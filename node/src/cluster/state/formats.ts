@@ -1,6 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { formatOfPlan } from '../../load/plan/plan-shape.ts';
-import { hasNewerTemplates } from '../../load/plan/step-features.ts';
+import { hasNewerTemplates } from '../../load/plan/literal-text.ts';
 import { secretsIn } from '../../load/plan/secrets.ts';
 import { variablesIn } from '../../load/plan/used-variables.ts';
 import { formatOfMeasurements } from '../../load/results/newer-fields.ts';

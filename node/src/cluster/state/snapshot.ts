@@ -7,6 +7,7 @@ import { emptyTimeline } from '../../load/results/timeline/timeline.ts';
 import type { EncodedRegion } from './commands.ts';
 import { checkReadable, firstFormat } from './formats.ts';
 import { jsonPieces } from './json-pieces.ts';
+import { readPlan, writePlan } from './literal-fields.ts';
 import type { ClusterState, Run } from './state.ts';
 
 type EncodedRun = Omit<Run, 'regions' | 'secondsPerStep' | 'timeline' | 'elections'> &
@@ -45,15 +46,16 @@ export function snapshotPieces(state: ClusterState): Iterable<Uint8Array> {
     submissions,
     sources,
     sourceProblem,
-    run: run === null ? null : encodeRun(run),
+    run: run === null ? null : encodeRun(run, version),
     ...(hosts !== null && { hosts }),
   });
 }
 
 /** The measurements are encoded one step at a time, since those of a large plan take tens of milliseconds. */
-function encodeRun({ secondsPerStep, regions, timeline, elections, ...run }: Run): object {
+function encodeRun({ secondsPerStep, regions, timeline, elections, ...run }: Run, format: number): object {
   return {
     ...run,
+    plan: writePlan(run, format),
     ...(timeline.run.length > 0 && { timeline }),
     ...(elections.length > 0 && { elections }),
     ...(secondsPerStep === 1 ? {} : { secondsPerStep }),
@@ -92,5 +94,8 @@ export function decodeSnapshot(bytes: Uint8Array): ClusterState {
     measurements: decodeMeasurements(measurements),
     ...(windows && { windows: windows.map(decodeSample) }),
   }));
-  return { ...common, run: { secondsPerStep: 1, timeline: emptyTimeline, elections: [], ...run, regions } };
+  return {
+    ...common,
+    run: { secondsPerStep: 1, timeline: emptyTimeline, elections: [], ...run, ...readPlan(run.plan, format), regions },
+  };
 }

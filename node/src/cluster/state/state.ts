@@ -144,6 +144,8 @@ export interface Run {
   readonly connections?: OpenConnections;
   /** Present once the standby load after the run has been stopped. */
   readonly hasStandbyEnded?: true;
+  /** Present if `plan` was converted from the form of version 0.1.0 (literal-fields.ts). */
+  readonly hasLiteralFields?: true;
 }
 
 /** The connections that all agents together had open. */

@@ -13,7 +13,7 @@ import {
 } from 'yaml';
 import { hideValue } from '../plan/hide-value.ts';
 import type { Mask } from '../plan/schema/fields.ts';
-import { schemaWithMasks, type JsonSchema } from '../plan/schema/json-schema.ts';
+import { annotatedSchema, type JsonSchema } from '../plan/schema/json-schema.ts';
 import { readDocument } from '../plan/yaml/document.ts';
 import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
 import { hidden, isHarmlessHeader, namesCredential, ValueMask } from '../results/secrets/mask-values.ts';
@@ -40,7 +40,7 @@ function keysOf({ properties = {}, items, oneOf = [], anyOf = [] }: JsonSchema):
 }
 
 /** Unknown keys are hidden. */
-const planShape = shapeOf(schemaWithMasks(), 'value');
+const planShape = shapeOf(annotatedSchema(), 'value');
 
 /**
  * Returns a plan as YAML that can be shared. The values of headers, bodies, queries and test data become `***` whatever
@@ -90,6 +90,7 @@ class DocumentMasker {
     if (isScalar(node)) this.#maskText(node, typeof shape === 'string' ? shape : shape['*'], name, parent);
     if (isSeq(node)) for (const item of node.items) this.mask(item, shape, name, parent);
     if (!isMap(node)) return;
+    if (shape === 'headerList') return this.mask(node, 'header', name, parent);
     for (const { key, value } of node.items) {
       const field = this.#textOf(key).trim();
       const isListed = typeof shape !== 'string' && Object.hasOwn(shape, field);
@@ -120,6 +121,8 @@ class DocumentMasker {
 
   #maskText(node: Scalar, kind: Mask, name: string, parent: YAMLMap | null): void {
     const written = this.#written.get(node) ?? textOf(node);
+    // This leaves the header out. In quotes, it would be its value.
+    if (kind === 'header' && node.type === 'PLAIN' && /^(?:null|Null|NULL|~|)$/.test(written)) return;
     const subject = this.#subjectOf(name, parent);
     const uses = this.#uses.get(node) ?? new Set();
     const use = `${kind} ${namesCredential(subject)} ${kind === 'header' && isHarmlessHeader(subject)}`;

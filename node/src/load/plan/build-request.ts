@@ -59,15 +59,15 @@ function jsonOf(value: unknown, path: Path, document: PlanDocument): string {
   return `{${fields.join(',')}}`;
 }
 
+/** Leaves out the names whose value is null. */
 export function pairs(
-  mapping: Readonly<Record<string, Scalar>> | undefined,
+  mapping: Readonly<Record<string, Scalar | null>> | undefined,
   path: Path,
   document: PlanDocument,
 ): readonly NameValue[] {
-  return Object.entries(mapping ?? {}).map(([name, value]) => ({
-    name,
-    value: textOf(value, [...path, name], document),
-  }));
+  return Object.entries(mapping ?? {}).flatMap(([name, value]) =>
+    value === null ? [] : [{ name, value: textOf(value, [...path, name], document) }],
+  );
 }
 
 /** Returns an unquoted number or boolean as the document spells it. */

@@ -34,7 +34,7 @@ export function buildPlan(input: PlanInput, document: PlanDocument, { bodies, ta
     durationMs,
     workers,
     skipTlsVerify: config.skipTlsVerify,
-    headers: config.customHeaders ?? [],
+    headers: buildGeneralHeaders(config.customHeaders, document),
     resolve: config.resolveTargetAddr ?? null,
     pool: { maxIdlePerHost: config.pool.maxIdlePerHost, idleTimeoutMs: config.pool.idleTimeoutSecs * 1000 },
     ...(config.connections !== 'shared' && { connections: config.connections }),
@@ -54,6 +54,11 @@ export function buildPlan(input: PlanInput, document: PlanDocument, { bodies, ta
   };
 }
 
+function buildGeneralHeaders(input: PlanInput['config']['customHeaders'], document: PlanDocument): Plan['headers'] {
+  const isParsed = (headers: typeof input): headers is Plan['headers'] => Array.isArray(headers);
+  return isParsed(input) ? input : pairs(input, ['config', 'customHeaders'], document);
+}
+
 function buildScenario(input: ScenarioInput, path: Path, document: PlanDocument, bodies: PlanBodies): Scenario {
   const steps = input.steps.map((step, index) => buildStep(step, index, [...path, 'steps', index], document, bodies));
   return { name: input.name, weight: input.weight, steps };
@@ -61,12 +66,16 @@ function buildScenario(input: ScenarioInput, path: Path, document: PlanDocument,
 
 function buildStep(input: StepInput, index: number, path: Path, document: PlanDocument, bodies: PlanBodies): Step {
   const { request, thinkTime } = input;
+  const withoutHeaders = Object.entries(request.headers ?? {}).flatMap(([name, value]) =>
+    value === null ? [name.toLowerCase()] : [],
+  );
   return {
     name: input.name ?? `Step ${index + 1}`,
     method: request.method,
     path: request.path,
     queryParams: pairs(request.queryParams, [...path, 'request', 'queryParams'], document),
     headers: pairs(request.headers, [...path, 'request', 'headers'], document),
+    ...(withoutHeaders.length > 0 && { withoutHeaders }),
     body: request.body ?? null,
     bodyBytes: request.bodySize ?? null,
     ...buildContent(request, [...path, 'request'], document, bodies),

@@ -6,6 +6,9 @@ export function isHeaderName(name: string): boolean {
   return /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/.test(name);
 }
 
+/** The headers that a request has unless the plan sets them or leaves them out, in lower case. */
+export const defaultHeaders: readonly string[] = ['user-agent', 'accept', 'accept-encoding', 'content-type'];
+
 /**
  * The HTTP client derives these headers from the body. A second, conflicting value would break the framing of the
  * message.

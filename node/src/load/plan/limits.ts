@@ -57,7 +57,7 @@ export const planLimits = {
   regexes: 100,
   /** Applies to regular expressions and JSONPaths, whose parsing time grows fast with nesting. */
   expressionLength: 1000,
-  /** Applies to every name, tag and label. The metrics repeat most of them on each line. */
+  /** The metrics repeat the names of scenarios and steps on each line. Names in `metadata` are shortened to this. */
   nameLength: 200,
   /** Many servers refuse request lines of more than about 8 KB. */
   pathLength: 8192,

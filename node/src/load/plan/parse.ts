@@ -1,4 +1,5 @@
 import { buildPlan } from './build.ts';
+import { withLiteralText } from './literal-text.ts';
 import { loadFindings } from './load-rules.ts';
 import { readDocument } from './yaml/document.ts';
 import { withoutLookAlikes } from './yaml/look-alikes.ts';
@@ -39,6 +40,7 @@ function parseAsWritten(text: string, files: PlanFiles): PlanParseResult {
     ...thresholdFindings(document.value),
   ];
   const all = [...findings, ...issues, ...data.findings, ...rules];
-  if (parsed.success && all.length === 0) return { ok: true, plan: buildPlan(parsed.data, document, data) };
+  if (parsed.success && all.length === 0)
+    return { ok: true, plan: withLiteralText(buildPlan(parsed.data, document, data)) };
   return { ok: false, problems: toProblems(text, lines, all, document.offsetOf) };
 }

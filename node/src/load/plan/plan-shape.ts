@@ -102,6 +102,8 @@ export const step = z.strictObject({
   queryParams: nameValues,
   /** Values are templates. */
   headers: nameValues,
+  /** General and default headers that the step does not send, in lower case. */
+  withoutHeaders: since(18, z.array(z.string())),
   /** A template. */
   body: textOrNone,
   /** The size of a body of random letters and digits, new for each request. Never combined with `body`. */

@@ -13,6 +13,8 @@ type Of<Shape> = DeepReadonly<z.output<Shape>>;
 export interface Plan extends Of<typeof shapes.planShape> {
   readonly load: Load;
   readonly largeFiles?: readonly LargeFile[];
+  /** Names the texts that look like variables but are none (literal-text.ts). check/warnings has all others. */
+  readonly warnings?: readonly string[];
 }
 
 export interface LargeFile extends Of<typeof shapes.largeFile> {

@@ -1,4 +1,5 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
+import { planLimits } from './limits.ts';
 
 /** The parsed value, or a message that says why the text was refused. */
 export type ParseResult<T> =
@@ -24,11 +25,8 @@ export function parseDurationMs(value: number | string): ParseResult<number> {
     return { ok: true, value: Math.round(value * 1000) };
   }
   const text = value.trim();
-  if (/^\d+(\.\d+)?$/.test(text)) {
-    return refused(
-      `"${clipWord(value)}" has no unit; write ${text}s, ${text}ms or ${text}m, or the number without quotes for seconds`,
-    );
-  }
+  if (/^\d+(\.\d+)?$/.test(text))
+    return refused(`"${clipWord(value)}" has no unit; write ${text}s, ${text}ms or ${text}m`);
   if (!/^(\d+(\.\d+)?(ms|[smhd]))+$/.test(text))
     return refused(`"${clipWord(value)}" is not a duration; write, for example, ${durationExamples}`);
   let sumMs = 0;
@@ -72,6 +70,12 @@ export function formatDurationMs(ms: number): string {
 export function clip(text: string, maxLength = 60): string {
   const line = visibleText(text);
   return line.length <= maxLength ? line : `${line.slice(0, maxLength).replace(/\p{Cs}$/u, '')}...`;
+}
+
+/** Shortens the name of a plan, which may have any length, for the places that repeat it. */
+export function shortName(name: string | null): string | null {
+  if (name === null || name.length <= planLimits.nameLength) return name;
+  return `${name.slice(0, planLimits.nameLength - 3).replace(/\p{Cs}$/u, '')}...`;
 }
 
 /**

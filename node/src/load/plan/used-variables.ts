@@ -14,7 +14,7 @@ export function variablesIn(plan: Plan): ReadonlySet<string> {
   return new Set([...headerTemplates(plan), ...ofSteps].flatMap(variablesOf));
 }
 
-export const headerTemplates = ({ headers }: Plan): readonly Template[] =>
+const headerTemplates = ({ headers }: Plan): readonly Template[] =>
   headers.map(({ value }) => scanTemplate(value).parts);
 
 function requestTemplates({ path, queryParams, headers, body, content }: Step): readonly Template[] {
@@ -37,7 +37,7 @@ function textsOf(content: RequestContent | undefined): readonly string[] {
   }
 }
 
-export function extractionTemplates(extraction: Extraction): readonly Template[] {
+function extractionTemplates(extraction: Extraction): readonly Template[] {
   switch (extraction.type) {
     case 'jsonPath':
       return [scanTemplate(extraction.jsonPath).parts];
@@ -51,7 +51,7 @@ export function extractionTemplates(extraction: Extraction): readonly Template[]
   }
 }
 
-export function assertionTemplates(assertion: Assertion): readonly Template[] {
+function assertionTemplates(assertion: Assertion): readonly Template[] {
   switch (assertion.type) {
     case 'bodyContains':
       return [scanTemplate(assertion.text).parts];

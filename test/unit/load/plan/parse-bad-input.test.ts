@@ -130,15 +130,15 @@ describe('a bad plan gets a problem with its place, its cause and a remedy', () 
     ],
     [
       'an unknown variable in a general header',
-      changed('10s', '10s\n  customHeaders: "X: 1, Authorization: Bearer ${tokn}"'),
+      changed('10s', '10s\n  customHeaders: "X: 1, Authorization: Bearer ${uuidd}"'),
       '5:47 config.customHeaders',
-      ['no step sets ${tokn}'],
+      ['no step sets ${uuidd}'],
     ],
     [
       'an unknown variable in the text of an assertion',
-      inStep('assertions: [{type: bodyContains, text: "Hello ${nme}"}]'),
+      inStep('assertions: [{type: bodyContains, text: "Hello ${usr}"}]'),
       '10:56 scenarios[0].steps[0].assertions[0].text',
-      ['${nme}'],
+      ['${usr}'],
     ],
     [
       'a variable that is extracted too late',
@@ -280,22 +280,6 @@ scenarios:
     expect(problems).toContain('1:14 version[0]: this alias is part of');
     expect(problems).toContain('2:9 config: this alias has no anchor');
     expect(problems).toContain('3:1 __proto__: this key is not allowed');
-  });
-
-  test.each(['name', 'tenant', 'run_id'])('a metadata.%s of more than 200 characters', (key) => {
-    const plan = (length: number): string => `${minimal}metadata: {${key}: ${'é'.repeat(length)}}\n`;
-    expect(problemsOf(plan(200))).toEqual([]);
-    expect(problemsOf(plan(201))).toEqual([
-      expect.stringContaining(`metadata.${key}: is longer than 200 characters; shorten it`),
-    ]);
-  });
-
-  test('a tag of more than 200 characters', () => {
-    const plan = (length: number): string => `${minimal}metadata: {tags: [a, ${'b'.repeat(length)}]}\n`;
-    expect(problemsOf(plan(200))).toEqual([]);
-    expect(problemsOf(plan(201))).toEqual([
-      expect.stringContaining('metadata.tags[1]: is longer than 200 characters; shorten it'),
-    ]);
   });
 
   test('aliases that multiply ("billion laughs")', () => {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { jsonSchema, schemaWithMasks, type JsonSchema } from '../../../../node/src/load/plan/schema/json-schema.ts';
+import { jsonSchema, annotatedSchema, type JsonSchema } from '../../../../node/src/load/plan/schema/json-schema.ts';
 import { notSupported } from '../../../../node/src/load/plan/schema/not-supported.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { builtinVariables } from '../../../../node/src/load/plan/template.ts';
@@ -36,7 +36,7 @@ describe.each([...keysOf(jsonSchema())])('the key %s', (place, schema) => {
 });
 
 test('every key says how it is masked, or is below one that does', () => {
-  const keys = [...keysOf(schemaWithMasks())];
+  const keys = [...keysOf(annotatedSchema())];
   const masked = keys.filter(([, { mask }]) => mask !== undefined).map(([place]) => place);
   const isAtOrBelow = (place: string, other: string): boolean =>
     `${place.replaceAll('[]', '')}.`.startsWith(`${other.replaceAll('[]', '')}.`);

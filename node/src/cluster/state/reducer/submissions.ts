@@ -1,6 +1,8 @@
 import { emptyTimeline } from '../../../load/results/timeline/timeline.ts';
 import { refuse, type ApplyResult, type CommandOf } from './apply-result.ts';
 import type { CommandResult } from '../commands.ts';
+import { firstFormat } from '../formats.ts';
+import { readPlan } from '../literal-fields.ts';
 import type { ClusterState, Run, SourceDecision, Submission } from '../state.ts';
 import { isOver } from './transitions.ts';
 
@@ -85,7 +87,7 @@ function createRun(state: ClusterState, command: CommandOf<'submitRun'>): ApplyR
     submissionId,
     planText,
     planHash,
-    plan,
+    ...readPlan(plan, command.format ?? firstFormat),
     submittedAtUnixMs,
     startedAtUnixMs: null,
     phase: { name: 'preparing' },

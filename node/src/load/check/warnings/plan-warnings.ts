@@ -5,6 +5,7 @@ import { formatDurationMs } from '../../plan/units.ts';
 import { formatCount, formatCounted } from '../../results/text/format.ts';
 import { dataWarnings } from './data-warnings.ts';
 import { requestWarnings } from './request-warnings.ts';
+import { urlWarnings } from './url-warnings.ts';
 
 /** Returns the average time that an iteration of the plan spends between its requests. */
 export function meanThinkMs({ scenarios }: Plan): number {
@@ -16,14 +17,19 @@ export function meanThinkMs({ scenarios }: Plan): number {
   return mean / weights;
 }
 
-/** Lists what is valid in a plan, but cannot work as its author probably means it. */
-export function planWarnings(plan: Plan): readonly string[] {
+/**
+ * Lists what is valid in a plan, but cannot work as its author probably means it. By default it reads only as many rows
+ * of test data as a node can read without delaying its heartbeats.
+ */
+export function planWarnings(plan: Plan, maxRows = 10_000): readonly string[] {
   return [
+    ...(plan.warnings ?? []),
     ...tooFewWorkers(plan),
     ...endlessIterations(plan),
     ...typographicQuotes(plan),
     ...requestWarnings(plan),
     ...dataWarnings(plan),
+    ...urlWarnings(plan, maxRows),
   ];
 }
 

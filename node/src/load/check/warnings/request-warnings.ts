@@ -1,13 +1,20 @@
+import { generalHeaders } from '../../generator/request/request-headers.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
-import { builtinVariables } from '../../plan/template.ts';
+import { builtinVariables, isSecretName } from '../../plan/template.ts';
+import { credentialHeader } from '../../results/secrets/secret-mask.ts';
 
 /** Lists requests that are valid, but are not sent as people expect who come from other tools. */
-export function requestWarnings({ headers, scenarios, tables }: Plan): readonly string[] {
+export function requestWarnings(plan: Plan): readonly string[] {
+  const { headers, scenarios, tables } = plan;
   const hasContentType = headers.some(isContentType);
   return scenarios.flatMap(({ steps, data }) => {
     const known = new Set<string>([...builtinVariables, ...(data === undefined ? [] : tables![data.table]!.columns)]);
     return steps.flatMap((step) => {
-      const warnings = [...withoutBraces(step, known), ...(hasContentType ? [] : withoutContentType(step))];
+      const warnings = [
+        ...withoutBraces(step, known),
+        ...(hasContentType ? [] : withoutContentType(step)),
+        ...credentialsElsewhere(plan, step),
+      ];
       for (const { name } of step.extract) known.add(name);
       return warnings;
     });
@@ -31,8 +38,32 @@ function withoutBraces(step: Step, known: ReadonlySet<string>): string[] {
     .map((variable) => `"${name}" sends the text $${variable}; for the value of the variable, write \${${variable}}`);
 }
 
-function withoutContentType({ name, body, headers }: Step): string[] {
-  if (body === null || headers.some(isContentType)) return [];
+/** Unlike a redirect, a step keeps all general headers on its way to another host. */
+function credentialsElsewhere(plan: Plan, step: Step): string[] {
+  const [own, base] = [originOf(step.path), originOf(plan.baseUrl)];
+  if (own === null || own === base || !plan.headers.some(isCredential)) return [];
+  const names = generalHeaders(plan, step)
+    .filter(isCredential)
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const verb = `${own}${base}`.includes('${') ? 'may send' : 'sends';
+  const without = names.map((name) => `${name}: null`).join(', ');
+  return [
+    `"${step.name}" ${verb} ${names.join(', ')} of customHeaders to another origin than that of baseUrl; write "headers: { ${without} }" in its request, or, if that is meant, repeat the value there`,
+  ];
+}
+
+const isCredential = ({ name }: { readonly name: string }): boolean => credentialHeader.test(name.toLowerCase());
+
+/** Returns the origin of a URL, or what stands for it if it has variables. Returns null for a relative path. */
+function originOf(template: string): string | null {
+  const [start, variable = ''] = /^https?:\/\/[^/?]*|^\$\{([^}]*)\}/i.exec(template) ?? [];
+  if (start === undefined || (variable !== '' && !isSecretName(variable))) return null;
+  return start.includes('${') ? start : (URL.parse(start)?.origin ?? start);
+}
+
+function withoutContentType({ name, body, headers, withoutHeaders = [] }: Step): string[] {
+  if (body === null || headers.some(isContentType) || withoutHeaders.includes('content-type')) return [];
   const [kind, key] = /^\s*[{[]/.test(body) ? ['JSON', 'json'] : /^[^\s=&<]+=\S*$/.test(body) ? ['a form', 'form'] : [];
   if (kind === undefined) return [];
   return [

@@ -1,6 +1,6 @@
 import type { Cookie } from 'tough-cookie';
-import type { Plan, Step } from '../../plan/plan.ts';
-import { parseTemplate, variablesOf, type Template } from '../../plan/template.ts';
+import type { Plan, Scenario, Step } from '../../plan/plan.ts';
+import { builtinVariables, parseTemplate, variablesOf, type Template } from '../../plan/template.ts';
 import { acceptedCodings } from '../http/content-coding.ts';
 import type { HttpRequest } from '../http/request.ts';
 import type { RequestBody } from './request-body.ts';
@@ -12,18 +12,14 @@ export interface HeaderTemplate {
 
 /**
  * Combines the headers of the plan and the step; those of the step take precedence. Adds User-Agent, Accept,
- * Accept-Encoding and the Content-Type of the body if neither sets them.
+ * Accept-Encoding and the Content-Type of the body if neither sets them, and the step does not leave them out.
  */
 export function compileHeaders(plan: Plan, step: Step, body: RequestBody | null): readonly HeaderTemplate[] {
-  const names = new Set(step.headers.map(({ name }) => name.toLowerCase()));
+  const names = namesOfStep(step);
   const type = body?.contentType ?? null;
   // Plans for JSON services have a general Content-Type, which would make a form unreadable.
   const isForm = type !== null && type !== 'application/json';
-  const later = extractedLater(plan, step);
-  const general = plan.headers
-    .map(({ name, value }) => ({ name, value: parseTemplate(value) }))
-    .filter(({ name }) => !names.has(name.toLowerCase()) && !(isForm && name.toLowerCase() === 'content-type'))
-    .filter(({ value }) => !variablesOf(value).some((each) => later.has(each)));
+  const general = generalHeaders(plan, step).filter(({ name }) => !(isForm && name.toLowerCase() === 'content-type'));
   for (const { name } of general) names.add(name.toLowerCase());
   return [
     ...(names.has('user-agent') ? [] : [{ name: 'User-Agent', value: ['tutti'] }]),
@@ -38,17 +34,33 @@ export function compileHeaders(plan: Plan, step: Step, body: RequestBody | null)
   ];
 }
 
+/** Returns the headers of `customHeaders` that a step sends. */
+export function generalHeaders(plan: Plan, step: Step): readonly HeaderTemplate[] {
+  const names = namesOfStep(step);
+  const unset = setElsewhere(plan, step);
+  return plan.headers
+    .map(({ name, value }) => ({ name, value: parseTemplate(value) }))
+    .filter(({ name, value }) => !names.has(name.toLowerCase()) && !variablesOf(value).some((each) => unset.has(each)));
+}
+
+/** Returns the headers that the step sets or leaves out, in lower case. */
+const namesOfStep = ({ headers, withoutHeaders = [] }: Step): Set<string> =>
+  new Set([...headers.map(({ name }) => name.toLowerCase()), ...withoutHeaders]);
+
 /**
- * Lists the variables that steps of the plan extract, but no step before this one in its scenario. A general header with
- * such a variable is left out: before the login there is no token to send.
+ * Lists the variables that only later steps or other scenarios have. A general header with such a variable is left out:
+ * before the login there is no token to send.
  */
-function extractedLater({ scenarios }: Plan, step: Step): ReadonlySet<string> {
-  const names = (steps: readonly Step[]): readonly string[] =>
-    steps.flatMap(({ extract }) => extract.map(({ name }) => name));
-  const own = scenarios.find(({ steps }) => steps.includes(step))?.steps ?? [];
-  const later = new Set(scenarios.flatMap(({ steps }) => names(steps)));
-  for (const name of names(own.slice(0, own.indexOf(step)))) later.delete(name);
-  return later;
+function setElsewhere({ scenarios, tables = [] }: Plan, step: Step): ReadonlySet<string> {
+  const names = ({ data, steps }: Scenario, end = steps.length): readonly string[] => [
+    ...(data === undefined ? [] : tables[data.table]!.columns),
+    ...steps.slice(0, end).flatMap(({ extract }) => extract.map(({ name }) => name)),
+  ];
+  const own = scenarios.find(({ steps }) => steps.includes(step));
+  const unset = new Set(scenarios.flatMap((scenario) => names(scenario)));
+  for (const name of builtinVariables) unset.delete(name);
+  for (const name of own === undefined ? [] : names(own, own.steps.indexOf(step))) unset.delete(name);
+  return unset;
 }
 
 /** Adds cookies to a request. The request's own Cookie header takes precedence over cookies with the same names. */

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { baseUrlProblem, parseResolveTarget } from '../addresses.ts';
 import { parseCustomHeaders } from '../headers.ts';
 import { planLimits } from '../limits.ts';
-import { checkedText, duration, parsedText, wholeNumber } from './fields.ts';
+import { checkedText, duration, parsedText, scalarText, wholeNumber } from './fields.ts';
 
 const pool = z
   .strictObject({
@@ -42,15 +42,20 @@ export const configSchema = z
       .boolean()
       .meta({ title: 'true or false', description: 'Accepts any certificate for any host name.', mask: 'prose' })
       .default(false),
-    customHeaders: parsedText(
-      {
-        title: 'text such as "Name:Value,Other:Value"',
-        description:
-          'Headers of every request: `Name:Value` pairs separated by commas; `\\,` is a comma in a value. Template.',
+    customHeaders: z
+      .union([
+        z.record(z.string(), scalarText('The value.')),
+        parsedText(
+          { title: 'text such as "Name:Value,Other:Value"', description: 'All headers in one text.' },
+          parseCustomHeaders,
+        ),
+      ])
+      .meta({
+        title: 'a mapping of header names to values, or text such as "Name:Value,Other:Value"',
+        description: 'Headers of every request, to any host. In the text, `\\,` is a comma in a value. Templates.',
         mask: 'headerList',
-      },
-      parseCustomHeaders,
-    ).optional(),
+      })
+      .optional(),
     resolveTargetAddr: parsedText(
       {
         title: 'text such as "shop.example:10.0.0.7:8443"',

@@ -15,6 +15,8 @@ declare module 'zod' {
   interface GlobalMeta {
     /** Also applies to the keys below that have none. */
     mask?: Mask;
+    /** Not every text is valid, so putting a number in quotes would not help. */
+    hasSyntax?: true;
   }
 }
 
@@ -33,7 +35,7 @@ export function parsedText<T>(texts: FieldTexts, parse: (text: string) => ParseR
   return z
     .string()
     .transform((text, context) => valueOrIssue(parse(text), text, context))
-    .meta({ ...texts });
+    .meta({ ...texts, hasSyntax: true });
 }
 
 /** Text that is valid if `problemOf` returns null. */

@@ -2,6 +2,7 @@ import type * as z from 'zod';
 import type { Finding, Path } from '../problems.ts';
 import { optionsOf, schemaAt, type JsonSchema } from './json-schema.ts';
 import { nearest } from '../../../lib/nearest.ts';
+import { unknownKeyHint, wrongTypeHint } from './hints.ts';
 import { notSupportedMessage } from './not-supported.ts';
 import { clipWord } from '../units.ts';
 
@@ -107,9 +108,7 @@ function unknownKey(path: Path, root: unknown, value: unknown): Finding {
   const key = String(path.at(-1));
   if (key === '<<')
     return { path, at: 'key', message: 'merge keys (<<) are not supported yet; repeat the keys instead' };
-  const known = Object.keys(schemaAt(path.slice(0, -1), root)?.properties ?? {});
-  const near = nearest(key, known);
-  const hint = near === null ? `known keys: ${known.join(', ')}` : `did you mean "${near}"?`;
+  const hint = unknownKeyHint(path, root);
   // In { path: /a,b } YAML reads b as a key of its own.
   if (value === null) {
     const message = `unknown key without a value; ${hint}; if it belongs to the text before it, put that text in quotes`;
@@ -124,12 +123,12 @@ function mismatch(path: Path, root: unknown, input: unknown, hint = '', isQuoted
     return { path, at: 'parent', message: `is missing; add "${String(path.at(-1))}", ${wanted}` };
   if (input === null) return emptyValue(path, wanted);
   const found = describeValue(input, isQuoted);
-  return { path, message: `expected ${wanted}, found ${found}${hint || quotesHint(wanted, input)}` };
+  return { path, message: `expected ${wanted}, found ${found}${hint || wrongTypeHint(path, root, input)}` };
 }
 
 function emptyValue(path: Path, wanted: string): Finding {
   const parent = path.at(-2);
-  if (parent !== 'headers' && parent !== 'queryParams' && parent !== 'form')
+  if (parent !== 'customHeaders' && parent !== 'queryParams' && parent !== 'form')
     return { path, message: `is empty; expected ${wanted}` };
   // In { Cookie: a,b } YAML reads b as a name of its own.
   const message = 'a name here has no value; add one, or put text that contains a comma in quotes';
@@ -148,17 +147,6 @@ function expected(path: Path, root: unknown): string {
   const schema = schemaAt(path, root);
   // There is no title if a wrong value selects no branch of a union, or a branch without one.
   return schema?.title ?? 'another value';
-}
-
-function quotesHint(wanted: string, input: unknown): string {
-  if (typeof input === 'string' && wanted.includes('number') && /^-?\d+(\.\d+)?$/.test(input.trim())) {
-    return '; remove the quotes';
-  }
-  if (typeof input === 'string' && wanted === 'true or false' && /^(true|false)$/.test(input))
-    return '; remove the quotes';
-  return (typeof input === 'number' || typeof input === 'boolean') && wanted.startsWith('text')
-    ? '; put it in quotes'
-    : '';
 }
 
 function didYouMean(written: unknown, options: readonly string[]): string {

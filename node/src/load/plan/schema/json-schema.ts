@@ -18,28 +18,29 @@ export interface JsonSchema {
   readonly maxLength?: number;
   readonly default?: unknown;
   readonly mask?: Mask;
+  readonly hasSyntax?: true;
 }
 
-let generated: JsonSchema | null = null;
-
-/**
- * Returns the JSON Schema of a plan. Editors use it (docs/plan.schema.json), and the messages of problems are built
- * from it.
- */
+/** Returns the JSON Schema of a plan for editors (docs/plan.schema.json) and for the reference page. */
 export function jsonSchema(): JsonSchema {
-  generated ??= z.toJSONSchema(planSchema, {
+  return z.toJSONSchema(planSchema, {
     io: 'input',
-    override: (each) => delete each.jsonSchema['mask'],
+    override({ jsonSchema: field }) {
+      delete field['mask'];
+      delete field['hasSyntax'];
+    },
   }) as JsonSchema;
-  return generated;
 }
 
-/** Returns the JSON Schema with the masks of the keys, which editors would not know. */
-export const schemaWithMasks = (): JsonSchema => z.toJSONSchema(planSchema, { io: 'input' }) as JsonSchema;
+let annotated: JsonSchema | null = null;
+
+/** Returns the JSON Schema with the keywords of tutti, which editors would not know. Masks and messages come from it. */
+export const annotatedSchema = (): JsonSchema =>
+  (annotated ??= z.toJSONSchema(planSchema, { io: 'input' }) as JsonSchema);
 
 /** Returns the schema of the field that `path` leads to in `root`, or null if there is none. */
 export function schemaAt(path: Path, root: unknown): JsonSchema | null {
-  let schema: JsonSchema | null = jsonSchema();
+  let schema: JsonSchema | null = annotatedSchema();
   let value: unknown = root;
   for (const part of path) {
     schema = chosen(schema, value);
@@ -64,8 +65,8 @@ export function optionsOf(schema: JsonSchema | null, discriminator: string): rea
 function chosen(schema: JsonSchema, value: unknown): JsonSchema {
   if (typeof value !== 'object' || value === null) return schema;
   const options = schema.oneOf ?? schema.anyOf ?? [];
-  const branch = options.find(({ properties }) => {
-    if (properties === undefined) return false;
+  const branch = options.find(({ properties, additionalProperties }) => {
+    if (properties === undefined) return additionalProperties !== undefined && !Array.isArray(value);
     const constants = Object.entries(properties).filter(([, property]) => property.const !== undefined);
     return constants.every(([key, property]) => (value as Record<string, unknown>)[key] === property.const);
   });

@@ -11,6 +11,7 @@ const method = z
   .pipe(z.enum(methods))
   .meta({
     title: `one of ${methods.join(', ')}`,
+    hasSyntax: true,
     description: 'HTTP method. Letter case does not matter.',
     mask: 'prose',
     examples: [...methods],
@@ -62,11 +63,15 @@ export const requestSchema = z
       description: 'Appended to the path, percent-encoded. Templates.',
       mask: 'value',
     }).optional(),
-    headers: scalarMap({
-      title: 'a mapping of header names to values',
-      description: 'Sent with this request; take precedence over `customHeaders`. Templates.',
-      mask: 'header',
-    }).optional(),
+    headers: z
+      .record(z.string(), scalarText('The value.').nullable().meta({ title: 'text, a number, true, false or null' }))
+      .meta({
+        title: 'a mapping of header names to values',
+        description:
+          'Sent with this request; take precedence over `customHeaders`. Templates. `null` leaves out a header of `customHeaders`, or one that tutti adds.',
+        mask: 'header',
+      })
+      .optional(),
     body: plainText('text', 'The request body. Template.', 'body').optional(),
     bodySize: size(
       'Instead of `body`: random letters and digits of this size, new for each request.',

@@ -17,7 +17,7 @@ const thinkTime = z
   ])
   .meta({
     title: 'a duration, or a mapping with min and max',
-    description: 'Pause after the step succeeds: fixed, or random between min and max.',
+    description: 'Pause after the step: fixed, or random between min and max.',
     mask: 'prose',
   });
 

@@ -9,21 +9,19 @@ import { thresholdsSchema } from './thresholds.ts';
 
 const metadata = z
   .strictObject({
-    name: plainText('text', 'Shown in reports.').max(planLimits.nameLength).optional(),
+    name: plainText('text', `Shown in reports. Titles show its first ${planLimits.nameLength} characters.`).optional(),
     description: plainText('text', 'For readers of the plan.').optional(),
     author: plainText('text', 'For readers of the plan.').optional(),
     tags: z
-      .array(plainText('text', 'One tag.').max(planLimits.nameLength))
+      .array(plainText('text', 'One tag.'))
       .max(planLimits.itemsPerList)
-      .meta({ title: 'a list of tags', description: 'For readers of the plan; up to 200 characters each.' })
+      .meta({ title: 'a list of tags', description: 'For readers of the plan.' })
       .default([]),
     tenant: plainText(
       'text',
       'Owner of the run, used as a label in metrics. `POST /stop` for another tenant is refused.',
-    )
-      .max(planLimits.nameLength)
-      .optional(),
-    run_id: plainText('text', 'Your own label for the run.').max(planLimits.nameLength).optional(),
+    ).optional(),
+    run_id: plainText('text', 'Your own label for the run.').optional(),
   })
   .meta({ title: 'a mapping', description: 'Names and labels.', mask: 'prose' });
 

@@ -1,0 +1,171 @@
+import { nearest } from '../../lib/nearest.ts';
+import { planLimits } from './limits.ts';
+import type { Assertion, Extraction, Plan, Step } from './plan.ts';
+import { builtinVariables, isSecretName, isVariableName } from './template.ts';
+import { clip } from './units.ts';
+
+/**
+ * Version 0.1.0 had no variables in `customHeaders`, `bodyContains`, `bodyMatches` and JSONPaths. In these lenient
+ * fields, a `${` that begins no variable is therefore text. The parser escapes it, so that all templates of a `Plan`
+ * follow the same rules.
+ */
+export type LenientSyntax = 'text' | 'regex' | 'jsonPath';
+
+/** A `${`, with the text up to its closing brace. `name` is null if there is no such brace. */
+interface Opening {
+  readonly name: string | null;
+  readonly following: string;
+}
+
+/** Older nodes misread `$${` in a JSONPath, but every version reads the escapes of its strings. */
+const escapes = { text: '$${', regex: '$${', jsonPath: '\\u0024{' } as const;
+const openings = /\$\$\{|\$\{(?=([^}$]*)(\}?))/g;
+const openingsInRegex = new RegExp(`\\\\[^]|${openings.source}`, 'g');
+const quotedStrings = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"/g;
+
+/** Escapes each `${` that `isText` chooses. A JSONPath has text only in quotes. */
+function escapeOpenings(text: string, syntax: LenientSyntax, isText: (opening: Opening) => boolean): string {
+  const escapeIn = (part: string): string =>
+    part.replace(syntax === 'regex' ? openingsInRegex : openings, (found, following: string, brace: string) => {
+      if (found === '$${') return escapes[syntax];
+      return found === '${' && isText({ name: brace === '' ? null : following, following }) ? escapes[syntax] : found;
+    });
+  return syntax === 'jsonPath' ? text.replace(quotedStrings, escapeIn) : escapeIn(text);
+}
+
+/**
+ * Escapes what is neither a variable nor probably meant as one, so that the rules for templates refuse only mistakes.
+ * `names` are the variables of the scenario, also those of later steps.
+ */
+export function keepOnlyLikelyVariables(text: string, syntax: LenientSyntax, names: readonly string[]): string {
+  let searches = 0;
+  return escapeOpenings(text, syntax, ({ following }) => {
+    const word = following.trim();
+    if (names.includes(word) || isSecretName(word)) return false;
+    // Searching takes time, and no more problems than this are listed.
+    if (++searches > planLimits.problems) return true;
+    const dot = word.indexOf('.');
+    if (dot !== -1 && nearest(word.slice(0, dot), ['env', 'secret']) !== null) return false;
+    return nearest(word, names.slice(-planLimits.itemsPerList)) === null;
+  });
+}
+
+/** Escapes each `${` of a regular expression that is not followed by a name and a brace. */
+export const withoutStrayOpenings = (regex: string): string =>
+  escapeOpenings(regex, 'regex', ({ name }) => name === null || !(isVariableName(name) || isSecretName(name)));
+
+/** Escapes what is not a variable in the lenient fields of a plan that was just built, and warns of each such field. */
+export function withLiteralText(plan: Plan): Plan {
+  const warnings = new Set<string>();
+  const escaped = mapLenientFields(plan, (text, { syntax, where, isVariable }) =>
+    escapeOpenings(text, syntax, ({ name }) => {
+      if (name !== null && isVariable(name)) return false;
+      if (warnings.size < planLimits.problems) warnings.add(literalWarning(where, name));
+      return true;
+    }),
+  );
+  return warnings.size === 0 ? escaped : { ...escaped, warnings: [...warnings] };
+}
+
+function literalWarning(where: string, name: string | null): string {
+  // Anything but a name may be part of a secret.
+  if (name === null || !isVariableName(name))
+    return `${where} has a "\${" that begins no variable, so it stays text; if that is meant, write $\${`;
+  const shown = clip(name);
+  const remedy = /^[A-Z][A-Z0-9_]+$/.test(name) ? `for an environment variable, write \${env.${shown}}; ` : '';
+  return `${where} has \${${shown}}, which is not a variable, so it stays text; ${remedy}if that is meant, write $\${${shown}}`;
+}
+
+/** Returns whether a lenient field has a variable or an escape, which version 0.1.0 would both take literally. */
+export function hasNewerTemplates(plan: Plan): boolean {
+  return someLenientField(plan, (text, { syntax, isVariable }) => {
+    const hasEscape = syntax !== 'jsonPath' && unescape(text, syntax) !== text;
+    return hasEscape || hasOpening(text, syntax, ({ name }) => name !== null && isVariable(name));
+  });
+}
+
+/**
+ * Converts a plan from a log entry or snapshot of a format without these templates (cluster/state/formats.ts), so that
+ * its text keeps its meaning. Returns null if there is nothing to convert.
+ */
+export function fromLiteralFields(plan: Plan): Plan | null {
+  // A plan with nothing but `$${` may be one of the second release, which did not raise the format for that.
+  if (!someLenientField(plan, (text, { syntax }) => hasOpening(text, syntax, () => true))) return null;
+  return mapLenientFields(plan, (text, { syntax }) =>
+    text.replace(syntax === 'regex' ? /\\[^]|\$\{/g : /\$\{/g, (found) => (found === '${' ? escapes[syntax] : found)),
+  );
+}
+
+/** The reverse of `fromLiteralFields`, for a plan without variables in its lenient fields. */
+export const toLiteralFields = (plan: Plan): Plan =>
+  mapLenientFields(plan, (text, { syntax }) => unescape(text, syntax));
+
+function unescape(text: string, syntax: LenientSyntax): string {
+  const escaped = { text: /\$\$\{/g, regex: /\\[^]|\$\$\{/g, jsonPath: /\\u0024\{|\\[^]/g }[syntax];
+  return text.replace(escaped, (found) => (found === escapes[syntax] ? '${' : found));
+}
+
+function hasOpening(text: string, syntax: LenientSyntax, matches: (opening: Opening) => boolean): boolean {
+  return [...text.matchAll(syntax === 'regex' ? openingsInRegex : openings)].some(
+    ([found, following = '', brace]) => found === '${' && matches({ name: brace === '' ? null : following, following }),
+  );
+}
+
+interface LenientField {
+  readonly syntax: LenientSyntax;
+  /** Names the field for people. */
+  readonly where: string;
+  readonly isVariable: (name: string) => boolean;
+}
+
+function someLenientField(plan: Plan, matches: (text: string, field: LenientField) => boolean): boolean {
+  let isFound = false;
+  mapLenientFields(plan, (text, field) => {
+    isFound ||= matches(text, field);
+    return text;
+  });
+  return isFound;
+}
+
+function mapLenientFields(plan: Plan, change: (text: string, field: LenientField) => string): Plan {
+  const variables = plan.scenarios.map(({ data, steps }) => [
+    ...(data === undefined ? [] : plan.tables![data.table]!.columns),
+    ...steps.flatMap(({ extract }) => extract.map(({ name }) => name)),
+  ]);
+  const isAmong = (names: readonly string[]): ((name: string) => boolean) => {
+    const known = new Set([...builtinVariables, ...names]);
+    return (name) => known.has(name) || isSecretName(name);
+  };
+  const isInAnyScenario = isAmong(variables.flat());
+  const headers = plan.headers.map(({ name, value }) => ({
+    name,
+    value: change(value, { syntax: 'text', where: `${name} in customHeaders`, isVariable: isInAnyScenario }),
+  }));
+  const scenarios = plan.scenarios.map((scenario, index) => {
+    const isVariable = isAmong(variables[index]!);
+    const changeStep = (step: Step): Step => {
+      const inItem =
+        (item: string, position: number): Change =>
+        (text, syntax) =>
+          change(text, { syntax, where: `${item} ${position + 1} of "${step.name}"`, isVariable });
+      return {
+        ...step,
+        extract: step.extract.map((each, position) => changeExtraction(each, inItem('extraction', position))),
+        assertions: step.assertions.map((each, position) => changeAssertion(each, inItem('assertion', position))),
+      };
+    };
+    return { ...scenario, steps: scenario.steps.map(changeStep) };
+  });
+  return { ...plan, headers, scenarios };
+}
+
+type Change = (text: string, syntax: LenientSyntax) => string;
+
+const changeExtraction = (extraction: Extraction, change: Change): Extraction =>
+  extraction.type === 'jsonPath' ? { ...extraction, jsonPath: change(extraction.jsonPath, 'jsonPath') } : extraction;
+
+function changeAssertion(assertion: Assertion, change: Change): Assertion {
+  if (assertion.type === 'bodyContains') return { ...assertion, text: change(assertion.text, 'text') };
+  if (assertion.type === 'bodyMatches') return { ...assertion, regex: change(assertion.regex, 'regex') };
+  return assertion.type === 'jsonPath' ? { ...assertion, path: change(assertion.path, 'jsonPath') } : assertion;
+}

@@ -1,0 +1,68 @@
+import { nearest } from '../../../lib/nearest.ts';
+import { fieldOf, type Path } from '../problems.ts';
+import { schemaAt, type JsonSchema } from './json-schema.ts';
+
+/** What other tools call the keys of a plan, in lower case. The first key that exists nearby is suggested. */
+const synonyms = new Map(
+  Object.entries({
+    'users vus virtualusers concurrency threads': ['workers'],
+    'rate rps arrivalrate': ['target'],
+    'url uri endpoint': ['path', 'baseUrl'],
+    host: ['baseUrl'],
+    headers: ['headers', 'customHeaders'],
+    'query params': ['queryParams'],
+    'check checks assert expect': ['assertions'],
+    capture: ['extract'],
+    'sleep think wait pause delay': ['thinkTime'],
+    'requests flow': ['steps'],
+    'data csv': ['dataFile', 'body'],
+  }).flatMap(([names, keys]) => names.split(' ').map((name) => [name, keys] as const)),
+);
+
+/** Says what was probably meant by the unknown key at the end of `path`: another spelling, another name or another place. */
+export function unknownKeyHint(path: Path, root: unknown): string {
+  const key = String(path.at(-1));
+  const parent = path.slice(0, -1);
+  const known = Object.keys(schemaAt(parent, root)?.properties ?? {});
+  const meant = [...(synonyms.get(key.toLowerCase()) ?? []), key];
+  const near = meant.find((each) => known.includes(each)) ?? nearest(key, known);
+  if (near !== null) return `did you mean "${near}"?`;
+  const places = placesNear(parent, known);
+  for (const name of meant) {
+    const place = places.find((each) => hasKey(schemaAt(each, root), name));
+    if (place !== undefined) return `did you mean ${fieldOf([...place, name])}?`;
+  }
+  // Without the values of the plan, no model is chosen.
+  const model = schemaAt(parent, null)?.oneOf?.find((branch) => meant.some((name) => hasKey(branch, name)));
+  const modelName = model?.properties?.['model']?.const;
+  if (typeof modelName !== 'string') return `known keys: ${known.join(', ')}`;
+  return `"${meant.find((name) => hasKey(model, name))!}" belongs to "model: ${modelName}"; known keys: ${known.join(', ')}`;
+}
+
+/** Lists the mappings where a key belongs that is indented too little or too much, or is one for the whole plan. */
+function placesNear(mapping: Path, keys: readonly string[]): readonly Path[] {
+  const above = mapping.slice(
+    0,
+    mapping.findLastIndex((part) => typeof part === 'string'),
+  );
+  const isInStepItem = mapping.includes('assertions') || mapping.includes('extract');
+  return isInStepItem ? [] : [...keys.map((key) => [...mapping, key]), above, ['config'], ['load']];
+}
+
+const hasKey = (schema: JsonSchema | null | undefined, key: string): boolean =>
+  Object.hasOwn(schema?.properties ?? {}, key);
+
+/** Suggests how to write a value that has the wrong type for the field at `path`. Returns an empty text if nothing fits. */
+export function wrongTypeHint(path: Path, root: unknown, input: unknown): string {
+  const { type, hasSyntax } = schemaAt(path, root) ?? {};
+  const key = path.at(-2) === 'request' ? path.at(-1) : null;
+  if (typeof input === 'string') {
+    const isNumber = (type === 'number' || type === 'integer') && /^-?\d+(\.\d+)?$/.test(input.trim());
+    if (isNumber || (type === 'boolean' && /^(true|false)$/.test(input))) return '; remove the quotes';
+    return key === 'form' ? '; write { name: value }, or send the text as "body"' : '';
+  }
+  if (typeof input !== 'object') return type === 'string' && hasSyntax !== true ? '; put it in quotes' : '';
+  if (key === 'body') return '; to send it as JSON, write "json" instead of "body", or "form" for a form';
+  if (Array.isArray(input)) return type === 'object' ? '; remove the "-" or the brackets' : '';
+  return type === 'array' ? '; begin each item with "- "' : '';
+}

@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+import { changed, inStep, minimal, problemsOf } from './a-plan.ts';
+
+const inRequest = (keys: string): string => changed('path: /}', `path: /, ${keys}}`);
+
+it.each([
+  [changed('concurrent', 'concurrent, users: 50'), 'unknown key "users"; did you mean config.workers?'],
+  [changed('concurrent', 'concurrent, duration: 5s'), 'did you mean config.duration?'],
+  [changed('concurrent', 'concurrent, rate: 5'), '"target" belongs to "model: rps"; known keys: model, stages, start'],
+  [changed('10s', '10s\n  vus: 5'), 'did you mean "workers"?'],
+  [changed('10s', '10s\n  headers: {A: b}'), 'did you mean "customHeaders"?'],
+  [inStep('headers: {A: b}'), 'did you mean scenarios[0].steps[0].request.headers?'],
+  [inRequest('checks: []'), 'did you mean scenarios[0].steps[0].assertions?'],
+  [
+    inRequest('body: {id: 1}'),
+    'found a mapping; to send it as JSON, write "json" instead of "body", or "form" for a form',
+  ],
+  [inRequest('form: a=b'), 'write { name: value }, or send the text as "body"'],
+  [inRequest('headers: [{A: b}]'), 'found a list; remove the "-" or the brackets'],
+  [inStep('assertions: {type: statusCode}'), 'found a mapping; begin each item with "- "'],
+  [inRequest('body: 5'), 'found a number; put it in quotes'],
+  [inRequest('bodySize: 5'), 'or "1MB", found a number'],
+  [inStep('followRedirects: "false"'), 'remove the quotes'],
+  [`${minimal}thresholds: [{metric: responseTime, expect: p95 < 500}]`, 'has no unit; write 500s, 500ms or 500m'],
+  [
+    changed('path: /}', 'path: "/${id}"}').replace('look', 'look\n    dataFile: {content: "Users\\nid;name\\n1;ann"}'),
+    'if the first row is a title, remove it, so that the names of the columns come first',
+  ],
+])('a problem ends with the remedy that fits: %#', (text, ending) => {
+  expect(problemsOf(text).map((problem) => problem.slice(-ending.length))).toEqual([ending]);
+});
