@@ -55,7 +55,7 @@ async function earlierResult({ name, ...address }: Place): Promise<string | null
     return found.generation;
   } catch (thrown) {
     if (!(thrown instanceof GoogleFailure)) throw thrown;
-    if (thrown.status === 404 && /bucket does not exist/i.test(thrown.message))
+    if (thrown.isBucketMissing)
       throw TargetProblem.cannotWrite(name, `there is no bucket gs://${address.bucket}`, thrown);
     if (thrown.status === 404 || thrown.status === 403) return null;
     // The object is too large to be a result.
@@ -70,8 +70,7 @@ async function withRetries(name: string, attempt: () => Promise<unknown>): Promi
       return;
     } catch (thrown) {
       if (!(thrown instanceof GoogleFailure)) throw thrown;
-      if (thrown.kind !== 'passing' || made === attempts)
-        throw TargetProblem.cannotWrite(name, thrown.message.replace(`${name}: `, ''), thrown);
+      if (thrown.kind !== 'passing' || made === attempts) throw TargetProblem.cannotWrite(name, thrown.problem, thrown);
       await delay(made * retryPauseMs);
     }
   }

@@ -13,9 +13,18 @@ export class GoogleFailure extends Error {
   readonly code: ErrorCode | null;
   /** The status of Google's answer. Null: the failure is not about an answer with an error status. */
   readonly status: number | null;
+  /** The message without the name of the resource in front, for callers that name it themselves. */
+  readonly problem: string;
+  readonly isBucketMissing: boolean;
 
-  constructor(kind: GoogleFailure['kind'], message: string, { code, status, cause }: FailureOptions = {}) {
-    super(message, { cause });
+  constructor(
+    kind: GoogleFailure['kind'],
+    problem: string,
+    { about, code, status, isBucketMissing, cause }: FailureOptions = {},
+  ) {
+    super(about === undefined ? problem : `${about}: ${problem}`, { cause });
+    this.problem = problem;
+    this.isBucketMissing = isBucketMissing ?? false;
     this.kind = kind;
     this.code = code ?? null;
     this.status = status ?? null;
@@ -27,6 +36,9 @@ export class GoogleFailure extends Error {
 }
 
 interface FailureOptions {
+  /** The resource that the message begins with. */
+  readonly about?: string;
+  readonly isBucketMissing?: boolean;
   readonly code?: ErrorCode;
   readonly status?: number;
   readonly cause?: unknown;
@@ -53,21 +65,23 @@ export function failureOf(
   const reason = message === '' ? '' : ` (${message})`;
   switch (status) {
     case 404: {
-      const options = { status, ...(missingCode !== undefined && { code: missingCode }) };
+      // Google gives a missing bucket and a missing object the same code, so only its words tell them apart.
+      const isBucketMissing = /bucket does not exist/i.test(message);
+      const options = { status, isBucketMissing, ...(missingCode !== undefined && { code: missingCode }) };
       return new GoogleFailure('missing', `${missing}${reason}`, options);
     }
     case 401: {
-      const text = `${about}: Google refused the credentials (401)${reason}; ${credentialsRemedy}`;
-      return new GoogleFailure('lasting', text, { status });
+      const text = `Google refused the credentials (401)${reason}; ${credentialsRemedy}`;
+      return new GoogleFailure('lasting', text, { about, status });
     }
     case 403: {
-      const text = `${about}: access denied (403)${reason}; to allow it, run: ${allow}`;
-      return new GoogleFailure('lasting', text, { status });
+      const text = `access denied (403)${reason}; to allow it, run: ${allow}`;
+      return new GoogleFailure('lasting', text, { about, status });
     }
     default: {
       const mayPass = status === 408 || status === 429 || status >= 500;
-      const text = `${about}: Google answered ${status}${reason}`;
-      return new GoogleFailure(mayPass ? 'passing' : 'lasting', text, { status });
+      const text = `Google answered ${status}${reason}`;
+      return new GoogleFailure(mayPass ? 'passing' : 'lasting', text, { about, status });
     }
   }
 }

@@ -81,7 +81,7 @@ export async function readObjectBytes(
   // An emulator may ignore the condition.
   if (generation === known) return null;
   if (!/^\d+$/.test(generation))
-    throw new GoogleFailure('lasting', `${about}: the response has no generation; is this Cloud Storage?`);
+    throw new GoogleFailure('lasting', 'the response has no generation; is this Cloud Storage?', { about });
   if (bytes === null) throw unusable(`${about} is larger than ${maxBytes} bytes, the limit for a plan`, tooLarge);
   return { generation, bytes };
 }

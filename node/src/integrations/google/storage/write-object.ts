@@ -50,7 +50,7 @@ export async function writeNewObject(
     if (thrown instanceof GoogleFailure && isAboutExisting(thrown, replaces === undefined)) return false;
     throw thrown;
   }
-  throw new GoogleFailure('lasting', `${about}: the response has no generation; is this Cloud Storage?`);
+  throw new GoogleFailure('lasting', 'the response has no generation; is this Cloud Storage?', { about });
 }
 
 /** If the caller may only create objects, Cloud Storage answers that replacing this one requires another permission. */
