@@ -8,6 +8,8 @@ rule_files: [rules.yml]
 
 scrape_configs:
   - job_name: tutti
+    # For nodes with HEALTH_AUTH_ENABLED=true, put their API token into this file and remove the #:
+    # authorization: { credentials_file: /etc/prometheus/api-token }
     dns_sd_configs:
       # Prometheus uses the addresses behind these names, since a node rejects requests for host names that it does not
       # know.

@@ -118,7 +118,8 @@ export class ClusterClient {
   async #givingUp({ method, path }: NodeRequest, failures: ReadonlyMap<string, TuttiError>): Promise<TuttiError> {
     const tried = await Promise.all(
       [...failures].map(
-        async ([node, error]) => `  ${node}: ${error.message}${await whyNoAnswer(node, error, this.#ca)}`,
+        async ([node, error]) =>
+          `  ${node}: ${error.message}${await whyNoAnswer(node, error, this.#authorization(), this.#ca)}`,
       ),
     );
     const isUnknown = [...failures.values()].some(({ code }) => mayHaveHappened.has(code));
@@ -134,9 +135,14 @@ export class ClusterClient {
  * Returns what to add to the message about a timeout. A node that is looking for a leader, or waits for something else,
  * still answers questions about itself at once; one that hangs does not.
  */
-async function whyNoAnswer(node: string, error: TuttiError, ca: readonly string[] | null): Promise<string> {
+async function whyNoAnswer(
+  node: string,
+  error: TuttiError,
+  headers: NodeRequest['headers'],
+  ca: readonly string[] | null,
+): Promise<string> {
   if (error.code !== 'TIMEOUT') return '';
-  const request = { method: 'GET', path: '/health/cluster', headers: {}, body: null } as const;
+  const request = { method: 'GET', path: '/health/cluster', headers, body: null } as const;
   try {
     const { leader_id: leader, problems = [] } = (await sendRequest(node, request, leastTimeoutMs, { ca })) as {
       readonly leader_id?: string | null;

@@ -25,6 +25,8 @@ const expectedField: Readonly<Record<string, string>> = {
   '/admin/nodes': 'nodes',
 };
 
+const tokenRemedy = 'set API_AUTH_TOKEN to the token of the nodes, or API_AUTH_TOKEN_FILE to a file with it';
+
 /** Errors of a connection that was already open, so the request may have arrived. */
 const wasSent: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE']);
 
@@ -51,6 +53,9 @@ export async function sendRequest(
   const isError = status < 200 || status >= 300;
   const error = isError ? errorOf(status, answer) : null;
   if (error !== null) throw error;
+  // With HEALTH_AUTH_ENABLED, this is all that a question about a node's health gets without the token.
+  if (answer !== null && 'needs_token' in answer)
+    throw new TuttiError('UNAUTHORIZED', `this node shows its state only with its API token; ${tokenRemedy}`);
   const field = expectedField[request.path.split('?')[0]!];
   if (isError || answer === null || (field !== undefined && !(field in answer))) {
     throw new TuttiError('PEER_UNREACHABLE', `unexpected response with status ${status}; is this a tutti node?`);
@@ -113,9 +118,15 @@ function errorOf(status: number, answer: object | null): TuttiError | null {
   };
   const { code, message } = error ?? {};
   if (typeof code !== 'string' || typeof message !== 'string') return null;
+  if (status === 401) return new TuttiError('UNAUTHORIZED', `${message}\nFor this command, ${tokenRemedy}.`);
   if (status === 403) return new TuttiError('UNAUTHORIZED', message);
   if (Object.hasOwn(errorCodes, code) && code !== 'INTERNAL') return new TuttiError(code as ErrorCode, message);
   // The code exists only in the HTTP API or in another version, or it is INTERNAL: a bug in the node is not a bug in
   // this command.
   return new TuttiError('PEER_FAILED', `the server answered ${status} ${code}: ${message}`, { cause: { code } });
+}
+
+/** Returns the code in a node's answer if only the HTTP API has it, such as BAD_REQUEST, and otherwise null. */
+export function apiCodeOf({ code, cause }: TuttiError): string | null {
+  return code === 'PEER_FAILED' ? ((cause as { readonly code?: string } | undefined)?.code ?? null) : null;
 }

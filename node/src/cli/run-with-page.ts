@@ -21,6 +21,8 @@ export async function runWithPage(
     readonly readSecrets: ReadSecrets;
     readonly signal: AbortSignal;
     readonly log: Log;
+    /** Whether reading needs the page's token too. */
+    readonly protectsReading: boolean;
   },
 ): Promise<void> {
   const { execute, log, readSecrets, signal } = options;
@@ -40,7 +42,7 @@ export async function runWithPage(
       process.exitCode = exitCodes.unexpected;
     },
   });
-  const page = await startPageServer(runs, log);
+  const page = await startPageServer(runs, log, options.protectsReading);
   try {
     printNote(`live page: ${page.url}`);
     openInBrowser(page.url, log);

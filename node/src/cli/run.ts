@@ -137,5 +137,11 @@ async function run(file: string, options: RunOptions): Promise<void> {
   };
   if (options.open !== true) return execute(loaded, stop.signal);
   const { runWithPage } = await import('./run-with-page.ts');
-  await runWithPage(loaded, { execute, readSecrets, signal: stop.signal, log });
+  await runWithPage(loaded, {
+    execute,
+    readSecrets,
+    signal: stop.signal,
+    log,
+    protectsReading: settings.healthAuthEnabled,
+  });
 }

@@ -4,6 +4,7 @@ import { exitCodeOf } from '../load/results/verdict.ts';
 import type { PlanFiles } from '../load/plan/files/plan-files.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions } from './connect.ts';
+import { apiCodeOf } from './node-request.ts';
 import { checkOutputFiles, printJson, printLine, printNote, printReport } from './output.ts';
 import { loadPlanOrUrl, type LoadedPlan } from './plan-file.ts';
 import { progressLine } from './progress.ts';
@@ -23,7 +24,7 @@ export async function submit(
   const loaded = await loadPlanOrUrl(file, options);
   await checkOutputFiles(options.out);
   const client = clientOf(options);
-  const accepted = await send(client, loaded, options.idempotencyKey ?? randomUUID());
+  const accepted = await sendPlan(client, loaded, options.idempotencyKey ?? randomUUID());
   if (accepted.missing.length > 0) printNote(missingNodesText(accepted.missing));
   if (options.wait !== true) {
     if (options.json) return printJson(accepted);
@@ -44,7 +45,8 @@ export interface Accepted {
   readonly missing: readonly string[];
 }
 
-async function send(
+/** Submits the plan. Rejects with the node's error, or with UPGRADE_NEEDED if the node cannot use its large files. */
+export async function sendPlan(
   client: ClusterClient,
   { displayName, files, text }: Pick<LoadedPlan, 'displayName' | 'files' | 'text'>,
   key: string,
@@ -57,8 +59,8 @@ async function send(
     return await client.post<Accepted>(path, headers, body);
   } catch (thrown) {
     const error = TuttiError.from(thrown);
-    // This is how a node that does not know the part refuses it.
-    if (error.message.includes('the part "largeFiles" has no file name'))
+    const hasLargeFiles = Object.values(files ?? {}).some((file) => typeof file !== 'string');
+    if (hasLargeFiles && apiCodeOf(error) === 'BAD_REQUEST' && (await predatesLargeFiles(client)))
       throw new TuttiError('UPGRADE_NEEDED', 'the node cannot use more than 4 MiB of files: upgrade the cluster', {
         cause: error,
       });
@@ -66,6 +68,15 @@ async function send(
     const again = `The plan may have been accepted. To retry without starting a second run: --idempotency-key ${key}`;
     throw new TuttiError(error.code, `${error.message}\n${again}`, { cause: error });
   }
+}
+
+/** The nodes that name no `readable_format` are also those that refuse the part `largeFiles`. */
+function predatesLargeFiles(client: ClusterClient): Promise<boolean> {
+  // Without an answer, the node's own refusal is the best explanation.
+  return client.get('/health').then(
+    (health) => !('readable_format' in health),
+    () => false,
+  );
 }
 
 /** Packs a plan and its files as `POST /config` takes them. */

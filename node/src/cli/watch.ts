@@ -98,7 +98,10 @@ export async function followRun(
   ]);
   try {
     await pollProgress(client, runId, (progress) => line.show(progress, () => live));
-    return await client.get<RunReport>('/result');
+    const report = await client.get<RunReport>('/result');
+    // A plan that was waiting starts as soon as this run has ended.
+    if (report.run.id !== runId) throw replaced(runId, report.run.id);
+    return report;
   } catch (thrown) {
     const error = TuttiError.from(thrown);
     if (error.code === 'NO_LEADER') line.say(`lost contact with the cluster; ${runId} may still be running`);
@@ -110,6 +113,9 @@ export async function followRun(
   }
 }
 
+const replaced = (runId: string, next: string): TuttiError =>
+  new TuttiError('RUN_NOT_FOUND', `${runId} has ended, and ${next} has started since`);
+
 /** The leader answers `/run`, so this alone decides when the run has ended. */
 async function pollProgress(
   client: ClusterClient,
@@ -118,8 +124,7 @@ async function pollProgress(
 ): Promise<void> {
   for (;;) {
     const progress = await client.get<RunProgress>('/run');
-    if (progress.runId !== runId)
-      throw new TuttiError('RUN_NOT_FOUND', `${runId} has ended, and ${progress.runId} has started since`);
+    if (progress.runId !== runId) throw replaced(runId, progress.runId);
     show(progress);
     if (hasEnded(progress)) return;
     await delay(pollIntervalMs);

@@ -294,8 +294,8 @@ function locatedSelf({ directory, self, isLearner }: NodeContext, { host, port }
 
 /** `hosts` are the names under which other machines know this one. */
 function openApi(node: NodeContext, backend: ApiBackend, hosts: readonly string[]): Promise<ApiServer> {
-  const { healthAddress, apiHostNames } = node.settings;
+  const { healthAddress, apiHostNames, healthAuthEnabled: protectsReading } = node.settings;
   const ownNames = ownHostNames([healthAddress.host, ...hosts, ...apiHostNames]);
   const { token, apiCertificate: certificate } = node;
-  return startApi({ backend, ...healthAddress, token, certificate, ownNames, log: node.hooks.log });
+  return startApi({ backend, ...healthAddress, token, protectsReading, certificate, ownNames, log: node.hooks.log });
 }

@@ -113,8 +113,18 @@ export function checkNodeSettings(read: Settings, environment: Environment): rea
   }
   if ((read.apiTlsCertFile === null) !== (read.apiTlsKeyFile === null))
     problems.push('API_TLS_CERT_FILE, API_TLS_KEY_FILE: set both or neither');
+  if (read.healthAuthEnabled && read.apiAuthToken === null) problems.push(withoutToken);
   if (problems.length > 0) throw invalid(problems);
   return idleSettings(read, environment);
+}
+
+const withoutToken =
+  'HEALTH_AUTH_ENABLED: there is no token that readers could send; set API_AUTH_TOKEN or API_AUTH_TOKEN_FILE, or unset this';
+
+/** Returns the token that reading needs, or null if it needs none. Throws SETTINGS_INVALID if that token is missing. */
+export function readingToken({ healthAuthEnabled, apiAuthToken }: Settings): string | null {
+  if (healthAuthEnabled && apiAuthToken === null) throw invalid([withoutToken]);
+  return healthAuthEnabled ? apiAuthToken : null;
 }
 
 function timingProblems({ timings, heartbeatMs, electionTimeoutMs }: Settings): readonly string[] {

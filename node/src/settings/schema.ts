@@ -210,7 +210,7 @@ export const settings = {
       .regex(tokenPattern, tokenPatternMessage)
       .nullable()
       .default(null),
-    'The bearer token for requests that change state (POST). Required if CLUSTER_HEALTH_ADDR is not a loopback address.',
+    'The bearer token for requests that change state (POST), and with HEALTH_AUTH_ENABLED for those that read. Required if CLUSTER_HEALTH_ADDR is not a loopback address.',
   ),
   apiAuthTokenFile: setting(
     'API_AUTH_TOKEN_FILE',
@@ -218,6 +218,15 @@ export const settings = {
     'none',
     'A file that contains API_AUTH_TOKEN. The node reloads it when it changes.',
   ),
+  healthAuthEnabled: {
+    ...setting(
+      'HEALTH_AUTH_ENABLED',
+      boolean.default(false),
+      'false',
+      'Whether reading needs the token too: results, reports, metrics, the state of the cluster and the data of the page. Health checks still get their answer. Needs API_AUTH_TOKEN or API_AUTH_TOKEN_FILE.',
+    ),
+    isSwitch: true,
+  },
   apiTlsCertFile: setting(
     'API_TLS_CERT_FILE',
     text.nullable().default(null),

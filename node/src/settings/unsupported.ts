@@ -36,10 +36,6 @@ export const ignoredVariables: readonly { readonly names: readonly string[]; rea
     why: 'ignored, because only a plan describes the test; write one as in docs/plan.md',
   },
   {
-    names: ['HEALTH_AUTH_ENABLED'],
-    why: 'ignored, because GET requests never need a token; limit who can reach CLUSTER_HEALTH_ADDR instead',
-  },
-  {
     names: ['METRIC_NAMESPACE'],
     why: 'ignored, because the names of all metrics begin with tutti_; change your dashboards',
   },

@@ -5,7 +5,8 @@ import { Banner, Notices } from './alerts.ts';
 import { follow } from './connection/follow.ts';
 import { type Draft, emptyDraft, type Handover } from './connection/handover.ts';
 import { type AskForToken, call } from './connection/requests.ts';
-import { moveTo, saveDraft } from './connection/session.ts';
+import { moveTo, saveDraft, saveToken } from './connection/session.ts';
+import { TokenNeeded } from './connection/token-needed.ts';
 import type { Controls } from './controls/controls.ts';
 import { TokenDialog, type TokenQuestion } from './controls/dialogs.ts';
 import { PlanForm } from './controls/plan-form.ts';
@@ -20,7 +21,21 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
   const [question, setQuestion] = useState<TokenQuestion | null>(null);
   const [notes, setNotes] = useState<{ runId: string; texts: readonly string[] } | null>(null);
   const latestDraft = useRef(draft);
-  const [follower] = useState(() => follow(setConnection, (to, from) => moveTo(to, from, latestDraft.current)));
+  /** Set while the node shows nothing without its token. */
+  const [lock, setLock] = useState<{ wasRefused: boolean; isAsking: boolean } | null>(null);
+  const [follower] = useState(() =>
+    follow(
+      (changed) => {
+        setConnection(changed);
+        setLock(null);
+      },
+      (to, from) => moveTo(to, from, latestDraft.current),
+      (wasRefused) => {
+        setConnection({ view: null, lost: null });
+        setLock({ wasRefused, isAsking: true });
+      },
+    ),
+  );
   const { view } = connection;
   const isStale = isOutOfDate(connection);
   const alert = alertOf(connection);
@@ -31,6 +46,13 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
 
   const askForToken: AskForToken = (wasRefused) =>
     new Promise<string | null>((answer) => setQuestion({ wasRefused, answer })).finally(() => setQuestion(null));
+  const unlock = (token: string | null): void => {
+    setLock({ wasRefused: false, isAsking: false });
+    if (token === null) return;
+    saveToken(token);
+    void follower.refresh();
+  };
+  const shownQuestion = question ?? (lock?.isAsking === true ? { wasRefused: lock.wasRefused, answer: unlock } : null);
   const controls: Controls = {
     draft,
     edit: (change: Partial<Draft>) => setDraft((latestDraft.current = { ...latestDraft.current, ...change })),
@@ -47,12 +69,13 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
       'header',
       { class: 'bar' },
       h('span', { class: 'brand' }, h('img', { src: '/page/icon.svg', alt: '', width: 22, height: 22 }), 'tutti'),
-      h('span', { class: `status ${toneOf(connection)}` }, statusOf(connection)),
+      h('span', { class: `status ${toneOf(connection)}` }, lock === null ? statusOf(connection) : 'Needs the token'),
     ),
     h(
       'main',
       { class: isStale ? 'stale' : '' },
       h(Banner, { alert }),
+      lock && h(TokenNeeded, { onEnter: () => setLock({ wasRefused: false, isAsking: true }) }),
       view &&
         h(Notices, {
           arrival,
@@ -62,7 +85,7 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
         }),
       view && h(Content, { view, controls, isStale }),
     ),
-    question && h(TokenDialog, { ...question, isStandalone: view?.isStandalone ?? false }),
+    shownQuestion && h(TokenDialog, { ...shownQuestion, isStandalone: view?.isStandalone ?? false }),
   );
 }
 

@@ -139,7 +139,13 @@ describe('the whole block of variables of rust_loadtest', () => {
     expect(warningsOf({ ...node, CLUSTER_TLS: 'false' })).toEqual([]);
   });
 
-  it.each(['HEALTH_AUTH_ENABLED', 'EPHEMERAL'])('gives a warning for %s only if it is on', (name) => {
+  it('is refused where it asks to protect reading without a token', () => {
+    const asked = { ...node, HEALTH_AUTH_ENABLED: '1' };
+    expect(problemsOf(asked)).toMatch(/^HEALTH_AUTH_ENABLED: there is no token.*set API_AUTH_TOKEN/);
+    expect(warningsOf({ ...asked, API_AUTH_TOKEN: 'sixteen-characters' })).toEqual([]);
+  });
+
+  it.each(['EPHEMERAL'])('gives a warning for %s only if it is on', (name) => {
     expect(warningsOf({ ...node, [name]: 'true' })).toEqual([expect.stringMatching(new RegExp(`^${name}: ignored, `))]);
     for (const off of ['false', 'False', '0', '']) expect(warningsOf({ ...node, [name]: off })).toEqual([]);
   });

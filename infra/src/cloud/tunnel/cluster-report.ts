@@ -1,5 +1,6 @@
 import type { ClusterHealth } from '../../../../node/src/server/api/health.ts';
-import { sendRequest } from '../../../../node/src/cli/node-request.ts';
+import { tokenOf } from '../../../../node/src/cli/connect.ts';
+import { type NodeRequest, sendRequest } from '../../../../node/src/cli/node-request.ts';
 import type { RunProgress } from '../../../../node/src/cluster/coordinator/run-service.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
@@ -64,6 +65,8 @@ export async function askCluster(
   throw new CloudFailure(failures.length === 0 ? 'no machine of the stack is running' : failures.join('\n'));
 }
 
-function get(path: string): { method: 'GET'; path: string; headers: Record<string, string>; body: null } {
-  return { method: 'GET', path, headers: {}, body: null };
+/** Sends the token of the environment, if any, because nodes with HEALTH_AUTH_ENABLED need it. */
+function get(path: string): NodeRequest {
+  const token = tokenOf({});
+  return { method: 'GET', path, headers: token === null ? {} : { authorization: `Bearer ${token}` }, body: null };
 }

@@ -63,6 +63,7 @@ export function createAdminApi(service: ConsensusService<unknown>, options: Admi
     const endpoint = endpoints[`${method} ${path}` as keyof typeof endpoints];
     if (endpoint === undefined) throw unknownEndpoint(path);
     if (method !== 'GET') checkAccess(request, typeof token === 'function' ? token() : token, insecure);
+    refuseFieldsInQuery(request.url!);
     return endpoint(backend, { body: await readJson(request), accept: request.headers.accept ?? '' });
   };
   const respond = (request: IncomingMessage, response: ServerResponse, path: string): void => {
@@ -128,6 +129,18 @@ async function refusing<Value>(call: () => Value): Promise<Value> {
     if (thrown instanceof TuttiError) throw thrown;
     throw new BadAdminRequest(thrown instanceof Error ? thrown.message : String(thrown));
   }
+}
+
+const bodyFields = ['node_id', 'target_node_id', 'address', 'port', 'payload'];
+
+/** Other parameters may be meant for the hooks of the program, but with one of these the client means another request. */
+function refuseFieldsInQuery(url: string): void {
+  const query = new URLSearchParams(url.replace(/^[^?]*/, ''));
+  const field = bodyFields.find((name) => query.has(name));
+  if (field !== undefined)
+    throw new BadAdminRequest(
+      `"${field}" has no meaning in the query; requests with POST take their fields as a JSON body`,
+    );
 }
 
 function unknownEndpoint(path: string): BadAdminRequest {

@@ -3,10 +3,11 @@ import { endpoints } from '../../consensus/admin/endpoints.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ApiBackend } from './backend.ts';
 import { sendRefusal } from './errors.ts';
+import { ignoringQuery, taking } from './parameters.ts';
 
 export const adminPrefix = '/admin';
 
-/** Serves the admin API of the consensus. Like all routes, those that only read need no token. */
+/** Serves the admin API of the consensus. `authorize` guards the routes with POST. */
 export function adminRoutes(
   server: FastifyInstance,
   backend: ApiBackend,
@@ -19,6 +20,7 @@ export function adminRoutes(
     server.route({
       method,
       url: adminPrefix + path,
+      config: path === '/health' || path === '/metrics' ? ignoringQuery : taking(),
       ...(method === 'POST' && { onRequest: [authorize, requireJson] }),
       async handler(request, reply) {
         const { accept = '' } = request.headers;

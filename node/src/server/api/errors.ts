@@ -3,7 +3,9 @@ import { statusOfError } from '../../consensus/admin/errors.ts';
 import type { ErrorReason } from '../../lib/error-reasons.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { InvalidPlanError } from '../../load/check/check-plan.ts';
 import { largeFilesRemedy } from '../../load/plan/files/plan-files.ts';
+import type { PlanProblem } from '../../load/plan/plan.ts';
 import type { RequestRefusal } from './access.ts';
 import { AnswerTooLarge } from './answers.ts';
 
@@ -34,6 +36,8 @@ export interface ErrorBody {
     readonly retryable: boolean;
     /** Which condition of the consensus it is, if any. */
     readonly reason?: ErrorReason;
+    /** What the message lists, if this node itself has checked the plan. */
+    readonly problems?: readonly PlanProblem[];
   };
 }
 
@@ -45,7 +49,10 @@ export function errorHandler(
     if (error instanceof TuttiError) {
       const status = httpStatus[error.code] ?? statusOfError(error);
       if (status === 500) log.error({ code: error.code, url: request.routeOptions.url }, error.message);
-      return reply.code(status).send(errorBody(error.code, error.message, error.isRetryable, error.reason));
+      const body = errorBody(error.code, error.message, error.isRetryable, error.reason);
+      return reply
+        .code(status)
+        .send(error instanceof InvalidPlanError ? { error: { ...body.error, problems: error.problems } } : body);
     }
     if ('code' in error && error.code === 'FST_ERR_CTP_BODY_TOO_LARGE') {
       const isForm = request.headers['content-type']?.startsWith('multipart/') === true;

@@ -9,6 +9,7 @@ import { checkHost, checkOrigin } from './access.ts';
 import { errorBody, errorHandler, sendRefusal } from './errors.ts';
 import { type ApiCertificate, httpOrHttps, httpsHost, serveSecurely } from './https.ts';
 import { addressesOf, listen } from './listen.ts';
+import { refuseUnknownParameters } from './parameters.ts';
 
 /** The largest plan that the parser accepts. */
 const maxBodyBytes = 1024 * 1024;
@@ -99,6 +100,7 @@ export async function startHttpServer(
   limitAnswers(server);
   server.setErrorHandler(answerError);
   answerUnknownRoutes(server);
+  refuseUnknownParameters(server);
   addRoutes(server);
   try {
     const host = options.certificate == null ? options.host : httpsHost(options.host);

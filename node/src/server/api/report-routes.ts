@@ -10,6 +10,7 @@ import {
 } from '../../load/results/formats/formats.ts';
 import type { RunReport } from '../../load/results/report.ts';
 import { shared } from './answers.ts';
+import { requireRun, taking } from './parameters.ts';
 import { authorizing } from './routes.ts';
 import type { TokenGuard } from './token-guard.ts';
 
@@ -34,10 +35,12 @@ export function reportRoutes(server: FastifyInstance, source: ReportSource, guar
   const renderer = new ReportRenderer({ clock: systemClock });
   server.addHook('onClose', () => renderer.close());
   const authorize = authorizing(guard);
+  const config = taking('run_id');
 
-  server.get('/plan', { onRequest: authorize }, async (_request, reply) => {
+  server.get('/plan', { onRequest: authorize, config }, async (request, reply) => {
     const plan = source.plan();
     if (plan === null) throw new TuttiError('RUN_NOT_FOUND', 'there has been no run yet');
+    requireRun(request, plan.runId);
     void reply.header('cache-control', 'no-store');
     return { run_id: plan.runId, plan: await renderer.maskPlan(plan.text) };
   });
@@ -68,8 +71,9 @@ export function reportRoutes(server: FastifyInstance, source: ReportSource, guar
       await authorize(request, reply);
       if (!reply.sent) trusted.add(request);
     };
-    server.get(`/result.${format}`, { onRequest }, async (request, reply) => {
+    server.get(`/result.${format}`, { onRequest, config }, async (request, reply) => {
       const { runId, bytes } = await (trusted.has(request) ? withPlan() : forAnyone());
+      requireRun(request, runId);
       const name = `tutti-${runId.replace(/[^\w-]/g, '_')}.${format}`;
       return reply
         .type(contentTypes[format])

@@ -6,6 +6,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { visibleJson } from '../../lib/escape/json.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Reloaded, StopRequest } from '../../cluster/coordinator/run-service.ts';
+import { newestFormat } from '../../cluster/state/formats.ts';
 import type { ApiBackend } from './backend.ts';
 import { clip } from '../../load/plan/units.ts';
 import type { LoadChange } from '../../load/generator/schedule/requested-change.ts';
@@ -15,6 +16,7 @@ import { shared } from './answers.ts';
 import { badRequest, sendRefusal } from './errors.ts';
 import { clusterHealth, nodeState, readiness } from './health.ts';
 import type { LiveCluster } from './live.ts';
+import { ignoringQuery, parameter, queryOf, type QueryRule, requireRun, taking } from './parameters.ts';
 import { acceptPlans, submittedPlan } from './submitted-plan.ts';
 import type { TokenGuard } from './token-guard.ts';
 
@@ -30,7 +32,7 @@ export interface RunsBackend extends Pick<ApiBackend, 'runs' | 'region'> {
 /** The routes that only a node of a cluster has. */
 export function nodeRoutes(server: FastifyInstance, backend: ApiBackend, guard: TokenGuard, log: Log): void {
   server.get('/health/cluster', () => clusterHealth(backend));
-  server.get('/health', () => {
+  server.get('/health', { config: ignoringQuery }, () => {
     const status = backend.status();
     const run = backend.localRun();
     return {
@@ -40,17 +42,22 @@ export function nodeRoutes(server: FastifyInstance, backend: ApiBackend, guard: 
       node_state: nodeState(status),
       run_id: run?.runId ?? null,
       run_state: run?.state ?? null,
+      readable_format: newestFormat,
     };
   });
-  server.get('/ready', (_request, reply) => {
+  server.get('/ready', { config: ignoringQuery }, (_request, reply) => {
     const answer = readiness(backend.status());
     return reply.code(answer.ready ? 200 : 503).send(answer);
   });
-  answerTogether(server, '/metrics', async () => {
+  const metrics = async (): Promise<Answer> => {
+    const runId = backend.localRun()?.runId ?? null;
     const { contentType, text } = await backend.metrics();
-    return { contentType, bytes: Buffer.from(text) };
-  });
+    return { runId, contentType, bytes: Buffer.from(text) };
+  };
+  answerTogether(server, '/metrics', metrics, { names: ['run_id'], ignoresOthers: true });
   server.post('/reload', { onRequest: authorizing(guard) }, async (request, reply) => {
+    if (Buffer.isBuffer(request.body) && request.body.length > 0)
+      throw badRequest('POST /reload reads the plan from its source; to run the plan in this body, use POST /config');
     const reloaded = await backend.reload(whileConnected(reply));
     log.info({ run: reloaded.runId || undefined, from: request.ip }, 'a client has reloaded the plan');
     return answerSubmitted(reply, backend, reloaded);
@@ -59,20 +66,29 @@ export function nodeRoutes(server: FastifyInstance, backend: ApiBackend, guard: 
 
 /** The bytes are shared by all clients that read them, however slowly. */
 interface Answer {
+  /** The run that the answer is about, if any. */
+  readonly runId: string | null;
   readonly contentType: string;
   readonly bytes: Buffer;
 }
 
-const json = async (answer: Promise<object> | object): Promise<Answer> => ({
+const json = (runId: string | null, answer: object): Answer => ({
+  runId,
   contentType: 'application/json; charset=utf-8',
-  bytes: Buffer.from(visibleJson(JSON.stringify(await answer))),
+  bytes: Buffer.from(visibleJson(JSON.stringify(answer))),
 });
 
-/** For answers that take the node a while. */
-function answerTogether(server: FastifyInstance, path: string, compute: () => Promise<Answer>): void {
+/** For answers about the current or last run that take the node a while. */
+function answerTogether(
+  server: FastifyInstance,
+  path: string,
+  compute: () => Promise<Answer>,
+  query: QueryRule = { names: ['run_id'] },
+): void {
   const answer = shared(compute, systemClock);
-  server.get(path, async (_request, reply) => {
-    const { contentType, bytes } = await answer();
+  server.get(path, { config: { query } }, async (request, reply) => {
+    const { runId, contentType, bytes } = await answer();
+    requireRun(request, runId);
     return reply.type(contentType).send(bytes);
   });
 }
@@ -99,11 +115,12 @@ export function runRoutes(
   },
 ): void {
   const { backend, cluster, guard, log } = parts;
-  answerTogether(server, '/run', () => json(backend.runs.progress()));
-  answerTogether(server, '/result', () => json(backend.runs.report()));
+  answerTogether(server, '/run', () => backend.runs.progress().then((progress) => json(progress.runId, progress)));
+  answerTogether(server, '/result', () => backend.runs.report().then((report) => json(report.run.id, report)));
   answerTogether(server, '/live', () => {
     const { nodeId } = backend.status();
-    return json({ nodeId, needsToken: guard.needsToken, ...cluster(), run: backend.runs.live() } satisfies LiveView);
+    const view: LiveView = { nodeId, needsToken: guard.needsToken, ...cluster(), run: backend.runs.live() };
+    return Promise.resolve(json(view.run?.progress.runId ?? null, view));
   });
 
   acceptPlans(server);
@@ -111,7 +128,9 @@ export function runRoutes(
   const requirePlan = (request: FastifyRequest, reply: FastifyReply): Promise<void> =>
     sendRefusal(reply, checkPlanContentType(request.headers['content-type']));
 
-  server.post('/config', { onRequest: [authorize, requirePlan] }, async (request, reply) => {
+  const withPlan = { onRequest: [authorize, requirePlan], config: taking('file') };
+
+  server.post('/config', withPlan, async (request, reply) => {
     const id = submissionId(request);
     const plan = await submittedPlan(request, fileNameOf(request).fileName);
     const submitted = await backend.runs
@@ -123,21 +142,21 @@ export function runRoutes(
     return answerSubmitted(reply, backend, { ...submitted, waitsFor: null, changed: false });
   });
 
-  server.post('/validate', { onRequest: [authorize, requirePlan] }, async (request) => {
+  server.post('/validate', withPlan, async (request) => {
     const name = fileNameOf(request);
     const warnings = await backend.runs.validate({ ...(await submittedPlan(request, name.fileName)), ...name });
     return { status: 'valid', warnings };
   });
 
-  server.post('/load', { onRequest: authorize }, async (request, reply) => {
-    const { runId, change } = loadRequestOf(request.body);
+  server.post('/load', { onRequest: authorize, config: taking('run_id') }, async (request, reply) => {
+    const { runId, change } = loadRequestOf(request);
     await backend.runs.changeLoad({ runId, change }, whileConnected(reply));
     log.info({ run: runId, from: request.ip, ...change }, 'a client has changed the load of this run');
     return { status: 'changed', run_id: runId };
   });
 
-  server.post('/stop', { onRequest: authorize }, async (request, reply) => {
-    const stopped = await backend.runs.stop(stopRequestOf(request.body), whileConnected(reply));
+  server.post('/stop', { onRequest: authorize, config: taking('run_id', 'tenant') }, async (request, reply) => {
+    const stopped = await backend.runs.stop(stopRequestOf(request), whileConnected(reply));
     log.info({ run: stopped.runId, from: request.ip }, 'a client is stopping this run');
     return { stopped: true, run_id: stopped.runId };
   });
@@ -165,8 +184,8 @@ function whileConnected(reply: FastifyReply): AbortSignal {
 }
 
 /** An unclear request is refused, because it could stop another user's run. */
-function stopRequestOf(body: unknown): StopRequest {
-  if (body === undefined || body === null) return { tenant: null, runId: null };
+function stopRequestOf(request: FastifyRequest): StopRequest {
+  const body = request.body ?? {};
   const { tenant = null, run_id: runId = null, ...others } = body as Record<string, unknown>;
   const isRecord = typeof body === 'object' && !Array.isArray(body) && Object.keys(others).length === 0;
   if (!isRecord || !isTextOrNull(tenant) || !isTextOrNull(runId)) {
@@ -174,23 +193,22 @@ function stopRequestOf(body: unknown): StopRequest {
       'send no body (to stop the current run, whoever started it) or {"run_id": "...", "tenant": "..."}',
     );
   }
-  return { tenant, runId };
+  return { tenant: parameter(request, 'tenant', tenant), runId: parameter(request, 'run_id', runId) };
 }
 
-const loadRequest = z
-  .strictObject({
-    run_id: z.string().min(1),
-    rate: z.number().exactOptional(),
-    users: z.number().exactOptional(),
-    duration_ms: z.number().exactOptional(),
-  })
-  .refine((fields) => Object.keys(fields).length > 1);
+const loadRequest = z.strictObject({
+  run_id: z.string().min(1).exactOptional(),
+  rate: z.number().exactOptional(),
+  users: z.number().exactOptional(),
+  duration_ms: z.number().exactOptional(),
+});
 
-function loadRequestOf(body: unknown): { readonly runId: string; readonly change: LoadChange } {
-  const read = loadRequest.safeParse(body);
-  if (!read.success)
+function loadRequestOf(request: FastifyRequest): { readonly runId: string; readonly change: LoadChange } {
+  const { run_id: inBody, ...numbers } = loadRequest.safeParse(request.body).data ?? {};
+  const runId = parameter(request, 'run_id', inBody);
+  if (runId === null || Object.keys(numbers).length === 0)
     throw badRequest('send JSON with the "run_id" and at least one of the numbers "rate", "users" and "duration_ms"');
-  const { run_id: runId, rate: ratePerSecond, users, duration_ms: durationMs } = read.data;
+  const { rate: ratePerSecond, users, duration_ms: durationMs } = numbers;
   const change = {
     ...(ratePerSecond !== undefined && { ratePerSecond }),
     ...(users !== undefined && { users }),
@@ -230,6 +248,6 @@ function withClientsKey(error: TuttiError, id: string): TuttiError {
  * refused.
  */
 function fileNameOf(request: FastifyRequest): { readonly fileName?: string } {
-  const { file } = request.query as Readonly<Record<string, unknown>>;
-  return typeof file === 'string' && file !== '' ? { fileName: clip(file, maxFileNameLength) } : {};
+  const file = queryOf(request.url).get('file') ?? '';
+  return file === '' ? {} : { fileName: clip(file, maxFileNameLength) };
 }

@@ -4,6 +4,7 @@ import type { ApiBackend } from './backend.ts';
 import { type HttpServer, type HttpServerOptions, startHttpServer } from './http-server.ts';
 import { adminRoutes } from './admin.ts';
 import { liveCluster } from './live.ts';
+import { protectReading } from './protect-reading.ts';
 import { reportRoutes } from './report-routes.ts';
 import { authorizing, nodeRoutes, runRoutes } from './routes.ts';
 import { TokenGuard } from './token-guard.ts';
@@ -14,6 +15,8 @@ export interface ApiOptions extends HttpServerOptions {
   readonly backend: ApiBackend;
   /** Returns the current token; called for each request. Null: none is required. */
   readonly token: () => string | null;
+  /** Whether reading needs the token too. Default: false. */
+  readonly protectsReading?: boolean;
 }
 
 /** Starts the HTTP API of a node. Rejects with ADDRESS_IN_USE or SETTINGS_INVALID if it cannot listen. */
@@ -21,6 +24,7 @@ export function startApi(options: ApiOptions): Promise<ApiServer> {
   const { backend, token, log } = options;
   return startHttpServer(options, 'CLUSTER_HEALTH_ADDR', (server) => {
     const guard = new TokenGuard({ token, clock: systemClock, log });
+    if (options.protectsReading === true) protectReading(server, guard);
     nodeRoutes(server, backend, guard, log);
     const scheme = options.certificate == null ? 'http' : 'https';
     runRoutes(server, { backend, guard, log, cluster: () => liveCluster(backend, scheme) });

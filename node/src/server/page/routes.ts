@@ -3,6 +3,7 @@ import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { TuttiError } from '../../lib/errors.ts';
+import { ignoringQuery } from '../api/parameters.ts';
 import type { PageFiles } from './read-files.ts';
 
 /**
@@ -25,8 +26,8 @@ export function pageRoutes(server: FastifyInstance): void {
     void reply.headers(file.headers);
     return request.headers['if-none-match'] === file.headers.etag ? reply.code(304).send() : reply.send(file.text);
   };
-  server.get('/', serve);
-  server.get('/page/*', serve);
+  server.get('/', { config: ignoringQuery }, serve);
+  server.get('/page/*', { config: ignoringQuery }, serve);
 }
 
 /** In a clone, stripping the types takes long enough to delay the heartbeats that the main thread sends. */

@@ -5,6 +5,8 @@ import type { Log } from '../../lib/log.ts';
 import { ownHostNames } from '../../lib/net/host-header.ts';
 import { standaloneNode } from '../../load/run/standalone-result.ts';
 import { startHttpServer, type HttpServer } from '../api/http-server.ts';
+import { requireRun, taking } from '../api/parameters.ts';
+import { protectReading } from '../api/protect-reading.ts';
 import { reportRoutes } from '../api/report-routes.ts';
 import { authorizing, runRoutes } from '../api/routes.ts';
 import { TokenGuard } from '../api/token-guard.ts';
@@ -23,21 +25,24 @@ export interface PageServer {
 
 /**
  * Serves the live page of `tutti run --open` on loopback. Other users of the machine can reach that too, so changes need
- * a token that only this process prints. Rejects with SETTINGS_INVALID if it cannot listen.
+ * a token that only this process prints, and with `protectsReading` so does reading.
+ * Rejects with SETTINGS_INVALID if it cannot listen.
  */
-export async function startPageServer(runs: LocalRuns, log: Log): Promise<PageServer> {
+export async function startPageServer(runs: LocalRuns, log: Log, protectsReading = false): Promise<PageServer> {
   const token = randomBytes(16).toString('hex');
   const guard = new TokenGuard({ token: () => token, clock: systemClock, log });
   const backend = { runs, region: 'local', status: () => ({ nodeId: standaloneNode }) };
   const cluster = { isStandalone: true, leaderId: null, members: [], problems: [] };
   const listen = (port: number): Promise<HttpServer> =>
     startHttpServer({ host, port, ownNames: ownHostNames([host]), log }, '--open', (server) => {
+      if (protectsReading) protectReading(server, guard);
       runRoutes(server, { backend, guard, log, cluster: () => cluster });
       reportRoutes(server, runs, guard);
       // The token is known only to the owner of the plan here, so the editor may have it with its secrets.
-      server.get('/plan/text', { onRequest: authorizing(guard) }, (_request, reply) => {
+      server.get('/plan/text', { onRequest: authorizing(guard), config: taking('run_id') }, (request, reply) => {
         const plan = runs.plan();
         if (plan === null) throw new TuttiError('RUN_NOT_FOUND', 'there has been no run yet');
+        requireRun(request, plan.runId);
         return reply.header('cache-control', 'no-store').send({ run_id: plan.runId, plan: plan.text });
       });
       pageRoutes(server);

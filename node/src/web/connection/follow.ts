@@ -1,6 +1,8 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import type { LiveView } from '../../load/results/progress.ts';
 import type { Connection } from '../status.ts';
+import { request } from './requests.ts';
+import { savedToken } from './session.ts';
 
 const pollMs = 1_000;
 const answerTimeoutMs = 4_000;
@@ -14,20 +16,31 @@ export interface Follower {
 
 /**
  * Asks the page's node for the live view every second, for as long as the page is open. While the node does not answer,
- * it also looks for another member that serves the page, and calls `onFound` with its origin.
+ * it also looks for another member that serves the page, and calls `onFound` with its origin. If the node wants a
+ * token, it calls `onLocked` and pauses until there is another token or `refresh` is called: a node slows down an address
+ * that keeps sending a wrong one.
  */
 export function follow(
   onChange: (connection: Connection) => void,
   onFound: (origin: string, lostNode: string) => void,
+  onLocked: (wasRefused: boolean) => void,
 ): Follower {
   let view: LiveView | null = null;
   let answeredAtMs = performance.now();
   let failures = 0;
+  let refused: { readonly token: string | null } | null = null;
   const ask = async (): Promise<void> => {
+    const token = savedToken();
+    refused = null;
     try {
-      view = await liveView();
+      const answer = await liveView(token);
       answeredAtMs = performance.now();
       failures = 0;
+      if (answer === 'unauthorized') {
+        refused = { token };
+        return onLocked(token !== null);
+      }
+      view = answer;
       onChange({ view, lost: null });
     } catch (error) {
       const hasTriedOthers = ++failures > failuresBeforeMove;
@@ -43,15 +56,17 @@ export function follow(
   // One request at a time, so that an older answer never replaces a newer one.
   let asking = Promise.resolve();
   const refresh = (): Promise<void> => (asking = asking.then(ask));
-  const poll = (): void => void Promise.all([refresh(), pause(pollMs)]).then(poll);
+  const isPaused = (): boolean => refused?.token === savedToken();
+  const poll = (): void => void Promise.all([isPaused() || refresh(), pause(pollMs)]).then(poll);
   poll();
   return { refresh };
 }
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-async function liveView(): Promise<LiveView> {
-  const response = await fetch('/live', { cache: 'no-store', signal: AbortSignal.timeout(answerTimeoutMs) });
+async function liveView(token: string | null): Promise<LiveView | 'unauthorized'> {
+  const response = await request('/live', token, { cache: 'no-store', signal: AbortSignal.timeout(answerTimeoutMs) });
+  if (response.status === 401) return 'unauthorized';
   if (!response.ok) throw new Error(`it answers with status ${response.status}`);
   return mapTexts((await response.json()) as LiveView, visibleText);
 }

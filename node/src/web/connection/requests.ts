@@ -1,4 +1,5 @@
 import { visibleLines } from '../../lib/escape/terminal.ts';
+import type { PlanProblem } from '../../load/plan/plan.ts';
 import { savedToken, saveToken } from './session.ts';
 
 /** Longer than a node waits for a leader and for missing members. */
@@ -22,7 +23,14 @@ interface Answer {
 export type Outcome =
   | { readonly kind: 'done'; readonly answer: Answer }
   | { readonly kind: 'cancelled' }
-  | { readonly kind: 'failed'; readonly code: string; readonly message: string };
+  | ({ readonly kind: 'failed' } & ApiError);
+
+interface ApiError {
+  readonly code: string;
+  readonly message: string;
+  /** Those of an invalid plan, as the node sent them: their texts may hold control characters. */
+  readonly problems?: readonly PlanProblem[];
+}
 
 /** Resolves with the token that the user entered, or with null if they cancelled. */
 export type AskForToken = (wasRefused: boolean) => Promise<string | null>;
@@ -76,15 +84,19 @@ export async function download(path: string): Promise<Blob | string> {
   }
 }
 
-function request(path: string, token: string | null, options: RequestInit = {}): Promise<Response> {
+/** Sends one request to the page's node. Rejects as `fetch` does. */
+export function request(path: string, token: string | null, options: RequestInit = {}): Promise<Response> {
   const headers = new Headers(options.headers);
   // A header cannot hold other characters. Such a token is wrong, so the node may as well refuse a request without it.
   if (token !== null && /^[ -\u00ff]+$/.test(token)) headers.set('authorization', `Bearer ${token}`);
-  return fetch(path, { ...options, headers, signal: AbortSignal.timeout(answerTimeoutMs) });
+  return fetch(path, { signal: AbortSignal.timeout(answerTimeoutMs), ...options, headers });
 }
 
-async function errorOf(response: Response): Promise<{ code: string; message: string }> {
-  const answer = (await response.json().catch(() => ({}))) as { error?: { code: string; message: string } };
-  const { code, message } = answer.error ?? { code: '', message: `the node answered with status ${response.status}` };
-  return { code, message: visibleLines(message) };
+async function errorOf(response: Response): Promise<ApiError> {
+  const answer = (await response.json().catch(() => ({}))) as { error?: ApiError };
+  const { code, message, problems }: ApiError = answer.error ?? {
+    code: '',
+    message: `the node answered with status ${response.status}`,
+  };
+  return { code, message: visibleLines(message), ...(problems && { problems }) };
 }

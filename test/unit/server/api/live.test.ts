@@ -87,4 +87,5 @@ it('POST /validate needs the token, and names the problems of a plan at their li
     planText.replace('target: 50', 'target: x'),
   );
   expect(refused).toEqual({ status: 400, body: expect.stringContaining('a.yaml:7:') as string });
+  expect(JSON.parse(refused.body)).toMatchObject({ error: { problems: [{ line: 7, field: 'load.target' }] } });
 });

@@ -55,8 +55,9 @@ it('answers every request with a result or with its problem, and goes on answeri
   }: typeof request extends fc.Arbitrary<infer Value> ? Value : never): Promise<void> => {
     const length = String(Buffer.byteLength(body));
     const headers = { 'content-type': type, 'content-length': length, 'idempotency-key': key };
+    const target = path === '/config' ? `${path}?file=${query}` : path;
     // The server may close the connection before it has read all of a body that is too large.
-    const reply = await call(server, method, `${path}?file=${query}`, headers, body).catch((error: unknown) => {
+    const reply = await call(server, method, target, headers, body).catch((error: unknown) => {
       expect(body.length, String(error)).toBeGreaterThan(1_000_000);
       return null;
     });
