@@ -59,9 +59,7 @@ for (const [transport, leases] of kinds.slice(0, byDepth({ all: 1, soak: 2 }))) 
     async () => {
       // Odd seeds read by lease (run-inside.ts).
       const seed = String(2 * byDepth({ all: 1, soak: Date.now() % 500_000 }) + leases);
-      // Each kind of fault has its turn, however few seconds there are.
-      const seconds = byDepth({ all: '25', soak: '60' });
-      const { exitCode, result, said } = await run('--seconds', seconds, '--seed', seed, '--transport', transport);
+      const { exitCode, result, said } = await run('--seconds', '60', '--seed', seed, '--transport', transport);
       // The output names the files of a failure, and how to repeat it.
       const account = `${said}\n${JSON.stringify(result, null, 2)}`;
       expect(result.verdict, account).toBe('linearizable');
