@@ -1,23 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { describePlanProblems } from '../../../node/src/load/plan/problems.ts';
 import { loadChangeOf, problemsOf } from '../../../node/src/web/controls/input.ts';
 
 describe('the problems of a plan', () => {
-  it('are read from the message that a node writes', () => {
-    const message = describePlanProblems('plan', [
-      { line: 3, column: 5, field: 'load.target', message: 'expected a number' },
-      { line: 12, column: 1, field: '', message: 'bad indentation' },
+  it('name their field, stay text, and lead to "Open files" for a missing file', () => {
+    const problems = problemsOf([
+      { line: 12, column: 1, field: '', message: 'bad\u202e' },
+      { line: 3, column: 5, field: 'dataFile.path', message: 'use POST /config', code: 'missingFile' },
     ]);
-    expect(problemsOf(message)).toEqual([
-      { place: { line: 3, column: 5 }, text: 'load.target: expected a number' },
-      { place: { line: 12, column: 1 }, text: 'bad indentation' },
-    ]);
-  });
-
-  it('have no place if they are not in its text', () => {
-    expect(problemsOf('users.csv:4:1: too few columns')).toEqual([
-      { place: null, text: 'users.csv:4:1: too few columns' },
-    ]);
+    expect(problems[0]).toEqual({ place: { line: 12, column: 1 }, text: 'bad\\u202e' });
+    expect(problems[1]!.text).toMatch(/^dataFile\.path: [^/]*"Open files"[^/]*$/);
   });
 });
 

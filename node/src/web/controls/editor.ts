@@ -12,8 +12,7 @@ interface EditorProps {
 export function Editor({ text, problems, onChange, area }: EditorProps): ComponentChild {
   const lines = text.split('\n');
   const columns = lines.reduce((most, line) => Math.max(most, line.length), 0);
-  const marks = [...Map.groupBy(problems, ({ place }) => place?.line)].flatMap(([line, [first]]) => {
-    if (line === undefined) return [];
+  const marks = [...Map.groupBy(problems, ({ place }) => place.line)].map(([line, [first]]) => {
     const style = { '--above': line - 1, '--column': lines[line - 1]?.length ?? 0 };
     return h('div', { class: 'mark', style, 'data-line': line }, first!.text);
   });
@@ -42,7 +41,7 @@ export function Editor({ text, problems, onChange, area }: EditorProps): Compone
 }
 
 /** Puts the cursor at a place, and scrolls there. */
-export function goTo(area: HTMLTextAreaElement, { line, column }: NonNullable<Problem['place']>): void {
+export function goTo(area: HTMLTextAreaElement, { line, column }: Problem['place']): void {
   const before = area.value.split('\n').slice(0, line - 1);
   const offset = before.reduce((sum, { length }) => sum + length + 1, column - 1);
   area.setSelectionRange(offset, offset);

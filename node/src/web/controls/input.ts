@@ -1,24 +1,24 @@
+import { visibleText } from '../../lib/escape/terminal.ts';
+import type { PlanProblem } from '../../load/plan/plan.ts';
 import { parseDurationMs } from '../../load/plan/units.ts';
 import type { LiveRun } from '../../load/results/progress.ts';
 
 /** Reads what users and nodes write: the fields of the load form, and the problems of a plan. */
 
 export interface Problem {
-  /** Null if the problem has no place in the plan's text, for instance because it is in a data file. */
-  readonly place: { readonly line: number; readonly column: number } | null;
+  readonly place: { readonly line: number; readonly column: number };
   readonly text: string;
 }
 
-/** Splits the message of PLAN_INVALID for a plan that was sent without `?file=`, and drops the count at its end. */
-export function problemsOf(message: string): readonly Problem[] {
-  return message
-    .split('\n')
-    .filter((text) => text.trim() !== '' && !/^\d+ problems? in plan;/.test(text))
-    .map((text) => {
-      const [, line, column, rest] = /^plan:(\d+):(\d+):? (.*)$/.exec(text) ?? [];
-      if (rest === undefined) return { place: null, text: text.replace(/^plan:? /, '') };
-      return { place: { line: Number(line), column: Number(column) }, text: rest };
-    });
+/** The node's message names the remedy for programs that use the API. */
+const missingFile = 'this file has not been added; choose it with "Open files", or drop it on this page';
+
+/** Words the problems that a node has found in a plan for the editor. */
+export function problemsOf(problems: readonly PlanProblem[]): readonly Problem[] {
+  return problems.map(({ line, column, field, message, code }) => {
+    const text = code === 'missingFile' ? missingFile : message;
+    return { place: { line, column }, text: visibleText(field === '' ? text : `${field}: ${text}`) };
+  });
 }
 
 /** The body of `POST /load`, without the run. */

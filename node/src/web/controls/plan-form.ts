@@ -41,7 +41,7 @@ export function PlanForm({ controls, hasRun, isBusy }: PlanFormProps): Component
   const area = useRef<HTMLTextAreaElement>(null);
   const picker = useRef<HTMLInputElement>(null);
   const { outcome } = plan;
-  const problems = outcome?.kind === 'failed' && outcome.code === 'PLAN_INVALID' ? problemsOf(outcome.message) : [];
+  const problems = outcome?.kind === 'failed' ? problemsOf(outcome.problems ?? []) : [];
   const isDragging = useDroppedFiles(plan.add);
   useEffect(() => {
     // The button that opened the form is gone.
@@ -182,20 +182,14 @@ function warningsOf(outcome: Outcome | null): readonly string[] {
 interface FindingsProps {
   readonly outcome: Outcome | null;
   readonly problems: readonly Problem[];
-  readonly onPlace: (place: NonNullable<Problem['place']>) => void;
+  readonly onPlace: (place: Problem['place']) => void;
 }
 
 function Findings({ outcome, problems, onPlace }: FindingsProps): ComponentChild {
   const warnings = warningsOf(outcome);
   const valid = `The plan is valid${warnings.length > 0 ? `, with ${formatCounted(warnings.length, 'warning')}` : ''}.`;
   const items = problems.map(({ place, text }) =>
-    h(
-      'li',
-      null,
-      place && h('button', { class: 'quiet', onClick: () => onPlace(place) }, `Line ${place.line}`),
-      ' ',
-      text,
-    ),
+    h('li', null, h('button', { class: 'quiet', onClick: () => onPlace(place) }, `Line ${place.line}`), ' ', text),
   );
   return h(
     'div',
