@@ -180,6 +180,8 @@ it(
 
     // Watching: names stay text.
     await page.getByRole('table', { name: 'Errors by cause' }).getByText('client_error').waitFor();
+    await page.getByRole('table', { name: 'Status codes' }).getByText('404 ×').waitFor();
+    await page.getByRole('table', { name: 'Examples of failed requests' }).getByText('status 404').first().waitFor();
     expect(target.paths).toContain('/users/from-file');
     expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe(markup);
     const names = (table: string): Promise<string[]> =>
@@ -238,6 +240,11 @@ it(
     expect(await accessibilityProblems(page)).toEqual([]);
     await page.setViewportSize({ width: 390, height: 800 });
     await cluster.until('the page to fit a phone', () => page.evaluate<boolean>('document.body.scrollWidth <= 390'));
+    const p95 = page.getByRole('table', { name: 'Steps' }).getByRole('columnheader', { name: 'p95' });
+    await cluster.until('p95 to need no scrolling', async () => {
+      const { x, width } = (await p95.boundingBox())!;
+      return x + width < 390;
+    });
 
     // Without a majority, and with it again.
     const { id: last } = others.find(({ api }) => !page.url().includes(api))!;
@@ -314,6 +321,8 @@ it(
     expect(await page.getByRole('textbox', { name: 'Plan' }).inputValue()).toBe(plan);
     await press(button(page, 'Check'));
     await page.getByText('The plan is valid.').waitFor();
+    await page.getByRole('textbox', { name: 'Plan' }).fill(clusterPlan('http://127.0.0.1:1', '1'));
+    await page.locator('#findings').getByText('choose it with "Open files"').waitFor();
     await dropFiles(page, { 'large.csv': 'x'.repeat(4_200_000) });
     await page.getByText('The files would have 4.20 MB in all').waitFor();
     await press(button(page, 'Last result'));

@@ -11,7 +11,7 @@ import type { RunReport } from '../../node/src/load/results/report.ts';
 import { availableOrSkip } from '../support/available.ts';
 import { accessibilityProblems, browserTimeoutMs, startBrowser } from '../support/browser.ts';
 import { findDebianProgram } from '../support/find-program.ts';
-import { eventfulReport, reports } from '../unit/load/results/formats/reports.ts';
+import { eventfulReport, explainedReport, reports } from '../unit/load/results/formats/reports.ts';
 import { closeServers, start } from '../unit/server/api/api-server.ts';
 import { fakeBackend } from '../unit/server/api/fake-backend.ts';
 import { planFile } from './support/plan-file.ts';
@@ -99,7 +99,7 @@ it('a report that does not fit leaves the earlier one whole, and the others are 
 it('the HTML report fits a phone and a wide screen, loads nothing, and has no problems for axe', async (context) => {
   const browser = await availableOrSkip(context, startBrowser);
   onTestFinished(() => browser.close());
-  writeFileSync(at('r.html'), renderAs('html', eventfulReport(), { masked: `description: ${'x'.repeat(500)}\n` }));
+  writeFileSync(at('r.html'), renderAs('html', explainedReport(), { masked: `description: ${'x'.repeat(500)}\n` }));
   const url = pathToFileURL(at('r.html')).href;
   const page = await browser.newPage();
   page.setDefaultTimeout(browserTimeoutMs);
@@ -110,6 +110,9 @@ it('the HTML report fits a phone and a wide screen, loads nothing, and has no pr
     await page.setViewportSize({ width, height: 800 });
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
     expect((await page.getByRole('img', { name: 'Heat map' }).boundingBox())?.width).toBeGreaterThan(250);
+    const steps = page.getByRole('group', { name: 'Steps', exact: true });
+    const p95 = (await steps.getByRole('columnheader', { name: 'p95', exact: true }).boundingBox())!;
+    expect(p95.x + p95.width).toBeLessThan(width);
   }
   expect(await accessibilityProblems(page)).toEqual([]);
   expect(requested).toEqual([url]);

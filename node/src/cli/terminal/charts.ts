@@ -1,5 +1,6 @@
 import { binStartMs, type Bins, type RunPeriod } from '../../load/results/report.ts';
 import { formatCount, formatMs, formatRate, formatShare } from '../../load/results/text/format.ts';
+import { attemptsOf, isLowerBound } from '../../load/results/text/times.ts';
 import { perSecond, shortTime } from './progress-text.ts';
 import { type Row, span, type Span, type Style } from './rows.ts';
 import type { Size } from './screen.ts';
@@ -16,6 +17,7 @@ interface Series {
   readonly title: string;
   readonly valueOf: (period: RunPeriod) => number;
   readonly format: (value: number) => string;
+  readonly isLowerBound?: (period: RunPeriod) => boolean;
   /** Returns the style of a bar at this share of its height. */
   readonly styleOf: (period: RunPeriod, share: number, isLowest: boolean) => Style;
 }
@@ -24,8 +26,9 @@ const rate: Series = {
   title: 'requests ended per second',
   valueOf: (period) => perSecond(period.requests, period),
   format: (value) => (value < 99_999.5 ? formatRate(value) : `${formatCount(value / 1_000)}k`),
-  styleOf: ({ failed, requests }, share, isLowest) => {
-    if (failed > 0 && failed / requests >= share) return 'red';
+  styleOf: (period, share, isLowest) => {
+    const { failed } = period;
+    if (failed > 0 && failed / attemptsOf(period) >= share) return 'red';
     return failed > 0 && isLowest ? 'yellow' : 'green';
   },
 };
@@ -34,7 +37,8 @@ const responseTime: Series = {
   title: 'response time, p99',
   valueOf: ({ response }) => response.p99,
   format: compactMs,
-  styleOf: () => 'cyan',
+  isLowerBound: ({ response }) => isLowerBound(response, 'p99'),
+  styleOf: ({ response }) => (isLowerBound(response, 'p99') ? 'red' : 'cyan'),
 };
 
 /**
@@ -61,6 +65,8 @@ export function timeCharts(
 
 function barChart(series: Series, periods: readonly (RunPeriod | undefined)[], height: number): readonly Row[] {
   const top = Math.max(0, ...periods.map((period) => (period === undefined ? 0 : series.valueOf(period))));
+  const isOpen = periods.some((period) => period && series.valueOf(period) === top && series.isLowerBound?.(period));
+  const topLabel = `${isOpen ? '≥' : ''}${series.format(top)}`.slice(-scaleWidth);
   const cell = (period: RunPeriod | undefined, level: number): Span => {
     if (period === undefined) return span(' ');
     const value = series.valueOf(period);
@@ -73,7 +79,7 @@ function barChart(series: Series, periods: readonly (RunPeriod | undefined)[], h
   };
   const rows = Array.from({ length: height }, (_, index) => {
     const level = height - 1 - index;
-    const label = index === 0 && top > 0 ? series.format(top) : level === 0 ? '0' : '';
+    const label = index === 0 && top > 0 ? topLabel : level === 0 ? '0' : '';
     const scale = span(`${label.padStart(scaleWidth)}${label === '' ? '│' : '┤'}`, 'dim');
     return [scale, ...periods.map((period) => cell(period, level))];
   });

@@ -1,12 +1,14 @@
 import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
 import type { NodeReport, RunReport, UsageReport } from '../../load/results/report.ts';
-import { formatCount, formatCounted, formatRate, formatRunTime, formatShare } from '../../load/results/text/format.ts';
+import { formatCount, formatCounted, formatRate, formatRunTime } from '../../load/results/text/format.ts';
 import { headlineOf } from '../../load/results/text/headline.ts';
 import { alignColumns, wrap } from '../../load/results/text/layout.ts';
 import { errorMeanings, errorsByCount } from '../../load/results/text/measurement-sections.ts';
 import { toneColors } from '../../load/results/text/render-report.ts';
+import { happeningsOf } from '../../load/results/text/stalls.ts';
 import { stepsOf } from '../../load/results/text/steps.ts';
-import { describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
+import { caveatOf, describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
+import { compactTime, failedShare, type Times } from '../../load/results/text/times.ts';
 import { usageColumns } from '../../load/results/text/usage-text.ts';
 import { isDoubtful, verdictText } from '../../load/results/text/verdict-text.ts';
 import { clip } from '../../load/results/text/width.ts';
@@ -182,7 +184,7 @@ function failingStep({ report, recentSteps }: LiveRun, width: number): Section {
     .sort((one, other) => other.now.failed - one.now.failed || other.step.failed - one.step.failed);
   if (worst === undefined || all.length < 2) return { brief: [], full: [] };
   const { step, now } = worst;
-  const count = now.failed > 0 ? `${formatShare(now.failed, now.requests)} now` : `${formatCount(step.failed)} earlier`;
+  const count = now.failed > 0 ? `${failedShare(now)} now` : `${formatCount(step.failed)} earlier`;
   const rest = `: ${count}${others.length === 0 ? '' : `, and ${formatCounted(others.length, 'more step')}`}`;
   const text = clip(step.title, width - labelWidth - rest.length) + rest;
   return { brief: [[...label('failed'), span(text, now.failed > 0 ? 'red' : undefined)]], full: [] };
@@ -200,9 +202,11 @@ function verdict(report: RunReport, width: number): Section {
     thresholds.map((each) => [`  ${outcomeOf(each)}`, describeActual(each)]),
     Infinity,
   );
-  const judged = thresholds.map(({ passed, text }, at) => [
-    span(`${values[at]!}  ${text}`, passed === false ? 'red' : undefined),
-  ]);
+  const judged = thresholds.map((each, at) => {
+    const caveat = caveatOf(each);
+    const style = each.passed === false ? 'red' : caveat === null ? undefined : 'yellow';
+    return [span(`${values[at]!}  ${each.text}${caveat === null ? '' : `, ${caveat}`}`, style)];
+  });
   const failed = judged.filter((_, at) => thresholds[at]!.passed === false).slice(0, maxFailedThresholdsShown);
   const why = reasons.slice(0, maxReasonsShown).flatMap((each) => wrap(`  - ${each}`, width, '    '));
   const doubt = isDoubtful(report.verdict)
@@ -214,8 +218,8 @@ function verdict(report: RunReport, width: number): Section {
 
 const maxEventsShown = 4;
 
-function events({ events = [] }: RunReport): Section {
-  const latest = events.slice(-maxEventsShown).reverse();
+function events(report: RunReport): Section {
+  const latest = happeningsOf(report).slice(-maxEventsShown).reverse();
   const rows = latest.map(({ atMs, text }) => [span(`  at ${formatRunTime(atMs)}: ${text}`)]);
   return { brief: [], full: rows.length === 0 ? [] : [[span('latest events', 'bold')], ...rows] };
 }
@@ -232,20 +236,15 @@ function steps({ report, recentSteps }: LiveRun, width: number): Section {
     })),
   );
   if (all.length < 2) return { brief: [], full: [] };
-  const times = (response?: { count: number; p50: number; p99: number }): readonly string[] =>
-    response === undefined || response.count === 0 ? ['-', '-'] : [compactMs(response.p50), compactMs(response.p99)];
+  const times = (response?: Times): readonly string[] => [compactTime(response, 'p50'), compactTime(response, 'p99')];
   const isWide = width >= minWidthForWholeRun;
   const cells = all.map(({ name, step, now }) => [
     `  ${name}`,
     ...(now === null
       ? ['-', '-', '-']
-      : [
-          `${formatRate(perSecond(now.requests, now))}/s`,
-          formatCount(now.waiting),
-          formatShare(now.failed, now.requests),
-        ]),
+      : [`${formatRate(perSecond(now.requests, now))}/s`, formatCount(now.waiting), failedShare(now)]),
     ...times(now?.response),
-    ...(isWide ? [formatCount(step.requests), formatShare(step.failed, step.requests), ...times(step.response)] : []),
+    ...(isWide ? [formatCount(step.requests), failedShare(step), ...times(step.response)] : []),
   ]);
   const head = [
     'steps',

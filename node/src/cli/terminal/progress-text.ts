@@ -1,10 +1,11 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import type { LiveRun, RecentFigures, RunProgress } from '../../load/results/progress.ts';
 import type { Period } from '../../load/results/report.ts';
-import { formatCount, formatCounted, formatMs, formatRate, formatRunTime } from '../../load/results/text/format.ts';
+import { formatCount, formatCounted, formatRate, formatRunTime } from '../../load/results/text/format.ts';
 import { errorsByCount } from '../../load/results/text/measurement-sections.ts';
 import { silentSteps } from '../../load/results/text/silent-steps.ts';
 import { thresholdFailure } from '../../load/results/text/threshold-section.ts';
+import { formatBound, formatTime, type TimeName } from '../../load/results/text/times.ts';
 import { isDoubtful, verdictText } from '../../load/results/text/verdict-text.ts';
 
 /** The progress of a run in words, for the plain line and for the view. */
@@ -102,7 +103,7 @@ function nowText(progress: RunProgress): string | null {
     ...(progress.state === 'draining' ? [] : [`${formatCount(recent.inFlight)} in flight`]),
     `${formatCount(recent.waiting)} waiting`,
     failedText(recent),
-    ...(response.count === 0 ? [] : [`p50 ${formatMs(response.p50)}`, `p99 ${formatMs(response.p99)}`]),
+    ...(response.count === 0 ? [] : [`p50 ${formatTime(response, 'p50')}`, `p99 ${formatTime(response, 'p99')}`]),
   ].join(', ')}`;
 }
 
@@ -111,7 +112,19 @@ function failedText({ failed, errors }: RecentFigures): string {
   return `${formatCount(failed)} failed${causes.length === 0 ? '' : ` (${causes.join(', ')})`}`;
 }
 
-function wholeRunText({ requests, failedRequests, responseMsP50: p50, responseMsP99: p99 }: RunProgress): string {
-  const times = p50 === null || p99 === null ? '' : `, p50 ${formatMs(p50)}, p99 ${formatMs(p99)}`;
+/** Formats a percentile of the whole run. Returns null if the progress does not have it. */
+export function wholeRunTime(
+  { responseMsP50, responseMsP99, responseAtLeast = [] }: RunProgress,
+  name: TimeName,
+): string | null {
+  if (name !== 'p50' && name !== 'p99') return null;
+  const ms = name === 'p50' ? responseMsP50 : responseMsP99;
+  return ms === null ? null : formatBound(ms, responseAtLeast.includes(name));
+}
+
+function wholeRunText(progress: RunProgress): string {
+  const { requests, failedRequests } = progress;
+  const [p50, p99] = [wholeRunTime(progress, 'p50'), wholeRunTime(progress, 'p99')];
+  const times = p50 === null || p99 === null ? '' : `, p50 ${p50}, p99 ${p99}`;
   return `whole run: ${formatCounted(requests, 'request')}, ${formatCount(failedRequests)} failed${times}`;
 }

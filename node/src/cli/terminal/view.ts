@@ -1,13 +1,13 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
-import type { Percentiles } from '../../load/results/report.ts';
 import { formatCount, formatCounted, formatRate, formatShare } from '../../load/results/text/format.ts';
 import { colorsFor } from '../../load/results/text/layout.ts';
 import { silentSteps } from '../../load/results/text/silent-steps.ts';
+import { attemptsOf, compactTime } from '../../load/results/text/times.ts';
 import { clip } from '../../load/results/text/width.ts';
-import { compactMs, histograms, timeCharts } from './charts.ts';
+import { histograms, timeCharts } from './charts.ts';
 import { details, leastDetailsHeight } from './details.ts';
-import { alarmText, drainingText, hasStarted, perSecond, shortTime, timeText } from './progress-text.ts';
+import { alarmText, drainingText, hasStarted, perSecond, shortTime, timeText, wholeRunTime } from './progress-text.ts';
 import { paint, type Row, rowWidth, sideBySide, span, type Span } from './rows.ts';
 import type { Size } from './screen.ts';
 
@@ -46,7 +46,7 @@ export function renderView(given: ViewInput, size: Size, color: boolean): readon
 }
 
 function title({ progress: { planName, runId }, live }: ViewInput, width: number): Row {
-  const rest = [runId, live?.report.run.load].filter((part) => part !== undefined);
+  const rest = [live?.report.run.target, runId, live?.report.run.load].filter((part) => part !== undefined);
   return [span(clip(planName ?? 'unnamed plan', Math.floor(width / 2)), 'bold'), span(` · ${rest.join(' · ')}`, 'dim')];
 }
 
@@ -96,8 +96,6 @@ function silentStepRows({ progress, live }: ViewInput, width: number): readonly 
   ].map((text) => [span(text, 'red')]);
 }
 
-type Times = Partial<Record<Exclude<keyof Percentiles, 'atLeast'>, number | null>>;
-
 /** Compares the last seconds with the whole run. The columns have fixed widths, so that they stand still. */
 function figures({ progress, live }: ViewInput, width: number): readonly Row[] {
   const { recent, iterations, requests, failedRequests } = progress;
@@ -108,8 +106,6 @@ function figures({ progress, live }: ViewInput, width: number): readonly Row[] {
     const counts = [cell(started, width >= 79 ? 11 : 9), cell(ended, width >= 79 ? 11 : 10), cell(failed, 7)];
     return [span(name.text.padEnd(9), name.style), ...counts, ...times.map((time) => cell(time, 6))];
   };
-  const times = (measured: Times | undefined): readonly Span[] =>
-    shown.map((each) => span(measured?.[each] == null || measured.count === 0 ? '-' : compactMs(measured[each])));
   const share = (failed: number, of: number): Span => span(formatShare(failed, of), failed > 0 ? 'red' : undefined);
   const rate = (value: number): Span => span(`${formatRate(value)}/s`);
   const now: readonly [Span, Span, Span] =
@@ -118,19 +114,29 @@ function figures({ progress, live }: ViewInput, width: number): readonly Row[] {
       : [
           rate(perSecond(recent.started, recent)),
           rate(perSecond(recent.requests, recent)),
-          share(recent.failed, recent.requests),
+          share(recent.failed, attemptsOf(recent)),
         ];
   const whole = [
     span(formatCount(iterations.fired)),
     span(formatCount(requests)),
-    share(failedRequests, requests),
+    share(failedRequests, attemptsOf({ requests, notBuilt: live?.report.totals.notBuilt })),
   ] as const;
-  const wholeTimes = live?.report.totals.response ?? { p50: progress.responseMsP50, p99: progress.responseMsP99 };
+  const wholeTimes = shown.map((each) =>
+    span(
+      live === null
+        ? (wholeRunTime(progress, each) ?? '-').replaceAll(' ', '')
+        : compactTime(live.report.totals.response, each),
+    ),
+  );
   const bold = (text: string): Span => span(text, 'bold');
   return [
     row(span(''), [bold('started'), bold('requests'), bold('failed')], shown.map(bold)),
-    row(bold('now'), now, times(recent?.response)),
-    row(bold('whole run'), whole, times(wholeTimes)),
+    row(
+      bold('now'),
+      now,
+      shown.map((each) => span(compactTime(recent?.response, each))),
+    ),
+    row(bold('whole run'), whole, wholeTimes),
   ];
 }
 

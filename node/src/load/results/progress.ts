@@ -1,4 +1,4 @@
-import type { Period, RunPeriod, RunReport } from './report.ts';
+import type { Period, Rank, RunPeriod, RunReport } from './report.ts';
 
 /** Returns whether there is anything to stop: the run itself, or the standby load after it. */
 export function isStoppable({ state, standbyPerSecond }: RunProgress): boolean {
@@ -33,6 +33,8 @@ export interface RunProgress {
   readonly standbyPerSecond?: number;
   readonly responseMsP50: number | null;
   readonly responseMsP99: number | null;
+  /** The percentiles that are lower bounds, as in `Percentiles`. */
+  readonly responseAtLeast?: readonly Rank[];
   readonly nodes: readonly {
     readonly node: string;
     readonly region: string;

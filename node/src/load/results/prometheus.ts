@@ -1,7 +1,8 @@
 import { Registry } from 'prom-client';
 import { errorCategories } from './measurements.ts';
 import { type Metric, type PageOptions, renderPage, type Sample } from './metrics-page.ts';
-import type { Percentiles, RunReport, StepReport, UsageReport } from './report.ts';
+import type { Percentiles, Rank, RunReport, StepReport, UsageReport } from './report.ts';
+import { stalledMs } from './text/stalls.ts';
 
 /** A node's view of the cluster. */
 export interface ClusterFigures {
@@ -111,6 +112,73 @@ function runMetrics(report: RunReport): readonly Metric[] {
     ),
     ...usageMetrics(report, run),
     ...durations(report, run),
+    ...runInfo(report, run),
+    // These come last, so that a page that is too large keeps the metrics of earlier releases.
+    ...(report.run.rules === undefined
+      ? []
+      : [
+          ...explanations(report, run),
+          byStep('requests_unanswered_total', 'Requests that timed out, or were unanswered at the end', (step) => [
+            [step.response.unanswered ?? 0],
+          ]),
+          byStep('request_phase_seconds_total', 'Time that requests spent in each phase', phaseSeconds, ['phase']),
+        ]),
+  ];
+}
+
+/** Whole microseconds, because the error of the product could make the counter fall. */
+const phaseSeconds = ({ phases = {} }: StepReport): readonly (readonly [number, Labels])[] =>
+  Object.entries(phases).map(([phase, { mean, count }]) => [Math.round(mean * count * 1_000) / 1e6, { phase }]);
+
+function gaugeOf(
+  run: Labels,
+  name: string,
+  help: string,
+  labelNames: readonly string[],
+  samples: Iterable<Sample>,
+): Metric {
+  return { type: 'gauge', name: `tutti_${name}`, help, labelNames: [...Object.keys(run), ...labelNames], samples };
+}
+
+function runInfo({ run: { target } }: RunReport, run: Labels): readonly Metric[] {
+  if (target === undefined) return [];
+  const samples = [{ labels: { ...run, target: label(target) }, value: 1 }];
+  return [gaugeOf(run, 'run_info', 'Always 1; the target is a label', ['target'], samples)];
+}
+
+function explanations(report: RunReport, run: Labels): readonly Metric[] {
+  const byQuantile = ['scenario', 'step', 'quantile'];
+  function* byOutcome(): IterableIterator<Sample> {
+    yield* quantiles(report, { ...run, outcome: 'succeeded' }, (step) => step.outcomes?.succeeded ?? step.response);
+    yield* quantiles(report, { ...run, outcome: 'failed' }, (step) => step.outcomes?.failed);
+  }
+  return [
+    gaugeOf(
+      run,
+      'stalled_seconds',
+      'Time for which the target has stalled',
+      [],
+      [{ labels: run, value: stalledMs(report) / 1_000 }],
+    ),
+    gaugeOf(
+      run,
+      'response_is_lower_bound',
+      '1 if this quantile of tutti_response_seconds falls among requests without an answer',
+      byQuantile,
+      quantiles(
+        report,
+        run,
+        (step) => step.response,
+        ({ atLeast = [] }, rank) => Number(atLeast.includes(rank)),
+      ),
+    ),
+    gaugeOf(
+      run,
+      'response_by_outcome_seconds',
+      'Response times of successful and of failed requests',
+      ['outcome', ...byQuantile],
+      byOutcome(),
+    ),
   ];
 }
 
@@ -172,13 +240,8 @@ function* executions({ regions }: RunReport, run: Labels): IterableIterator<Samp
 }
 
 function durations(report: RunReport, run: Labels): readonly Metric[] {
-  const gauge = (name: string, help: string, percentilesOf: (step: StepReport) => Percentiles): Metric => ({
-    type: 'gauge',
-    name: `tutti_${name}`,
-    help,
-    labelNames: [...Object.keys(run), 'scenario', 'step', 'quantile'],
-    samples: quantiles(report, run, percentilesOf),
-  });
+  const gauge = (name: string, help: string, percentilesOf: (step: StepReport) => Percentiles): Metric =>
+    gaugeOf(run, name, help, ['scenario', 'step', 'quantile'], quantiles(report, run, percentilesOf));
   return [
     gauge(
       'response_seconds',
@@ -190,20 +253,25 @@ function durations(report: RunReport, run: Labels): readonly Metric[] {
   ];
 }
 
+const ranks = [
+  ['0.5', 'p50'],
+  ['0.95', 'p95'],
+  ['0.99', 'p99'],
+  ['1', 'max'],
+] as const;
+
 function* quantiles(
   report: RunReport,
   run: Labels,
-  percentilesOf: (step: StepReport) => Percentiles,
+  percentilesOf: (step: StepReport) => Percentiles | undefined,
+  valueOf = (times: Percentiles, rank: Rank): number => times[rank] / 1_000,
 ): IterableIterator<Sample> {
   for (const scenario of report.scenarios) {
     for (const step of scenario.steps) {
-      const { count, p50, p95, p99, max } = percentilesOf(step);
-      if (count === 0) continue;
+      const times = percentilesOf(step);
+      if (times === undefined || times.count === 0) continue;
       const labels = { ...run, scenario: scenario.name, step: step.name };
-      yield { labels: { ...labels, quantile: '0.5' }, value: p50 / 1000 };
-      yield { labels: { ...labels, quantile: '0.95' }, value: p95 / 1000 };
-      yield { labels: { ...labels, quantile: '0.99' }, value: p99 / 1000 };
-      yield { labels: { ...labels, quantile: '1' }, value: max / 1000 };
+      for (const [quantile, rank] of ranks) yield { labels: { ...labels, quantile }, value: valueOf(times, rank) };
     }
   }
 }

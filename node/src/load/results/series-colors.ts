@@ -1,4 +1,5 @@
 import type { ErrorCategory } from './measurements.ts';
+import type { Phase } from './phases.ts';
 
 /** The colours of the charts, on a light and on a dark page. web/page.css has the same values. */
 export const colors = {
@@ -28,7 +29,18 @@ export const seriesColors = {
   p95: 'violet',
   p99: 'orange',
   max: 'grey',
+  stall: 'red',
 } as const satisfies Record<string, Color>;
+
+export const phaseColors = {
+  blocked: 'orange',
+  lookup: 'sky',
+  connect: 'brown',
+  tls: 'teal',
+  send: 'lime',
+  firstByte: 'blue',
+  download: 'violet',
+} as const satisfies Record<Phase, Color>;
 
 const causeColors: Readonly<Partial<Record<string, Color>>> = {
   server_error: 'red',

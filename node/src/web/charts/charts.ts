@@ -5,6 +5,8 @@ import { errorCategories } from '../../load/plan/error-categories.ts';
 import { type Bins, binStartMs, type RunPeriod, type RunReport } from '../../load/results/report.ts';
 import { type Color, colorOfCause, seriesColors } from '../../load/results/series-colors.ts';
 import { formatCount, formatMs, formatRate, formatShare } from '../../load/results/text/format.ts';
+import { happeningsOf } from '../../load/results/text/stalls.ts';
+import { formatTime } from '../../load/results/text/times.ts';
 import { Chart, type ChartOptions } from './chart.ts';
 import { axis, binAxis, color, labelled } from './drawing.ts';
 import { binRange, edgesOf, humpsMs, perSecond, shortMs } from './series.ts';
@@ -22,7 +24,7 @@ const percentile = (name: 'p50' | 'p95' | 'p99'): Line => ({
   name,
   color: seriesColors[name],
   measure: ({ response }) => (response.count === 0 ? null : response[name]),
-  format: formatMs,
+  format: (_ms, { response }) => formatTime(response, name),
 });
 
 const times = (['p50', 'p95', 'p99'] as const).map(percentile);
@@ -62,12 +64,14 @@ export function Charts({ report, lastMs }: { readonly report: RunReport; readonl
   );
 }
 
-function spanOf({ timeline = [], events = [], run }: RunReport, lastMs: number): Span {
+function spanOf(report: RunReport, lastMs: number): Span {
+  const { timeline = [], stalls = [], run } = report;
+  const events = happeningsOf(report);
   const endMs = Math.max(timeline.at(-1)?.toMs ?? 1_000, ...events.map(({ atMs }) => atMs));
   // At the start, the axis stands still while the lines grow into it.
   const toMs = run.ended === null ? Math.max(endMs, Math.min(run.plannedDurationMs, minAxisMs)) : endMs;
   const fromMs = Math.max(0, toMs - lastMs);
-  return { timeline: timeline.filter((period) => period.toMs > fromMs), events, fromMs, toMs };
+  return { timeline: timeline.filter((period) => period.toMs > fromMs), events, stalls, fromMs, toMs };
 }
 
 function Distribution({ bins }: { readonly bins: Bins }): ComponentChild {

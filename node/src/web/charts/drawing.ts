@@ -1,5 +1,7 @@
 import uPlot from 'uplot';
-import { binStartMs, type RunEvent, type RunPeriod } from '../../load/results/report.ts';
+import { binStartMs, type RunPeriod, type Stall } from '../../load/results/report.ts';
+import { seriesColors } from '../../load/results/series-colors.ts';
+import type { Happening } from '../../load/results/text/stalls.ts';
 import { binTicks, eventNames, eventTone, placeLabels, shortMs } from './series.ts';
 
 /** What the charts draw on their canvas besides lines, and their colours and axes. */
@@ -31,8 +33,19 @@ export const binAxis: uPlot.Axis = {
   values: labelled((bin) => shortMs(binStartMs(bin))),
 };
 
+/** Shades the times in which the target stalled. */
+export function drawStalls(plot: uPlot, stalls: readonly Stall[]): void {
+  const { ctx, bbox } = plot;
+  const at = (ms: number): number =>
+    Math.min(bbox.left + bbox.width, Math.max(bbox.left, Math.round(plot.valToPos(ms / 1_000, 'x', true))));
+  ctx.save();
+  ctx.fillStyle = `${color(seriesColors.stall)}1f`;
+  for (const { fromMs, toMs } of stalls) ctx.fillRect(at(fromMs), bbox.top, at(toMs) - at(fromMs), bbox.height);
+  ctx.restore();
+}
+
 /** Draws a dashed line for each event, and its name like a flag on that line if there is room. */
-export function drawEvents(plot: uPlot, events: readonly RunEvent[]): void {
+export function drawEvents(plot: uPlot, events: readonly Happening[]): void {
   const { ctx, bbox } = plot;
   const scale = uPlot.pxRatio;
   const line = (x: number, top: number, bottom: number, tone: string): void => {

@@ -1,4 +1,5 @@
-import { type Bins, binStartMs, type Period, type RunEvent } from '../../load/results/report.ts';
+import { type Bins, binStartMs, type Period } from '../../load/results/report.ts';
+import type { Happening } from '../../load/results/text/stalls.ts';
 
 /** Turns a timeline into what the charts draw. Their x values are run times in seconds. */
 
@@ -88,11 +89,12 @@ export const eventNames = {
   noMajority: 'No majority',
   loadChanged: 'Load changed',
   stopped: 'Stopped',
-} as const satisfies Record<RunEvent['kind'], string>;
+  stall: 'Stall',
+} as const satisfies Record<Happening['kind'], string>;
 
 /** The class of an event's colour in page.css. */
-export const eventTone = ({ kind }: RunEvent): string =>
-  kind === 'nodeLost' || kind === 'noMajority' ? 'bad' : 'muted';
+export const eventTone = ({ kind }: Happening): string =>
+  kind === 'nodeLost' || kind === 'noMajority' || kind === 'stall' ? 'bad' : 'muted';
 
 /** The line of an event at `x`, and the `width` of its label, in pixels. */
 interface Mark {

@@ -1,17 +1,20 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import type { RunEvent, RunPeriod } from '../../load/results/report.ts';
+import type { RunPeriod, Stall } from '../../load/results/report.ts';
 import type { Color } from '../../load/results/series-colors.ts';
-import { formatCounted, formatMs } from '../../load/results/text/format.ts';
+import { formatCounted } from '../../load/results/text/format.ts';
+import type { Happening } from '../../load/results/text/stalls.ts';
+import { formatTime } from '../../load/results/text/times.ts';
 import { Chart, type ChartOptions } from './chart.ts';
-import { axis, binAxis, color, drawEvents, drawHeatMap, labelled } from './drawing.ts';
+import { axis, binAxis, color, drawEvents, drawHeatMap, drawStalls, labelled } from './drawing.ts';
 import { binOf, binRange, clockTime, edgesOf, pointsOf, shortCount } from './series.ts';
 
 /** The part of the run that the charts show. */
 export interface Span {
   readonly timeline: readonly RunPeriod[];
-  readonly events: readonly RunEvent[];
+  readonly events: readonly Happening[];
+  readonly stalls: readonly Stall[];
   readonly fromMs: number;
   readonly toMs: number;
 }
@@ -21,7 +24,7 @@ export interface Line {
   readonly color: Color;
   /** Returns null if nothing was measured. */
   readonly measure: (period: RunPeriod) => number | null;
-  readonly format: (value: number) => string;
+  readonly format: (value: number, period: RunPeriod) => string;
   readonly isFilled?: boolean;
 }
 
@@ -56,7 +59,7 @@ export function TimeChart(props: TimeChartProps): ComponentChild {
       { class: 'key', style: { '--key': `var(--${tint})` } },
       name,
       ' ',
-      h('b', null, value === null ? '–' : format(value)),
+      h('b', null, period === null || value === null ? '-' : format(value, period)),
     );
   });
   const when = period === null ? '' : ` · ${clockTime(period.fromMs)} to ${clockTime(period.toMs)}`;
@@ -70,7 +73,7 @@ export function TimeChart(props: TimeChartProps): ComponentChild {
 
 function heatMapLegend(response: RunPeriod['response'] | undefined): ComponentChild {
   const text = response?.count
-    ? `${formatCounted(response.count, 'response')}, ${formatMs(response.min)} to ${formatMs(response.max)}`
+    ? `${formatCounted(response.count, 'request')}, ${formatTime(response, 'min')} to ${formatTime(response, 'max')}`
     : 'No responses';
   return [h('span', null, text), h('span', { class: 'shades' }, 'few', h('i', null), 'many')];
 }
@@ -104,6 +107,7 @@ function optionsOf({ kind, lines }: TimeChartProps, span: () => Span): ChartOpti
       draw: [
         (plot) => {
           if (kind === 'heatMap') drawHeatMap(plot, span().timeline);
+          drawStalls(plot, span().stalls);
           drawEvents(plot, span().events);
         },
       ],

@@ -10,9 +10,10 @@ import { LoadDialog, StopDialog } from '../controls/dialogs.ts';
 import { withFiles } from '../controls/plan-files.ts';
 import { useDroppedFiles } from '../controls/plan-form.ts';
 import { loadText } from '../status.ts';
+import { Outcomes, Phases, Responses } from './details.ts';
 import { Downloads } from './downloads.ts';
 import { Events, Figures, Verdict } from './summary.ts';
-import { Errors, Nodes, Regions, Responses, Steps, Usage } from './tables.ts';
+import { Errors, Nodes, Regions, Steps, Usage } from './tables.ts';
 
 interface RunViewProps {
   readonly view: LiveView;
@@ -49,8 +50,10 @@ export function RunView(props: RunViewProps): ComponentChild {
     choices.length > 1 && h('div', { class: 'ranges', role: 'group', 'aria-label': 'Time in the charts' }, choices),
     hasFigures && h(Charts, { report, lastMs }),
     hasFigures && h(Steps, { run }),
+    h(Outcomes, { report }),
+    h(Phases, { report }),
     h(Errors, { run }),
-    h(Responses, { run }),
+    h(Responses, { report }),
     h(Regions, { run }),
     h(Usage, { run }),
     h('div', { class: 'pair' }, h(Nodes, { view }), h(Events, { report })),
@@ -89,6 +92,7 @@ function Heading(props: RunViewProps): ComponentChild {
   }, [hasEnded]);
   const facts = [
     loadText(run),
+    report.run.target !== undefined && `target ${report.run.target}`,
     hasEnded && formatRunTime(report.run.durationMs),
     progress.standbyPerSecond !== undefined && `standby load of ${formatRate(progress.standbyPerSecond)}/s`,
     report.run.startedAt !== null &&

@@ -1,14 +1,21 @@
 import { type ComponentChild, h } from 'preact';
 import type { LiveRun, RecentFigures } from '../../load/results/progress.ts';
-import type { Period, RunReport } from '../../load/results/report.ts';
-import { formatCount, formatCounted, formatMs, formatRate, formatShare } from '../../load/results/text/format.ts';
+import type { RunReport, ThresholdReport } from '../../load/results/report.ts';
+import { formatCount, formatCounted, formatRate, formatShare } from '../../load/results/text/format.ts';
 import { headlineOf, headlineText } from '../../load/results/text/headline.ts';
-import { describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
+import { happeningsOf } from '../../load/results/text/stalls.ts';
+import { caveatOf, describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
+import { attemptsOf, failedShare, formatTime, timeNotes } from '../../load/results/text/times.ts';
 import { verdictText } from '../../load/results/text/verdict-text.ts';
 import { clockTime, eventTone, perSecond } from '../charts/series.ts';
 import { capitalized } from '../status.ts';
 
 /** The run in words and in a few figures. */
+
+function toneOf({ passed, withoutFailed }: ThresholdReport): string {
+  if (withoutFailed !== undefined) return 'warning';
+  return passed === null ? '' : passed ? 'good' : 'bad';
+}
 
 /** The headline, the verdict about the measurement, and the thresholds. */
 export function Verdict({ report }: { readonly report: RunReport }): ComponentChild {
@@ -18,12 +25,8 @@ export function Verdict({ report }: { readonly report: RunReport }): ComponentCh
     h(
       'li',
       null,
-      h(
-        'span',
-        { class: `status ${{ true: 'good', false: 'bad', null: '' }[`${threshold.passed}`]}` },
-        capitalized(outcomeOf(threshold).toLowerCase()),
-      ),
-      h('span', null, threshold.text),
+      h('span', { class: `status ${toneOf(threshold)}` }, capitalized(outcomeOf(threshold).toLowerCase())),
+      h('span', null, threshold.text, threshold.withoutFailed !== undefined && h('small', null, caveatOf(threshold))),
       h('b', null, describeActual(threshold)),
     ),
   );
@@ -54,10 +57,6 @@ interface Figure {
   readonly isBad?: boolean;
 }
 
-/** Formats a percentile, which does not exist without responses. */
-export const timeOf = (response: Period['response'], name: 'p50' | 'p95' | 'p99' | 'max'): string =>
-  response.count === 0 ? '–' : formatMs(response[name]);
-
 /** During a run, the last seconds beside the whole run; otherwise the whole run. */
 export function Figures({ run, isStale }: { readonly run: LiveRun; readonly isStale: boolean }): ComponentChild {
   const { report } = run;
@@ -80,6 +79,7 @@ export function Figures({ run, isStale }: { readonly run: LiveRun; readonly isSt
         ),
       ),
     ),
+    timeNotes(report).map((note) => h('small', { class: 'remark' }, note)),
   );
 }
 
@@ -93,8 +93,8 @@ function recentFigures(recent: RecentFigures, { totals, books }: RunReport): rea
   const isSilent = recent.silentMs > 0;
   const time = (name: 'p50' | 'p99'): Figure => ({
     name: `Response ${name}`,
-    value: timeOf(recent.response, name),
-    below: `${timeOf(totals.response, name)} whole run`,
+    value: formatTime(recent.response, name),
+    below: `${formatTime(totals.response, name)} whole run`,
   });
   return [
     {
@@ -119,8 +119,8 @@ function recentFigures(recent: RecentFigures, { totals, books }: RunReport): rea
     time('p99'),
     {
       name: 'Failed',
-      value: recent.requests === 0 ? '–' : formatShare(recent.failed, recent.requests),
-      below: `${formatShare(totals.failedRequests, totals.requests)} whole run`,
+      value: attemptsOf(recent) === 0 ? '-' : failedShare(recent),
+      below: `${formatShare(totals.failedRequests, attemptsOf(totals))} whole run`,
       isBad: recent.failed > 0,
     },
   ];
@@ -130,8 +130,8 @@ function wholeFigures({ totals, books }: RunReport): readonly Figure[] {
   const { response } = totals;
   const time = (name: 'p50' | 'p95' | 'p99', other: 'mean' | 'p90' | 'max'): Figure => ({
     name: `Response ${name}`,
-    value: timeOf(response, name),
-    below: response.count === 0 ? 'no responses' : `${other} ${formatMs(response[other])}`,
+    value: formatTime(response, name),
+    below: response.count === 0 ? 'no responses' : `${other} ${formatTime(response, other)}`,
   });
   return [
     {
@@ -150,15 +150,16 @@ function wholeFigures({ totals, books }: RunReport): readonly Figure[] {
     time('p99', 'max'),
     {
       name: 'Failed',
-      value: formatShare(totals.failedRequests, totals.requests),
-      below: `${formatCount(totals.failedRequests)} of ${formatCount(totals.requests)}`,
+      value: formatShare(totals.failedRequests, attemptsOf(totals)),
+      below: `${formatCount(totals.failedRequests)} of ${formatCount(attemptsOf(totals))}`,
       isBad: totals.failedRequests > 0,
     },
   ];
 }
 
 /** Explains the marks on the charts. */
-export function Events({ report: { events = [] } }: { readonly report: RunReport }): ComponentChild {
+export function Events({ report }: { readonly report: RunReport }): ComponentChild {
+  const events = happeningsOf(report);
   if (events.length === 0) return null;
   const items = events.map((event) =>
     h('li', null, h('span', { class: eventTone(event) }, clockTime(event.atMs)), h('span', null, event.text)),

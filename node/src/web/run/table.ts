@@ -19,10 +19,11 @@ interface TableProps<Row> {
   /** The first one names the row. */
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
-  readonly note?: string | undefined;
+  readonly legend?: ComponentChildren;
+  readonly note?: string | null;
 }
 
-export function Table<Row>({ title, columns, rows, note }: TableProps<Row>): ComponentChild {
+export function Table<Row>({ title, columns, rows, legend, note }: TableProps<Row>): ComponentChild {
   const [showsAll, setShowsAll] = useState(false);
   const groups = [...Map.groupBy(columns, ({ group }) => group)].map(([name, { length }]) =>
     name === undefined ? h('td', { colspan: length }) : h('th', { colspan: length, class: 'text first' }, name),
@@ -60,12 +61,17 @@ export function Table<Row>({ title, columns, rows, note }: TableProps<Row>): Com
         h('tbody', null, lines),
       ),
     ),
+    legend && h('div', { class: 'legend' }, legend),
     note && h('small', { class: 'footnote' }, note),
   );
 }
 
 /** Draws a table that the reports have too, or nothing if it has no rows. */
-export function sharedTable(title: string, { columns, rows }: Shared.Table, note?: string): ComponentChild {
+export function sharedTable(
+  title: string,
+  { columns, rows }: Shared.Table,
+  note: string | null = null,
+): ComponentChild {
   if (rows.length === 0) return null;
   return h(Table<Shared.Row>, {
     title,

@@ -1,30 +1,30 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { assertionTable, statusTable } from '../../load/results/formats/tables.ts';
 import type { ErrorCategory } from '../../load/results/measurements.ts';
 import type { LiveRun, LiveView } from '../../load/results/progress.ts';
 import type { NodeReport, Percentiles, Period } from '../../load/results/report.ts';
-import { formatCount, formatRate, formatRunTime, formatShare } from '../../load/results/text/format.ts';
+import { formatCount, formatRate, formatRunTime } from '../../load/results/text/format.ts';
 import { errorMeanings } from '../../load/results/text/measurement-sections.ts';
 import { silentSteps } from '../../load/results/text/silent-steps.ts';
+import { failedShare, formatTime } from '../../load/results/text/times.ts';
 import { connectionsText, usageColumns, usageNote } from '../../load/results/text/usage-text.ts';
 import { perSecond } from '../charts/series.ts';
 import { originOf } from '../connection/follow.ts';
-import { timeOf } from './summary.ts';
-import { type Column, sharedTable, Table } from './table.ts';
+import { type Column, Table } from './table.ts';
 
 /** The requests of a step or a region. */
 interface Requests {
   readonly name: ComponentChildren;
   readonly requests: number;
   readonly failed: number;
+  readonly notBuilt?: number;
   readonly response: Percentiles;
   readonly recent: Period | null;
   readonly isSilent?: boolean;
 }
 
-const failures = ({ failed, requests }: Pick<Period, 'failed' | 'requests'>): ComponentChildren =>
-  failed === 0 ? '0' : h('span', { class: 'bad' }, `${formatCount(failed)} (${formatShare(failed, requests)})`);
+const failures = (counts: Pick<Period, 'failed' | 'requests' | 'notBuilt'>): ComponentChildren =>
+  counts.failed === 0 ? '0' : h('span', { class: 'bad' }, `${formatCount(counts.failed)} (${failedShare(counts)})`);
 
 /** Returns whether the window is as narrow as a phone. */
 function useIsNarrow(): boolean {
@@ -50,7 +50,7 @@ function RequestsTable({ title, name, rows, run: { progress } }: RequestsProps):
   const now = (heading: string, cell: (recent: Period, row: Requests) => ComponentChildren): Column<Requests> => ({
     name: heading,
     group: 'Last seconds',
-    cell: (row) => (row.recent === null ? '–' : cell(row.recent, row)),
+    cell: (row) => (row.recent === null ? '-' : cell(row.recent, row)),
   });
   const recent = [
     now('Requests/s', (period) => formatRate(perSecond(period.requests, period))),
@@ -58,14 +58,14 @@ function RequestsTable({ title, name, rows, run: { progress } }: RequestsProps):
       isSilent ? h('strong', { class: 'bad' }, `${formatCount(waiting)}, no response`) : formatCount(waiting),
     ),
     now('Failed', failures),
-    now('p99', ({ response }) => timeOf(response, 'p99')),
+    now('p99', ({ response }) => formatTime(response, 'p99')),
   ];
   const whole: Column<Requests>[] = [
     { name: 'Requests', cell: ({ requests }) => formatCount(requests) },
     { name: 'Failed', cell: failures },
     ...(['p50', 'p95', 'p99', 'max'] as const).map((time) => ({
       name: time,
-      cell: ({ response }: Requests) => timeOf(response, time),
+      cell: ({ response }: Requests) => formatTime(response, time),
     })),
   ];
   // On a phone, the columns that matter most come first, where they need no scrolling.
@@ -121,16 +121,6 @@ export function Errors({ run: { report, progress } }: { readonly run: LiveRun })
   return h(Table<Row>, { title: 'Errors by cause', rows, columns });
 }
 
-/** What the responses were: their status codes, and the assertions that they failed. */
-export function Responses({ run: { report } }: { readonly run: LiveRun }): ComponentChild {
-  return h(
-    'div',
-    { class: 'halves' },
-    sharedTable('Status codes', statusTable(report)),
-    sharedTable('Failed assertions', assertionTable(report)),
-  );
-}
-
 /** Shows whether the generators were the limit. Older nodes do not report that. */
 export function Usage({ run: { report } }: { readonly run: LiveRun }): ComponentChild {
   const { connections } = report.totals;
@@ -138,7 +128,7 @@ export function Usage({ run: { report } }: { readonly run: LiveRun }): Component
   const rows = report.nodes.filter(({ usage }) => usage !== undefined);
   const column = (name: keyof typeof usageColumns, period: 'usage' | 'recentUsage'): Column<NodeReport> => ({
     name,
-    cell: ({ [period]: usage }) => (usage === undefined ? '–' : usageColumns[name](usage)),
+    cell: ({ [period]: usage }) => (usage === undefined ? '-' : usageColumns[name](usage)),
   });
   const whole = (Object.keys(usageColumns) as (keyof typeof usageColumns)[]).map((name) => column(name, 'usage'));
   const recent = (['Processor', 'Loop delay', 'Most open'] as const).map((name) => column(name, 'recentUsage'));
@@ -184,7 +174,7 @@ export function Nodes({ view }: { readonly view: LiveView }): ComponentChild {
   };
   const part = ({ member, sessions }: NodeRow): ComponentChildren => [
     // A node counts as running until the end of the run, because it may come back with its measurements.
-    sessions.at(-1)?.state === 'running' && !member?.connected ? 'missing' : (sessions.at(-1)?.state ?? '–'),
+    sessions.at(-1)?.state === 'running' && !member?.connected ? 'missing' : (sessions.at(-1)?.state ?? '-'),
     sessions.map(
       ({ lost }) =>
         lost && h('small', null, `not measured from ${formatRunTime(lost.fromMs)} to ${formatRunTime(lost.toMs)}`),
@@ -199,7 +189,7 @@ export function Nodes({ view }: { readonly view: LiveView }): ComponentChild {
   ];
   const columns: Column<NodeRow>[] = [
     { name: 'Node', isText: true, cell: name },
-    { name: 'Region', isText: true, cell: ({ member, sessions }) => member?.region ?? sessions[0]?.region ?? '–' },
+    { name: 'Region', isText: true, cell: ({ member, sessions }) => member?.region ?? sessions[0]?.region ?? '-' },
     { name: 'State', isText: true, cell: state },
     ...(view.run === null ? [] : ofRun),
   ];

@@ -104,6 +104,14 @@ describe('the view', () => {
     );
   });
 
+  it('marks lower bounds in the figures and in the chart', () => {
+    const response = { ...recent().response, p99: 2_000, max: 2_000, unanswered: 5, atLeast: ['p99', 'max'] as const };
+    const now = progress({ recent: recent({ response }), responseAtLeast: ['p99'] });
+    const live = liveRun(now, { timeline: [period(0), period(1, { response })] });
+    expect(view({ progress: now, live })).toMatch(/^now .* 12\.0ms ≥2\.00s ≥2\.00s$[^]*^≥2\.00s┤/m);
+    expect(view({ progress: now })).toMatch(/^whole run .* ≥22\.0ms/m);
+  });
+
   it('warns of a step that gets no response while others do', () => {
     const now = progress({ recent: recent() });
     const shown = view({ progress: now, live: withSilentStep(liveRun(now)) }, 59, 17);

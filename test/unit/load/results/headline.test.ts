@@ -33,7 +33,7 @@ it.each<[keyof typeof reports, string, string]>([
 it('is green above failed requests only if they are few and a threshold judges them', () => {
   const report = reports['valid with failed requests']();
   const headline = (failedRequests: number, judgesFailures: boolean): string => {
-    const thresholds = [{ ...threshold(judgesFailures ? 'failedRequests share < 50%' : 'p95 < 1s', 0, true) }];
+    const thresholds = [{ ...threshold('a condition', 0, true), judgesFailures }];
     const changed: RunReport = { ...report, thresholds, totals: { ...report.totals, failedRequests } };
     const { outcome, tone } = headlineOf(changed);
     return `${outcome}, ${tone}`;
@@ -41,6 +41,14 @@ it('is green above failed requests only if they are few and a threshold judges t
   expect(headline(12, true)).toBe('Passed, good');
   expect(headline(12, false)).toBe('Passed with failures, warning');
   expect(headline(650, true)).toBe('Passed with failures, warning');
+});
+
+it('is not green if a threshold passes only thanks to failed requests', () => {
+  const thresholds = [{ ...threshold('a condition', 0, true), judgesFailures: true, withoutFailed: 600 }];
+  expect(headlineOf({ ...reports['valid with failed requests'](), thresholds })).toMatchObject({
+    tone: 'warning',
+    reason: '1 threshold passes only thanks to failed requests',
+  });
 });
 
 it('the page has the colours of the HTML report', () => {

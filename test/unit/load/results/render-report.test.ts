@@ -125,14 +125,14 @@ describe('the text report', () => {
     second!.requests += 5;
     second!.errors.set('template_error', 3).set('timeout_error', 2);
     const page = text(input({ regions: [{ region: 'eu', measurements }] }), 200);
-    expect(page).toMatch(/Not included .*: 2 requests without a response and 3 requests not sent/);
+    expect(page).toMatch(/Not included .*: 2 requests that failed without a response, 3 steps that could not be built/);
     expect(page).toMatch(/^ {2}template_error {2}3 {2}\w/m);
     expect(page).toMatch(/^ {2}timeout_error {3}2 {2}\w/m);
     expect(page).toMatch(/^ {2}not extracted {3}4 {2}.*\(list products: 4\)$/m);
     second!.errors.delete('timeout_error');
     second!.requests -= 2;
     expect(text(input({ regions: [{ region: 'eu', measurements }] }), 200)).toMatch(
-      /Not included .*: 3 requests not sent/,
+      /Not included .*: 3 steps that could not be built/,
     );
   });
 
@@ -229,8 +229,8 @@ describe('the text report', () => {
         steps: each.steps.map(() => ({ name: 'x結'.repeat(45) })),
       })),
     };
-    for (const given of [degradedInput(), input({ plan })]) {
-      for (const line of text(given, width).split('\n'))
+    for (const report of [buildReport(degradedInput()), buildReport(input({ plan })), reports.explained()]) {
+      for (const line of renderReport(report, { width, color: false }).split('\n'))
         expect([line, line.replaceAll('結', 'xx').length <= width]).toEqual([line, true]);
     }
   });

@@ -1,12 +1,16 @@
 import { visibleText } from '../../../lib/escape/terminal.ts';
 import { type Markup, markup, markupLines } from '../../../lib/escape/markup.ts';
 import { exitCodes } from '../../../lib/exit-codes.ts';
+import { phases } from '../phases.ts';
 import type { RunReport, StepReport, ThresholdReport } from '../report.ts';
-import { formatCount, formatCounted, formatMs } from '../text/format.ts';
+import { formatCount, formatCounted } from '../text/format.ts';
+import { bodiesNote } from '../text/examples.ts';
 import { totalFailure } from '../text/failed-requests.ts';
-import { assertionLines } from '../text/failure-sections.ts';
+import { assertionLines, exampleLines } from '../text/failure-sections.ts';
 import { headlineOf, headlineText } from '../text/headline.ts';
-import { describeActual } from '../text/threshold-section.ts';
+import { phaseText } from '../text/phase-text.ts';
+import { caveatOf, describeActual } from '../text/threshold-section.ts';
+import { attemptsOf, differingOutcomes, formatTime, timeNotes, type Times } from '../text/times.ts';
 import { verdictText } from '../text/verdict-text.ts';
 import { isTotalFailure } from '../total-failure.ts';
 import { exitCodeOf } from '../verdict.ts';
@@ -55,7 +59,15 @@ ${suites.map((suite) => suiteOf(suite, report))}</testsuites>\n`;
 function verdictCase(report: RunReport): TestCase {
   const { sentence, reasons } = verdictText(report);
   const headline = headlineOf(report);
-  const details = [...reasons, headlineText(headline), ...headline.notes];
+  const { target } = report.run;
+  const details = [
+    ...reasons,
+    headlineText(headline),
+    ...headline.notes,
+    target === undefined ? null : `target: ${target}`,
+    ...timeNotes(report),
+    bodiesNote(report),
+  ].filter((line) => line !== null);
   const common = { name: 'verdict', details };
   if (report.verdict.kind === 'running') return { ...common, outcome: 'skipped', message: 'the run is in progress' };
   // Each threshold has a case of its own.
@@ -68,21 +80,28 @@ function thresholdCase(threshold: ThresholdReport): TestCase {
   if (passed === null) return { name, outcome: 'skipped', message: 'the run did not reach what this threshold judges' };
   const measured = actual === null ? describeActual(threshold) : `measured ${describeActual(threshold)}`;
   const message = stoppedRun === true ? `${measured}, which stopped the run` : measured;
-  return { name, outcome: passed ? 'passed' : 'failure', message };
+  return { name, outcome: passed ? 'passed' : 'failure', message, details: [caveatOf(threshold) ?? []].flat() };
 }
+
+const timesText = (times: Times): string =>
+  (['p50', 'p95', 'p99', 'max'] as const).map((each) => `${each} ${formatTime(times, each)}`).join(', ');
 
 function stepCase(step: StepReport, report: RunReport): TestCase {
   const { name, requests, failed, response } = step;
-  if (requests === 0) return { name, outcome: 'skipped', message: 'no request of this step has ended' };
-  const times = (['p50', 'p95', 'p99', 'max'] as const).map((each) => `${each} ${formatMs(response[each])}`);
+  if (attemptsOf(step) === 0) return { name, outcome: 'skipped', message: 'no request of this step has ended' };
   return {
     name,
     outcome: failed > 0 && isTotalFailure(report) ? 'failure' : 'passed',
     message: `${formatCounted(requests, 'request')}, ${formatCount(failed)} failed`,
     details: [
-      ...(response.count === 0 ? [] : [`response time: ${times.join(', ')}`]),
+      ...(response.count === 0 ? [] : [`response time: ${timesText(response)}`]),
+      ...differingOutcomes(step).map(
+        ([outcome, times]) => `${formatCount(times.count)} ${outcome}: ${timesText(times)}`,
+      ),
+      ...phases.flatMap((phase) => (step.phases?.[phase] ? [phaseText(phase, step.phases[phase])] : [])),
       ...problemsOf(step).map(({ cause, count, meaning }) => `${formatCount(count)} ${cause}: ${meaning}`),
       ...assertionLines(step, maxAssertions),
+      ...exampleLines(step),
     ],
   };
 }

@@ -1,17 +1,22 @@
 import { markdownCell, markdownText } from '../../../lib/escape/markdown.ts';
 import { clip } from '../../plan/units.ts';
 import type { RunReport } from '../report.ts';
+import { bodiesNote } from '../text/examples.ts';
 import { formatCount, formatRunTime } from '../text/format.ts';
 import { headlineOf } from '../text/headline.ts';
+import { phaseRowsOf, phasesNote } from '../text/phase-text.ts';
 import { notableSteps, stepsOf } from '../text/steps.ts';
+import { timeNotes } from '../text/times.ts';
 import { verdictText } from '../text/verdict-text.ts';
+import { exampleTable, phaseTable, slowestTable } from './detail-tables.ts';
 import { storyOf } from './story.ts';
-import { factsOf, keyFigures, missingTimesNote, titleOf } from './summary.ts';
+import { factsOf, keyFigures, titleOf } from './summary.ts';
 import {
   accountingTable,
   assertionTable,
   errorTable,
   nodeTable,
+  outcomeTable,
   regionTable,
   requestsOfRun,
   requestTable,
@@ -65,11 +70,15 @@ function body(report: RunReport, rows: number): readonly string[] {
       columns: figures.map(({ label }) => ({ title: label, kind: 'figure' })),
       rows: [{ cells: figures.map(({ value }) => value) }],
     }),
-    ...[missingTimesNote(report) ?? []].flat(),
+    ...timeNotes(report),
     ...section('Thresholds', table(thresholdTable(report))),
     ...section('Steps', stepTable(report, rows)),
+    ...section('Successful and failed requests', table(outcomeTable(report))),
     ...section('Errors', table(errorTable(report))),
     ...section('Failed assertions', table(assertionTable(report))),
+    ...folded('Examples of failed requests', noted(table(exampleTable(report)), bodiesNote(report))),
+    ...folded('Time by phase', noted(table(phaseTable(phaseRowsOf(report, rows))), phasesNote)),
+    ...folded('Slowest requests', table(slowestTable(report))),
     ...folded('Status codes', table(statusTable(report))),
     ...folded('Regions', report.regions.length > 1 ? table(regionTable(report)) : []),
     ...folded('Story of the run', listOf(story, rows)),
@@ -98,6 +107,9 @@ const section = (title: string, blocks: readonly string[]): readonly string[] =>
 const folded = (title: string, blocks: readonly string[]): readonly string[] =>
   blocks.length === 0 ? [] : [`<details><summary>${title}</summary>`, ...blocks, '</details>'];
 
+const noted = (blocks: readonly string[], note: string | null): readonly string[] =>
+  blocks.length === 0 || note === null ? blocks : [...blocks, note];
+
 const moreOf = (count: number): readonly string[] =>
   count > 0 ? [`The JSON result has ${formatCount(count)} more.`] : [];
 
@@ -123,4 +135,4 @@ function tableOf({ columns, rows }: Table, most = Infinity): readonly string[] {
 }
 
 /** Keeps a number and its unit on one line in a narrow column. */
-const unbroken = (figure: string): string => figure.replace(/(?<=\d) (?!\()/g, '\u00a0');
+const unbroken = (figure: string): string => figure.replace(/(?<=[\d≥]) (?!\()/g, '\u00a0');

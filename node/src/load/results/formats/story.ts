@@ -1,6 +1,7 @@
 import type { RunPeriod, RunReport } from '../report.ts';
 import { formatCounted, formatRunTime } from '../text/format.ts';
 import { errorsByCount } from '../text/measurement-sections.ts';
+import { happeningsOf } from '../text/stalls.ts';
 
 export interface Moment {
   readonly atMs: number;
@@ -10,7 +11,7 @@ export interface Moment {
   readonly mark: number | null;
 }
 
-type Happening = Omit<Moment, 'mark'>;
+type Told = Omit<Moment, 'mark'>;
 
 /** A shorter pause is no more than a slow response. */
 const minSilenceMs = 2_000;
@@ -21,7 +22,11 @@ const maxSilences = 3;
 export function storyOf(report: RunReport): readonly Moment[] {
   const { run, verdict, timeline = [] } = report;
   if (verdict.kind === 'aborted' || run.startedAt === null) return [];
-  const between = [...(report.events ?? eventsOfOlderNode(report)), ...silences(timeline), ...firstFailure(timeline)];
+  const between = [
+    ...(report.events ? happeningsOf(report) : eventsOfOlderNode(report)),
+    ...(run.rules === undefined ? silences(timeline) : []),
+    ...firstFailure(timeline),
+  ];
   const end = run.ended === null ? [] : [{ atMs: run.durationMs, text: endOf(run), mark: null }];
   return [
     { atMs: 0, text: startOf(report), mark: null },
@@ -40,7 +45,7 @@ function endOf({ state, ended }: RunReport['run']): string {
   return state === 'aborted' ? `the run was aborted: ${ended ?? ''}` : 'the load ended early';
 }
 
-function eventsOfOlderNode({ nodes, stripeChanges, withoutMajority }: RunReport): readonly Happening[] {
+function eventsOfOlderNode({ nodes, stripeChanges, withoutMajority }: RunReport): readonly Told[] {
   return [
     ...nodes.flatMap(({ node, lost }) => (lost === null ? [] : [{ atMs: lost.fromMs, text: `node ${node} was lost` }])),
     ...stripeChanges.map(({ fromMs, reason }) => ({ atMs: fromMs, text: reason })),
@@ -51,8 +56,8 @@ function eventsOfOlderNode({ nodes, stripeChanges, withoutMajority }: RunReport)
   ];
 }
 
-/** Finds the longest times in which requests were waiting and none got a response. */
-function silences(timeline: readonly RunPeriod[]): readonly Happening[] {
+/** Finds the longest times in which requests were waiting and none got a response, for a run that has no `stalls`. */
+function silences(timeline: readonly RunPeriod[]): readonly Told[] {
   const spans: { fromMs: number; toMs: number; waiting: number }[] = [];
   for (const { fromMs, toMs, waiting, response } of timeline) {
     if (response.count > 0 || waiting < 1) continue;
@@ -71,7 +76,7 @@ function silences(timeline: readonly RunPeriod[]): readonly Happening[] {
     }));
 }
 
-function firstFailure(timeline: readonly RunPeriod[]): readonly Happening[] {
+function firstFailure(timeline: readonly RunPeriod[]): readonly Told[] {
   const first = timeline.find(({ failed }) => failed > 0);
   if (first === undefined) return [];
   const causes = errorsByCount(first.errors).map(([cause]) => cause);

@@ -1,8 +1,9 @@
-import type { NodeReport, Percentiles, RegionReport, RunReport, StepReport } from '../report.ts';
-import { formatCount, formatCounted, formatMs, formatRate, formatRunTime, formatShare } from '../text/format.ts';
+import type { Breakdown, NodeReport, Percentiles, RegionReport, RunReport, StepReport } from '../report.ts';
+import { formatCount, formatCounted, formatMs, formatRate, formatRunTime } from '../text/format.ts';
 import { errorMeanings, errorsByCount } from '../text/measurement-sections.ts';
 import { statusesText, stepsOf } from '../text/steps.ts';
-import { describeActual, outcomeOf } from '../text/threshold-section.ts';
+import { caveatOf, describeActual, outcomeOf } from '../text/threshold-section.ts';
+import { differingOutcomes, failedShare, formatTime, type Times } from '../text/times.ts';
 import { usageColumns } from '../text/usage-text.ts';
 import { lossCounters } from '../step-counters.ts';
 
@@ -31,20 +32,19 @@ export const texts = (...titles: readonly string[]): readonly Column[] =>
 export const figures = (...titles: readonly string[]): readonly Column[] =>
   titles.map((title) => ({ title, kind: 'figure' }));
 
-export interface Requests {
+export interface Requests extends Breakdown {
   readonly requests: number;
   readonly failed: number;
   /** Null if an older node made the report, and it has no percentiles for these requests. */
   readonly response: Percentiles | null;
 }
 
-export function requestsOfRun({ totals: { requests, failedRequests, response } }: RunReport): Requests {
-  return { requests, failed: failedRequests, response };
-}
+export const requestsOfRun = ({ totals }: RunReport): Requests => ({ ...totals, failed: totals.failedRequests });
 
 export function requestsOfRegion(region: RegionReport): Requests {
   const steps = stepsOf(region);
   return {
+    ...region.totals,
     requests: steps.reduce((sum, step) => sum + step.requests, 0),
     failed: steps.reduce((sum, step) => sum + step.failed, 0),
     response: region.totals?.response ?? null,
@@ -54,8 +54,7 @@ export function requestsOfRegion(region: RegionReport): Requests {
 const shownTimes = ['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const;
 const timeColumns = figures('Mean', 'p50', 'p90', 'p95', 'p99', 'Max');
 
-const timeCells = (times: Percentiles | null): readonly string[] =>
-  shownTimes.map((each) => (times === null || times.count === 0 ? '-' : formatMs(times[each])));
+const timeCells = (times: Times | null): readonly string[] => shownTimes.map((each) => formatTime(times, each));
 
 /** Returns a table with the number of requests and their response times for each title. */
 export function requestTable(
@@ -68,16 +67,33 @@ export function requestTable(
       ...column,
       isKey: column.title === 'Failed' || column.title === 'p95',
     })),
-    rows: entries.map(({ title, requests, failed, response }) => ({
+    rows: entries.map(({ title, requests, notBuilt, failed, response }) => ({
       cells: [
         title,
         formatCount(requests),
         run.durationMs > 0 ? formatRate((requests * 1_000) / run.durationMs) : '-',
-        failed === 0 ? '0' : `${formatCount(failed)} (${formatShare(failed, requests)})`,
+        failed === 0 ? '0' : `${formatCount(failed)} (${failedShare({ requests, notBuilt, failed })})`,
         ...timeCells(response),
       ],
       ...(failed > 0 && { badColumn: 3 }),
     })),
+  };
+}
+
+/** Returns the times of successful and of failed requests, for each step and for the run, where they differ. */
+export function outcomeTable(report: RunReport): Table {
+  const steps = stepsOf(report);
+  const entries = steps.length > 1 ? [...steps, { ...report.totals, title: 'All steps' }] : steps;
+  return {
+    columns: [...texts('Step'), ...figures('Requests'), ...timeColumns].map((column) => ({
+      ...column,
+      isKey: column.title === 'p95',
+    })),
+    rows: entries.flatMap((entry) =>
+      differingOutcomes(entry).map(([outcome, times]) => ({
+        cells: [`${entry.title}: ${outcome}`, formatCount(times.count), ...timeCells(times)],
+      })),
+    ),
   };
 }
 
@@ -113,10 +129,11 @@ export function thresholdTable({ thresholds = [] }: RunReport): Table {
       .map((each) => ({
         cells: [
           outcomeOf(each) + (each.stoppedRun === true ? ', stopped the run' : ''),
-          each.text,
+          [each.text, caveatOf(each)].filter((part) => part !== null).join(', '),
           describeActual(each),
         ],
         ...(each.passed === false && { badColumn: 0 }),
+        ...(each.withoutFailed !== undefined && { badColumn: 1 }),
       })),
   };
 }

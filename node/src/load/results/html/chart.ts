@@ -3,7 +3,7 @@ import type { Moment } from '../formats/story.ts';
 import { formatRunTime } from '../text/format.ts';
 import type { Span } from './columns.ts';
 import type { Scale } from './scales.ts';
-import { type Color, colors } from '../series-colors.ts';
+import { type Color, colors, seriesColors } from '../series-colors.ts';
 
 /**
  * Shapes are drawn in a square of this size, which is stretched to the chart. Labels are placed in percent instead, so a
@@ -17,6 +17,10 @@ const percent = (share: number): string => `${Number((share * 100).toFixed(2))}%
 
 /** The attribute applies where a CI system blocks style sheets; the class adapts the colour to a dark page. */
 export const painted = (color: Color): Markup => markup`class="${color}" color="${colors[color][0]}"`;
+
+/** An entry of a legend. */
+export const key = (name: string, color: Color): Markup =>
+  markup`<span><svg ${painted(color)} aria-hidden="true" width="9" height="9"><rect width="9" height="9" fill="currentColor"/></svg> ${name}</span> `;
 
 /** A vertical line with a label above the chart. */
 export interface Mark {
@@ -44,18 +48,33 @@ export interface Chart {
   readonly isSmall?: boolean;
   /** The time after this is shaded, because rates fall there without any fault of the target. */
   readonly loadEndMs?: number;
+  readonly stalls?: readonly Span[];
 }
 
 const maxLabelsOnPhone = 6;
 
-export function chart({ title, note, x, y, shapes, legend = [], marks, tips = [], isSmall, loadEndMs }: Chart): Markup {
+export function chart({
+  title,
+  note,
+  x,
+  y,
+  shapes,
+  legend = [],
+  marks,
+  tips = [],
+  isSmall,
+  loadEndMs,
+  stalls = [],
+}: Chart): Markup {
   const loadEnd = loadEndMs === undefined ? size : xOf(x, loadEndMs);
   const afterLoad =
     loadEnd === size ? null : markup`<rect x="${loadEnd}" width="${size - loadEnd}" height="${size}" opacity=".12"/>`;
-  const keys = legend.map(
-    ({ name, color }) =>
-      markup`<span><svg ${painted(color)} aria-hidden="true" width="9" height="9"><rect width="9" height="9" fill="currentColor"/></svg> ${name}</span> `,
+  const stalled = boxes(
+    stalls.map(({ fromMs, toMs }) => ({ left: xOf(x, fromMs), right: xOf(x, toMs), top: 0, bottom: size })),
+    seriesColors.stall,
+    0.12,
   );
+  const keys = legend.map(({ name, color }) => key(name, color));
   const rows = y.ticks.map(({ value, label }) => {
     const at = percent(1 - y.at(value));
     return markup`<line x2="100%" y1="${at}" y2="${at}" stroke="currentColor" opacity=".18"/><text x="-6" y="${at}" dy="4" text-anchor="end">${label}</text>`;
@@ -71,7 +90,7 @@ export function chart({ title, note, x, y, shapes, legend = [], marks, tips = []
   // The line breaks make room for the labels where the style sheet is blocked, as it is by Jenkins.
   return markup`<figure><figcaption><strong>${title}</strong> <span>${keys}</span></figcaption>
 <div class="plot"><br><svg role="img" aria-label="${title}" width="100%" height="${isSmall === true ? 110 : 190}" overflow="visible" font-size="11" fill="currentColor">${rows}${columns}
-${stretched(markup`${afterLoad}${shapes}<g class="tips" fill-opacity="0">${areas}</g>`)}${marksOf(marks, x)}</svg><br><br></div>
+${stretched(markup`${afterLoad}${stalled}${shapes}<g class="tips" fill-opacity="0">${areas}</g>`)}${marksOf(marks, x)}</svg><br><br></div>
 ${note === undefined ? null : markup`<p class="note">${note}</p>`}</figure>\n`;
 }
 

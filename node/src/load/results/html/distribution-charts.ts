@@ -1,6 +1,7 @@
 import type { Markup } from '../../../lib/escape/markup.ts';
 import { type Bins, binStartMs, type Percentiles, type RunPeriod } from '../report.ts';
 import { formatCounted, formatMs, formatShare } from '../text/format.ts';
+import { formatTime } from '../text/times.ts';
 import { type Box, boxes, chart, xOf, yOf } from './chart.ts';
 import { columnsOf } from './columns.ts';
 import { countLabel, highest, linearScale, logScale, type Scale, timeScale } from './scales.ts';
@@ -76,7 +77,7 @@ export function histogramChart(histogram: Bins, response: Percentiles): Markup |
     marks: (['p50', 'p95', 'p99'] as const).map((label) => ({
       label,
       value: response[label],
-      tip: `${label} ${formatMs(response[label])}`,
+      tip: `${label} ${formatTime(response, label)}`,
     })),
     tips: bars.map(({ from, to, count }) => ({
       from,

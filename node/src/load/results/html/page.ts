@@ -1,9 +1,10 @@
 import { type Markup, markup } from '../../../lib/escape/markup.ts';
 import type { ShownPlan } from '../formats/formats.ts';
 import { storyOf } from '../formats/story.ts';
-import { factsOf, keyFigures, missingTimesNote, titleOf } from '../formats/summary.ts';
+import { factsOf, keyFigures, titleOf } from '../formats/summary.ts';
 import type { RunReport } from '../report.ts';
 import { headlineOf, headlineText } from '../text/headline.ts';
+import { timeNotes } from '../text/times.ts';
 import { verdictText } from '../text/verdict-text.ts';
 import { exitCodeOf } from '../verdict.ts';
 import { storyMarks } from './chart.ts';
@@ -57,12 +58,19 @@ function partsOf(report: RunReport, plan: ShownPlan): Readonly<Record<string, Ma
   const story = storyOf(report);
   const measuredMs = timeline?.at(-1)?.toMs ?? endedPerSecond.length * 1_000;
   const endMs = Math.max(1_000, run.durationMs, measuredMs);
-  const axis = { endMs, loadEndMs: run.ended === null ? endMs : run.durationMs, marks: storyMarks(story) };
+  const axis = {
+    endMs,
+    loadEndMs: run.ended === null ? endMs : run.durationMs,
+    marks: storyMarks(story),
+    stalls: report.stalls ?? [],
+  };
   return {
     Thresholds: sections.thresholds(report),
     Charts: sections.charts(report, axis),
     'Story of the run': sections.story(story),
     Steps: sections.steps(report, axis),
+    'Time by phase': sections.phases(report),
+    'Slowest requests': sections.slowest(report),
     Errors: sections.errors(report),
     'Failed assertions': sections.assertions(report),
     Regions: sections.regions(report, axis),
@@ -84,5 +92,5 @@ function figures(report: RunReport): Markup {
     ({ label, value, isBad }) =>
       markup`<div><dt>${label}</dt><dd${isBad === true ? markup` class="bad"` : null}>${value}</dd></div>`,
   );
-  return markup`<dl class="figures">${tiles}</dl>${sections.note(missingTimesNote(report))}`;
+  return markup`<dl class="figures">${tiles}</dl>${timeNotes(report).map(sections.note)}`;
 }

@@ -1,4 +1,5 @@
 import { type Markup, markup, markupLines, type MarkupPart } from '../../../lib/escape/markup.ts';
+import { exampleTable, phaseTable, slowestNote, slowestTable } from '../formats/detail-tables.ts';
 import type { ShownPlan } from '../formats/formats.ts';
 import type { Moment } from '../formats/story.ts';
 import {
@@ -6,6 +7,7 @@ import {
   assertionTable,
   errorTable,
   nodeTable,
+  outcomeTable,
   regionTable,
   requestsOfRun,
   requestTable,
@@ -17,10 +19,14 @@ import {
   usageTable,
 } from '../formats/tables.ts';
 import type { Period, RunReport } from '../report.ts';
+import { bodiesNote } from '../text/examples.ts';
 import { formatBytes, formatCount, formatCounted, formatRunTime } from '../text/format.ts';
+import { type PhaseRow, phaseRows, phaseRowsOf, phasesNote } from '../text/phase-text.ts';
 import { notableSteps, stepsOf } from '../text/steps.ts';
+import { firstRulesNote } from '../text/times.ts';
 import { usageNote } from '../text/usage-text.ts';
 import { heatMap, histogramChart } from './distribution-charts.ts';
+import { phaseBars, phaseLegend } from './phase-bars.ts';
 import {
   errorChart,
   inFlightChart,
@@ -37,6 +43,8 @@ import {
 /** The charts of a step or region take about 10 KB. */
 const maxDetails = 24;
 const maxOpenDetails = 4;
+/** Each row repeats the name of its step, which may be long. */
+const maxDetailRows = 50;
 
 export const note = (text: string | null): Markup | null =>
   text === null ? null : markup`<p class="note">${text}</p>\n`;
@@ -47,12 +55,14 @@ interface TableExtras {
   readonly hasTotal?: boolean;
   /** A chart for each row. */
   readonly trends?: readonly (Markup | null)[];
+  /** A bar for each row, after its first cell. */
+  readonly bars?: readonly Markup[];
 }
 
 function table(
   label: string,
   { columns, rows }: Table,
-  { maxRows = 200, hasTotal, trends = [] }: TableExtras = {},
+  { maxRows = 200, hasTotal, trends = [], bars }: TableExtras = {},
 ): Markup | null {
   if (rows.length === 0) return null;
   const hasTrends = trends.some((trend) => trend !== null);
@@ -73,11 +83,13 @@ function table(
     const { title } = columns[place.column]!;
     return markup`<th${attributes(place, title)}>${title}</th>`;
   });
+  if (bars) head.splice(1, 0, markup`<td></td>`);
   const body = rows.slice(0, maxRows).map(({ cells, badColumn }, index) => {
     const data = places.map((place) => {
       const cell = cells[place.column]!;
       return markup`<td${attributes(place, cell, place.column === badColumn)}>${cell}</td>`;
     });
+    if (bars) data.splice(1, 0, markup`<td class="bar">${bars[index]!}</td>`);
     const total = hasTotal === true && index === rows.length - 1 ? markup` class="total"` : null;
     return markup`<tr${total}>${data}${hasTrends ? markup`<td>${trends[index] ?? null}</td>` : null}</tr>\n`;
   });
@@ -90,7 +102,9 @@ function table(
 
 /** Returns a table under a heading of its own, or null if it has no rows. */
 function titled(title: string, content: Table): Markup | null {
-  return content.rows.length === 0 ? null : markup`<h3>${title}</h3>${table(title, content)}`;
+  return content.rows.length === 0
+    ? null
+    : markup`<h3>${title}</h3>${table(title, content, { maxRows: maxDetailRows })}`;
 }
 
 export const thresholds = (report: RunReport): Markup | null => table('Thresholds', thresholdTable(report));
@@ -101,9 +115,10 @@ export function charts(report: RunReport, axis: TimeAxis): Markup | null {
   if (timeline.length === 0) return null;
   const hints = [
     ...(axis.marks.length > 0 ? ['The numbered lines mark the events in the story of the run.'] : []),
-    ...(axis.loadEndMs < axis.endMs
-      ? ['In the shaded time, the load had ended and the last iterations finished.']
+    ...(axis.stalls.length > 0
+      ? ['In the red time, the target stalled; requests count with the time that they had waited.']
       : []),
+    ...(axis.loadEndMs < axis.endMs ? ['In the grey time, the load had ended and the last iterations finished.'] : []),
   ];
   const hasResponses = totals.response.count > 0;
   return markup`<div class="charts">${[
@@ -159,6 +174,7 @@ export function steps(report: RunReport, axis: TimeAxis): Markup {
   const choice = `These ${maxDetails} steps failed most often or were the slowest. The JSON result has all of them over time.`;
   return markup`${[
     table('Steps', requestTable(report, 'Step', rows), { maxRows: Infinity, hasTotal, trends: trendsOf(axis, rows) }),
+    titled('Successful and failed requests', outcomeTable(report)),
     chosen.length === 0 ? null : markup`<h3>Steps over time</h3>`,
     note(chosen.length < charted.length ? choice : null),
     details(axis, chosen),
@@ -184,7 +200,32 @@ export function regions(report: RunReport, axis: TimeAxis): Markup | null {
   ]}`;
 }
 
-export const errors = (report: RunReport): Markup | null => table('Errors', errorTable(report));
+const phaseChart = (label: string, rows: readonly PhaseRow[]): Markup | null =>
+  table(label, phaseTable(rows), { bars: phaseBars(rows) });
+
+export function phases(report: RunReport): Markup | null {
+  const rows = phaseRowsOf(report, maxDetailRows);
+  if (rows.length === 0) return null;
+  const regions = (report.regions.length > 1 ? report.regions.slice(0, maxDetails) : []).map((each) => {
+    const title = `Steps in region ${each.region}`;
+    const chart = phaseChart(title, phaseRows(notableSteps(stepsOf(each), maxDetails)));
+    return chart && markup`<details><summary>${title}</summary>${chart}</details>\n`;
+  });
+  const choice = stepsOf(report).length > maxDetailRows ? ` These are the ${maxDetailRows} slowest steps.` : '';
+  return markup`${phaseLegend(rows)}${phaseChart('Time by phase', rows)}${note(phasesNote + choice)}${regions}`;
+}
+
+export function slowest(report: RunReport): Markup | null {
+  const requests = table('Slowest requests', slowestTable(report));
+  return requests && markup`${requests}${note(slowestNote)}`;
+}
+
+export function errors(report: RunReport): Markup | null {
+  const causes = table('Errors', errorTable(report));
+  return (
+    causes && markup`${causes}${titled('Examples of failed requests', exampleTable(report))}${note(bodiesNote(report))}`
+  );
+}
 
 export const assertions = (report: RunReport): Markup | null => table('Failed assertions', assertionTable(report));
 
@@ -211,7 +252,7 @@ export function accounting(report: RunReport): Markup {
     ...(totals.redirects > 0 ? [`Redirects followed: ${formatCount(totals.redirects)}.`] : []),
     ...(totals.resent > 0 ? [`Requests sent again on a new connection: ${formatCount(totals.resent)}.`] : []),
   ];
-  return markup`${table('Accounting', accountingTable(report))}${note(sentences.join(' '))}`;
+  return markup`${table('Accounting', accountingTable(report))}${note(sentences.join(' '))}${note(firstRulesNote(report))}`;
 }
 
 export function plan(shown: ShownPlan, { loadChanges }: RunReport): Markup {

@@ -44,12 +44,13 @@ dt, footer, .note { color: var(--soft); font-size: 13px }
 .charts > :last-child:nth-child(odd) { grid-column: 1 / -1 }
 figure { padding: 12px 14px }
 figcaption { display: flex; flex-wrap: wrap; gap: 0 12px; align-items: baseline; font-size: 13px }
-figcaption span span { margin-right: 6px; white-space: nowrap }
+.legend { margin-bottom: 8px; font-size: 13px }
+.legend span, figcaption span span { margin-right: 6px; white-space: nowrap }
 figcaption strong { margin-right: auto; font-size: 15px }
 .plot { padding: 24px 14px 22px 42px; color: var(--soft) }
 svg { display: block; overflow: visible; print-color-adjust: exact }
 .plot br { display: none }
-figcaption svg { display: inline }
+.legend svg, figcaption svg { display: inline }
 .tips rect:hover { fill-opacity: .15 }
 .mark line { opacity: .7; pointer-events: none }
 .mark text { fill: var(--text); font-weight: 600 }
@@ -60,10 +61,11 @@ figcaption svg { display: inline }
 table { width: 100%; border-collapse: collapse; font-size: 14px; font-variant-numeric: tabular-nums }
 th, td { padding: 7px 12px; text-align: left; vertical-align: top; white-space: nowrap }
 th { color: var(--soft); font-size: 13px; font-weight: 600 }
-td { border-top: 1px solid var(--line) }
+tbody td { border-top: 1px solid var(--line) }
 td svg { margin-top: 2px }
 td.bad, .total td { font-weight: 600 }
 .long { min-width: 170px; white-space: normal }
+.bar { width: 40%; min-width: 110px }
 .n { width: 1%; text-align: right }
 summary { padding: 9px 14px; cursor: pointer; font-weight: 600 }
 details .charts { gap: 0 }

@@ -3,6 +3,7 @@ import type { Period, RunPeriod, RunReport, StepReport } from '../report.ts';
 import { type Color, colorOfCause, seriesColors } from '../series-colors.ts';
 import { formatMs, formatRate, formatRunTime } from '../text/format.ts';
 import { errorsByCount } from '../text/measurement-sections.ts';
+import { isLowerBound } from '../text/times.ts';
 import { boxes, chart, line, type Mark, sparkline, type Tip, xOf, yOf } from './chart.ts';
 import { average, type Column, columnsOf, perSecond, type Span } from './columns.ts';
 import { countLabel, highest, linearScale, logScale, msLabel, type Scale, timeScale } from './scales.ts';
@@ -13,6 +14,7 @@ export interface TimeAxis {
   /** No iterations start after this. */
   readonly loadEndMs: number;
   readonly marks: readonly Mark[];
+  readonly stalls: readonly Span[];
   /** Small charts have fewer columns, and show no values under the pointer. */
   readonly isSmall?: boolean;
 }
@@ -28,6 +30,7 @@ interface Series<Part extends Span> {
   readonly name: string;
   readonly color: Color;
   readonly value: (column: Column<Part>) => number | null;
+  readonly isLowerBound?: (column: Column<Part>) => boolean;
   /** Leaves the series out if it is always 0. */
   readonly isOptional?: boolean;
 }
@@ -74,9 +77,12 @@ function tipsOf<Part extends Span>(
 ): readonly Tip[] {
   const format = unit === 'ms' ? formatMs : (rate: number) => (rate > 0 && rate < 0.1 ? '<0.1' : formatRate(rate));
   return columns.flatMap((column) => {
-    const values = series.flatMap(({ name, value }) => [value(column) ?? []].flat().map((v) => `${name} ${format(v)}`));
+    const values = series.flatMap((each) => {
+      const value = each.value(column);
+      return value === null ? [] : [`${each.name} ${each.isLowerBound?.(column) ? '≥ ' : ''}${format(value)}`];
+    });
     const isHighest = unit === 'ms' && column.parts.length > 1;
-    const text = `${formatRunTime(column.fromMs)} to ${formatRunTime(column.toMs)}: ${isHighest ? 'at most ' : ''}${values.join(', ')}`;
+    const text = `${formatRunTime(column.fromMs)} to ${formatRunTime(column.toMs)}: ${isHighest ? 'highest ' : ''}${values.join(', ')}`;
     return values.length === 0 ? [] : [{ from: column.fromMs, to: column.toMs, text }];
   });
 }
@@ -172,6 +178,7 @@ export function responseChart(axis: TimeAxis, periods: readonly Period[]): Marku
       name,
       color: seriesColors[name],
       value: (column) => percentileOf(column, name),
+      isLowerBound: ({ parts }) => parts.some(({ response }) => isLowerBound(response, name)),
     })),
   });
 }

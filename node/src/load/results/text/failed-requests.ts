@@ -1,9 +1,9 @@
-import { errorCategories } from '../measurements.ts';
 import type { RunReport } from '../report.ts';
 import { isTotalFailure } from '../total-failure.ts';
 import { formatCount, formatCounted, formatShare } from './format.ts';
 import { errorMeanings, errorsByCount } from './measurement-sections.ts';
 import { stepsOf } from './steps.ts';
+import { attemptsOf } from './times.ts';
 
 /** A threshold may allow more failed requests than this, but a green headline above them would mislead. */
 const maxAcceptedShare = 0.01;
@@ -17,15 +17,18 @@ export interface FailedRequests {
 
 /** Says how many requests failed, and where: a run can pass with many. Returns null if none did. */
 export function failedRequests(report: RunReport): FailedRequests | null {
-  const { requests, failedRequests: failed } = report.totals;
+  const { failedRequests: failed, notBuilt = 0 } = report.totals;
   if (failed === 0) return null;
-  const isJudged = isTotalFailure(report) || areFailuresJudged(report);
+  const attempts = attemptsOf(report.totals);
+  const isJudged = areFailuresJudged(report);
+  const isUnjudged = isJudged === false && !isTotalFailure(report);
   const parts = [
-    `${formatCount(failed)} of ${formatCounted(requests, 'request')} failed (${formatShare(failed, requests)})`,
+    `${formatCount(failed)} of ${formatCounted(attempts, notBuilt > 0 ? 'step' : 'request')} failed (${formatShare(failed, attempts)})`,
+    ...(notBuilt > 0 ? [`including ${formatCount(notBuilt)} that could not be built`] : []),
     ...placeOfFailures(report),
-    ...(isJudged ? [] : ['and no threshold judges that']),
+    ...(isUnjudged ? ['and no threshold judges that'] : []),
   ];
-  return { text: parts.join(', '), isAccepted: isJudged && failed < requests * maxAcceptedShare };
+  return { text: parts.join(', '), isAccepted: isJudged === true && failed < attempts * maxAcceptedShare };
 }
 
 function placeOfFailures(report: RunReport): readonly string[] {
@@ -38,29 +41,19 @@ function placeOfFailures(report: RunReport): readonly string[] {
 /** Says that nearly no iteration succeeded, with the most frequent cause. Returns null otherwise. */
 export function totalFailure(report: RunReport): string | null {
   if (!isTotalFailure(report)) return null;
-  const { requests, failedRequests: failed, iterations, failedIterations, errors } = report.totals;
+  const { failedRequests: failed, iterations, failedIterations, errors } = report.totals;
   const succeeded = iterations - failedIterations;
   const what =
-    failed === requests
+    failed === attemptsOf(report.totals)
       ? 'every request failed'
       : `${succeeded === 0 ? 'none' : `only ${formatCount(succeeded)}`} of ${formatCounted(iterations, 'iteration')} succeeded`;
   const [most] = errorsByCount(errors);
   return `${what}${most === undefined ? '' : `, mostly because of ${most[0]}: ${errorMeanings[most[0]]}`}`;
 }
 
-/** A report has its thresholds only in the words of `describeThreshold`. */
-const aboutFailures = new RegExp(`^failed|^requests [^(]*\\((?:status|outcome|${errorCategories.join('|')})\\b`);
-
-/** Returns whether a threshold about failures covers a step that has some. */
-function areFailuresJudged({ run, scenarios, thresholds = [] }: RunReport): boolean {
-  const covers = (text: string, kind: 'scenario' | 'step', name: string): boolean =>
-    !new RegExp(`(?:\\(|, )${kind} `).test(text) || [', ', ')'].some((end) => text.includes(`${kind} ${name}${end}`));
-  return thresholds
-    .filter(({ text, passed }) => aboutFailures.test(text) && (passed !== null || run.ended === null))
-    .some(({ text }) =>
-      scenarios.some(
-        ({ name, steps }) =>
-          covers(text, 'scenario', name) && steps.some((step) => step.failed > 0 && covers(text, 'step', step.name)),
-      ),
-    );
+/** Returns whether a threshold about failures covers a step that has some, or null if an earlier release does not say. */
+function areFailuresJudged({ run, thresholds = [] }: RunReport): boolean | null {
+  if (thresholds.some(({ judgesFailures, passed }) => judgesFailures && (passed !== null || run.ended === null)))
+    return true;
+  return run.rules === undefined && thresholds.some(({ unit }) => unit !== 'ms') ? null : false;
 }

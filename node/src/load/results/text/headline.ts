@@ -3,7 +3,8 @@ import type { RunReport } from '../report.ts';
 import { exitCodeOf } from '../verdict.ts';
 import { failedRequests, totalFailure } from './failed-requests.ts';
 import { formatCounted } from './format.ts';
-import { thresholdFailure } from './threshold-section.ts';
+import { stallsText } from './stalls.ts';
+import { flatteredThresholds, thresholdFailure } from './threshold-section.ts';
 import { isDoubtful, runTimeText } from './verdict-text.ts';
 
 /** How a run went. The texts contain names from the plan, so the caller escapes them for its medium. */
@@ -26,17 +27,20 @@ export function headlineOf(report: RunReport): Headline {
     return { outcome, tone, reason: 'the run ended before its start', notes: [] };
   }
   const failed = failedRequests(report);
+  const flattered = flatteredThresholds(report);
   const failures = [thresholdFailure(report), totalFailure(report)].filter((text) => text !== null);
   const findings = [
     ...failures,
     ...thresholds.filter(({ stoppedRun }) => stoppedRun).map(({ text }) => `the run was stopped because of ${text}`),
-    ...(failed === null ? [] : [failed.text]),
-  ];
+    flattered,
+    failed?.text ?? null,
+    stallsText(report),
+  ].filter((text) => text !== null);
   const headline = (outcome: string, tone: Headline['tone'], ...first: readonly string[]): Headline => {
     const [reason = '', ...notes] = [...first, ...findings];
     return { outcome, tone, reason, notes };
   };
-  const isWorrying = failed !== null && !failed.isAccepted;
+  const isWorrying = flattered !== null || failed?.isAccepted === false;
   const doubt = 'the figures do not describe the planned load';
 
   if (run.ended === null) {

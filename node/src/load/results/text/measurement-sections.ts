@@ -1,16 +1,22 @@
-import { formatBytes, formatCount, formatCounted, formatMs, formatRate, formatShare } from './format.ts';
+import { formatBytes, formatCount, formatCounted, formatRate, formatShare } from './format.ts';
 import type { ErrorCategory } from '../measurements.ts';
-import type { Percentiles, RunReport, StepReport } from '../report.ts';
+import type { RunReport, StepReport } from '../report.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
+import { compactTime, differingOutcomes, failedShare, timeNotes, type Times } from './times.ts';
 import { connectionsText } from './usage-text.ts';
 import { lossCounters } from '../step-counters.ts';
 
 /** The sections of the text report that show the measurements: totals, steps and errors. */
 
-export function totals({ totals: sum }: RunReport, _colors: Colors, width: number): TextLines {
+export function totals({ run, totals: sum }: RunReport, _colors: Colors, width: number): TextLines {
   const failed = (count: number, of: number): string => `${formatCount(count)} failed (${formatShare(count, of)})`;
+  const { notBuilt = 0 } = sum;
   return [
-    `requests    ${formatCount(sum.requests)} (${formatRate(sum.requestsPerSecond)} per second), ${failed(sum.failedRequests, sum.requests)}`,
+    ...(run.target === undefined ? [] : [`target      ${run.target}`]),
+    `requests    ${formatCount(sum.requests)} (${formatRate(sum.requestsPerSecond)} per second), ${failed(sum.failedRequests - notBuilt, sum.requests)}`,
+    ...(notBuilt > 0
+      ? [`not built   ${formatCounted(notBuilt, 'step')}, which sent no request and count as failed`]
+      : []),
     `iterations  ${formatCount(sum.iterations)}, ${failed(sum.failedIterations, sum.iterations)}`,
     ...(sum.resent > 0
       ? [`resent      ${formatCounted(sum.resent, 'request')}, because the target had closed the kept-alive connection`]
@@ -24,6 +30,13 @@ export function totals({ totals: sum }: RunReport, _colors: Colors, width: numbe
 /** Narrower terminals omit these columns, so that the names of the steps stay readable. */
 const minWidths: Readonly<Record<string, number>> = { p90: 90, p95: 76, 'per s': 68 };
 
+type Requests = Pick<StepReport, 'requests' | 'failed' | 'response' | 'notBuilt' | 'outcomes'>;
+
+interface Row {
+  readonly cells: readonly string[];
+  readonly hasFailed?: boolean;
+}
+
 /** The headings of a longer table may have left the screen, so they are repeated above the row of all steps. */
 const maxRowsUnderHeadings = 8;
 
@@ -31,25 +44,33 @@ export function steps(report: RunReport, colors: Colors, width: number): TextLin
   const seconds = report.run.durationMs / 1_000;
   const shown = ['p50', 'p90', 'p95', 'p99', 'max'] as const;
   const headings = ['response time', 'requests', 'failed', 'per s', ...shown];
-  const times = (measured: Percentiles): readonly string[] =>
-    shown.map((each) => (measured.count === 0 ? '-' : formatMs(measured[each]).replace(' ', '')));
-  const row = (name: string, step: Pick<StepReport, 'requests' | 'failed' | 'response'>): readonly string[] => [
-    name,
-    formatCount(step.requests),
-    formatShare(step.failed, step.requests),
-    seconds > 0 ? formatRate(step.requests / seconds) : '-',
-    ...times(step.response),
+  const times = (measured: Times): readonly string[] => shown.map((each) => compactTime(measured, each));
+  const rate = (count: number): string => (seconds > 0 ? formatRate(count / seconds) : '-');
+  const rowsOf = (indent: string, name: string, step: Requests): readonly Row[] => [
+    {
+      cells: [
+        indent + name,
+        formatCount(step.requests),
+        failedShare(step),
+        rate(step.requests),
+        ...times(step.response),
+      ],
+      hasFailed: step.failed > 0,
+    },
+    ...differingOutcomes(step).map(([outcome, each]) => ({
+      cells: [`${indent}  ${outcome}`, formatCount(each.count), '', rate(each.count), ...times(each)],
+    })),
   ];
   const { totals: sum } = report;
-  const rows = report.scenarios.flatMap((scenario) => [
-    { cells: [scenario.name], hasFailed: false },
-    ...scenario.steps.map((step) => ({ cells: row(`  ${step.name}`, step), hasFailed: step.failed > 0 })),
+  const rows = report.scenarios.flatMap((scenario): readonly Row[] => [
+    { cells: [scenario.name] },
+    ...scenario.steps.flatMap((step) => rowsOf('  ', step.name, step)),
   ]);
   const table = alignColumns(
     [
       headings,
       ...rows.map(({ cells }) => cells),
-      row('all steps', { requests: sum.requests, failed: sum.failedRequests, response: sum.response }),
+      ...rowsOf('', 'all steps', { ...sum, failed: sum.failedRequests }).map(({ cells }) => cells),
       ['  service time', '', '', '', ...times(sum.service)],
       ['  sent late by', '', '', '', ...times(sum.lateness)],
     ].map((cells) => cells.filter((_, column) => width >= (minWidths[headings[column]!] ?? 0))),
@@ -58,35 +79,8 @@ export function steps(report: RunReport, colors: Colors, width: number): TextLin
   const [head, ...body] = table;
   const lines = body.map((line, index) => (rows[index]?.hasFailed === true ? colors.red(line) : line));
   if (rows.length > maxRowsUnderHeadings) lines.splice(rows.length, 0, colors.bold(head!));
-  const notes = ['Response time = sent late by + service time.', ...unansweredNote(report)];
+  const notes = ['Response time = sent late by + service time.', ...timeNotes(report)];
   return [colors.bold(head!), ...lines, ...notes.flatMap((each) => wrap(each, width, '')).map(colors.dim)];
-}
-
-/**
- * Lists the requests and iterations without a response time. The note appears next to the percentiles, because these
- * look better without them.
- */
-function unansweredNote({ run, totals: sum, books: { unanswered }, nodes }: RunReport): TextLines {
-  const unsent = sum.errors.template_error ?? 0;
-  const failed = sum.requests - sum.response.count - unsent;
-  const requests = [
-    ...(failed > 0 ? [`${formatCounted(failed, 'request')} without a response`] : []),
-    ...(unsent > 0 ? [`${formatCounted(unsent, 'request')} not sent because a variable was missing`] : []),
-  ];
-  // Their responses may have arrived, but the lost node cannot report them, so they do not count against the target.
-  const inFlightWhenLost = nodes
-    .filter(({ state }) => state === 'lost')
-    .reduce((sum, { books }) => sum + books.fired - books.answered - books.failed, 0);
-  const atEnd = unanswered - inFlightWhenLost;
-  const parts = [
-    ...(requests.length > 0 ? [`${requests.join(' and ')} (see errors)`] : []),
-    // While the run is in progress, these are simply in flight.
-    ...(atEnd > 0 && run.ended !== null ? [`${formatCounted(atEnd, 'iteration')} unanswered at the end`] : []),
-    ...(inFlightWhenLost > 0
-      ? [`${formatCounted(inFlightWhenLost, 'iteration')} in flight on a node that was lost`]
-      : []),
-  ];
-  return parts.length === 0 ? [] : [`Not included in these times: ${parts.join(', ')}.`];
 }
 
 /** Returns the causes of failed requests with their counts, the most frequent first. */

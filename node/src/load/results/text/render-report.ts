@@ -1,9 +1,11 @@
 import { mapTexts, visibleText } from '../../../lib/escape/terminal.ts';
+import { shortName } from '../../plan/units.ts';
 import type { RunReport } from '../report.ts';
-import { failuresByStep } from './failure-sections.ts';
+import { failuresByStep, slowest } from './failure-sections.ts';
 import { headlineOf, type Headline } from './headline.ts';
 import { errors, steps, totals } from './measurement-sections.ts';
 import { events, iterationCounts, majorityGaps, nodes, timeline, usage } from './run-sections.ts';
+import { phaseSection } from './phase-text.ts';
 import { lastThresholds, manyThresholds } from './threshold-section.ts';
 import { colorsFor, wrap, type TextLines, type Colors } from './layout.ts';
 import { runTimeText, verdictText } from './verdict-text.ts';
@@ -37,6 +39,8 @@ export function renderReport(given: RunReport, options: TextOptions): string {
           usage,
           events,
           manyThresholds,
+          slowest,
+          phaseSection,
           failuresByStep,
           errors,
           totals,
@@ -52,7 +56,7 @@ export function renderReport(given: RunReport, options: TextOptions): string {
 function title({ run }: RunReport, colors: Colors, width: number): TextLines {
   const how = run.ended === null ? run.state : run.state === 'aborted' ? 'aborted' : run.ended;
   const load = run.load === undefined ? [] : [run.load];
-  const parts = [run.planName ?? 'unnamed plan', `run ${run.id}`, runTimeText(run), how, ...load];
+  const parts = [shortName(run.planName) ?? 'unnamed plan', `run ${run.id}`, runTimeText(run), how, ...load];
   return [colors.bold(clip(parts.join('  ·  '), width))];
 }
 

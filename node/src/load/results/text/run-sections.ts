@@ -1,6 +1,7 @@
 import { formatCount, formatCounted, formatMs, formatRunTime } from './format.ts';
 import type { NodeReport, RunReport } from '../report.ts';
 import { alignColumns, sparkline, wrap, type TextLines, type Colors } from './layout.ts';
+import { happeningsOf } from './stalls.ts';
 import { usageColumns, usageNote } from './usage-text.ts';
 import { clip } from './width.ts';
 
@@ -20,8 +21,8 @@ export function timeline(report: RunReport, colors: Colors, width: number): Text
 /** An outage of the target shows here, because iterations go on starting during it. */
 function successes({ timeline = [] }: RunReport): readonly number[] {
   const series = new Array<number>(Math.ceil((timeline.at(-1)?.toMs ?? 0) / 1_000)).fill(0);
-  for (const { fromMs, toMs, requests, failed } of timeline)
-    series.fill(((requests - failed) * 1_000) / (toMs - fromMs), fromMs / 1_000, Math.ceil(toMs / 1_000));
+  for (const { fromMs, toMs, requests, notBuilt = 0, failed } of timeline)
+    series.fill(((requests + notBuilt - failed) * 1_000) / (toMs - fromMs), fromMs / 1_000, Math.ceil(toMs / 1_000));
   return series;
 }
 
@@ -147,7 +148,9 @@ const maxEventsShown = 30;
 
 /** Tells what happened to the run. Older nodes report only when the load was changed or redistributed. */
 export function events(report: RunReport, colors: Colors, width: number): TextLines {
-  const all = report.events ?? report.stripeChanges.map(({ fromMs, reason }) => ({ atMs: fromMs, text: reason }));
+  const all = report.events
+    ? happeningsOf(report)
+    : report.stripeChanges.map(({ fromMs, reason }) => ({ atMs: fromMs, text: reason }));
   if (all.length === 0) return [];
   const lines = all
     .slice(0, maxEventsShown)

@@ -1,5 +1,6 @@
 import type { LiveRun } from '../progress.ts';
 import { formatCounted } from './format.ts';
+import { hasAnswers } from './times.ts';
 
 /** A step whose requests are waiting, and that got no response in the last seconds. */
 export interface SilentStep {
@@ -23,7 +24,7 @@ export function silentSteps({ report: { scenarios }, recentSteps }: LiveRun): re
       const recent = recentSteps[at]?.[index] ?? null;
       if (recent === null) return [];
       const { fromMs, toMs, waiting, response } = recent;
-      if (waiting === 0 || response.count > 0 || toMs - fromMs < minPeriodMs) return [];
+      if (waiting === 0 || hasAnswers(response) || toMs - fromMs < minPeriodMs) return [];
       const name = scenarios.length > 1 ? `${scenario.name}: ${step.name}` : step.name;
       const text = `no response in the last ${(toMs - fromMs) / 1_000} s, ${formatCounted(waiting, 'request')} waiting`;
       return [{ name, waiting, text }];

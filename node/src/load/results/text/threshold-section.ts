@@ -1,6 +1,7 @@
 import type { RunReport, ThresholdReport } from '../report.ts';
-import { formatCount, formatCounted, formatMs, formatRate } from './format.ts';
+import { formatCount, formatCounted, formatRate } from './format.ts';
 import { alignColumns, wrap, type Colors, type TextLines } from './layout.ts';
+import { formatBound } from './times.ts';
 
 /** Says how many thresholds failed. Returns null if none did. */
 export function thresholdFailure({ run, thresholds = [] }: RunReport): string | null {
@@ -8,6 +9,20 @@ export function thresholdFailure({ run, thresholds = [] }: RunReport): string | 
   if (failed === 0) return null;
   const count = `${formatCount(failed)} of ${formatCounted(thresholds.length, 'threshold')} failed`;
   return run.ended === null ? `${count} so far` : count;
+}
+
+/** Says how many thresholds pass only thanks to failed requests. Returns null if none does. */
+export function flatteredThresholds({ thresholds = [] }: RunReport): string | null {
+  const count = thresholds.filter(({ withoutFailed }) => withoutFailed !== undefined).length;
+  if (count === 0) return null;
+  return `${formatCounted(count, 'threshold')} ${count === 1 ? 'passes' : 'pass'} only thanks to failed requests`;
+}
+
+/** Says that a threshold passes only thanks to failed requests, and what the others measured. Returns null otherwise. */
+export function caveatOf({ withoutFailed, text, unit, limit, passed }: ThresholdReport): string | null {
+  if (withoutFailed === undefined) return null;
+  const alone = describeActual({ text, unit, limit, passed, actual: withoutFailed });
+  return `only thanks to failed requests: ${withoutFailed === null ? 'none succeeded' : `${alone} without them`}`;
 }
 
 /** More thresholds than this would push the table of times off the last screen. */
@@ -32,9 +47,11 @@ function listed(title: string, all: readonly ThresholdReport[], colors: Colors, 
     all.map((each) => [`  ${outcomeOf(each)}`, describeActual(each)]),
     Infinity,
   );
-  const lines = all.flatMap(({ passed, text }, index) => {
-    const wrapped = wrap(`${rows[index]!}  ${text}`, width, '    ');
-    return passed === false ? wrapped.map(colors.red) : wrapped;
+  const lines = all.flatMap((each, index) => {
+    const wrapped = wrap(`${rows[index]!}  ${each.text}`, width, '    ');
+    const caveat = caveatOf(each);
+    if (caveat !== null) return [...wrapped, ...wrap(`    ${caveat}`, width, '    ')].map(colors.yellow);
+    return each.passed === false ? wrapped.map(colors.red) : wrapped;
   });
   return [colors.bold(title), ...lines];
 }
@@ -44,11 +61,11 @@ export function outcomeOf({ passed }: ThresholdReport): string {
 }
 
 /** Returns the measured value of a threshold with its unit. */
-export function describeActual({ actual, passed, unit }: ThresholdReport): string {
+export function describeActual({ actual, atLeast, passed, unit }: ThresholdReport): string {
   if (actual === null) return passed === null ? '-' : 'nothing measured';
   switch (unit) {
     case 'ms':
-      return formatMs(actual);
+      return formatBound(actual, atLeast);
     case 'share':
       return `${Number((actual * 100).toPrecision(3))} %`;
     case 'count':

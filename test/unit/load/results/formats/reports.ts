@@ -1,6 +1,12 @@
 import { buildReport } from '../../../../../node/src/load/results/build-report.ts';
 import { addMeasurements, createMeasurements } from '../../../../../node/src/load/results/merge.ts';
-import type { Period, RunReport, ThresholdReport } from '../../../../../node/src/load/results/report.ts';
+import type {
+  Percentiles,
+  Period,
+  RunReport,
+  StepReport,
+  ThresholdReport,
+} from '../../../../../node/src/load/results/report.ts';
 import { emptyTimeline, withSecond } from '../../../../../node/src/load/results/timeline/timeline.ts';
 import { degradedInput, input, plan } from '../sample.ts';
 
@@ -69,9 +75,62 @@ export function eventfulReport(): RunReport {
   return { ...report, thresholds };
 }
 
+const times = (count: number, ms: number): Percentiles => ({
+  count,
+  min: ms,
+  mean: ms,
+  p50: ms,
+  p90: ms,
+  p95: ms,
+  p99: ms,
+  p999: ms,
+  max: ms,
+});
+
+/**
+ * The eventful minute with all that explains it. Of "log in", 40 requests timed out after 2 s, 9 could not be built, and the
+ * failures were quicker than the successes. Its examples have this body.
+ */
+export function explainedReport(body = 'deadlock detected'): RunReport {
+  const report = eventfulReport();
+  const [browse, buy] = report.scenarios;
+  const phases = {
+    tls: { ...times(10, 250), perRequest: 25 },
+    firstByte: { ...times(100, 50), perRequest: 50 },
+    download: { ...times(100, 25), perRequest: 25 },
+  };
+  const explained = {
+    requests: 91,
+    notBuilt: 9,
+    response: { ...times(91, 30), p99: 2_000, max: 2_000, unanswered: 40, atLeast: ['p99', 'p999', 'max'] as const },
+    outcomes: { succeeded: times(16, 600), failed: times(75, 3) },
+    phases,
+  };
+  const request = { atMs: 26_500, node: 'a' };
+  const step: StepReport = {
+    ...buy!.steps[0]!,
+    ...explained,
+    examples: [{ ...request, ms: 3, status: 503, error: 'server_error', traceId: 'ab'.repeat(16), body }],
+    slowest: [{ ...request, ms: 2_001, error: 'timeout_error', unanswered: true }],
+  };
+  const scenarios = [browse!, { ...buy!, steps: [step] }];
+  return {
+    ...report,
+    run: { ...report.run, rules: 2, bodies: 'shown', target: 'shop.example' },
+    totals: { ...report.totals, ...explained },
+    scenarios,
+    regions: report.regions.map((each) => ({ ...each, scenarios, totals: { ...each.totals!, phases } })),
+    stalls: [{ fromMs: 20_000, toMs: 26_000, longestWaitMs: 6_000 }],
+    thresholds: [
+      { ...threshold('responseTime p50 < 500ms', 30, true), withoutFailed: 600 },
+      { ...threshold('responseTime p99 < 3s', 2_000, false), atLeast: true },
+    ],
+  };
+}
+
 /** A day with 500 steps, in which everything that has a name has a long one, and everything that can go wrong does. */
 export function largestReport(): RunReport {
-  const small = eventfulReport();
+  const small = explainedReport('漢'.repeat(200));
   const long = (kind: string, index: number): string => `${kind} ${index} `.padEnd(200, '漢');
   const day = <Part extends Period>(periods: readonly Part[], count: number): readonly Part[] =>
     Array.from({ length: count }, (_, index) => ({
@@ -136,6 +195,7 @@ export const reports = {
   'total failure': totalFailure,
   degraded: () => buildReport(degradedInput()),
   eventful: eventfulReport,
+  explained: () => explainedReport(),
   'older node': () => asOlderNode(eventfulReport()),
   stopped: () => ({
     ...buildReport(input({ run: { ...run, ended: 'stopped', plannedDurationMs: 60_000 } })),
