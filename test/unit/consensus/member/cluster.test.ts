@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { MemoryDisk, MemoryLogStore } from '../../../../node/src/consensus/storage/memory/memory-log-store.ts';
+import { MemoryDisk, MemoryLogStore } from '../../../support/memory-stores/memory-log-store.ts';
 import { MemoryCluster } from './memory-cluster.ts';
 
 const kinds = (events: readonly { readonly kind: string }[]): string[] => events.map(({ kind }) => kind);

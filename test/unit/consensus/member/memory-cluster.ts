@@ -5,9 +5,9 @@ import type { ConsensusOptions } from '../../../../node/src/consensus/member/opt
 import type { SnapshotPolicy } from '../../../../node/src/consensus/member/snapshots/policy.ts';
 import { defaultRaftLimits } from '../../../../node/src/consensus/member/options.ts';
 import { timingProfiles } from '../../../../node/src/consensus/raft/types.ts';
-import { MemoryDisk, MemoryLogStore } from '../../../../node/src/consensus/storage/memory/memory-log-store.ts';
-import { MemorySnapshotStore } from '../../../../node/src/consensus/storage/memory/memory-snapshot-store.ts';
-import type { MemorySnapshotFiles } from '../../../../node/src/consensus/storage/memory/memory-snapshot-store.ts';
+import { MemoryDisk, MemoryLogStore } from '../../../support/memory-stores/memory-log-store.ts';
+import { MemorySnapshotStore } from '../../../support/memory-stores/memory-snapshot-store.ts';
+import type { MemorySnapshotFiles } from '../../../support/memory-stores/memory-snapshot-store.ts';
 import { MemoryNetwork } from '../../../../node/src/consensus/transport/memory/memory-network.ts';
 import type { PeerFrame, Transport } from '../../../../node/src/consensus/transport/transport.ts';
 import { ManualTime } from './manual-time.ts';

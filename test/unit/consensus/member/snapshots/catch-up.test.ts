@@ -3,7 +3,7 @@ import { chunkBytes } from '../../../../../node/src/consensus/member/snapshots/p
 import type { PeerFrame } from '../../../../../node/src/consensus/transport/transport.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { encodeMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
-import { MemoryDisk } from '../../../../../node/src/consensus/storage/memory/memory-log-store.ts';
+import { MemoryDisk } from '../../../../support/memory-stores/memory-log-store.ts';
 import { diskFailed } from '../../../../../node/src/consensus/storage/disk/disk-errors.ts';
 import { errno } from '../../storage/disk/simulated-disk.ts';
 import { MemoryCluster } from '../memory-cluster.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { StateMachine } from '../../../../../node/src/consensus/member/consensus.ts';
 import { defaultRaftLimits } from '../../../../../node/src/consensus/member/options.ts';
-import { MemoryDisk, MemoryLogStore } from '../../../../../node/src/consensus/storage/memory/memory-log-store.ts';
+import { MemoryDisk, MemoryLogStore } from '../../../../support/memory-stores/memory-log-store.ts';
 import { createFileSnapshotStore } from '../../../../../node/src/consensus/storage/snapshot/file-snapshot-store.ts';
 import { createWalStore } from '../../../../../node/src/consensus/storage/wal/wal-store.ts';
 import { SimulatedDisk } from '../../storage/disk/simulated-disk.ts';

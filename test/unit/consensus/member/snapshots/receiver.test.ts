@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { SnapshotReceiver } from '../../../../../node/src/consensus/member/snapshots/receiver.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
-import { MemorySnapshotStore } from '../../../../../node/src/consensus/storage/memory/memory-snapshot-store.ts';
+import { MemorySnapshotStore } from '../../../../support/memory-stores/memory-snapshot-store.ts';
 import { decodeSnapshotFile, SnapshotEncoder } from '../../../../../node/src/consensus/storage/snapshot/format.ts';
 import { createFileSnapshotStore } from '../../../../../node/src/consensus/storage/snapshot/file-snapshot-store.ts';
 import type { SnapshotStore } from '../../../../../node/src/consensus/storage/snapshot-store.ts';

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { Sessions } from '../../../../../node/src/consensus/member/sessions/sessions.ts';
 import { snapshotOptions } from '../../../../../node/src/consensus/member/snapshots/open-snapshots.ts';
-import { MemorySnapshotStore } from '../../../../../node/src/consensus/storage/memory/memory-snapshot-store.ts';
+import { MemorySnapshotStore } from '../../../../support/memory-stores/memory-snapshot-store.ts';
 import { MemoryCluster } from '../memory-cluster.ts';
 import { Recorder } from '../test-doubles.ts';
 

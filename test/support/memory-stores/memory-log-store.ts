@@ -1,8 +1,8 @@
-import { TuttiError } from '../../../lib/errors.ts';
-import { invariant } from '../../../lib/invariant.ts';
-import { emptyHardState } from '../../raft/types.ts';
-import type { Entry, HardState, LogPosition, PersistBatch } from '../../raft/types.ts';
-import type { LogStore, RecoveredLog } from '../log-store.ts';
+import { TuttiError } from '../../../node/src/lib/errors.ts';
+import { invariant } from '../../../node/src/lib/invariant.ts';
+import { emptyHardState } from '../../../node/src/consensus/raft/types.ts';
+import type { Entry, HardState, LogPosition, PersistBatch } from '../../../node/src/consensus/raft/types.ts';
+import type { LogStore, RecoveredLog } from '../../../node/src/consensus/storage/log-store.ts';
 
 /** The data that outlives a store. Giving the same disk to the next store simulates a restart. */
 export class MemoryDisk {

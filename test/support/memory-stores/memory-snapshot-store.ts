@@ -1,13 +1,13 @@
-import { TuttiError } from '../../../lib/errors.ts';
-import { invariant } from '../../../lib/invariant.ts';
-import { decodeSnapshotFile } from '../snapshot/format.ts';
+import { TuttiError } from '../../../node/src/lib/errors.ts';
+import { invariant } from '../../../node/src/lib/invariant.ts';
+import { decodeSnapshotFile } from '../../../node/src/consensus/storage/snapshot/format.ts';
 import type {
   DamagedSnapshot,
   LoadedSnapshot,
   SnapshotDraft,
   SnapshotStore,
   StoredSnapshot,
-} from '../snapshot-store.ts';
+} from '../../../node/src/consensus/storage/snapshot-store.ts';
 
 /** The files that outlive a store, newest first. Giving the same files to the next store simulates a restart. */
 export type MemorySnapshotFiles = { stored: StoredSnapshot; file: Buffer }[];
