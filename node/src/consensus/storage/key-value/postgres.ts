@@ -3,37 +3,46 @@ import { TuttiError } from '../../../lib/errors.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { diskFullError } from '../disk/disk-errors.ts';
 import type { Database, KeyValueChange, KeyValuePair } from './key-value-store.ts';
-import { loadClient } from './load-client.ts';
+import { openSession } from './postgres-connection.ts';
 
-const connectTimeoutMs = 10_000;
 /**
  * The server takes 11 seconds to notice that a machine has vanished, and then lets another process have its node. This
- * process must have stopped by then, so it notices within 7 seconds that the server is gone.
+ * process must have stopped by then, so it notices within 7 seconds that the server is gone. The server sends no
+ * keepalives while a reply is unacknowledged; `tcp_user_timeout`, which came with PostgreSQL 12, covers that case.
  */
-const keepalive = 'SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 3';
+const keepalive =
+  'SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 3; ' +
+  "SELECT set_config(name, '11000', false) FROM pg_settings WHERE name = 'tcp_user_timeout'";
 const checkEveryMs = 2_000;
 const checkTimeoutMs = 5_000;
 /** Long enough for a node to replace one whose machine has vanished. */
 const lockTimeoutMs = 20_000;
 const pageRows = 256;
+const sessionChanged = 'the session that held the lock is gone; is PgBouncer in transaction mode in between?';
 
 /** The members that create the table at the same time wait for each other. */
+const lockCreation = "SELECT pg_advisory_xact_lock(hashtextextended('tutti_storage', 0))";
 const createTable =
-  "SELECT pg_advisory_xact_lock(hashtextextended('tutti_storage', 0)); " +
   'CREATE TABLE IF NOT EXISTS tutti_storage ' +
   '(node text, key text COLLATE "C", value bytea NOT NULL, PRIMARY KEY (node, key))';
+const mayCreateSql = "SELECT 1 WHERE has_schema_privilege(current_schema(), 'CREATE')";
+const tableSql =
+  'SELECT nspname AS schema, quote_ident(current_user) AS role, ' +
+  "(SELECT bool_and(has_table_privilege(t.oid, p)) FROM unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) p) AS usable " +
+  "FROM pg_class t JOIN pg_namespace n ON n.oid = relnamespace WHERE t.oid = to_regclass('tutti_storage')";
 const syncCommits =
   "SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') IN ('off', 'local')";
-const lockSql = "SELECT pg_advisory_lock(hashtextextended(current_schema() || '/' || $1, 1))";
+const lockSql = 'SELECT pg_advisory_lock(hashtextextended($1, 1))';
 const writeSql =
   'WITH removed AS (DELETE FROM tutti_storage WHERE node = $1 AND key = ANY ($2::text[])) ' +
   'INSERT INTO tutti_storage SELECT $1, * FROM unnest($3::text[], $4::bytea[]) ' +
   'ON CONFLICT (node, key) DO UPDATE SET value = excluded.value';
+const serverProcessSql = 'SELECT pg_backend_pid() AS id';
 const readSql = 'SELECT value FROM tutti_storage WHERE node = $1 AND key = $2';
 const readPage = `SELECT key, value FROM tutti_storage WHERE node = $1 AND key >= $2 AND key < $3 ORDER BY key LIMIT ${pageRows}`;
 
 export interface PostgresOptions {
-  /** postgres://user:password@host:port/database; the parameters are those of libpq. */
+  /** postgres://user:password@host:port/database; docs/storage.md lists the parameters. */
   readonly url: string;
   /** Several nodes can share a table. */
   readonly nodeId: NodeId;
@@ -59,6 +68,8 @@ class PostgresStore implements Database {
   readonly #options: PostgresOptions;
   #client!: Client;
   #checks: NodeJS.Timeout | undefined;
+  /** The process of the server that holds the lock. */
+  #serverProcess = 0;
   #pending = 0;
   /** Settles when the latest query has ended. */
   #turn: Promise<unknown> = Promise.resolve();
@@ -72,20 +83,10 @@ class PostgresStore implements Database {
   }
 
   async open(): Promise<void> {
-    const { Client: PostgresClient } = await loadClient('pg', () => import('pg'));
+    const { nodeId, url } = this.#options;
     this.#failure = null;
-    this.#client = new PostgresClient({
-      connectionString: this.#options.url,
-      connectionTimeoutMillis: connectTimeoutMs,
-      application_name: `tutti ${this.#options.nodeId}`,
-    });
+    this.#client = await openSession({ url, location: this.location, applicationName: `tutti ${nodeId}` });
     this.#client.on('error', (error) => this.#fail(error));
-    await this.#client.connect().catch((error: unknown) => {
-      const { code, message } = error as NodeJS.ErrnoException;
-      const why = `cannot connect to ${this.location}: ${message || String(code)}`;
-      const remedy = 'check that the server runs, and CLUSTER_POSTGRES_URL';
-      throw new TuttiError('DATA_DIR_UNUSABLE', `${why}; ${remedy}`, { cause: error });
-    });
     try {
       await this.#prepare();
     } catch (error) {
@@ -146,14 +147,31 @@ class PostgresStore implements Database {
     }
     await this.#client.query(keepalive);
     await this.#client.query(syncCommits);
+    const schema = await this.#findTable();
     await this.#client.query(`SET lock_timeout = ${this.#options.lockTimeoutMs ?? lockTimeoutMs}`);
-    await this.#client.query(lockSql, [this.#options.nodeId]).catch((error: unknown) => {
+    await this.#client.query(lockSql, [`${schema}/${this.#options.nodeId}`]).catch((error: unknown) => {
       if ((error as { readonly code?: string }).code !== '55P03') throw error;
       const remedy = 'end the other one, or give each node its own CLUSTER_NODE_ID';
       throw new TuttiError('DATA_DIR_UNUSABLE', `${this.location} is in use by another process: ${remedy}`);
     });
     await this.#client.query('SET lock_timeout = 0');
-    await this.#client.query(createTable);
+    this.#serverProcess = (await this.#query<{ readonly id: number }>(serverProcessSql))[0]!.id;
+  }
+
+  /** Creates the table if this role may, and resolves with its schema. */
+  async #findTable(): Promise<string> {
+    // IF NOT EXISTS needs the right to create even if the table exists.
+    if ((await this.#query(mayCreateSql)).length > 0) await this.#client.query(`${lockCreation}; ${createTable}`);
+    const [table] = await this.#query<{ readonly schema: string; readonly role: string; readonly usable: boolean }>(
+      tableSql,
+    );
+    if (table?.usable === true) return table.schema;
+    const grant = `GRANT SELECT, INSERT, UPDATE, DELETE ON tutti_storage TO ${table?.role ?? 'this_role'}`;
+    const why =
+      table === undefined
+        ? `finds no table tutti_storage and may not create it: as the owner of the database, run ${createTable}; ${grant}`
+        : `may not read and write the table tutti_storage: as its owner, run ${grant}`;
+    throw new TuttiError('DATA_DIR_UNUSABLE', `the role of ${this.location} ${why}`);
   }
 
   async #query<Row extends object>(text: string, values: readonly unknown[] = []): Promise<Row[]> {
@@ -180,8 +198,12 @@ class PostgresStore implements Database {
   /** A query that waits for the server shows the same, and the member watches how long its writes take. */
   #check(): void {
     if (this.#pending > 0) return;
-    const query = { text: 'SELECT 1', query_timeout: checkTimeoutMs };
-    this.#inTurn(query).catch((error: unknown) => this.#fail(error as Error));
+    const query = { text: serverProcessSql, query_timeout: checkTimeoutMs };
+    this.#inTurn<{ readonly id: number }>(query)
+      .then(([found]) => {
+        if (found?.id !== this.#serverProcess) throw new Error(sessionChanged);
+      })
+      .catch((error: unknown) => this.#fail(error as Error));
   }
 
   #fail(error: Error): void {
