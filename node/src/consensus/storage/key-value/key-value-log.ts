@@ -2,7 +2,7 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { invariant } from '../../../lib/invariant.ts';
 import { emptyHardState } from '../../raft/types.ts';
 import type { Entry, Incarnation, NodeId, PersistBatch } from '../../raft/types.ts';
-import { dataDirUnusable, diskFailed, logDamaged, otherFormat } from '../disk/disk-errors.ts';
+import { dataDirUnusable, diskFailed, logDamaged, logLostEntries, otherFormat } from '../disk/disk-errors.ts';
 import type { LogStore, RecoveredLog } from '../log-store.ts';
 import { maxBatchBytes, queueLimitBytes } from '../wal/layout.ts';
 import { batchBytes } from '../wal/records.ts';
@@ -18,6 +18,7 @@ import {
   type LogState,
   stateKey,
 } from './log-records.ts';
+import { WriteCount } from './write-count.ts';
 
 export interface KeyValueLogOptions {
   /** Belongs to this log from `open` to `close`, which open and close it too. */
@@ -72,6 +73,7 @@ const recordDamaged = (location: string, key: string, what: string): TuttiError 
 class KeyValueLog implements LogStore {
   readonly #options: Omit<KeyValueLogOptions, 'store'> & { readonly store: Database };
   readonly #queue = new WriteQueue();
+  readonly #writeCount: WriteCount | null;
   /** What is in the store; null unless the log is open. */
   #state: LogState | null = null;
   #writing: Promise<void> | null = null;
@@ -79,6 +81,8 @@ class KeyValueLog implements LogStore {
 
   constructor(options: KeyValueLogOptions) {
     this.#options = { ...options, store: asDatabase(options.store) };
+    const { writeCountFile } = this.#options.store;
+    this.#writeCount = writeCountFile === undefined ? null : new WriteCount(writeCountFile, options.incarnation);
   }
 
   get location(): string {
@@ -94,14 +98,16 @@ class KeyValueLog implements LogStore {
       throw dataDirUnusable(this.location, error);
     }
     try {
-      const state = (await this.#readState()) ?? (await this.#create());
+      const found = await this.#readState();
+      await this.#checkWrites(found?.writes ?? 0);
+      const state = found ?? (await this.#create());
       const entries = await this.#readEntries(state);
       const log = { hardState: state.hardState, base: state.base, entries };
       this.#queue.recovered(log);
       this.#state = state;
       return log;
     } catch (error) {
-      await store.close();
+      await this.#closeFiles();
       throw dataDirUnusable(this.location, error);
     }
   }
@@ -131,7 +137,11 @@ class KeyValueLog implements LogStore {
     const isOpen = this.#state !== null;
     await this.#writing;
     this.#state = null;
-    if (isOpen) await this.#options.store.close();
+    if (isOpen) await this.#closeFiles();
+  }
+
+  async #closeFiles(): Promise<void> {
+    await Promise.all([this.#writeCount?.close(), this.#options.store.close()]);
   }
 
   /** Runs while anything is queued. It never rejects; each waiting caller gets its own result. */
@@ -147,6 +157,7 @@ class KeyValueLog implements LogStore {
       );
       try {
         await this.#options.store.batch(changes);
+        await this.#writeCount?.record(state.writes);
         this.#state = state;
         this.#queue.written(group);
         for (const { resolve } of group) resolve();
@@ -176,9 +187,16 @@ class KeyValueLog implements LogStore {
     );
   }
 
+  async #checkWrites(found: number): Promise<void> {
+    const acknowledged = (await this.#writeCount?.open()) ?? 0;
+    if (found >= acknowledged) return;
+    throw logLostEntries(this.location, `the database has only ${found} of its ${acknowledged} writes`);
+  }
+
   async #create(): Promise<LogState> {
     const { store, nodeId, incarnation } = this.#options;
-    const state = { nodeId, incarnation, hardState: emptyHardState, base: { index: 0, term: 0 }, lastIndex: 0 };
+    const base = { index: 0, term: 0 };
+    const state = { nodeId, incarnation, hardState: emptyHardState, base, lastIndex: 0, writes: 0 };
     await store.set(stateKey, encodeState(state));
     return state;
   }
@@ -233,6 +251,6 @@ function changesOf(
     for (const entry of batch.entries) changes.set(entryKey(entry.index), encodeEntry(entry));
     lastIndex = batch.entries.at(-1)?.index ?? lastIndex;
   }
-  const state = { ...before, hardState, base, lastIndex };
+  const state = { ...before, hardState, base, lastIndex, writes: before.writes + 1 };
   return { state, changes: [[stateKey, encodeState(state)], ...changes] };
 }

@@ -31,6 +31,8 @@ export interface KeyValueStore {
 /** A store as the library uses it: asynchronous, with a location, and opened and closed by the member. */
 export interface Database extends KeyValueStore {
   readonly location: string;
+  /** Where the log counts its writes, if the database can silently return to an earlier state. */
+  readonly writeCountFile?: string | undefined;
   open(): Promise<void>;
   get(key: string): Promise<Uint8Array | null>;
   set(key: string, value: Uint8Array): Promise<void>;
@@ -50,9 +52,10 @@ export function missingMethods(store: Partial<KeyValueStore>): readonly string[]
 }
 
 /** Adds what a store may leave out. */
-export function asDatabase(store: KeyValueStore): Database {
+export function asDatabase(store: KeyValueStore & Pick<Database, 'writeCountFile'>): Database {
   return {
     location: store.location ?? 'the key-value store',
+    writeCountFile: store.writeCountFile,
     open: async () => store.open?.(),
     // Many clients return undefined for a missing key.
     get: async (key) => (await store.get(key)) ?? null,

@@ -1,7 +1,9 @@
+import { join } from 'node:path';
 import type { ClassicLevel } from 'classic-level';
-import { diskFullError } from '../disk/disk-errors.ts';
+import { diskFullError, logDamaged } from '../disk/disk-errors.ts';
 import { nodeDisk } from '../disk/node-disk.ts';
 import type { Database, KeyValueChange, KeyValuePair } from './key-value-store.ts';
+import { checkLevelFiles } from './level-files.ts';
 import { loadClient } from './load-client.ts';
 
 /** Creates a store in LevelDB, an LSM tree, in an existing directory that belongs to this process alone. */
@@ -11,20 +13,25 @@ export function createLevelStore(directory: string): Database {
 
 class LevelStore implements Database {
   readonly location: string;
+  readonly writeCountFile: string;
   #database!: ClassicLevel<string, Uint8Array>;
+  #failure: Error | null = null;
 
   constructor(directory: string) {
     this.location = directory;
+    this.writeCountFile = join(directory, 'write-count');
   }
 
   async open(): Promise<void> {
     const { ClassicLevel: Database } = await loadClient('classic-level', () => import('classic-level'));
+    await checkLevelFiles(this.location);
+    this.#failure = null;
     this.#database = new Database<string, Uint8Array>(this.location, { valueEncoding: 'view' });
     await this.#database.open().catch(this.#rejectWithCause);
   }
 
   async get(key: string): Promise<Uint8Array | null> {
-    return (await this.#database.get(key)) ?? null;
+    return (await this.#database.get(key).catch(this.#rejectWithCause)) ?? null;
   }
 
   set(key: string, value: Uint8Array): Promise<void> {
@@ -35,15 +42,24 @@ class LevelStore implements Database {
     return this.batch([[key, null]]);
   }
 
-  batch(changes: readonly KeyValueChange[]): Promise<void> {
+  async batch(changes: readonly KeyValueChange[]): Promise<void> {
+    // LevelDB would append behind the half of a failed write, where its next start finds nothing.
+    if (this.#failure !== null) throw this.#failure;
     const operations = changes.map(([key, value]) =>
       value === null ? { type: 'del' as const, key } : { type: 'put' as const, key, value },
     );
-    return this.#database.batch(operations, { sync: true }).catch(this.#rejectWithCause);
+    await this.#database.batch(operations, { sync: true }).catch((thrown: unknown) => {
+      this.#failure = this.#causeOf(thrown);
+      throw this.#failure;
+    });
   }
 
-  range(from: string, to: string): AsyncIterable<KeyValuePair> {
-    return this.#database.iterator({ gte: from, lt: to });
+  async *range(from: string, to: string): AsyncIterable<KeyValuePair> {
+    try {
+      yield* this.#database.iterator({ gte: from, lt: to });
+    } catch (thrown) {
+      throw this.#causeOf(thrown);
+    }
   }
 
   freeBytes(): Promise<number> {
@@ -54,9 +70,15 @@ class LevelStore implements Database {
     return this.#database.close();
   }
 
-  /** LevelDB says only in a message what the system reported. */
-  readonly #rejectWithCause = (thrown: Error): never => {
-    const cause = thrown.cause instanceof Error ? thrown.cause : thrown;
-    throw /No space left|quota exceeded/.test(cause.message) ? diskFullError(this.location) : cause;
+  readonly #rejectWithCause = (thrown: unknown): never => {
+    throw this.#causeOf(thrown);
   };
+
+  /** LevelDB says only in a message what went wrong. */
+  #causeOf(thrown: unknown): Error {
+    const error = thrown as Error;
+    const cause = error.cause instanceof Error ? error.cause : error;
+    if (cause.message.startsWith('Corruption')) return logDamaged(this.location, 0, cause.message);
+    return /No space left|quota exceeded/.test(cause.message) ? diskFullError(this.location) : cause;
+  }
 }

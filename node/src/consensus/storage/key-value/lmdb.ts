@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import type { RootDatabase } from 'lmdb';
 import { diskFullError } from '../disk/disk-errors.ts';
@@ -15,10 +16,12 @@ const spareBytes = 64 * 1024;
 
 class LmdbStore implements Database {
   readonly location: string;
+  readonly writeCountFile: string;
   #database!: RootDatabase<Buffer, string>;
 
   constructor(directory: string) {
     this.location = directory;
+    this.writeCountFile = join(directory, 'write-count');
   }
 
   async open(): Promise<void> {

@@ -22,7 +22,12 @@ export interface LogState {
   readonly base: LogPosition;
   /** Shows whether entries are missing at the end. */
   readonly lastIndex: number;
+  /** How often this record was written. Shows whether the database has returned to an earlier state. */
+  readonly writes: number;
 }
+
+/** Earlier releases do not count their writes. They leave a count that they find as it is. */
+type StoredState = Omit<LogState, 'writes'> & Partial<LogState> & { readonly formatVersion: number };
 
 /** The keys sort in the order of the entries, and before `entriesEnd`. */
 export function entryKey(index: number): string {
@@ -56,8 +61,8 @@ export function encodeState(state: LogState): Uint8Array {
 export function decodeState(value: Uint8Array): LogState | string | number {
   const content = checkedContent(stateKey, value);
   if (content === null) return 'it fails its checksum';
-  const { formatVersion, ...state } = JSON.parse(content.toString()) as LogState & { readonly formatVersion: number };
-  return formatVersion === currentFormat ? state : formatVersion;
+  const { formatVersion, ...state } = JSON.parse(content.toString()) as StoredState;
+  return formatVersion === currentFormat ? { writes: 0, ...state } : formatVersion;
 }
 
 /** Writes the checksum into the last bytes of the value. */

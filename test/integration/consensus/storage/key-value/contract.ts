@@ -6,6 +6,7 @@ import type { PersistBatch } from '../../../../../node/src/consensus/raft/types.
 import { createKeyValueSnapshotStore } from '../../../../../node/src/consensus/storage/key-value/key-value-disk.ts';
 import { createKeyValueLog } from '../../../../../node/src/consensus/storage/key-value/key-value-log.ts';
 import type { Database } from '../../../../../node/src/consensus/storage/key-value/key-value-store.ts';
+import type { RecoveredLog } from '../../../../../node/src/consensus/storage/log-store.ts';
 import { metadataOf, save } from '../../../../unit/consensus/storage/snapshot/snapshot-rig.ts';
 import { batch, entry, modelOf, printLog } from '../../../../unit/consensus/storage/wal/log-model.ts';
 
@@ -48,8 +49,28 @@ const batches: readonly PersistBatch[] = [
   batch(5, [entry(21, 5, 'twenty-one')]),
 ];
 
+/** Flips a bit of this text wherever the closed store keeps it. */
+export type Damage = (directory: string, text: string) => Promise<void> | void;
+
+/** Twenty entries and a vote, each in a write of its own. */
+export async function writeTwentyAndVote(store: Database): Promise<void> {
+  const log = createKeyValueLog({ store, ...identity });
+  await log.open();
+  for (let index = 1; index <= 20; index += 1) await log.append(batch(index, [entry(index, 1, `<entry ${index}>`)]));
+  await log.append(batch(21, [], { hardState: { ...hardState, votedFor: '<the vote>' } }));
+  await log.close();
+}
+
+/** Opens the log of a member that has run before, and closes it again. */
+export async function reopen(store: Database): Promise<RecoveredLog> {
+  const log = createKeyValueLog({ store, ...identity, mustExist: true });
+  const recovered = await log.open();
+  await log.close();
+  return recovered;
+}
+
 /** Checks what a member relies on, for a store that `databaseIn` returns again after a restart. */
-export function checkContract(name: string, databaseIn: (directory: string) => Database): void {
+export function checkContract(name: string, databaseIn: (directory: string) => Database, damage: Damage): void {
   describe(name, () => {
     let parent: string;
     beforeEach(() => void (parent = mkdtempSync(join(tmpdir(), 'tutti-contract-'))));
@@ -101,6 +122,14 @@ export function checkContract(name: string, databaseIn: (directory: string) => D
         expect(printLog(await after.open())).toBe(printLog(modelOf(batches.slice(0, acknowledged))));
         await after.close();
       }
+    });
+
+    it.each(['<entry 6>', '<entry 20>', '<the vote>'])('refuses every start once %s is damaged', async (text) => {
+      await writeTwentyAndVote(databaseIn(parent));
+      await damage(parent, text);
+      // A database may repair itself at the first attempt, by dropping what is damaged.
+      await expect(reopen(databaseIn(parent))).rejects.toMatchObject({ code: 'LOG_DAMAGED' });
+      await expect(reopen(databaseIn(parent))).rejects.toMatchObject({ code: 'LOG_DAMAGED' });
     });
 
     it('has a whole snapshot after a crash between any two writes, and nothing of those that do not count', async () => {

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Client } from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createKeyValueLog } from '../../../../../node/src/consensus/storage/key-value/key-value-log.ts';
 import { createPostgresStore } from '../../../../../node/src/consensus/storage/key-value/postgres.ts';
@@ -18,7 +19,17 @@ beforeAll(async () => void (server = await PostgresServer.start()));
 afterAll(() => server.close());
 
 // Each directory of a test stands for a node.
-checkContract('postgres', (directory) => createPostgresStore({ url: server.url, nodeId: directory }));
+checkContract(
+  'postgres',
+  (directory) => createPostgresStore({ url: server.url, nodeId: directory }),
+  async (directory, text) => {
+    const client = new Client(server.url);
+    await client.connect();
+    const at = 'position($2::bytea IN value)';
+    const flip = `UPDATE tutti_storage SET value = set_byte(value, ${at}, get_byte(value, ${at}) # 1) WHERE node = $1 AND ${at} > 0`;
+    await client.query(flip, [directory, Buffer.from(text)]).finally(() => client.end());
+  },
+);
 
 describe('a node whose state is on a server', () => {
   const open = (directory: string, id: string) =>
