@@ -33,6 +33,6 @@ export const exitCodeMeanings: Readonly<Record<ExitCode, string>> = {
   122: 'no cluster could be reached, or it had no leader in time',
   123: 'the run was aborted; the report says why',
   130: 'the command was interrupted while it waited for a run on a cluster; the run continues',
-  134: 'a node stopped in order because SIGABRT told it to restart; its supervisor has to start it again',
+  134: 'a node stopped in order because SIGABRT or SIGUSR2 told it to restart; its supervisor has to start it again',
   137: 'a node ended itself with SIGKILL because its disk hung (139 if it was the first process of a container); everything it had acknowledged is stored',
 };

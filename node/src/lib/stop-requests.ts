@@ -12,10 +12,10 @@ export interface StopHandlers {
   /** Called once with the signal, or with null if npm has exited. */
   readonly stop: (signal: NodeJS.Signals | null) => void;
   /**
-   * Called once at SIGABRT, which asks this process to end so that its supervisor starts it again. `stop` may follow.
-   * Without this function, SIGABRT ends the process at once.
+   * Called once at SIGABRT or SIGUSR2, which ask this process to end so that its supervisor starts it again. Docker's
+   * init passes on only the second. `stop` may follow. Without this function, they end the process at once.
    */
-  readonly restart?: () => void;
+  readonly restart?: (signal: NodeJS.Signals) => void;
   /** Called if another signal follows later. By default, that signal ends the process at once. */
   readonly giveUp?: (signal: NodeJS.Signals) => void;
 }
@@ -51,12 +51,13 @@ export function onStopRequest(
   };
   host.on('SIGINT', onSignal).on('SIGTERM', onSignal);
   if (restart !== undefined) {
-    host.on('SIGABRT', () => {
+    const onRestart = (signal: NodeJS.Signals): void => {
       // Whoever orders a restart may repeat the order, and a stop outranks it.
       if (isRestarting || requestedAtMs !== null) return;
       isRestarting = true;
-      restart();
-    });
+      restart(signal);
+    };
+    host.on('SIGABRT', onRestart).on('SIGUSR2', onRestart);
   }
   host.on('SIGHUP', () => {
     hasHungUp = true;

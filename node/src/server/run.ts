@@ -41,8 +41,8 @@ export async function runNode(settings: Settings, warnings: readonly string[]): 
       end(exitCodes.ok);
       stopping.abort();
     },
-    restart: () => {
-      log.info({ signal: 'SIGABRT' }, 'stopping, to be started again');
+    restart: (signal) => {
+      log.info({ signal }, 'stopping, to be started again');
       end(exitCodes.restart);
       stopping.abort();
     },

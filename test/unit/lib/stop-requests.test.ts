@@ -57,9 +57,10 @@ describe('onStopRequest', () => {
     expect(calls).toEqual(['stop: SIGTERM']);
   });
 
-  it('restarts once at SIGABRT, and still obeys the first request to stop', () => {
+  it.each(['SIGABRT', 'SIGUSR2'] as const)('restarts once at %s, and still obeys a request to stop', (name) => {
     const { calls, clock, signal } = listen();
-    signal('SIGABRT');
+    signal(name);
+    expect(calls).toEqual(['restart']);
     clock.advance(5_000);
     signal('SIGABRT');
     expect(calls).toEqual(['restart']);

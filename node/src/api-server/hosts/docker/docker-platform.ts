@@ -20,6 +20,15 @@ import {
 const graceMs = 30_000;
 /** The engine's answer to a signal for a container that has ended. */
 const isNotRunning = 409;
+/**
+ * Sends SIGABRT to the children of the container's init, which does not pass that signal on. It passes SIGUSR2 on, but
+ * nodes of earlier releases die of that.
+ */
+export const abortNodeCommand: readonly string[] = [
+  'sh',
+  '-c',
+  'for p in /proc/[0-9]*; do read -r stat <$p/stat || continue; set -- ${stat##*) }; [ "$2" != 1 ] || kill -ABRT ${p#/proc/}; done',
+];
 
 /** Runs each node in a container, with a volume of the same name as its disk. */
 export class DockerPlatform implements Platform {
@@ -91,13 +100,13 @@ export class DockerPlatform implements Platform {
   }
 
   async remove(id: string): Promise<void> {
-    await this.#end(id, 'SIGTERM');
+    await this.#end(id, (container) => container.kill({ signal: 'SIGTERM' }));
     await unlessGone(this.#docker.getVolume(id).remove());
   }
 
   /** Deletes the container too, so that `docker compose down` leaves only volumes. */
   async stop(id: string): Promise<void> {
-    await this.#end(id, 'SIGABRT');
+    await this.#end(id, askToRestart);
   }
 
   async #machine(id: string, isFounder: boolean): Promise<Machine> {
@@ -130,18 +139,29 @@ export class DockerPlatform implements Platform {
     return this.#docker.getContainer(Id);
   }
 
-  async #end(id: string, signal: NodeJS.Signals): Promise<void> {
+  async #end(id: string, ask: (container: Container) => Promise<unknown>): Promise<void> {
     const found = await this.#find(id);
     if (found === null) return;
     const container = this.#container(found);
     const abortSignal = AbortSignal.timeout(graceMs);
     // Listens first, so that it misses no end. After the grace period, the container is killed below.
     const ended = container.wait({ abortSignal }).catch(() => null);
-    if ((await unlessGone(container.kill({ signal }), isNotRunning)) !== null) await ended;
+    if ((await unlessGone(ask(container), isNotRunning)) !== null) await ended;
     await this.#delete(found);
   }
 
   async #delete(container: ContainerInfo): Promise<void> {
     await unlessGone(this.#container(container).remove({ force: true }));
+  }
+}
+
+/** Makes the node end in order and remain a member. */
+async function askToRestart(container: Container): Promise<unknown> {
+  try {
+    const exec = await container.exec({ Cmd: abortNodeCommand });
+    return (await exec.start({ Detach: true })).resume();
+  } catch {
+    // A proxy in front of the engine may allow signals but no commands. If the cause is another, this reports it.
+    return container.kill({ signal: 'SIGUSR2' });
   }
 }

@@ -1,0 +1,61 @@
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+import { expect, it } from 'vitest';
+import { abortNodeCommand } from '../../../node/src/api-server/hosts/docker/docker-platform.ts';
+import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
+import { availableOrSkip } from '../../support/available.ts';
+import { endWithUs } from '../../support/end-with-us.ts';
+import { findDebianProgram } from '../../support/find-program.ts';
+import { freePorts } from '../../support/ports.ts';
+import { Unavailable } from '../../support/unavailable.ts';
+
+const launcher = join(import.meta.dirname, '../../../node/bin/tutti');
+
+function findInit(): Promise<string> {
+  if (process.getuid?.() !== 0) throw new Unavailable('only root can create a namespace of processes');
+  return findDebianProgram('docker-init', 'docker.io');
+}
+
+it.for<[string, (init: number) => unknown]>([
+  ['docker kill --signal SIGUSR2', (init) => process.kill(init, 'SIGUSR2')],
+  [
+    'the command of the docker provider',
+    // The end of the namespace may take the command with it.
+    (init) =>
+      promisify(execFile)('nsenter', [`--target=${init}`, '--pid', '--mount', ...abortNodeCommand]).catch(String),
+  ],
+])("a node under Docker's init stops in order, to be started again: %s", async ([, askToRestart], context) => {
+  const init = await availableOrSkip(context, findInit);
+  const directory = mkdtempSync(join(tmpdir(), 'tutti-init-'));
+  const [clusterPort, apiPort] = await freePorts(2);
+  const env = {
+    PATH: process.env.PATH,
+    HOME: process.env.HOME,
+    CLUSTER_NODES: `a=127.0.0.1:${clusterPort}`,
+    CLUSTER_BIND_ADDR: `127.0.0.1:${clusterPort}`,
+    CLUSTER_HEALTH_ADDR: `127.0.0.1:${apiPort}`,
+    CLUSTER_CONFIG_SOURCE: 'api',
+    CLUSTER_DATA_DIR: directory,
+    GENERATORS: '1',
+  };
+  const command = ['--pid', '--mount-proc', '--kill-child', init, '--', launcher, 'node'];
+  const container = endWithUs(spawn('unshare', command, { env, stdio: ['ignore', 'ignore', 'pipe'] }));
+  context.onTestFinished(() => {
+    container.kill('SIGKILL');
+    rmSync(directory, { recursive: true, force: true });
+  });
+  const ended = once(container, 'exit');
+  const lines: string[] = [];
+  for await (const line of createInterface({ input: container.stderr })) {
+    lines.push(line);
+    if (!line.includes('node is up')) continue;
+    await askToRestart(Number(readFileSync(`/proc/${container.pid}/task/${container.pid}/children`, 'utf8')));
+  }
+  expect(lines.join('\n')).toMatch(/stopping, to be started again.*node is down/s);
+  expect(await ended).toEqual([exitCodes.restart, null]);
+});
