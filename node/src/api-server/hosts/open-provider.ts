@@ -91,7 +91,7 @@ async function openMachines(
   const { baseUrl, patience, platform } = await open({
     settings,
     apiScheme: apiScheme(settings),
-    environment: { ...nodeSettings(environment), ...secret },
+    environment: { ...nodeSettings(environment, settings.planEnvironment), ...secret },
     check: checkNodes,
   });
   const provider = await MachineProvider.open({

@@ -23,5 +23,11 @@ it('nodes on other machines get settings, but no paths of this machine and no se
     TUTTI_NODES: 'http://nodes:8080',
     GOOGLE_COMPUTE_CUSTOM_ENDPOINT: 'http://127.0.0.1:1',
   };
-  expect(nodeSettings({ ...forNodes, ...others })).toEqual(forNodes);
+  expect(nodeSettings({ ...forNodes, ...others }, [])).toEqual(forNodes);
+});
+
+it('they get the variables that plans may read, but no others, and keep those of their own machine', () => {
+  const forNodes = { PLAN_ENV: 'TARGET,UNSET,PATH', TARGET: 'https://shop.example' };
+  const environment = { ...forNodes, PATH: '/bin', PASSWORD: 'not listed' };
+  expect(nodeSettings(environment, ['TARGET', 'UNSET', 'PATH'])).toEqual(forNodes);
 });
