@@ -1,74 +1,110 @@
-import { rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { exitCodes } from '../../node/src/lib/exit-codes.ts';
 import type { ClusterHealth } from '../../node/src/server/api/health.ts';
-import { buildTimeoutMs } from '../support/go-build.ts';
-import { startConsul } from './support/consul.ts';
+import { byDepth } from '../support/depth.ts';
 import { TestCluster } from './support/cluster.ts';
-import { ConsulCluster, ownService } from './support/consul-cluster.ts';
-import { tutti } from './support/tutti.ts';
+import { FakeApiServer } from './support/fake-api-server.ts';
+import { smallPlan } from './support/plan-file.ts';
+import { type Ended, tutti } from './support/tutti.ts';
 
-it(
-  'a recovered node founds its cluster in Consul again, and the others join it with new disks',
-  { timeout: buildTimeoutMs + 240_000 },
-  async (context) => {
-    const consul = await startConsul(context);
-    const service = ownService();
-    const cluster = await ConsulCluster.prepare(consul, 3, service);
-    try {
-      cluster.start();
-      const before = await cluster.formed();
-      await Promise.all(cluster.ids.map((id) => cluster.nodes.processes.kill(id, 'SIGKILL')));
-      const dataOf = (id: string): string => join(cluster.nodes.directory, id);
-      for (const id of ['a', 'b']) rmSync(dataOf(id), { recursive: true });
-      const { code, stderr } = await tutti(['recover', '--data-dir', dataOf('c'), '--yes']);
-      expect(code, stderr).toBe(0);
+let cluster: TestCluster;
+let hosts: FakeApiServer;
+let baseUrl: string;
+beforeEach(async () => {
+  cluster = await TestCluster.prepare(3);
+  hosts = new FakeApiServer();
+  hosts.hosts = cluster.members.map(({ raft }) => raft);
+  baseUrl = await hosts.start();
+});
+afterEach(async () => {
+  await cluster.stop();
+  hosts.stop();
+});
 
-      const key = `${service['consul-service-name']}/default/founders`;
-      await consul.cli(['kv', 'delete', key]);
-      cluster.start(['c']);
-      await cluster.leader(['c']);
-      cluster.start(['a', 'b']);
-      const after = await cluster.formed();
-      expect(after).not.toBe(before);
-      expect(await consul.cli(['kv', 'get', key])).toContain(after);
-    } catch (error) {
-      throw new Error(`${String(error)}\n${cluster.nodes.processes.lastWords()}`, { cause: error });
-    } finally {
-      await cluster.stop();
-      await consul.stop();
-    }
-  },
-);
+type Mode = 'static' | 'api-server';
 
-it('a learner keeps the cluster if no disk of a voter is left', async () => {
-  const cluster = await TestCluster.prepare(4);
-  const voters = cluster.members.map(({ id, raft }) => `${id}=${raft}`).join(',');
-  const dataOf = (id: string): string => join(cluster.directory, id);
-  try {
-    for (const { id } of cluster.members) cluster.startNode(id, { nodes: `${voters}/learner` });
-    const { cluster_id: before } = await cluster.wellFormed();
-    await cluster.hasJoined('d');
-    await Promise.all(cluster.members.map(({ id }) => cluster.processes.kill(id, 'SIGTERM')));
-    for (const id of ['a', 'b', 'c']) rmSync(dataOf(id), { recursive: true });
-    expect((await tutti(['recover', '--data-dir', dataOf('d')])).stderr).toContain('It had no vote');
-    const { code, stderr } = await tutti(['recover', '--data-dir', dataOf('d'), '--yes']);
-    expect(code, stderr).toBe(0);
-    expect(stderr).toContain('give it that role');
+function start(id: string, mode: Mode): void {
+  if (mode === 'static') return cluster.startNode(id);
+  const flags = {
+    nodes: '',
+    'discovery-mode': mode,
+    'api-server-base-url': baseUrl,
+    'host-name': cluster.member(id).raft,
+  };
+  cluster.startNode(id, flags, { BOOTSTRAP_HOST: String(id === 'a') });
+}
 
-    cluster.startNode('d');
-    expect(await cluster.leader()).toBe('d');
-    for (const id of ['a', 'b', 'c']) {
-      cluster.startNode(id);
-      await cluster.until(`${id} to vote`, async () => {
-        const { members } = await cluster.client.get<ClusterHealth>('/health/cluster');
-        return members.some((member) => member.id === id && member.role === 'voter' && member.connected);
-      });
-    }
-    expect((await cluster.wellFormed()).cluster_id).not.toBe(before);
-  } catch (error) {
-    throw new Error(`${String(error)}\n${cluster.processes.lastWords()}`, { cause: error });
-  } finally {
-    await cluster.stop();
-  }
+const dataOf = (id: string): string => join(cluster.directory, id);
+const recover = (id: string, ...options: readonly string[]): Promise<Ended> =>
+  tutti(['recover', '--data-dir', dataOf(id), ...options]);
+const stopAll = (signal: NodeJS.Signals): Promise<unknown> =>
+  Promise.all(cluster.members.map(({ id }) => cluster.processes.kill(id, signal)));
+const health = (): Promise<ClusterHealth> => cluster.client.get<ClusterHealth>('/health/cluster');
+
+/** Waits until these nodes vote, and returns the id of their cluster. */
+const voting = (ids: string): Promise<string> =>
+  cluster.until(`${ids} to vote`, async () => {
+    const { cluster_id: clusterId, leader_id: leader, members } = await health();
+    const voters = members.filter(({ role, connected }) => role === 'voter' && connected).map(({ id }) => id);
+    return leader !== null && voters.sort().join('') === ids && clusterId !== null && clusterId;
+  });
+
+const modes = byDepth<readonly Mode[]>({ all: ['static'], soak: ['static', 'api-server'] });
+
+it.each(modes)('the last disk makes a new cluster with the last result, which the others join: %s', async (mode) => {
+  for (const { id } of cluster.members) start(id, mode);
+  const before = await voting('abc');
+  const { run_id: runId } = await cluster.submit(smallPlan, 'before');
+  await cluster.runReaches('finished');
+  const report = await cluster.report();
+  await cluster.until('c to have the result', async () => {
+    const response = await fetch(`http://${cluster.member('c').api}/result`);
+    return response.ok && ((await response.json()) as typeof report).run.ended === report.run.ended;
+  });
+  await stopAll('SIGKILL');
+  for (const id of ['a', 'b']) rmSync(dataOf(id), { recursive: true });
+
+  const asked = await recover('c');
+  expect(asked).toMatchObject({ code: exitCodes.unexpected });
+  expect(asked.stdout).toContain(`"c", a voter of cluster ${before}`);
+  expect(asked.stderr).toContain('It gives up the disks of a, b.');
+  const shown = await recover('c', '--inspect', '--json');
+  expect(JSON.parse(shown.stdout)).toMatchObject({ nodeId: 'c', membership: { clusterId: before } });
+  const made = await recover('c', '--yes');
+  expect(made, made.stderr).toMatchObject({ code: exitCodes.ok });
+  expect(made.stderr).toContain(`it has the result of ${runId}`);
+  expect((await recover('c', '--yes')).stderr).toContain('"c" needs no other voter: start it');
+
+  start('c', mode);
+  const after = await voting('c');
+  expect(after).not.toBe(before);
+  expect(await cluster.report()).toEqual(report);
+  start('a', mode);
+  await voting('ac');
+  start('b', mode);
+  expect(await voting('abc')).toBe(after);
+  await cluster.processes.kill('c', 'SIGKILL');
+  expect(await voting('ab')).toBe(after);
+  expect((await cluster.report()).run.id).toBe(runId);
+});
+
+it('refuses a running node, a directory without a member, and data in another format', async () => {
+  for (const { id } of cluster.members) start(id, 'static');
+  await cluster.formed();
+  const running = await recover('a', '--yes');
+  expect(running).toMatchObject({ code: exitCodes.invalidInput });
+  expect(running.stderr).toContain('the data directory is in use');
+  await stopAll('SIGTERM');
+  const empty = await recover('.', '--yes');
+  expect(empty).toMatchObject({ code: exitCodes.invalidInput });
+  expect(empty.stderr).toContain('holds no member of a cluster');
+  const identity = join(dataOf('a'), 'identity.json');
+  writeFileSync(identity, readFileSync(identity, 'utf8').replace('"formatVersion": 1', '"formatVersion": 3'));
+  const files = readdirSync(dataOf('a'), { recursive: true });
+  const other = await recover('a', '--yes');
+  expect(other).toMatchObject({ code: exitCodes.invalidInput });
+  expect(other.stderr).toContain('has format version 3');
+  expect(readdirSync(dataOf('a'), { recursive: true })).toEqual(files);
 });

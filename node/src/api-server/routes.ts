@@ -1,11 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { FastifyInstance } from 'fastify';
+import { monotonicMs } from '../lib/clock.ts';
 import type { Log } from '../lib/log.ts';
 import { badRequest, sendRefusal } from '../server/api/errors.ts';
 import type { TokenGuard } from '../server/api/token-guard.ts';
 import { readChange } from './desired-state/desired-state.ts';
 import type { DesiredStateStore } from './desired-state/store.ts';
 import type { HostProvider } from './hosts/host-provider.ts';
+import { LeaderWatch } from './leader-watch.ts';
 
 export interface ApiServerParts {
   readonly desired: DesiredStateStore;
@@ -32,7 +34,11 @@ export function apiServerRoutes(
   server.get('/health', () => ({ status: 'ok' }));
   server.get('/ready', () => ({ ready: true }));
 
-  server.get('/desired_state', () => desired.current);
+  const leaders = new LeaderWatch(monotonicMs, log);
+  server.get('/desired_state', () => {
+    leaders.leaderAsked();
+    return desired.current;
+  });
   server.put('/desired_state', (request) => {
     const before = desired.current;
     const state = desired.change(changeIn(request.body, unixMs(), provider.most));
@@ -42,7 +48,10 @@ export function apiServerRoutes(
   });
 
   server.get('/hosts', () => provider.hosts());
-  server.get('/current_hosts', async () => (await provider.hosts()).map(({ name }) => name));
+  server.get('/current_hosts', async () => {
+    leaders.nodeAsked();
+    return (await provider.hosts()).map(({ name }) => name);
+  });
   server.post('/desired_hosts', async (request, reply) => {
     const count = countIn(request.body, provider.most);
     await provider.ensure(count);

@@ -43,9 +43,10 @@ export class ApiServerClient {
     return this.#request<readonly Host[]>('GET', '/hosts');
   }
 
-  /** Returns null if the node does not answer. Its health needs no token. */
+  /** Returns null if the node does not answer. */
   async health({ apiUrl }: Host): Promise<ClusterHealth | null> {
-    const request = { method: 'GET', path: '/health/cluster', headers: {}, body: null } as const;
+    const headers = this.#token === null ? {} : { authorization: `Bearer ${this.#token}` };
+    const request = { method: 'GET', path: '/health/cluster', headers, body: null } as const;
     try {
       return (await sendRequest(apiUrl, request, timeoutMs, { ca: this.#ca })) as ClusterHealth;
     } catch (thrown) {

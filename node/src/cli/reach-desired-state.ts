@@ -21,6 +21,9 @@ export function whatIsMissing({ desired, hosts, health }: ClusterView): string |
   // On a virtual machine, a node restarts without its host.
   const startOf = ({ runningSince: host }: Host, node: ClusterHealth | null | undefined): string =>
     [host ?? '', node?.running_since ?? ''].sort().at(-1)!;
+  // If all nodes run and still cannot elect a leader, waiting may not help.
+  const stuck = health.flatMap((one) => one?.problems ?? []).find(({ no_quorum }) => no_quorum !== undefined);
+  if (stuck !== undefined && health.every((one) => one !== null && one.state !== 'leader')) return stuck.reason;
   const due = hosts.filter((host, index) => runningSince !== null && startOf(host, health[index]) < runningSince);
   if (due.length > 0) return `${due.length} of ${hosts.length} nodes are still to be restarted`;
   if (hosts.length !== wanted) return `${hosts.length} hosts instead of ${wanted}`;

@@ -28,7 +28,12 @@ export { openConsensus } from './member/open-consensus.ts';
 export { openMember } from './member/open-member.ts';
 export type { DiscoveryMemberOptions, MemberOptions } from './member/open-member.ts';
 export { inspectMember, recoverMember } from './member/recovery/recover-member.ts';
-export type { RecoverMemberOptions, Survivor } from './member/recovery/recover-member.ts';
+export type {
+  PostgresMember,
+  RecoverMemberOptions,
+  RecoverPostgresMemberOptions,
+  Survivor,
+} from './member/recovery/recover-member.ts';
 export { knownLeader } from './member/leadership/known-leader.ts';
 export { createService } from './member/service.ts';
 export type { ClusterInfo, ClusterNode, ConsensusService } from './member/service.ts';

@@ -6,7 +6,7 @@ import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 const startedAt = '2026-01-31T12:00:00.000Z';
 const host = (name: string): Host => ({ name, apiUrl: `http://${name}`, runningSince: startedAt, problem: null });
 const sees = (peers: number, isFormed = true): ClusterHealth =>
-  ({ peers, cluster_formed: isFormed }) as Partial<ClusterHealth> as ClusterHealth;
+  ({ peers, cluster_formed: isFormed, problems: [] }) as Partial<ClusterHealth> as ClusterHealth;
 const whole: ClusterView = {
   desired: { numberReplicas: 2, runningSince: startedAt },
   hosts: [host('a'), host('b')],
@@ -21,6 +21,10 @@ const wanted = (numberReplicas: number, runningSince: string | null): Partial<Cl
   desired: { numberReplicas, runningSince },
 });
 const failed = { ...host('b'), runningSince: null, problem: 'exit code 1' };
+const stuck = {
+  ...sees(2, false),
+  problems: [{ address: 'b', reason: 'run `tutti recover`', no_quorum: 'no leader' }],
+};
 
 it.each<[Partial<ClusterView>, string]>([
   [wanted(3, null), '2 hosts instead of 3'],
@@ -33,6 +37,9 @@ it.each<[Partial<ClusterView>, string]>([
     },
     '1 of 2 nodes are still to be restarted',
   ],
+  [{ health: [stuck, sees(1, false)] }, 'run `tutti recover`'],
+  [{ health: [stuck, null] }, '0 of 2 nodes see the whole cluster'],
+  [{ health: [stuck, { ...sees(2), state: 'leader' }] }, '1 of 2 nodes see the whole cluster'],
   [{ health: [sees(2), null] }, '1 of 2 nodes see the whole cluster'],
   [{ health: [sees(2), sees(2, false)] }, '1 of 2 nodes see the whole cluster'],
   [{ health: [sees(3), sees(3)] }, '0 of 2 nodes see the whole cluster'],

@@ -6,6 +6,7 @@ import {
   voterSetSize,
   votersOf,
 } from '../../raft/state/quorum.ts';
+import { diskStatus, replacedDisk } from '../../raft/membership/incarnations.ts';
 import type { Member } from '../../raft/types.ts';
 import type { PeerIdentity, PeerProblem, PeerStatus } from '../../transport/transport.ts';
 import { isAnswering } from './unconnected-peer.ts';
@@ -40,7 +41,11 @@ export function missingMajority(
   const voters = votersOf(electorate);
   const able = voters.filter(isConnected).map(({ id }) => id);
   const must = mustVote(electorate);
-  const answering = peers.filter((peer) => isAnswering(peer));
+  // A voter with a new disk and no log has no leader either.
+  const hasLostDisk = ({ identity: peer }: PeerStatus): boolean =>
+    peer?.clusterId === null &&
+    diskStatus(membership, { id: peer.nodeId, incarnation: peer.incarnation }, null) === 'replaced';
+  const answering = peers.filter((peer) => isAnswering(peer) && !hasLostDisk(peer));
   if (answering.length > 0) return cannotTell(must, able, answering);
   const missing = voters.filter((voter) => !isConnected(voter)).map(({ id }) => id);
   const { unmet } = membership;
@@ -50,7 +55,7 @@ export function missingMajority(
     noQuorum,
     ...(unmet === 0 ? [] : [`listed members that cannot vote until a leader has met them: ${unmet}`]),
     'start enough of them again, each with its own data directory',
-    'if their data is lost for good, make a new cluster from what is left (`tutti recover`): see "What if a majority is lost?" in docs/consensus.md',
+    'if their data is lost for good, make a new cluster from what is left (`tutti recover`): see "A lost majority" in docs/operation.md, or for a program of your own, docs/consensus.md',
   ];
   return { address: addressesOf(missing, peers), reason: sentences.join('; '), noQuorum };
 }
@@ -67,9 +72,12 @@ function missingFounders(
   if (there.length >= needed) return null;
   const away = peers.filter(({ state }) => state !== 'connected');
   const refusing = away.filter((peer) => isAnswering(peer)).map(nameOf);
-  const remedy = joins
-    ? 'call `addNode` for this node on their leader'
-    : 'see the problem at its address, or the reason in the list of members';
+  // The refusal of a replaced disk has its own remedy, which depends on whether there is a leader.
+  const isReplaced = away.some(({ problem }) => problem?.includes(replacedDisk));
+  const remedy =
+    joins && !isReplaced
+      ? 'call `addNode` for this node on their leader'
+      : 'see the problem at its address, or the reason in the list of members';
   const sentences = [
     `no cluster is known yet: ${joins ? 'this node is waiting to be added to one' : `${needed} of ${listedSize} founders must connect`}; connected so far: ${quoted(there)}`,
     ...(away.length === 0 ? [] : [`not connected: ${quoted(away.map(nameOf))}`]),

@@ -3,20 +3,24 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { TuttiError } from '../../../lib/errors.ts';
 import { type Log, silentLog } from '../../../lib/log.ts';
+import { isPostgresUrl } from '../../../lib/net/postgres-url.ts';
 import type { LogPosition, Membership, NodeId } from '../../raft/types.ts';
 import { type DataDirectory, openDataDirectory } from '../../storage/data-dir/data-dir.ts';
 import { readIdentity } from '../../storage/data-dir/identity.ts';
+import { readMarker } from '../../storage/data-dir/storage-marker.ts';
 import { nodeDisk } from '../../storage/disk/node-disk.ts';
 import { readOnly } from '../../storage/disk/read-only-disk.ts';
 import { createFileSnapshotStore } from '../../storage/snapshot/file-snapshot-store.ts';
-import { createKeyValueLog } from '../../storage/key-value/key-value-log.ts';
+import { createKeyValueLog, readLogOwner } from '../../storage/key-value/key-value-log.ts';
 import { KeyValueDisk } from '../../storage/key-value/key-value-disk.ts';
+import type { Database } from '../../storage/key-value/key-value-store.ts';
+import { createPostgresStore } from '../../storage/key-value/postgres.ts';
 import type { StateMachine } from '../consensus.ts';
 import { type MemberFiles, readFiles } from './read-files.ts';
 import { recoverAlone } from './recover-alone.ts';
 
 /** What is left of a cluster on the disk of one member. */
-export interface Survivor {
+export interface Survivor<WrittenAt extends Date | null = Date> {
   readonly nodeId: NodeId;
   /** The newest membership in its log. */
   readonly membership: Membership;
@@ -30,8 +34,14 @@ export interface Survivor {
    * they are recovered, and beyond it they are lost.
    */
   readonly committedIndex: number;
-  /** When this member last wrote to its log or its snapshots. */
-  readonly writtenAt: Date;
+  /** When this member last wrote to its log or its snapshots. PostgreSQL does not tell. */
+  readonly writtenAt: WrittenAt;
+}
+
+/** A member that is not running, and keeps its state in PostgreSQL. */
+export interface PostgresMember {
+  readonly postgresUrl: string;
+  readonly id: NodeId;
 }
 
 export interface RecoverMemberOptions {
@@ -45,12 +55,16 @@ export interface RecoverMemberOptions {
   readonly log?: Log;
 }
 
+export type RecoverPostgresMemberOptions = PostgresMember & Omit<RecoverMemberOptions, 'dataDirectory'>;
+
 /**
  * Tells what a member that is not running has on its disk, and changes nothing. Rejects with DATA_DIR_UNUSABLE (also
  * if the member is running, or never belonged to a cluster), LOG_DAMAGED or SNAPSHOT_DAMAGED.
  */
-export function inspectMember(dataDirectory: string, log: Log = silentLog): Promise<Survivor> {
-  return withFiles(dataDirectory, async (files, writtenAt) => {
+export function inspectMember(dataDirectory: string, log?: Log): Promise<Survivor>;
+export function inspectMember(member: string | PostgresMember, log?: Log): Promise<Survivor<Date | null>>;
+export function inspectMember(member: string | PostgresMember, log: Log = silentLog): Promise<Survivor<Date | null>> {
+  return withFiles(member, async (files, writtenAt) => {
     const store = createFileSnapshotStore({ directory: files.snapshotDirectory, disk: readOnly(files.disk) });
     const { last, membership, snapshot } = await readFiles(files, store, log);
     return { nodeId: files.nodeId, membership, last, committedIndex: snapshot?.metadata.index ?? 0, writtenAt };
@@ -67,22 +81,61 @@ export function inspectMember(dataDirectory: string, log: Log = silentLog): Prom
  * Acknowledged commands that only lost disks had are gone. If the others still form a majority, do not call this: two
  * clusters would go on from the same state.
  */
-export function recoverMember({ dataDirectory, stateMachine, log = silentLog }: RecoverMemberOptions): Promise<string> {
+export function recoverMember(options: RecoverMemberOptions | RecoverPostgresMemberOptions): Promise<string> {
+  const { stateMachine, log = silentLog } = options;
   if (stateMachine.snapshot === undefined || stateMachine.restore === undefined) {
     const message = 'a member is recovered as a snapshot: give the state machine `snapshot` and `restore`';
     return Promise.reject(new TuttiError('SETTINGS_INVALID', message));
   }
-  return withFiles(dataDirectory, async (files) => {
+  return withFiles('postgresUrl' in options ? options : options.dataDirectory, async (files) => {
     const clusterId = randomUUID();
     await recoverAlone(files, { stateMachine, clusterId, log });
     return clusterId;
   });
 }
 
-/** Keeps every other process out of the data directory until `use` has settled. Creates nothing there. */
-async function withFiles<T>(path: string, use: (files: MemberFiles, writtenAt: Date) => Promise<T>): Promise<T> {
+type Use<T> = (files: MemberFiles, writtenAt: Date | null) => Promise<T>;
+
+/** Keeps every other process away from the state of the member until `use` has settled. */
+function withFiles<T>(member: string | PostgresMember, use: Use<T>): Promise<T> {
+  return typeof member === 'string' ? withDirectory(member, use) : withPostgres(member, use);
+}
+
+async function withPostgres<T>({ id: nodeId, postgresUrl: url }: PostgresMember, use: Use<T>): Promise<T> {
+  if (!isPostgresUrl(url)) {
+    throw new TuttiError('SETTINGS_INVALID', 'postgresUrl must be postgres://user:password@host:port/database');
+  }
+  const database = createPostgresStore({ url, nodeId });
+  const owner = await readLogOwner(database);
+  if (owner !== null) return withDatabase(database, owner, (files) => use(files, null));
+  const remedy = 'name a survivor; SELECT DISTINCT node FROM tutti_storage lists the nodes there';
+  throw new TuttiError('DATA_DIR_UNUSABLE', `${database.location} has nothing of node "${nodeId}": ${remedy}`);
+}
+
+async function withDatabase<T>(
+  database: Database,
+  { nodeId, incarnation }: Pick<MemberFiles, 'nodeId' | 'incarnation'>,
+  use: (files: MemberFiles) => Promise<T>,
+): Promise<T> {
+  const log = createKeyValueLog({ store: database, nodeId, incarnation, mustExist: true });
+  const recovered = await log.open();
+  const directories = { walDirectory: database.location, snapshotDirectory: database.location };
+  try {
+    return await use({ nodeId, incarnation, ...directories, disk: new KeyValueDisk(database), recovered });
+  } finally {
+    await log.close();
+  }
+}
+
+/** Creates nothing in the directory. */
+async function withDirectory<T>(path: string, use: Use<T>): Promise<T> {
   const identity = await readIdentity(nodeDisk, resolve(path));
   if (identity?.logCreated !== true) {
+    const marker = readMarker(resolve(path));
+    if (marker?.storage === 'postgres') {
+      const remedy = 'set CLUSTER_POSTGRES_URL, or in a program, pass `postgresUrl` and `id`';
+      throw new TuttiError('DATA_DIR_UNUSABLE', `the state of "${marker.nodeId}" is in ${marker.location}: ${remedy}`);
+    }
     const found = existsSync(path) ? 'holds no member of a cluster' : 'does not exist';
     throw new TuttiError('DATA_DIR_UNUSABLE', `${resolve(path)} ${found}: name the data directory of a survivor`);
   }
@@ -93,16 +146,8 @@ async function withFiles<T>(path: string, use: (files: MemberFiles, writtenAt: D
       const files = { nodeId, incarnation, walDirectory, snapshotDirectory, disk: nodeDisk };
       return await use(files, lastWrite([walDirectory, snapshotDirectory]));
     }
-    const { location } = database;
-    const writtenAt = lastWrite([location]);
-    const log = createKeyValueLog({ store: database, nodeId, incarnation, mustExist: true });
-    const recovered = await log.open();
-    const directories = { walDirectory: location, snapshotDirectory: location };
-    try {
-      return await use({ nodeId, incarnation, ...directories, disk: new KeyValueDisk(database), recovered }, writtenAt);
-    } finally {
-      await log.close();
-    }
+    const writtenAt = lastWrite([database.location]);
+    return await withDatabase(database, directory, (files) => use(files, writtenAt));
   } finally {
     directory.close();
   }

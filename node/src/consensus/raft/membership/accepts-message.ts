@@ -34,7 +34,7 @@ export function acceptsMessage(state: RaftState, message: Message, incarnation: 
     case 'replaced':
       if (state.reportedIncarnations.get(id) !== incarnation) {
         state.reportedIncarnations.set(id, incarnation);
-        state.effects.emit({ kind: 'peerRefused', id, reason: replacedDiskProblem(membership, peer) });
+        state.effects.emit({ kind: 'peerRefused', id, reason: replacedDiskProblem(state, membership, peer) });
       }
       return false;
   }

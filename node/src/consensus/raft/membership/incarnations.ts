@@ -19,12 +19,24 @@ export function diskStatus(
   return clusterId === membership.clusterId ? 'admitted again' : 'replaced';
 }
 
+/** Begins the reason for which such a voter is refused, in all releases. */
+export const replacedDisk = 'its disk was replaced';
+
 /** Says why a voter whose disk was replaced may not take part, and what to do about it. */
-export function replacedDiskProblem(membership: Membership, { id, incarnation }: Member): string {
+export function replacedDiskProblem(
+  { leaderId }: RaftState,
+  membership: Membership,
+  { id, incarnation }: Member,
+): string {
+  // Only a leader can change the membership.
+  const remedy =
+    leaderId === null
+      ? 'If a majority of the voters have lost theirs, no leader can be elected: make a new cluster from a disk that is ' +
+        'left, with `tutti recover` (docs/operation.md, "A lost majority")'
+      : 'If that is lost, remove the member and add it again; the others continue as long as they form a majority';
   return (
-    `its disk was replaced: its incarnation is ${incarnation}, but the cluster knows ${boundIncarnation(membership, id)}. ` +
-    'Start it with its previous data directory. If that is lost, remove the member and add it again; the others continue ' +
-    'as long as they form a majority'
+    `${replacedDisk}: its incarnation is ${incarnation}, but the cluster knows ${boundIncarnation(membership, id)}. ` +
+    `Start it with its previous data directory. ${remedy}`
   );
 }
 
