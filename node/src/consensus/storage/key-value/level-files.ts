@@ -1,7 +1,7 @@
 /**
- * Verifies the checksums in the files of LevelDB, as its doc/log_format.md and doc/table_format.md describe them. Its
- * client has no option for that. Left to itself, LevelDB drops damaged records of its log and deletes the file, and reads
- * its tables unchecked, which can bring back replaced values or abort the process.
+ * Verifies the checksums in the files of LevelDB, for which its client has no option. Left to itself, LevelDB drops
+ * damaged records of its log and deletes the file, and reads its tables unchecked, which can bring back replaced values
+ * or abort the process.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
