@@ -1,4 +1,4 @@
-import { Extractor } from '../generator/scenario/extractor.ts';
+import { Extractor, whyMissing } from '../generator/scenario/extractor.ts';
 import type { ResponseView } from '../generator/scenario/response-view.ts';
 import type { Variables } from '../generator/scenario/variables.ts';
 import type { Extraction } from '../plan/plan.ts';
@@ -7,25 +7,30 @@ export interface ExtractedValue {
   readonly name: string;
   /** Null if the response does not have it. */
   readonly value: string | null;
+  /** Why there is no value, if the reason is another than its absence. */
+  readonly problem?: string;
 }
 
 /** The extractor of the generators, which also reports what each extraction has found. */
 export class RecordingExtractor extends Extractor {
-  readonly #single: readonly { readonly name: string; readonly extractor: Extractor }[];
+  readonly #single: readonly { readonly extraction: Extraction; readonly extractor: Extractor }[];
   readonly #onValue: (found: ExtractedValue) => void;
 
   constructor(extractions: readonly Extraction[], onValue: (found: ExtractedValue) => void) {
     super(extractions);
-    this.#single = extractions.map((each) => ({ name: each.name, extractor: new Extractor([each]) }));
+    this.#single = extractions.map((extraction) => ({ extraction, extractor: new Extractor([extraction]) }));
     this.#onValue = onValue;
   }
 
   override extract(view: ResponseView, variables: Variables): number {
     let failed = 0;
-    for (const { name, extractor } of this.#single) {
+    for (const { extraction, extractor } of this.#single) {
       const missing = extractor.extract(view, variables);
       failed += missing;
-      this.#onValue({ name, value: missing > 0 ? null : (variables.get(name) ?? null) });
+      const { name } = extraction;
+      const value = missing > 0 ? null : (variables.get(name) ?? null);
+      const problem = missing > 0 ? whyMissing(extraction, view) : null;
+      this.#onValue({ name, value, ...(problem !== null && { problem }) });
     }
     return failed;
   }

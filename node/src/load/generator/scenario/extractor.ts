@@ -51,15 +51,16 @@ export class Extractor {
   }
 }
 
-/** Says why an extraction takes no value from the response. It searches again, so it is too slow for every response. */
-export function whyMissing(extraction: Extraction, view: ResponseView): string {
-  if (extraction.type !== 'jsonPath') return notFound;
+/**
+ * Says why an extraction takes no value from the response, or returns null if there simply is none. It searches again, so
+ * it is too slow for every response.
+ */
+export function whyMissing(extraction: Extraction, view: ResponseView): string | null {
+  if (extraction.type !== 'jsonPath') return null;
   if (view.json === null) return `found ${notJson(view)}`;
   const match = compileJsonPath(extraction.jsonPath)(view.json.value, view.variables);
-  return typeof match === 'number' && match > 0 ? `found ${describeMatches(match)}` : notFound;
+  return typeof match === 'number' && match > 0 ? `found ${describeMatches(match)}` : null;
 }
-
-const notFound = 'not found in the response';
 
 function compileExtraction(extraction: Extraction): Find {
   switch (extraction.type) {

@@ -61,11 +61,11 @@ it.each<WithoutName<Extraction>>([
 });
 
 it.each([
-  ['[1, 2, 3, 4, 5]', /^found 5 values, but the JSONPath must match exactly one; choose it with an index/],
-  ['[]', /^not found in the response$/],
-  ['<p>', /^found a body that is not JSON$/],
+  ['[1, 2, 3, 4, 5]', expect.stringMatching(/^found 5 values, but the JSONPath must match exactly one; choose it/)],
+  ['[]', null],
+  ['<p>', 'found a body that is not JSON'],
 ])('an extraction says why it takes nothing from %s', (body, reason) => {
-  expect(whyMissing({ type: 'jsonPath', name: 'id', jsonPath: '$[*]' }, aResponse({ body }))).toMatch(reason);
+  expect(whyMissing({ type: 'jsonPath', name: 'id', jsonPath: '$[*]' }, aResponse({ body }))).toEqual(reason);
 });
 
 it('a hostile page cannot block the generator', () => {
