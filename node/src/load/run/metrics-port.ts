@@ -1,6 +1,7 @@
 import type { Server } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { TuttiError } from '../../lib/errors.ts';
+import { hasBearerToken } from '../../lib/net/bearer-token.ts';
 import { isOwnHost, ownHostNames } from '../../lib/net/host-header.ts';
 import { limitConnections } from '../../lib/net/limit-connections.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
@@ -18,12 +19,14 @@ const limits = {
 
 /**
  * Serves GET /metrics on the only port that a standalone run opens. `hostNames` are accepted in the Host header, in
- * addition to the names of this machine. Rejects with ADDRESS_IN_USE or SETTINGS_INVALID.
+ * addition to the names of this machine. With a `token`, requests need it. Rejects with ADDRESS_IN_USE or
+ * SETTINGS_INVALID.
  */
 export async function openMetricsPort(
   address: { readonly host: string; readonly port: number },
   hostNames: readonly string[],
   report: () => RunReport,
+  token: string | null = null,
 ): Promise<{ readonly port: number; close(): Promise<void> }> {
   const ownNames = ownHostNames([address.host, ...hostNames]);
   const server = nodeHttp.createServer(limits, (request, response) => {
@@ -33,6 +36,12 @@ export async function openMetricsPort(
       response
         .writeHead(403, { 'content-type': 'text/plain' })
         .end('use the address or host name of this machine, or add the name to API_HOST_NAMES\n');
+      return;
+    }
+    if (token !== null && !hasBearerToken(request.headers.authorization, token)) {
+      response
+        .writeHead(401, { 'content-type': 'text/plain', 'www-authenticate': 'Bearer' })
+        .end('send "Authorization: Bearer <API_AUTH_TOKEN>"\n');
       return;
     }
     if (request.method !== 'GET' || request.url?.split('?')[0] !== '/metrics') {

@@ -64,6 +64,8 @@ export interface StandaloneOptions {
   readonly metricsAddress: { readonly host: string; readonly port: number } | null;
   /** Host names accepted on that port, in addition to those of this machine. */
   readonly hostNames: readonly string[];
+  /** The token that GET /metrics needs. By default it needs none. */
+  readonly metricsToken?: string | null;
   /** `live` builds a report, so call it only to draw one. */
   readonly onProgress: (progress: RunProgress, live: () => LiveRun) => void;
   /** Called before anything else happens, with what the live page needs. */
@@ -110,11 +112,11 @@ export async function runStandalone(options: StandaloneOptions): Promise<RunRepo
 
 async function openMetrics(
   address: NonNullable<StandaloneOptions['metricsAddress']>,
-  { hostNames, log }: StandaloneOptions,
+  { hostNames, log, metricsToken }: StandaloneOptions,
   run: StandaloneRun,
 ): Promise<{ close(): Promise<void> } | null> {
   try {
-    return await openMetricsPort(address, hostNames, () => run.report());
+    return await openMetricsPort(address, hostNames, () => run.report(), metricsToken);
   } catch (thrown) {
     const error = TuttiError.from(thrown);
     if (error.code !== 'ADDRESS_IN_USE') throw error;

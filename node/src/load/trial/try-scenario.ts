@@ -9,6 +9,7 @@ import type { SecretValues } from '../plan/secrets.ts';
 import { describeAssertion } from '../results/describe-assertion.ts';
 import type { ErrorCategory, StepMeasurements } from '../results/measurements.ts';
 import { createMeasurements } from '../results/merge.ts';
+import type { Phase } from '../results/phases.ts';
 import { RecordingClient, type ReceivedResponse, type SentRequest } from './recording-client.ts';
 import { type ExtractedValue, RecordingExtractor } from './recording-extractor.ts';
 
@@ -17,6 +18,8 @@ export interface TriedStep {
   readonly name: string;
   /** More than one if redirects were followed, and none if the request could not be built. */
   readonly exchanges: readonly { readonly request: SentRequest; readonly response: ReceivedResponse | null }[];
+  /** The milliseconds of each phase that the step had, added up over its redirects. Absent if it has no times. */
+  readonly phases?: Readonly<Partial<Record<Phase, number>>>;
   readonly extracted: readonly ExtractedValue[];
   /** Null if the step succeeded. */
   readonly failure: { readonly category: ErrorCategory; readonly reason: string | null } | null;
