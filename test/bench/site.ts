@@ -126,7 +126,7 @@ const cases: Readonly<Record<string, () => AsyncGenerator<Row>>> = {
   async *request() {
     for (const isSecure of [false, true]) {
       const load = { ...saturated, isSecure, seconds: Math.ceil(seconds / 2) };
-      yield* cost(protocol(load), [wrk, ours], load, rounds);
+      yield* cost(protocol(load), [wrk, ...tuttis], load, rounds);
     }
   },
   async *page() {

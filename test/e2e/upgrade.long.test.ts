@@ -95,7 +95,7 @@ it('a cluster of the first release can be upgraded node by node during a run, an
   );
 });
 
-it('reads the data of the first release, which can read it again until a new feature was used', async (context) => {
+it('reads the data of the first release, which can read it again until an upgraded cluster has had a run', async (context) => {
   const released = await releaseOrSkip(context, 'first');
   const nodes = `a=${cluster.member('a').raft}`;
   cluster.startNode('a', { nodes, ...snapshotsOften }, {}, released);
@@ -114,16 +114,13 @@ it('reads the data of the first release, which can read it again until a new fea
   const ofRelease = await runWhole('one');
   // Newer reports have more fields.
   expect(await restarted(snapshotsOften)).toMatchObject(ofRelease);
-  const ofThis = await runWhole('two');
-  // The verdict may rest on the usage, which the release ignores.
-  expect(ofThis).toMatchObject({ ...(await restarted({}, released)), verdict: ofThis.verdict });
+  expect(await restarted({}, released)).toEqual(ofRelease);
   // With these settings the node takes a snapshot only because the format is new.
-  expect(await restarted({})).toEqual(ofThis);
-  expect(await submitNewer('a')).toMatchObject(accepted);
-  await cluster.runReaches('finished');
+  await restarted({});
+  expect((await runWhole('two')).run.rules).toBe(2);
   await cluster.processes.kill('a', 'SIGTERM');
   cluster.startNode('a', { nodes }, {}, released);
-  expect(await cluster.endOfNode()).toContain('a snapshot of version 7 cannot be read by version 6');
+  expect(await cluster.endOfNode()).toContain('a snapshot of version 18 cannot be read by version 6');
 });
 
 it('nodes of the second release run plans with upgraded ones, whichever leads, and can come back after such a run', async (context) => {
@@ -156,13 +153,15 @@ thresholds: [{ metric: requests, expect: count > 0, from: 1s }]`;
   await runWhole('one');
 
   await replace('a');
-  await runWhole('two');
+  const mixed = await runWhole('two');
+  expect([mixed.run.rules, mixed.totals.phases, mixed.totals.outcomes]).toEqual([undefined, undefined, undefined]);
+  await replace('a', released);
+  expect(await cluster.report()).toMatchObject({ books: mixed.books });
 
   await replace('b');
-  const { nodes, totals, books } = await runWhole('three');
+  await replace('a');
+  const { nodes, totals, run } = await runWhole('three');
+  expect([run.rules, totals.outcomes?.failed.count]).toEqual([2, totals.requests]);
   expect(nodes.filter(({ usage }) => usage !== undefined && usage.cpuMs > 0)).toHaveLength(3);
   expect(totals.connections?.opened).toBeGreaterThanOrEqual(3);
-
-  await replace('a', released);
-  expect(await cluster.report()).toMatchObject({ books });
 });

@@ -83,6 +83,8 @@ export interface ReportOptions {
   readonly json?: boolean;
   readonly out?: readonly string[];
   readonly plan?: PlanOrigin;
+  /** Replaces the report in the summary for people, but not in JSON or files. */
+  readonly forTerminal?: RunReport | undefined;
 }
 
 /**
@@ -90,10 +92,11 @@ export interface ReportOptions {
  * cannot be written; the user has seen the report by then, and the other files are written. With `--out -`, the JSON goes
  * to stdout and the summary to stderr.
  */
-export async function printReport(report: RunReport, { json, out = [], plan }: ReportOptions): Promise<void> {
+export async function printReport(report: RunReport, options: ReportOptions): Promise<void> {
+  const { json, out = [], plan, forTerminal = report } = options;
   const isPiped = out.includes(standardOutput);
   const summaryFor = (stream: NodeJS.WriteStream): string =>
-    renderReport(report, { color: wantsColor(stream), width: stream.columns || 100 });
+    renderReport(forTerminal, { color: wantsColor(stream), width: stream.columns || 100 });
   if (json || isPiped) printJson(report, true);
   else console.log(summaryFor(process.stdout));
   if (isPiped && !json) console.error(summaryFor(process.stderr));

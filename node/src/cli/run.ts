@@ -111,6 +111,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
     onCreated?: (run: RunControls) => void,
   ): Promise<void> => {
     const shown = (line = progressLine(options));
+    let controls: RunControls | undefined;
     const report = await runStandalone({
       plan,
       planText: text,
@@ -119,7 +120,10 @@ async function run(file: string, options: RunOptions): Promise<void> {
       log,
       launcher,
       ...(files && { files }),
-      ...(onCreated && { onCreated }),
+      onCreated: (created) => {
+        controls = created;
+        onCreated?.(created);
+      },
       generators: settings.generators,
       sourceAddresses: settings.sourceAddresses,
       allowMetadataAddresses: settings.allowMetadataAddresses,
@@ -132,7 +136,8 @@ async function run(file: string, options: RunOptions): Promise<void> {
       line = null;
     });
     isWriting = true;
-    await printReport(report, { ...options, plan: { text } }).finally(() => (isWriting = false));
+    const forTerminal = controls?.reportForTerminal();
+    await printReport(report, { ...options, plan: { text }, forTerminal }).finally(() => (isWriting = false));
     process.exitCode = exitCodeOf(report);
   };
   if (options.open !== true) return execute(loaded, stop.signal);

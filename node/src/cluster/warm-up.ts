@@ -15,6 +15,8 @@ import type { Plan } from '../load/plan/plan.ts';
 import { createMeasurements } from '../load/results/merge.ts';
 import { intervalToJson } from '../load/results/encoding.ts';
 import { zeroCounts, type EncodedInterval } from '../load/results/measurements.ts';
+import { kindOf } from '../load/results/answer-times.ts';
+import { SparseHistogram } from '../load/results/sparse-histogram.ts';
 import { noUsage } from '../load/results/usage.ts';
 import { createReplicatedState } from './replicated-state.ts';
 
@@ -88,7 +90,7 @@ function untilStarted(plan: Plan): readonly CommandBody[] {
   const acknowledgement = { agent, attempt: 1, outcome: { ok: true, generators: 1 } } as const;
   const start = { leader: name, term: 1, leaderMs: 0 };
   return [
-    { kind: 'submitRun', runId, ...labels, source: null, plan, expected: [agent], missing: [] },
+    { kind: 'submitRun', runId, ...labels, source: null, plan, rules: 2, expected: [agent], missing: [] },
     { kind: 'acknowledge', runId, acknowledgement },
     { kind: 'scheduleStart', runId, start, startedAtUnixMs: 0, slots: [agentKey(agent)], horizonMs: 1_500 },
     { kind: 'markRunning', runId },
@@ -98,10 +100,16 @@ function untilStarted(plan: Plan): readonly CommandBody[] {
 
 function sampleInterval(plan: Plan, number: number): EncodedInterval {
   const measurements = createMeasurements(plan);
-  const histograms = measurements.scenarios.flatMap(({ durationUs, steps }) => [
-    durationUs,
-    ...steps.flatMap(({ responseUs, serviceUs, latenessUs }) => [responseUs, serviceUs, latenessUs]),
-  ]);
-  for (const histogram of histograms) for (let sample = 1; sample <= samples; sample++) histogram.record(sample ** 2);
+  for (const { durationUs, steps } of measurements.scenarios) {
+    for (let sample = 1; sample <= samples; sample++) {
+      const us = sample ** 2;
+      durationUs.record(us);
+      for (const step of steps) {
+        step.answers.record(step, kindOf(200, false), us, us);
+        step.latenessUs.record(us);
+        (step.phasesUs[0] ??= new SparseHistogram()).record(us);
+      }
+    }
+  }
   return intervalToJson({ number, final: false, books: zeroCounts(), inFlight: 0, measurements, usage: noUsage });
 }

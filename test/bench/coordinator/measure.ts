@@ -13,6 +13,9 @@ import { checkPlanHere } from '../../../node/src/load/check/check-plan.ts';
 import { encodeMeasurements } from '../../../node/src/load/results/encoding.ts';
 import { zeroCounts, type EncodedMeasurements } from '../../../node/src/load/results/measurements.ts';
 import { createMeasurements } from '../../../node/src/load/results/merge.ts';
+import { kindOf } from '../../../node/src/load/results/answer-times.ts';
+import { phases, type Phase } from '../../../node/src/load/results/phases.ts';
+import { SparseHistogram } from '../../../node/src/load/results/sparse-histogram.ts';
 import type { GeneratorsListener } from '../../../node/src/load/run/generators.ts';
 import { LeaderConsensus, regionOf, sessionOf } from './leader-consensus.ts';
 
@@ -288,7 +291,7 @@ const countsOf = (number: number) => ({
   books: { ...zeroCounts(), fired: nodeRate, answered: nodeRate },
 });
 
-/** A second of log-normal response times, around 20 ms. */
+/** A second of log-normal response times around 20 ms, with one failure and one of the slowest requests so far. */
 function sampleMeasurements(plan: Plan, seed: number): EncodedMeasurements {
   const measurements = createMeasurements(plan);
   let state = seed;
@@ -298,13 +301,23 @@ function sampleMeasurements(plan: Plan, seed: number): EncodedMeasurements {
     scenario.succeeded = nodeRate;
     for (const step of scenario.steps) {
       step.requests = nodeRate;
-      step.statuses.set(200, nodeRate);
+      step.statuses.set(200, nodeRate - 1).set(503, 1);
+      step.errors.set('server_error', (step.failed = 1));
+      step.slowest = [{ atMs: seed, ms: 100 + seed, node: `node-${seed}`, status: 200 }];
       for (let request = 0; request < nodeRate; request += 1) {
         const serviceUs = 20_000 * Math.exp(0.6 * normal());
         const lateUs = 200 * Math.exp(0.6 * normal());
-        step.serviceUs.record(serviceUs);
         step.latenessUs.record(lateUs);
-        step.responseUs.record(serviceUs + lateUs);
+        step.answers.record(
+          step,
+          request === 0 ? kindOf(503, true) : kindOf(200, false),
+          serviceUs + lateUs,
+          serviceUs,
+        );
+        const downloadUs = request % 4 === 0 ? lateUs : 0;
+        const byPhase = { blocked: 0, send: 0, firstByte: serviceUs - downloadUs, download: downloadUs };
+        for (const [name, us] of Object.entries(byPhase))
+          (step.phasesUs[phases.indexOf(name as Phase)] ??= new SparseHistogram()).record(us);
         scenario.durationUs.record(serviceUs * scenario.steps.length);
       }
     }

@@ -1,4 +1,4 @@
-import type { CommandResult } from '../state/commands.ts';
+import type { CommandBody, CommandResult } from '../state/commands.ts';
 import type { ClusterState, Run } from '../state/state.ts';
 import { formatOf } from '../state/formats.ts';
 import { templatesFormat } from '../state/literal-fields.ts';
@@ -57,7 +57,7 @@ export async function submitAsLeader(
     missing,
     submittedAtUnixMs: Math.round(context.unixMs()),
   } as const;
-  const result = await context.propose(command).catch((thrown: unknown) => {
+  const result = await proposeRun(context, command).catch((thrown: unknown) => {
     if (warnings === undefined || !(thrown instanceof TuttiError) || thrown.code !== 'UPGRADE_NEEDED') throw thrown;
     // Nodes of version 0.1.0 cannot read the escapes that the parser has added, but run the plan as it was written.
     const asWritten = { ...command, plan: toLiteralFields(plan) };
@@ -69,6 +69,23 @@ export async function submitAsLeader(
   if (created && missing.length > 0)
     context.log.warn({ run: runId, missing }, 'starting without members that are not connected');
   return { runId: accepted, created, missing: created ? missing : [] };
+}
+
+/** Fixes the rules by which the run is counted: the newest that every member knows. */
+async function proposeRun(
+  { log, propose }: LeaderContext,
+  command: Extract<CommandBody, { kind: 'submitRun' }>,
+): Promise<CommandResult> {
+  try {
+    return await propose({ ...command, rules: 2 });
+  } catch (thrown) {
+    const { code, message: why } = TuttiError.from(thrown);
+    if (code !== 'UPGRADE_NEEDED') throw thrown;
+    const result = await propose(command);
+    if (result.ok && result.runId === command.runId)
+      log.warn({ run: command.runId, why }, 'counting the run by the old rules: its times leave out timeouts');
+    return result;
+  }
 }
 
 /**

@@ -30,6 +30,8 @@ export type CommandBody =
        * differently.
        */
       readonly plan: Plan;
+      /** Omitted if a member knows only the first rules of counting. */
+      readonly rules?: 2;
       readonly planHash: string;
       readonly expected: readonly AgentRef[];
       readonly missing: readonly string[];

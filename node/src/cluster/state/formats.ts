@@ -80,7 +80,11 @@ export const laterFormats: readonly Format[] = [
       (command.kind === 'changeLoad' && hasManyWorkers(command.terms)),
   },
   { number: 17, feature: 'large files that each node reads itself' },
-  { number: 18, feature: 'times by outcome and by phase, examples of requests, or the keys of a plan for them' },
+  {
+    number: 18,
+    feature: 'times by outcome and by phase, examples of requests, or the keys of a plan for them',
+    isUsedBy: (command) => command.kind === 'submitRun' && command.rules !== undefined,
+  },
   {
     number: handOverFormat,
     feature: 'the hand-over of a stripe before the horizon',

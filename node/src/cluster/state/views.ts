@@ -1,11 +1,11 @@
 import { arrivalsBefore } from '../../load/generator/schedule/arrivals.ts';
 import { loadChangesIn, meanUsers, termsOf } from '../../load/generator/schedule/load-changes.ts';
-import { describeLoad } from '../../load/plan/describe-load.ts';
+import { responseProgress } from '../../load/results/breakdown.ts';
+import { shortName } from '../../load/plan/units.ts';
 import type { ReportInput, ReportNode } from '../../load/results/build-report.ts';
 import { zeroCounts } from '../../load/results/measurements.ts';
-import { Histogram } from '../../load/results/histogram.ts';
 import { addCounts, createMeasurements } from '../../load/results/merge.ts';
-import { buildLiveRun } from '../../load/results/live-run.ts';
+import { buildLiveRun, describeRun } from '../../load/results/live-run.ts';
 import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
 import { recentFigures } from '../../load/results/timeline/periods.ts';
 import { eventsOf } from './events.ts';
@@ -39,7 +39,7 @@ export function reportInput(run: Run, isConnected: IsConnected = everyone): Repo
       startedAt: run.startedAtUnixMs === null ? null : new Date(run.startedAtUnixMs).toISOString(),
       durationMs,
       plannedDurationMs: plan.durationMs,
-      load: describeLoad(plan),
+      ...describeRun(plan, run.rules),
       ended: endedOf(run),
     },
     plan,
@@ -192,9 +192,6 @@ export function runProgress(run: Run, elapsedMs: number, isConnected: IsConnecte
   const { fired, answered, failed, dropped } = books;
   const inFlight = run.agents.reduce((sum, progress) => sum + progress.inFlight, 0);
   const steps = run.regions.flatMap(({ measurements }) => measurements.scenarios.flatMap((scenario) => scenario.steps));
-  const responseUs = new Histogram();
-  for (const step of steps) responseUs.add(step.responseUs);
-  const quantileMs = (q: number): number | null => (responseUs.count === 0 ? null : responseUs.quantile(q) / 1_000);
   const durationMs = run.phase.name === 'aborted' ? run.plan.durationMs : plannedEndMs(run);
   const nodesFiring = firingAgents(run, isOver(run.phase) ? everyone : isConnected).length;
   const standby = standbyOf(run);
@@ -206,7 +203,7 @@ export function runProgress(run: Run, elapsedMs: number, isConnected: IsConnecte
     state: run.phase.name,
     reason: endedOf(run),
     planHash: run.planHash,
-    planName: run.plan.metadata.name,
+    planName: shortName(run.plan.metadata.name),
     tenant: run.plan.metadata.tenant,
     elapsedMs: withinMs,
     durationMs,
@@ -217,8 +214,7 @@ export function runProgress(run: Run, elapsedMs: number, isConnected: IsConnecte
     iterationsPerSecond: isSilent ? 0 : (run.firedPerSecond[lastWholeStep(run)] ?? 0) / run.secondsPerStep,
     nodesFiring,
     ...(standby && { standbyPerSecond: standby.ratePerSecond }),
-    responseMsP50: quantileMs(0.5),
-    responseMsP99: quantileMs(0.99),
+    ...responseProgress(steps),
     nodes: progressNodes(run),
     ...(recent && { recent }),
     ...drainingOf(run, elapsedMs),

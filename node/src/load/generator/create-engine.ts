@@ -5,6 +5,7 @@ import { UsageMeter } from './engine/usage-meter.ts';
 import { systemLoop } from './event-loop.ts';
 import { HttpClient, type HttpPlatform } from './http/client.ts';
 import type { Plan } from '../plan/plan.ts';
+import { ExampleSource } from './request/example-picker.ts';
 import { RequestProtocol } from './request/request-protocol.ts';
 import { compileScenarios } from './scenario/compile.ts';
 import { compileData } from './scenario/data-source.ts';
@@ -14,8 +15,8 @@ import { ScenarioRunner } from './scenario/runner.ts';
 import { hash } from './schedule/choose-scenario.ts';
 
 /** Returns the protocols of a generator. Each kind of step has a folder of its own and a row here. */
-export function createProtocols(plan: Plan, client: HttpClient): Protocols {
-  return { request: new RequestProtocol(plan, client) };
+export function createProtocols(plan: Plan, client: HttpClient, examples: ExampleSource | null = null): Protocols {
+  return { request: new RequestProtocol(plan, client, examples) };
 }
 
 /**
@@ -32,7 +33,10 @@ export function createEngine(
   const { loop = systemLoop } = platform;
   const nowMs = (): number => loop.nowMs();
   const client = new HttpClient(plan, platform);
-  const protocols = createProtocols(plan, client);
+  // In a cluster, the slot of a node ends with its session.
+  const node = share.node.replace(/\/[^/]*$/, '');
+  const examples = new ExampleSource(node, plan.showBodies === true, (atMs) => engine.runMsAt(atMs));
+  const protocols = createProtocols(plan, client, examples);
   const scenarios = compileScenarios(plan, protocols);
   const data = compileData(plan);
   // Think times and payloads differ between generators, but the scenario of an arrival does not
@@ -44,7 +48,7 @@ export function createEngine(
     ...(parts.secrets !== undefined && { secrets: parts.secrets }),
   };
   const isClosedModel = plan.load.model === 'concurrent';
-  const engine = new LoadEngine({
+  const engine: LoadEngine = new LoadEngine({
     ...parts,
     clock: loop,
     meter: new UsageMeter(loop, () => client.counts(), isClosedModel),

@@ -1,5 +1,7 @@
 import type { Assertion, DataTable, Scenario, Step } from '../plan/plan.ts';
-import type { Histogram } from './histogram.ts';
+import type { Threshold } from '../plan/thresholds.ts';
+import { breakdownOf, responseTimesOf } from './breakdown.ts';
+import { withoutBodies } from './examples.ts';
 import {
   zeroCounts,
   errorCategories,
@@ -9,11 +11,11 @@ import {
 } from './measurements.ts';
 import { addCounts, addMeasurements, createMeasurements, sumOfSteps } from './merge.ts';
 import { usageReport, type UsageSoFar } from './node-usage.ts';
+import { percentiles } from './percentiles.ts';
 import type {
   AssertionFailure,
   IterationReport,
   NodeReport,
-  Percentiles,
   RegionReport,
   RunEvent,
   RunReport,
@@ -27,6 +29,7 @@ import type { JudgedPlan, Sample } from './thresholds/sample.ts';
 import { samplesOf, type MeasuredRegion } from './thresholds/windows.ts';
 import { binsOf, coarsen } from './timeline/log-histogram.ts';
 import { withTimelines } from './timeline/periods.ts';
+import { stallsOf } from './timeline/stalls.ts';
 import type { Timeline } from './timeline/timeline.ts';
 import { verdictOf, lateAboveMs, type OutOfContact } from './verdict.ts';
 
@@ -97,7 +100,13 @@ export interface ReportNode extends Omit<NodeReport, 'countedMs' | 'usage' | 're
 /** Builds the report. Throws an InvariantViolation if the measurements do not have the shape of the plan. */
 export function buildReport(input: ReportInput): RunReport {
   const { iterations, allSteps, samples, scenarios, regions } = summaryOf(input);
-  const timed = withTimelines({ scenarios, regions }, input.timeline, shownSeconds(input));
+  const seconds = shownSeconds(input);
+  const timed = withTimelines({ scenarios, regions }, input.timeline, seconds);
+  const usualMs = allSteps.responseUs.count === 0 ? 0 : allSteps.responseUs.quantile(0.25) / 1_000;
+  const stalls = stallsOf(
+    input.timeline.run.filter(({ from }) => from < seconds),
+    usualMs,
+  );
   const books = iterationsOf(input);
   const localErrors = { requests: allSteps.errors.get('local_error') ?? 0, of: allSteps.requests };
   const late = { requests: allSteps.latenessUs.countAbove(lateAboveMs * 1_000), of: allSteps.latenessUs.count };
@@ -105,9 +114,19 @@ export function buildReport(input: ReportInput): RunReport {
   return {
     schema: 'tutti.report/1',
     run: input.run,
-    verdict: verdictOf({ ...input, books, late, localErrors, hasThinkTime }),
+    verdict: verdictOf({
+      ...input,
+      books,
+      late,
+      localErrors,
+      hasThinkTime,
+      unsent: unsentIterations(input, scenarios),
+    }),
     ...(samples.length > 0 && {
-      thresholds: judgeThresholds(input.plan, samples, { ...input, durationMs: input.run.durationMs }),
+      thresholds: judgeThresholds(input.plan, samples, { ...input, durationMs: input.run.durationMs }).map(
+        (each, index) =>
+          judgesFailures(input.plan.thresholds![index]!, scenarios) ? { ...each, judgesFailures: true } : each,
+      ),
     }),
     totals: { ...totalsOf(iterations, allSteps, input.run.durationMs), ...connectionsOf(input) },
     scenarios: timed.scenarios,
@@ -126,7 +145,27 @@ export function buildReport(input: ReportInput): RunReport {
     endedPerSecond: input.endedPerSecond,
     timeline: timed.timeline,
     events: input.events,
+    ...(stalls.length > 0 && { stalls }),
   };
+}
+
+/** Leaves out the scenarios with unique data, whose rows may run out as planned. */
+function unsentIterations({ nodes, plan, run }: ReportInput, scenarios: RunReport['scenarios']): number {
+  // A result that only nodes of earlier releases measured keeps its verdict. Those report no usage.
+  if (run.rules === undefined && nodes.every(({ usage }) => usage === undefined)) return 0;
+  return scenarios
+    .filter((_scenario, index) => plan.scenarios[index]!.data?.strategy !== 'unique')
+    .reduce((sum, { steps }) => sum + (steps[0]?.errors.template_error ?? 0), 0);
+}
+
+function judgesFailures(threshold: Threshold, scenarios: RunReport['scenarios']): boolean {
+  const { metric, status, outcome, error, scenario, step } = threshold;
+  const chooses = metric === 'requests' && (status ?? outcome ?? error) !== undefined;
+  if (!chooses && metric !== 'failedRequests' && metric !== 'failedIterations') return false;
+  return scenarios.some(
+    ({ name, steps }) =>
+      (scenario ?? name) === name && steps.some((each) => each.failed > 0 && (step ?? each.name) === each.name),
+  );
 }
 
 /** The last interval of a node begins at the end of the load, and mostly has nothing in it. */
@@ -141,6 +180,7 @@ function shownSeconds({ reportedSeconds, run, settled, timeline }: ReportInput):
 /** What depends on the plan and the measurements alone. */
 interface Summary extends Pick<RunReport, 'scenarios' | 'regions'> {
   readonly plan: ReportInput['plan'];
+  readonly hasBodies: boolean;
   readonly iterations: { readonly succeeded: number; readonly failed: number };
   readonly allSteps: StepMeasurements;
   readonly samples: readonly Sample[];
@@ -149,9 +189,10 @@ interface Summary extends Pick<RunReport, 'scenarios' | 'regions'> {
 /** A run is often asked for its report several times before there are new measurements, and after its end for good. */
 const summaries = new WeakMap<ReportInput['regions'], Summary>();
 
-function summaryOf({ plan, regions }: ReportInput): Summary {
+function summaryOf({ plan, regions, run }: ReportInput): Summary {
   const known = summaries.get(regions);
-  if (known?.plan === plan) return known;
+  const hasBodies = run.bodies === 'shown' || run.bodies === 'terminal';
+  if (known?.plan === plan && known.hasBodies === hasBodies) return known;
   const whole = createMeasurements(plan);
   for (const { measurements } of regions) addMeasurements(whole, measurements);
   const allSteps = sumOfSteps(whole);
@@ -160,19 +201,40 @@ function summaryOf({ plan, regions }: ReportInput): Summary {
     scenarios: scenariosOf(plan, measurements),
     totals: regionTotals(regions.length === 1 ? allSteps : sumOfSteps(measurements)),
   }));
-  const scenarios = byRegion.length === 1 ? byRegion[0]!.scenarios : scenariosOf(plan, whole);
+  const counted = byRegion.length === 1 ? byRegion[0]!.scenarios : scenariosOf(plan, whole);
+  const scenarios = withExamples(counted, whole, hasBodies);
   const iterations = {
     succeeded: whole.scenarios.reduce((sum, scenario) => sum + scenario.succeeded, 0),
     failed: whole.scenarios.reduce((sum, scenario) => sum + scenario.failed, 0),
   };
   const samples = samplesOf(plan, regions);
-  const summary = { plan, iterations, allSteps, samples, scenarios, regions: byRegion };
+  const summary = { plan, hasBodies, iterations, allSteps, samples, scenarios, regions: byRegion };
   summaries.set(regions, summary);
   return summary;
 }
 
-function regionTotals({ requests, failed, responseUs }: StepMeasurements): NonNullable<RegionReport['totals']> {
-  return { requests, failedRequests: failed, response: percentiles(responseUs) };
+function withExamples(
+  scenarios: readonly ScenarioReport[],
+  measurements: Measurements,
+  hasBodies: boolean,
+): readonly ScenarioReport[] {
+  return scenarios.map((scenario, index) => ({
+    ...scenario,
+    steps: scenario.steps.map((step, position) => {
+      const { examples, slowest } = measurements.scenarios[index]!.steps[position]!;
+      return {
+        ...step,
+        ...(examples.length > 0 && { examples: hasBodies ? examples : withoutBodies(examples) }),
+        ...(slowest.length > 0 && { slowest }),
+      };
+    }),
+  }));
+}
+
+function regionTotals(allSteps: StepMeasurements): NonNullable<RegionReport['totals']> {
+  const { requests, failed, responseUs, unanswered } = allSteps;
+  const response = percentiles(responseUs, unanswered?.responseUs);
+  return { requests, failedRequests: failed, response, ...breakdownOf(allSteps) };
 }
 
 function totalsOf(
@@ -190,12 +252,13 @@ function totalsOf(
     redirects: allSteps.redirects,
     bytesSent: allSteps.bytesSent,
     bytesReceived: allSteps.bytesReceived,
-    response: percentiles(allSteps.responseUs),
-    service: percentiles(allSteps.serviceUs),
+    response: percentiles(allSteps.responseUs, allSteps.unanswered?.responseUs),
+    service: percentiles(allSteps.serviceUs, allSteps.unanswered?.serviceUs),
     lateness: percentiles(allSteps.latenessUs),
     errors: errorsOf(allSteps),
     ...reasonsOf(allSteps),
-    histogram: binsOf(coarsen(allSteps.responseUs)),
+    histogram: binsOf(coarsen(responseTimesOf(allSteps))),
+    ...breakdownOf(allSteps),
   };
 }
 
@@ -227,9 +290,10 @@ function stepOf({ name, assertions = [] }: ReportedStep, step: StepMeasurements)
       ...(failures.length > 0 ? { failures: failures.map((each) => failureOf(assertions, each)) } : {}),
     },
     ...stepCounts((counter) => step[counter.name]),
-    response: percentiles(step.responseUs),
-    service: percentiles(step.serviceUs),
+    response: percentiles(step.responseUs, step.unanswered?.responseUs),
+    service: percentiles(step.serviceUs, step.unanswered?.serviceUs),
     lateness: percentiles(step.latenessUs),
+    ...breakdownOf(step),
   };
 }
 
@@ -252,22 +316,6 @@ function errorsOf(step: StepMeasurements): StepReport['errors'] {
       return count > 0 ? [[error, count]] : [];
     }),
   );
-}
-
-function percentiles(us: Histogram): Percentiles {
-  if (us.count === 0) return { count: 0, min: 0, mean: 0, p50: 0, p90: 0, p95: 0, p99: 0, p999: 0, max: 0 };
-  const [p50, p90, p95, p99, p999] = us.quantiles([0.5, 0.9, 0.95, 0.99, 0.999]).map((value) => value / 1_000);
-  return {
-    count: us.count,
-    min: us.min / 1_000,
-    mean: us.mean / 1_000,
-    p50: p50!,
-    p90: p90!,
-    p95: p95!,
-    p99: p99!,
-    p999: p999!,
-    max: us.max / 1_000,
-  };
 }
 
 /**

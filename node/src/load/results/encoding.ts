@@ -1,6 +1,5 @@
-import { TuttiError } from '../../lib/errors.ts';
-import { decodeHistogram, encodeHistogram } from './encode-histogram.ts';
-import type { Histogram } from './histogram.ts';
+import { decodeDetails, encodeDetails } from './encode-details.ts';
+import { encodeHistogram } from './encode-histogram.ts';
 import {
   zeroCounts,
   errorCategories,
@@ -18,6 +17,7 @@ import {
 import { countNames } from './merge.ts';
 import { usageFields } from './node-usage.ts';
 import { stepCounters, stepCounts } from './step-counters.ts';
+import { count, histogram, list, record, unreadable, type Unchecked } from './unchecked.ts';
 import { noUsage, type Usage } from './usage.ts';
 
 /**
@@ -35,7 +35,7 @@ export function encodeMeasurements(measurements: Measurements): EncodedMeasureme
 function encodeStep(step: StepMeasurements): EncodedStep {
   const counters = stepCounters.filter(({ name, isAlwaysEncoded }) => isAlwaysEncoded ?? step[name] > 0);
   return {
-    n: step.requests,
+    n: step.requests + step.notBuilt,
     failed: step.failed,
     ...(step.waiting > 0 ? { waiting: step.waiting } : {}),
     statuses: Object.fromEntries([...step.statuses].sort(([one], [other]) => (String(one) < String(other) ? -1 : 1))),
@@ -48,6 +48,7 @@ function encodeStep(step: StepMeasurements): EncodedStep {
     response: encodeHistogram(step.responseUs),
     service: encodeHistogram(step.serviceUs),
     lateness: encodeHistogram(step.latenessUs),
+    ...encodeDetails(step),
   };
 }
 
@@ -64,9 +65,9 @@ function encodeFailed(failed: StepMeasurements['failedAssertions']): NonNullable
 
 /**
  * Decodes what `encodeMeasurements` returned. The input comes from the network, so this throws INTERNAL with the
- * position of the first error.
+ * position of the first error. Without `keepsDetails`, it reads them as a version with the first rules does.
  */
-export function decodeMeasurements(encoded: unknown): Measurements {
+export function decodeMeasurements(encoded: unknown, keepsDetails = true): Measurements {
   return {
     scenarios: list(encoded, 'measurements').map((each, index) => {
       const at = `scenario ${index}`;
@@ -75,13 +76,15 @@ export function decodeMeasurements(encoded: unknown): Measurements {
         succeeded: count(scenario.ok, at),
         failed: count(scenario.failed, at),
         durationUs: histogram(scenario.duration, at),
-        steps: list(scenario.steps, at).map((step, position) => decodeStep(step, `${at}, step ${position}`)),
+        steps: list(scenario.steps, at).map((step, position) =>
+          decodeStep(step, `${at}, step ${position}`, keepsDetails),
+        ),
       };
     }),
   };
 }
 
-function decodeStep(encoded: unknown, at: string): StepMeasurements {
+function decodeStep(encoded: unknown, at: string, keepsDetails: boolean): StepMeasurements {
   const step: Unchecked<EncodedStep> = record(encoded, at);
   const [passed, failed] = list(step.assertions, at);
   const [sent, received] = list(step.bytes, at);
@@ -89,8 +92,10 @@ function decodeStep(encoded: unknown, at: string): StepMeasurements {
   const errors = record(step.errors, at);
   const known = errorCategories.filter((error) => error in errors);
   if (known.length !== Object.keys(errors).length) throw unreadable(at, 'unknown error category');
+  const times = { responseUs: histogram(step.response, at), serviceUs: histogram(step.service, at) };
+  const details = decodeDetails(keepsDetails ? step : {}, times, at);
   return {
-    requests: count(step.n, at),
+    requests: count(count(step.n, at) - details.notBuilt, at),
     failed: count(step.failed, at),
     waiting: count(step.waiting ?? 0, at),
     statuses: new Map(statuses.map(([status, times]) => [decodeStatus(status, at), count(times, at)])),
@@ -101,9 +106,16 @@ function decodeStep(encoded: unknown, at: string): StepMeasurements {
     failedAssertions: decodeFailed(step.failedAssertions ?? {}, at),
     bytesSent: count(sent, at),
     bytesReceived: count(received, at),
-    responseUs: histogram(step.response, at),
-    serviceUs: histogram(step.service, at),
+    responseUs: times.responseUs,
+    serviceUs: times.serviceUs,
     latenessUs: histogram(step.lateness, at),
+    answers: details.answers,
+    phasesUs: details.phasesUs,
+    notBuilt: details.notBuilt,
+    unanswered: details.unanswered,
+    longWaitsUs: details.longWaitsUs,
+    examples: details.examples,
+    slowest: details.slowest,
     ...stepCounts(({ name, isAlwaysEncoded }) => count(isAlwaysEncoded ? step[name] : (step[name] ?? 0), at)),
   };
 }
@@ -172,31 +184,4 @@ export function decodeCounts(encoded: unknown): IterationCounts {
   const read = zeroCounts();
   for (const line of countNames) read[line] = count(books[line], `books.${line}`);
   return read;
-}
-
-function list(value: unknown, at: string): readonly unknown[] {
-  if (!Array.isArray(value)) throw unreadable(at, 'a list is missing');
-  return value;
-}
-
-/** A value whose fields still need to be checked when they are read. */
-type Unchecked<Shape> = { readonly [Field in keyof Shape]?: unknown };
-
-function record(value: unknown, at: string): Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw unreadable(at, 'an object is missing');
-  return value as Readonly<Record<string, unknown>>;
-}
-
-function count(value: unknown, at: string): number {
-  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
-  throw unreadable(at, `a count is ${String(value)}`);
-}
-
-function histogram(value: unknown, at: string): Histogram {
-  if (typeof value === 'string') return decodeHistogram(value);
-  throw unreadable(at, 'a histogram is missing');
-}
-
-function unreadable(at: string, why: string): TuttiError {
-  return new TuttiError('INTERNAL', `cannot read encoded measurements (${at}): ${why}`);
 }

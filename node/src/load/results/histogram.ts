@@ -43,8 +43,7 @@ export class Histogram {
 
   /** Rounds to the nearest integer. Negative values count as 0, and values above `maxRecordable` as `maxRecordable`. */
   record(value: number, times = 1): void {
-    invariant(value === value, 'NaN is not a duration');
-    const whole = value > maxRecordable ? maxRecordable : value > 0 ? Math.round(value) : 0;
+    const whole = wholeOf(value);
     const bucket = bucketOf(whole);
     this.#changeable(bucket >>> mantissaBits)[bucket & subBucketMask]! += times;
     this.count += times;
@@ -75,6 +74,25 @@ export class Histogram {
     this.sum += other.sum;
     this.min = Math.min(this.min, other.min);
     this.max = Math.max(this.max, other.max);
+  }
+
+  /**
+   * Returns the values that are not in `part`, which must have only values of this histogram. Counts cannot tell the
+   * smallest and the largest of the rest, so these are as exact as a quantile unless `range` gives them.
+   */
+  without(part: Histogram, range?: Pick<Histogram, 'min' | 'max'>): Histogram {
+    const rest = new Histogram();
+    if (part.count >= this.count) return rest;
+    rest.add(this);
+    part.forEachBucket(
+      (bucket, count) => (rest.#changeable(bucket >>> mantissaBits)[bucket & subBucketMask]! -= count),
+    );
+    rest.count -= part.count;
+    rest.sum -= part.sum;
+    const middles = range === undefined ? [...rest.buckets()].map(({ bucket }) => middleOf(bucket)) : [];
+    rest.min = range?.min ?? Math.max(this.min, middles[0] ?? 0);
+    rest.max = range?.max ?? Math.min(this.max, middles.at(-1) ?? 0);
+    return rest;
   }
 
   /**
@@ -189,6 +207,25 @@ export class Histogram {
     return histogram;
   }
 }
+
+/** Returns a value as histograms record it. */
+export function wholeOf(value: number): number {
+  invariant(value === value, 'NaN is not a duration');
+  return value > maxRecordable ? maxRecordable : value > 0 ? Math.round(value) : 0;
+}
+
+/** Returns the values of both, and changes neither. The result may be one of them. */
+export function together(one: Histogram, other: Histogram): Histogram {
+  if (other.count === 0) return one;
+  const both = new Histogram();
+  both.add(one);
+  both.add(other);
+  return both;
+}
+
+/** Returns whether a quantile lies among the `unanswered` of `count` values, each of which may really be any larger. */
+export const isLowerBound = (q: number, count: number, unanswered: number): boolean =>
+  unanswered > 0 && Math.max(1, Math.ceil(q * count)) > count - unanswered;
 
 /**
  * Returns the bucket of an integer up to `maxRecordable`. Below 256 each integer has its own bucket; above, 256 buckets

@@ -1,8 +1,10 @@
+import { describeLoad } from '../plan/describe-load.ts';
 import type { LoadCurve, Plan } from '../plan/plan.ts';
 import { describeThreshold } from '../plan/thresholds.ts';
 import { buildReport, type ReportInput } from './build-report.ts';
 import type { LiveRun, RunProgress } from './progress.ts';
-import type { RunEvent } from './report.ts';
+import type { RunEvent, RunReport } from './report.ts';
+import { ValueMask } from './secrets/mask-values.ts';
 import { recentPeriod } from './timeline/periods.ts';
 
 /** The load in force. */
@@ -36,6 +38,18 @@ export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: T
     recentRegions: regions.map(({ region }) =>
       recentPeriod(timeline.regions.find((each) => each.region === region)?.series ?? [], reportedSeconds),
     ),
+  };
+}
+
+/** Returns what a report says about the plan of a run that is counted by these rules. */
+export function describeRun(
+  plan: Plan,
+  rules: 2 | undefined,
+): Pick<RunReport['run'], 'load' | 'target' | 'rules' | 'bodies'> {
+  return {
+    load: describeLoad(plan),
+    target: new ValueMask().url(plan.baseUrl),
+    ...(rules !== undefined && { rules, bodies: plan.showBodies ? 'shown' : 'withheld' }),
   };
 }
 

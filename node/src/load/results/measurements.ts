@@ -1,9 +1,15 @@
 import type { ErrorCategory } from '../plan/error-categories.ts';
+import type { AnswerTimes, Times } from './answer-times.ts';
 import type { Histogram } from './histogram.ts';
+import type { IterationCounts } from './iteration-counts.ts';
+import type { Phase } from './phases.ts';
+import type { RequestExample } from './report.ts';
+import type { SparseHistogram } from './sparse-histogram.ts';
 import type { StepCounts } from './step-counters.ts';
 import type { Usage } from './usage.ts';
 
 export { errorCategories, type ErrorCategory } from '../plan/error-categories.ts';
+export { zeroCounts, type IterationCounts } from './iteration-counts.ts';
 
 /**
  * The measurements of each scenario and step, in the order of the plan, so that merging adds them position by position.
@@ -25,7 +31,23 @@ export interface ScenarioMeasurements {
 /** A number of up to five digits, or a name of up to 32 letters, digits and `_` that begins with a letter. */
 export type Status = number | string;
 
-export interface StepMeasurements extends StepCounts {
+/** What only runs with the second rules keep (`RunReport.run.rules`). Without it, the rest is what the first rules count. */
+export interface StepDetails {
+  /** Steps that could not be built. `failed` and `errors` include them, and `requests` does not. */
+  notBuilt: number;
+  /** Splits `responseUs` and `serviceUs` by status and outcome. */
+  readonly answers: AnswerTimes;
+  /** The waits of requests that timed out, or were still unanswered at the end. Null if there are none. */
+  unanswered: Times | null;
+  /** How long those of `waiting` had waited that had done so for over a second. Only the timeline needs it. */
+  longWaitsUs: SparseHistogram | null;
+  /** In the order of `phases`, for the requests with an answer and those in `unanswered`. */
+  readonly phasesUs: (SparseHistogram | undefined)[];
+  examples: readonly RequestExample[];
+  slowest: readonly RequestExample[];
+}
+
+export interface StepMeasurements extends StepCounts, StepDetails {
   /** Requests that ended, either with a complete response or with an error. */
   requests: number;
   /** Requests that failed, for one of the causes in `errorCategories`. */
@@ -60,42 +82,6 @@ export interface FailedAssertion {
   readonly example: string;
 }
 
-/**
- * The number of planned iterations by outcome: planned = fired + dropped + notFired + lost, and fired = answered +
- * failed + unanswered, where `unanswered` were in flight at the end of the last interval. Closed load models plan
- * nothing ahead, so only the second equation applies to them.
- */
-export interface IterationCounts {
-  fired: number;
-  /** Not started, because too many iterations were in flight, or because a generator could not keep up. */
-  dropped: number;
-  /** Not started, because they came due beyond the horizon or before the node joined. */
-  notFired: number;
-  /**
-   * Not started, because a generator died. In closed models, this counts one iteration for each of its users. The
-   * iterations of a lost node are added at the end of the run.
-   */
-  lost: number;
-  answered: number;
-  failed: number;
-  /**
-   * The time, in whole milliseconds and added up over all users, for which users of a closed model were ready but held
-   * back (beyond the horizon or before the node joined). It is in neither equation, because the number of iterations
-   * that did not start in this time is unknown.
-   */
-  heldUserMs: number;
-}
-
-export const zeroCounts = (): IterationCounts => ({
-  fired: 0,
-  dropped: 0,
-  notFired: 0,
-  lost: 0,
-  answered: 0,
-  failed: 0,
-  heldUserMs: 0,
-});
-
 /** The measurements of one second of a run, from a generator or from a node that merged those of its generators. */
 export interface Interval {
   /** The second of the run, counted from 0. It accounts for the arrivals planned in [number, number + 1) s. */
@@ -118,7 +104,23 @@ export interface EncodedScenario {
   readonly duration: string;
   readonly steps: readonly EncodedStep[];
 }
-export interface EncodedStep extends Readonly<Partial<StepCounts>> {
+/** Each is omitted if it is empty. */
+export interface EncodedDetails {
+  readonly notBuilt?: number;
+  /** The lowest kind. If there are others, also its extremes, and the response and service times of each. */
+  readonly answers?: readonly [
+    kind: number,
+    extremes?: readonly number[],
+    others?: Readonly<Record<string, readonly string[]>>,
+  ];
+  readonly unanswered?: readonly string[];
+  readonly longWaits?: readonly number[];
+  readonly phases?: Readonly<Partial<Record<Phase, readonly number[]>>>;
+  readonly examples?: readonly RequestExample[];
+  readonly slowest?: readonly RequestExample[];
+}
+export interface EncodedStep extends Readonly<Partial<StepCounts>>, EncodedDetails {
+  /** Includes `notBuilt`, as older versions expect. */
   readonly n: number;
   readonly failed: number;
   /** Omitted if zero. Version 0.1.0 ignores it, and loses nothing that it would report. */

@@ -1,6 +1,9 @@
 import { invariant } from '../../lib/invariant.ts';
+import { addTimes, AnswerTimes, createTimes } from './answer-times.ts';
+import { failuresOf, noExamples, slowestOf } from './examples.ts';
 import { Histogram } from './histogram.ts';
 import type { IterationCounts, Measurements, ScenarioMeasurements, StepMeasurements } from './measurements.ts';
+import { SparseHistogram } from './sparse-histogram.ts';
 import { stepCounters, stepCounts } from './step-counters.ts';
 
 /** The part of a plan that determines the shape of its measurements. A `Plan` has this shape. */
@@ -9,7 +12,15 @@ export interface MeasuredPlan {
 }
 
 const noCounts = stepCounts(() => 0);
-const ownCounts = ['requests', 'failed', 'assertionsPassed', 'assertionsFailed', 'bytesSent', 'bytesReceived'] as const;
+const ownCounts = [
+  'requests',
+  'failed',
+  'assertionsPassed',
+  'assertionsFailed',
+  'bytesSent',
+  'bytesReceived',
+  'notBuilt',
+] as const;
 const clearedCounts = [...ownCounts, ...stepCounters.map(({ name }) => name)];
 
 /** Creates empty measurements in the shape of the plan. */
@@ -40,6 +51,13 @@ export function createStep(): StepMeasurements {
     responseUs: new Histogram(),
     serviceUs: new Histogram(),
     latenessUs: new Histogram(),
+    answers: new AnswerTimes(),
+    phasesUs: [],
+    notBuilt: 0,
+    unanswered: null,
+    longWaitsUs: null,
+    examples: noExamples,
+    slowest: noExamples,
     // These come last, so that the fields that every request changes stay inside the object.
     ...noCounts,
   };
@@ -54,6 +72,10 @@ export function clearMeasurements({ scenarios }: Measurements): void {
       for (const name of clearedCounts) step[name] = 0;
       for (const map of [step.statuses, step.errors, step.errorReasons, step.failedAssertions]) map.clear();
       for (const histogram of [step.responseUs, step.serviceUs, step.latenessUs]) histogram.reset();
+      step.answers.reset();
+      step.phasesUs.length = 0;
+      step.unanswered = step.longWaitsUs = null;
+      step.examples = step.slowest = noExamples;
     }
   }
 }
@@ -100,9 +122,13 @@ export function addStep(into: StepMeasurements, from: StepMeasurements): void {
       example: known === undefined || example < known.example ? example : known.example,
     });
   }
-  into.responseUs.add(from.responseUs);
-  into.serviceUs.add(from.serviceUs);
+  into.answers.add(into, from.answers, from);
   into.latenessUs.add(from.latenessUs);
+  if (from.unanswered !== null) addTimes((into.unanswered ??= createTimes()), from.unanswered);
+  if (from.longWaitsUs !== null) (into.longWaitsUs ??= new SparseHistogram()).add(from.longWaitsUs);
+  from.phasesUs.forEach((us, phase) => us && (into.phasesUs[phase] ??= new SparseHistogram()).add(us));
+  into.examples = failuresOf(into.examples, from.examples);
+  into.slowest = slowestOf(into.slowest, from.slowest);
 }
 
 /** Returns the measurements of all steps together. */

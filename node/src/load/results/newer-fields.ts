@@ -5,6 +5,9 @@ import { stepCounters } from './step-counters.ts';
 export const newerFields: ReadonlyMap<string, number> = new Map<keyof EncodedStep, number>([
   ['failedAssertions', 13],
   ['errorReasons', 13],
+  ...(['notBuilt', 'answers', 'unanswered', 'longWaits', 'phases', 'examples', 'slowest'] as const).map(
+    (field) => [field, 18] as const,
+  ),
   ...stepCounters.flatMap(({ name, since }) => (since === null ? [] : [[name, since] as const])),
 ]);
 

@@ -1,4 +1,5 @@
-import type { IterationCounts, ErrorCategory } from './measurements.ts';
+import type { ErrorCategory } from '../plan/error-categories.ts';
+import type { IterationCounts } from './iteration-counts.ts';
 import type { Phase } from './phases.ts';
 import type { StepCounts } from './step-counters.ts';
 

@@ -39,6 +39,8 @@ export interface VerdictInput {
   readonly late: { readonly requests: number; readonly of: number };
   /** Requests that failed because the generating machine lacked a resource. */
   readonly localErrors: { readonly requests: number; readonly of: number };
+  /** Iterations whose first request could not be built. The target cannot have caused that. */
+  readonly unsent?: number;
   readonly nodes: readonly (Pick<NodeReport, 'node' | 'state' | 'lost' | 'books'> & {
     readonly inFlight: number;
     readonly usage?: UsageSoFar;
@@ -141,7 +143,7 @@ function heldReasons(judged: VerdictInput): readonly string[] {
 }
 
 function missingReasons(judged: VerdictInput): readonly string[] {
-  const { run, settled, nodesFiring, outOfContact = [], books, nodes, withoutMajority } = judged;
+  const { run, settled, nodesFiring, outOfContact = [], books, nodes, withoutMajority, unsent = 0 } = judged;
   const reasons: string[] = [];
   if (run.state === 'aborted') reasons.push(`the run was aborted: ${abortReason(run)}`);
   if (nodesFiring === 0) reasons.push('no node is sending load: all nodes that should are disconnected');
@@ -165,11 +167,21 @@ function missingReasons(judged: VerdictInput): readonly string[] {
     reasons.push(`${formatCount(books.lost - byNodes)} ${what} were lost when a generator failed`);
   }
   if (!isHeldByOverload(judged)) reasons.push(...heldReasons(judged));
+  if (unsent > books.fired * maxMissingShare) {
+    reasons.push(
+      `${ofAll(unsent, books.fired)} iterations sent nothing, because their first request could not be built ` +
+        '(template_error); `tutti try` shows why',
+    );
+  }
   const givenUp = settled ? nodes.reduce((sum, node) => sum + (node.lost === null ? node.inFlight : 0), 0) : 0;
   if (givenUp > books.fired * maxMissingShare) {
+    const effect =
+      run.rules === undefined
+        ? 'their times are missing, so the percentiles look better than they should'
+        : 'their open requests count with the time that they had waited';
     reasons.push(
-      `${formatCount(givenUp)} of ${formatCount(books.fired)} iterations were still unanswered when the time to finish them ran out: their times are ` +
-        'missing, so the percentiles look better than they should (the target hangs, or an iteration takes longer than that)',
+      `${ofAll(givenUp, books.fired)} iterations were still unanswered when the time to finish them ran out: ` +
+        `${effect} (the target hangs, or an iteration takes longer than that)`,
     );
   }
   if (settled && !books.balanced)
@@ -234,7 +246,8 @@ export function exitCodeOf(report: Pick<RunReport, 'run' | 'verdict' | 'threshol
     case 'generator-limited':
       return exitCodes.generatorLimited;
     case 'degraded':
-      return exitCodes.nodesLost;
+      // If no request could be built, the plan is at fault and not the nodes.
+      return report.totals.requests === 0 && isTotalFailure(report) ? exitCodes.thresholdsFailed : exitCodes.nodesLost;
     case 'aborted':
       return exitCodes.aborted;
     // Commands do not exit while the run is in progress, so this is unexpected.

@@ -8,15 +8,16 @@ import {
   type LoadChange,
 } from '../generator/schedule/requested-change.ts';
 import type { LoadTerms, StripeTable } from '../generator/schedule/types.ts';
-import { describeLoad } from '../plan/describe-load.ts';
 import type { Plan } from '../plan/plan.ts';
+import { shortName } from '../plan/units.ts';
+import { responseProgress } from '../results/breakdown.ts';
 import type { ReportInput, ReportNode } from '../results/build-report.ts';
 import { addCounts, addMeasurements, createMeasurements, sumOfSteps } from '../results/merge.ts';
 import { intervalFromJson } from '../results/encoding.ts';
 import { zeroCounts, type EncodedInterval } from '../results/measurements.ts';
 import { withUsage, type UsageSoFar } from '../results/node-usage.ts';
 import type { RunProgress } from '../results/progress.ts';
-import { stopEvent } from '../results/live-run.ts';
+import { describeRun, stopEvent } from '../results/live-run.ts';
 import type { RunEvent } from '../results/report.ts';
 import { recentFigures } from '../results/timeline/periods.ts';
 import { emptyTimeline, withSecond } from '../results/timeline/timeline.ts';
@@ -145,7 +146,7 @@ export class StandaloneResult {
         startedAt: this.#startedAtUnixMs === null ? null : new Date(this.#startedAtUnixMs).toISOString(),
         durationMs: state === 'finished' ? endMs : measuredMs,
         plannedDurationMs: this.#plan.durationMs,
-        load: describeLoad(this.#plan),
+        ...describeRun(this.#plan, 2),
         ended: isOver ? ended : null,
       },
       plan: this.#plan,
@@ -173,8 +174,6 @@ export class StandaloneResult {
   progress({ state, ended, endMs, deadlineMs = 0 }: RunStatus, elapsedMs: number): RunProgress {
     const allSteps = sumOfSteps(this.#measurements);
     const recent = state === 'finished' ? null : recentFigures(this.#timeline.run, this.#lastInterval + 1);
-    const quantileMs = (q: number): number | null =>
-      allSteps.responseUs.count === 0 ? null : allSteps.responseUs.quantile(q) / 1_000;
     const withinMs = Math.min(endMs, Math.max(0, elapsedMs));
     const lastFullSecond = Math.min(this.#lastInterval, Math.ceil(endMs / 1_000) - 1);
     const { fired, answered, failed, dropped } = this.#counts;
@@ -183,7 +182,7 @@ export class StandaloneResult {
       state,
       reason: ended,
       planHash: this.#runInfo.planHash,
-      planName: this.#plan.metadata.name,
+      planName: shortName(this.#plan.metadata.name),
       tenant: this.#plan.metadata.tenant,
       elapsedMs: withinMs,
       durationMs: endMs,
@@ -193,8 +192,7 @@ export class StandaloneResult {
       failedRequests: allSteps.failed,
       iterationsPerSecond: this.#firedPerSecond[lastFullSecond] ?? 0,
       nodesFiring: state === 'running' ? 1 : 0,
-      responseMsP50: quantileMs(0.5),
-      responseMsP99: quantileMs(0.99),
+      ...responseProgress([allSteps]),
       nodes: [
         {
           node: standaloneNode,

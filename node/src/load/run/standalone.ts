@@ -85,6 +85,8 @@ export interface StandaloneOptions {
 export interface RunControls {
   readonly id: string;
   report(): RunReport;
+  /** Has the bodies of examples even without `config.showBodies`, so it must go nowhere else. */
+  reportForTerminal(): RunReport;
   live(): LiveRun;
   /** Changes the load from the horizon on. Fails like `RunService.changeLoad`, and with BUSY before the start. */
   changeLoad(change: LoadChange): void;
@@ -154,6 +156,11 @@ class StandaloneRun implements RunControls {
     return buildReport(this.#result.reportInput(this.#status));
   }
 
+  reportForTerminal(): RunReport {
+    const input = this.#result.reportInput(this.#status);
+    return buildReport(input.run.bodies === 'shown' ? input : { ...input, run: { ...input.run, bodies: 'terminal' } });
+  }
+
   live(): LiveRun {
     return buildLiveRun(
       this.#result.reportInput(this.#status),
@@ -221,7 +228,8 @@ class StandaloneRun implements RunControls {
         ...(readSecrets !== undefined && { readSecrets }),
       });
     const job = {
-      plan,
+      // The terminal shows bodies in any case.
+      plan: { ...plan, showBodies: true } as const,
       seed: seedOf(this.id),
       slot: standaloneNode,
       prepareTimeoutMs: prepareTimeoutMs + readingTimeMs(plan),

@@ -9,7 +9,7 @@ import type { SecretValues } from '../plan/secrets.ts';
 import { describeAssertion } from '../results/describe-assertion.ts';
 import type { ErrorCategory, StepMeasurements } from '../results/measurements.ts';
 import { createMeasurements } from '../results/merge.ts';
-import type { Phase } from '../results/phases.ts';
+import { phases, type Phase } from '../results/phases.ts';
 import { RecordingClient, type ReceivedResponse, type SentRequest } from './recording-client.ts';
 import { type ExtractedValue, RecordingExtractor } from './recording-extractor.ts';
 
@@ -52,12 +52,13 @@ export async function tryScenario(
   const extracted: ExtractedValue[][] = steps.map(() => []);
   let current = 0;
   const reportEnded = (): void => {
-    while (current < steps.length && measured[current]!.requests > 0) {
+    while (current < steps.length && measured[current]!.requests + measured[current]!.notBuilt > 0) {
       const index = current++;
       const { name, assertions } = steps[index]!;
       onStep({
         name,
         exchanges: exchanges[index]!,
+        ...phasesOf(measured[index]!),
         extracted: extracted[index]!,
         ...outcomeOf(measured[index]!, (position) => describeAssertion(assertions[position]!)),
       });
@@ -106,6 +107,11 @@ export async function tryScenario(
     const timer = setInterval(() => runner.wake(monotonicMs()), wakeEveryMs);
     runner.start({ scenario, plannedMs: monotonicMs(), iteration: 0, user: 0, row: 0 });
   });
+}
+
+function phasesOf({ phasesUs }: StepMeasurements): Pick<TriedStep, 'phases'> {
+  const had = phasesUs.flatMap((us, at) => (us ? [[phases[at]!, us.sum / 1_000] as const] : []));
+  return had.length === 0 ? {} : { phases: Object.fromEntries(had) };
 }
 
 function outcomeOf(

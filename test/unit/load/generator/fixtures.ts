@@ -1,5 +1,5 @@
 import type { Clock } from '../../../../node/src/lib/clock.ts';
-import { TimerHeap } from '../../../../node/src/load/generator/scenario/timer-heap.ts';
+import { TimerHeap } from '../../../../node/src/load/generator/engine/timer-heap.ts';
 import type { Plan, Step } from '../../../../node/src/load/plan/plan.ts';
 
 export const aStep = (step: Partial<Step> = {}): Step => ({

@@ -5,7 +5,7 @@ import { HeaderSelection } from '../../../../node/src/load/generator/http/header
 import { toHttp1 } from '../../../../node/src/load/generator/http/request.ts';
 import { seededRandom } from '../../../../node/src/load/generator/scenario/random.ts';
 import { RequestTemplate } from '../../../../node/src/load/generator/request/request-template.ts';
-import { TimerHeap } from '../../../../node/src/load/generator/scenario/timer-heap.ts';
+import { TimerHeap } from '../../../../node/src/load/generator/engine/timer-heap.ts';
 import type { Plan, Step } from '../../../../node/src/load/plan/plan.ts';
 import { aPlan, aStep } from './fixtures.ts';
 import { someVariables } from './scenario/a-response.ts';

@@ -6,20 +6,26 @@ import type { Network } from '../../../../node/src/load/generator/http/network.t
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import type { IterationCounts, StepMeasurements } from '../../../../node/src/load/results/measurements.ts';
 import { addMeasurements, createMeasurements, sumOfSteps } from '../../../../node/src/load/results/merge.ts';
+import { intervalToJson } from '../../../../node/src/load/results/encoding.ts';
+import { buildReport } from '../../../../node/src/load/results/build-report.ts';
+import type { RunReport } from '../../../../node/src/load/results/report.ts';
+import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
 import type { Usage } from '../../../../node/src/load/results/usage.ts';
 import { VirtualClock } from './fixtures.ts';
 
 /** A site, and what talking to it costs the generator's processor. */
 export interface Site {
   /** How long the response to a request at this run time takes. */
-  readonly responseMs: (atMs: number) => number;
+  readonly responseMs: (atMs: number, request: string) => number;
+  /** By default 200, without a body. The body follows the head after `downloadMs`. */
+  readonly answer?: (atMs: number, request: string) => { readonly status: number; readonly body?: string };
+  readonly downloadMs?: number;
   readonly roundTripMs?: number;
   readonly handshakeCpuMs?: number;
   readonly sendCpuMs?: number;
   readonly maxConnections?: number;
 }
 
-const response = Buffer.from('HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n');
 const readCpuMs = 0.01;
 
 /** One core with its sockets. Work makes the clock advance, so that everything else has to wait, as in an event loop. */
@@ -42,7 +48,7 @@ class Machine implements EventLoop, Network {
   at = (atMs: number, callback: () => void): (() => void) => this.clock.at(Math.max(atMs, this.nowMs()), callback);
 
   connect(_to: unknown, onread: OnReadOpts): Socket {
-    const { responseMs, roundTripMs = 0.1, handshakeCpuMs = 2, sendCpuMs = 0.02 } = this.#site;
+    const { responseMs, answer, downloadMs = 0, roundTripMs = 0.1, handshakeCpuMs = 2, sendCpuMs = 0.02 } = this.#site;
     const buffer = onread.buffer as Buffer;
     let isOpen = true;
     const after = (ms: number, cpuMs: number, then: () => void): unknown =>
@@ -54,10 +60,15 @@ class Machine implements EventLoop, Network {
     const socket = Object.assign(new EventEmitter(), {
       writableLength: 0,
       destroy: () => (isOpen = false),
-      write: () => {
+      write: (bytes: Buffer) => {
         const second = Math.floor(this.nowMs() / 1000);
         this.requestsPerSecond[second] = (this.requestsPerSecond[second] ?? 0) + 1;
-        after(responseMs(this.nowMs()), readCpuMs, () => onread.callback(response.copy(buffer), buffer));
+        const request = bytes.toString();
+        const { status = 200, body = '' } = answer?.(this.nowMs(), request) ?? {};
+        after(responseMs(this.nowMs(), request), readCpuMs, () => {
+          onread.callback(buffer.write(`HTTP/1.1 ${status} \r\nContent-Length: ${body.length}\r\n\r\n`), buffer);
+          if (body !== '') after(downloadMs, readCpuMs, () => onread.callback(buffer.write(body), buffer));
+        });
         this.#work(sendCpuMs);
       },
     });
@@ -84,6 +95,7 @@ export interface SimulatedRun {
   readonly intervals: readonly (IterationCounts & Usage)[];
   readonly steps: StepMeasurements;
   total(field: keyof (IterationCounts & Usage)): number;
+  report(): RunReport;
 }
 
 /** Runs a plan with the real engine, interpreter and client against a simulated HTTPS site. */
@@ -92,6 +104,7 @@ export function runAgainst(site: Site, given: Plan): SimulatedRun {
   const machine = new Machine(site);
   const intervals: SimulatedRun['intervals'][number][] = [];
   const measurements = createMeasurements(plan);
+  const result = new StandaloneResult(plan, { id: 'run', planHash: '' });
   const { engine } = createEngine(
     {
       plan,
@@ -101,6 +114,7 @@ export function runAgainst(site: Site, given: Plan): SimulatedRun {
       emit: (interval) => {
         intervals.push({ ...interval.books, ...interval.usage! });
         addMeasurements(measurements, interval.measurements);
+        result.add(intervalToJson(interval));
       },
     },
     { loop: machine, network: machine, environment: {} },
@@ -115,6 +129,7 @@ export function runAgainst(site: Site, given: Plan): SimulatedRun {
     requestsPerSecond: machine.requestsPerSecond,
     intervals,
     steps: sumOfSteps(measurements),
+    report: () => buildReport(result.reportInput({ state: 'finished', ended: 'completed', endMs: plan.durationMs })),
     total: (field) => intervals.reduce((sum, interval) => sum + interval[field], 0),
   };
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { addCounts, addMeasurements, createMeasurements } from '../../../../node/src/load/results/merge.ts';
+import { addCounts, addMeasurements, createMeasurements, createStep } from '../../../../node/src/load/results/merge.ts';
 import {
   intervalFromJson,
   decodeMeasurements,
@@ -10,6 +10,9 @@ import {
 import { decodeHistogram, encodeHistogram } from '../../../../node/src/load/results/encode-histogram.ts';
 import { Histogram } from '../../../../node/src/load/results/histogram.ts';
 import { zeroCounts, errorCategories, type Measurements } from '../../../../node/src/load/results/measurements.ts';
+import { createTimes, kindOf } from '../../../../node/src/load/results/answer-times.ts';
+import { failuresOf, slowestOf } from '../../../../node/src/load/results/examples.ts';
+import { SparseHistogram } from '../../../../node/src/load/results/sparse-histogram.ts';
 import { stepCounters, type StepCounts } from '../../../../node/src/load/results/step-counters.ts';
 
 const plan = { scenarios: [{ steps: [1, 2] }, { steps: [1] }] };
@@ -26,7 +29,36 @@ const histogram = values.map((pairs) => {
 
 const status = fc.oneof(fc.nat(4_999), fc.constantFrom('OK', 'DEADLINE_EXCEEDED', 'closed'));
 
-const step = fc.record({
+const us = fc.oneof(fc.nat(3), fc.nat(2 ** 36));
+const example = fc.record(
+  {
+    atMs: fc.nat(5),
+    ms: fc.nat(5),
+    node: fc.constantFrom('a', 'b'),
+    status: fc.constantFrom(500, 502, 503, 504),
+    error: fc.constantFrom('server_error' as const, 'reset_error' as const),
+  },
+  { noNullPrototype: true },
+);
+const answer = fc.tuple(fc.constantFrom(kindOf(200, false), kindOf(204, false), kindOf(503, true)), us, us);
+
+/** Requests as a generator records them. */
+const details = fc
+  .record({ answers: fc.array(answer), waits: fc.array(us), examples: fc.array(example), notBuilt: amount })
+  .map(({ answers, waits, examples, notBuilt }) => {
+    const made = createStep();
+    for (const [kind, responseUs, serviceUs] of answers) {
+      made.answers.record(made, kind, responseUs, serviceUs);
+      (made.phasesUs[kind % 7] ??= new SparseHistogram()).record(serviceUs);
+    }
+    for (const each of waits) {
+      (made.unanswered ??= createTimes()).responseUs.record(each);
+      (made.longWaitsUs ??= new SparseHistogram()).record(each);
+    }
+    return { ...made, notBuilt, examples: failuresOf([], examples), slowest: slowestOf([], examples) };
+  });
+
+const counts = fc.record({
   requests: amount,
   failed: amount,
   statuses: fc.array(fc.tuple(status, amount), { maxLength: 4 }).map((each) => new Map(each)),
@@ -45,10 +77,9 @@ const step = fc.record({
   ...(Object.fromEntries(stepCounters.map(({ name }) => [name, amount])) as Record<keyof StepCounts, typeof amount>),
   bytesSent: amount,
   bytesReceived: amount,
-  responseUs: histogram,
-  serviceUs: histogram,
   latenessUs: histogram,
 });
+const step = fc.tuple(details, counts).map(([some, others]) => ({ ...some, ...others }));
 const scenarioOf = (steps: number): fc.Arbitrary<Measurements['scenarios'][number]> =>
   fc.record({
     succeeded: amount,
@@ -71,7 +102,13 @@ describe('encoded measurements', () => {
       fc.property(measurements, (given) => {
         const back = decodeMeasurements(JSON.parse(text(given)));
         expect(text(back)).toBe(text(given));
-        const { responseUs: _a, serviceUs: _b, latenessUs: _c, ...counted } = given.scenarios[0]!.steps[0]!;
+        const {
+          responseUs: _a,
+          serviceUs: _b,
+          latenessUs: _c,
+          phasesUs: _d,
+          ...counted
+        } = given.scenarios[0]!.steps[0]!;
         expect(back.scenarios[0]!.steps[0]).toMatchObject(counted);
         const [ours, theirs] = [back.scenarios[0]!.durationUs, given.scenarios[0]!.durationUs];
         expect([...ours.buckets()]).toEqual([...theirs.buckets()]);
@@ -97,6 +134,24 @@ describe('encoded measurements', () => {
         expect([a, b, c].map(text)).toEqual(before);
       }),
       { numRuns: 50 },
+    );
+  });
+
+  it('keep the exact times of each kind of answer, whichever part had it first', () => {
+    fc.assert(
+      fc.property(fc.array(fc.array(answer), { maxLength: 4 }), answer, (parts, [chosen]) => {
+        const expected = new Histogram();
+        const decoded = parts.map((answers) => {
+          const part = createMeasurements(plan);
+          const [first] = part.scenarios[0]!.steps;
+          for (const each of answers) first!.answers.record(first!, ...each);
+          for (const [kind, responseUs] of answers) if (kind === chosen) expected.record(responseUs);
+          return decodeMeasurements(JSON.parse(text(part)));
+        });
+        const [merged] = sum(...decoded).scenarios[0]!.steps;
+        const { responseUs } = merged!.answers.of(merged!, (kind) => kind === chosen);
+        expect(encodeHistogram(responseUs)).toBe(encodeHistogram(expected));
+      }),
     );
   });
 

@@ -63,10 +63,11 @@ interface Part {
 }
 
 /** Adds the measurements of one interval to those of its region, or returns why they are invalid. */
-function add(merged: MeasuredRegion, { plan }: Run, { interval }: CollectedInterval): string | null {
+function add(merged: MeasuredRegion, { plan, rules }: Run, { interval }: CollectedInterval): string | null {
   let measurements: Measurements;
   try {
-    measurements = decodeMeasurements(interval.measurements);
+    // Newer nodes send details in every run. Under the first rules, some nodes have none or could not keep them.
+    measurements = decodeMeasurements(interval.measurements, rules !== undefined);
   } catch (thrown) {
     return TuttiError.from(thrown).message;
   }

@@ -88,6 +88,7 @@ function createRun(state: ClusterState, command: CommandOf<'submitRun'>): ApplyR
     planText,
     planHash,
     ...readPlan(plan, command.format ?? firstFormat),
+    ...(command.rules !== undefined && { rules: command.rules }),
     submittedAtUnixMs,
     startedAtUnixMs: null,
     phase: { name: 'preparing' },

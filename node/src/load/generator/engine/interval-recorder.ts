@@ -14,8 +14,16 @@ export class IntervalRecorder {
   #number = 0;
   readonly #meter: UsageMeter | null;
   readonly #emit: (interval: Interval) => void;
+  readonly #beforeClose: (endMs: number) => void;
 
-  constructor(plan: Plan, emit: (interval: Interval) => void, meter: UsageMeter | null) {
+  /** `beforeClose` may add to the measurements of an interval that ends at this run time. */
+  constructor(
+    plan: Plan,
+    emit: (interval: Interval) => void,
+    meter: UsageMeter | null,
+    beforeClose: (endMs: number) => void,
+  ) {
+    this.#beforeClose = beforeClose;
     this.#meter = meter;
     this.measurements = createMeasurements(plan);
     this.#emit = emit;
@@ -64,6 +72,7 @@ export class IntervalRecorder {
   }
 
   #close(final: boolean): void {
+    this.#beforeClose(this.endMs);
     const { measurements, inFlight } = this;
     const usage = this.#meter?.take({ final, books: this.#counts, inFlight, measurements });
     this.#emit({ number: this.#number, final, books: this.#counts, inFlight, measurements, ...(usage && { usage }) });

@@ -7,6 +7,7 @@ import { chooseScenario } from '../schedule/choose-scenario.ts';
 import { rowChoosers, type RowChooser } from '../schedule/data-rows.ts';
 import { durationWithChanges } from '../schedule/load-changes.ts';
 import type { GeneratorShare, StripeTable } from '../schedule/types.ts';
+import { TimerHeap } from './timer-heap.ts';
 import { VirtualUserLoad } from './virtual-user-load.ts';
 import { IntervalRecorder } from './interval-recorder.ts';
 import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
@@ -47,6 +48,8 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
   readonly #runner: Runner;
   /** For each scenario. Null if it has no data. */
   readonly #rows: readonly (RowChooser | null)[];
+  /** The users that wait out the think times of a failed iteration. */
+  readonly #pausing = new TimerHeap<{ readonly user: number; readonly untilMs: number }>();
   #runClock: SlewingClock | null = null;
   #tables: readonly StripeTable[] = [];
   #horizonMs = 0;
@@ -68,7 +71,9 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
   constructor(options: LoadEngineOptions) {
     this.#options = options;
     this.#durationMs = options.plan.durationMs;
-    this.#recorder = new IntervalRecorder(options.plan, options.emit, options.meter ?? null);
+    this.#recorder = new IntervalRecorder(options.plan, options.emit, options.meter ?? null, (endMs) =>
+      this.#runner.noteLongWaits?.(this.#nowMs - Math.max(0, this.#nowRunMs - endMs)),
+    );
     this.#rows = rowChoosers(options.plan, options.seed);
     this.#runner = options.runnerFor(this, this.#recorder.measurements);
   }
@@ -136,14 +141,23 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     this.#tick();
   }
 
-  iterationEnded(user: number, succeeded: boolean, nowMs: number): void {
+  iterationEnded(user: number, succeeded: boolean, nowMs: number, pauseMs = 0): void {
     if (this.#isOver) return;
     this.#recorder.ended(succeeded);
-    const isDue = this.#loadModel!.iterationEnded(user, this.#runClock!.runMs(nowMs));
+    if (pauseMs > 0) {
+      this.#pausing.add(nowMs + pauseMs, { user, untilMs: nowMs + pauseMs });
+      this.wakeSooner(nowMs + pauseMs);
+    }
+    const isDue = pauseMs === 0 && this.#loadModel!.iterationEnded(user, this.#runClock!.runMs(nowMs));
     if (this.#isPumping) return;
     // The iteration may have ended a while ago, and the horizon may have passed since.
     if (isDue) this.#pump(this.#options.clock.nowMs());
     if (this.#drain !== null && this.inFlight === 0) this.wakeSooner(nowMs);
+  }
+
+  /** Converts an instant on the monotonic clock to run time. Call it only after the start. */
+  runMsAt(atMs: number): number {
+    return this.#nowRunMs + (atMs - this.#nowMs);
   }
 
   wakeSooner(atMs: number): void {
@@ -217,6 +231,8 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     this.#begin(nowMs);
     if (this.#loadModel === null) return;
     this.#runner.wake(nowMs);
+    for (let due = this.#pausing.takeDue(nowMs); due !== null; due = this.#pausing.takeDue(nowMs))
+      this.#loadModel.iterationEnded(due.user, this.runMsAt(due.untilMs));
     this.#pump(this.#options.clock.nowMs());
     this.#options.meter?.observe(this.#loadModel, this.backlogMs);
     if (this.#isDone()) this.#finish();
@@ -263,7 +279,12 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
       this.#horizonMs >= this.#recorder.endMs ? this.#recorder.endMs : Infinity,
       this.#drain?.deadlineMs ?? Infinity,
     );
-    const dueMs = Math.min(this.#nowMs + (run - this.#nowRunMs), this.#runner.nextWakeMs, nowMs + maxSleepMs);
+    const dueMs = Math.min(
+      this.#nowMs + (run - this.#nowRunMs),
+      this.#runner.nextWakeMs,
+      this.#pausing.earliestMs,
+      nowMs + maxSleepMs,
+    );
     return Math.max(dueMs, nowMs + resolutionMs);
   }
 

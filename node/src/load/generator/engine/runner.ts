@@ -26,13 +26,15 @@ export interface Runner {
   readonly acceptsUsers: boolean;
   /** Reports that a virtual user without an iteration is no longer needed here. */
   userLeft(user: number): void;
+  /** Adds to the measurements how long requests have waited at this instant, which is the end of an interval. */
+  noteLongWaits?(atMs: number): void;
   /** Cancels all iterations without reporting their end. */
   abandon(): void;
 }
 
 export interface RunnerHost {
-  /** Reports the end of an iteration: either all steps succeeded, or one failed. */
-  iterationEnded(user: number, succeeded: boolean, nowMs: number): void;
+  /** Reports the end of an iteration: either all steps succeeded, or one failed. Its user is ready after `pauseMs`. */
+  iterationEnded(user: number, succeeded: boolean, nowMs: number, pauseMs?: number): void;
   /** Reports that `nextWakeMs` may have become earlier. */
   wakeSooner(atMs: number): void;
 }

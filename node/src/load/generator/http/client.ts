@@ -13,6 +13,7 @@ import { MetadataAddressError } from './metadata-addresses.ts';
 import { systemNetwork, type Network } from './network.ts';
 import { Origin } from './origin.ts';
 import { ResponseParser } from './parser.ts';
+import { phase } from './phase-clock.ts';
 import { ConnectionPool, type PoolOwner, type PoolSettings } from './pool.ts';
 import { isIdempotent, toHttp1, type HttpRequest } from './request.ts';
 import { Resolver, systemLookup, type Lookup } from './resolver.ts';
@@ -173,8 +174,9 @@ export class HttpClient implements PoolOwner {
     exchange.requestId++;
     this.#exchangesInFlight.append(exchange);
     const address = this.#resolver.known(request.origin, exchange.turn, nowMs);
-    if (address === null) this.#lookUp(exchange, false);
-    else this.#sendTo(exchange, address, nowMs, false);
+    if (address !== null) return this.#sendTo(exchange, address, nowMs, false);
+    exchange.phases.enter(phase.lookup, nowMs);
+    this.#lookUp(exchange, false);
   }
 
   /** When the next request in flight times out. Infinity if there is none. */
@@ -208,6 +210,24 @@ export class HttpClient implements PoolOwner {
     }
   }
 
+  /** Lists the exchanges that had their turn up to this time and have no response yet, oldest first. */
+  sentUntil(untilMs: number): readonly Exchange[] {
+    const sent: Exchange[] = [];
+    const lastDeadlineMs = untilMs + this.#settings.timeoutMs;
+    for (let each = this.#exchangesInFlight.first; each !== null && each.deadlineMs <= lastDeadlineMs; each = each.next)
+      if (!this.#pool.isQueued(each)) sent.push(each);
+    return sent;
+  }
+
+  /** Cancels the requests that wait for the target, and tells `visit` of each instead of its handler. */
+  giveUp(visit: (exchange: Exchange, nowMs: number) => void): void {
+    const nowMs = this.#loop.nowMs();
+    for (const exchange of this.sentUntil(Infinity)) {
+      this.#cancel(exchange);
+      visit(exchange, nowMs);
+    }
+  }
+
   /** Closes all connections. Handlers of requests in flight are not called. */
   close(): void {
     this.#pool.close();
@@ -229,6 +249,7 @@ export class HttpClient implements PoolOwner {
   onCompleted(connection: Connection, exchange: Exchange, reusable: boolean): void {
     const nowMs = this.#loop.nowMs();
     exchange.answeredAtMs = nowMs;
+    exchange.phases.enter(phase.download, nowMs);
     const followsStall = this.#hasStalled || nowMs - this.#checkedAtMs > stallMs;
     if (followsStall && nowMs - exchange.sentAtMs > lateAboveMs) this.#readLate++;
     this.#exchangesInFlight.remove(exchange);
@@ -294,6 +315,7 @@ export class HttpClient implements PoolOwner {
       }
       this.onWaited(exchange, this.#loop.nowMs() - nowMs);
     }
+    exchange.phases.enter(phase.blocked, nowMs);
     this.#pool.send(exchange, address, nowMs, needsNew);
   }
 

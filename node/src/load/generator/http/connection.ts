@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
+import type { Clock } from '../../../lib/clock.ts';
 import type { ErrorCategory } from '../../results/measurements.ts';
 import type { Address } from './addresses.ts';
 import type { Exchange } from './exchange.ts';
@@ -9,6 +10,7 @@ import type { Linked } from './linked-list.ts';
 import type { Network } from './network.ts';
 import type { Origin } from './origin.ts';
 import { ResponseParser } from './parser.ts';
+import { phase, type PhaseClock } from './phase-clock.ts';
 import { toHttp1, type StreamedBody } from './request.ts';
 
 /** Why a connection could not be opened. */
@@ -50,7 +52,7 @@ const readBuffer = Buffer.allocUnsafe(httpLimits.readBytes);
  */
 const maxUnsentBytes = 16 * 1024;
 
-type Phase = 'connecting' | 'handshaking' | 'open' | 'closed';
+type State = 'connecting' | 'handshaking' | 'open' | 'closed';
 
 /** A socket that serves one exchange at a time. */
 export class Connection implements Linked<Connection> {
@@ -68,20 +70,27 @@ export class Connection implements Linked<Connection> {
   next: Connection | null = null;
   readonly #owner: ConnectionOwner;
   readonly #observer: ExchangeObserver;
-  #phase: Phase = 'connecting';
+  #state: State = 'connecting';
   #exchange: Exchange | null = null;
   #isStreaming = false;
   readonly #socket: Socket;
+  readonly #clock: Clock;
+  readonly #startedAtMs: number;
+  /** Null until the TLS handshake begins. */
+  #handshakeAtMs: number | null = null;
 
   /** Starts to open the connection. `tls` is null for plain HTTP. */
   constructor(
     owner: ConnectionOwner,
     observer: ExchangeObserver,
     network: Network,
+    clock: Clock,
     to: { readonly origin: Origin; readonly address: Address; readonly tls: ConnectionOptions | null },
   ) {
     this.#owner = owner;
     this.#observer = observer;
+    this.#clock = clock;
+    this.#startedAtMs = clock.nowMs();
     this.origin = to.origin;
     this.address = to.address;
     const onread = { buffer: readBuffer, callback: (length: number) => this.#received(length) };
@@ -96,7 +105,7 @@ export class Connection implements Linked<Connection> {
   }
 
   get isOpen(): boolean {
-    return this.#phase === 'open';
+    return this.#state === 'open';
   }
 
   /** Makes later connections to the origin resume the TLS session of this one. */
@@ -104,8 +113,14 @@ export class Connection implements Linked<Connection> {
     this.#socket.on('session', (session: Buffer) => (this.origin.session = session));
   }
 
+  /** Tells the request for which it is being opened that its time so far went into connecting and the handshake. */
+  noteOpening(phases: PhaseClock): void {
+    phases.enter(phase.connect, this.#startedAtMs);
+    if (this.#handshakeAtMs !== null) phases.enter(phase.tls, this.#handshakeAtMs);
+  }
+
   /** Sends the request of the exchange. The connection must be open and have no other. */
-  send(exchange: Exchange): void {
+  send(exchange: Exchange, nowMs: number): void {
     const { body, parseOptions } = exchange.request!;
     const bytes = toHttp1(exchange.request!);
     this.#exchange = exchange;
@@ -113,14 +128,22 @@ export class Connection implements Linked<Connection> {
     this.parser.begin(parseOptions);
     exchange.bytesReceived = 0;
     exchange.bytesSent += bytes.length;
-    this.#socket.write(bytes);
-    if (body !== null && !Buffer.isBuffer(body)) void this.#stream(exchange, body);
+    exchange.phases.enter(phase.send, nowMs);
+    if (body !== null && !Buffer.isBuffer(body) && body.length > 0) {
+      this.#socket.write(bytes);
+      void this.#stream(exchange, body);
+    } else if (bytes.length > maxUnsentBytes) this.#socket.write(bytes, () => this.#sent(exchange));
+    else {
+      // The system takes a small request at once, so a callback would cost more time than it measures.
+      exchange.phases.enter(phase.firstByte, nowMs);
+      this.#socket.write(bytes);
+    }
   }
 
   /** Closes the connection. Its exchange, if it has one, ends without a report. */
   destroy(failure: OpenFailure | null = null): void {
-    if (this.#phase === 'closed') return;
-    this.#phase = 'closed';
+    if (this.#state === 'closed') return;
+    this.#state = 'closed';
     if (this.#exchange !== null) this.#exchange.connection = null;
     this.#exchange = null;
     this.#socket.destroy();
@@ -128,12 +151,20 @@ export class Connection implements Linked<Connection> {
   }
 
   #handshaking(): void {
-    if (this.#phase === 'connecting') this.#phase = 'handshaking';
+    if (this.#state !== 'connecting') return;
+    this.#state = 'handshaking';
+    this.#handshakeAtMs = this.#clock.nowMs();
+  }
+
+  #sent(exchange: Exchange): void {
+    const { phases } = exchange;
+    if (this.#exchange === exchange && phases.current === phase.send)
+      phases.enter(phase.firstByte, this.#clock.nowMs());
   }
 
   #opened(): void {
-    if (this.#phase === 'closed') return;
-    this.#phase = 'open';
+    if (this.#state === 'closed') return;
+    this.#state = 'open';
     this.address.refusedUntilMs = 0;
     this.#owner.onOpened(this);
   }
@@ -141,7 +172,6 @@ export class Connection implements Linked<Connection> {
   /** Writes one chunk at a time, so that an upload takes little memory. Stops if the target answers or fails first. */
   async #stream(exchange: Exchange, body: StreamedBody): Promise<void> {
     let left = body.length;
-    if (left === 0) return;
     this.#isStreaming = true;
     try {
       for await (const chunk of body.chunks()) {
@@ -150,7 +180,7 @@ export class Connection implements Linked<Connection> {
         left -= chunk.length;
         this.#isStreaming = left > 0;
         await new Promise((resolve) => this.#socket.write(chunk, resolve));
-        if (left <= 0) return;
+        if (left <= 0) return this.#sent(exchange);
       }
       throw new Error('the file has become shorter');
     } catch (error) {
@@ -172,6 +202,7 @@ export class Connection implements Linked<Connection> {
           exchange,
           stopped === length && !this.#isStreaming && this.#socket.writableLength <= maxUnsentBytes,
         );
+      else if (exchange.phases.current !== phase.download) exchange.phases.enter(phase.download, this.#clock.nowMs());
     }
     return true;
   }
@@ -185,8 +216,8 @@ export class Connection implements Linked<Connection> {
 
   /** Handles the 'end' event of the socket, for which `failure` is null, and its 'close' event. */
   #ended(failure: Error | null): void {
-    if (this.#phase === 'closed') return;
-    if (this.#phase !== 'open') return this.destroy(this.#openFailure(failure));
+    if (this.#state === 'closed') return;
+    if (this.#state !== 'open') return this.destroy(this.#openFailure(failure));
     const exchange = this.#exchange;
     if (exchange === null) return this.destroy();
     if (failure === null && this.parser.finish()) return this.#complete(exchange, false);
@@ -196,7 +227,7 @@ export class Connection implements Linked<Connection> {
   }
 
   #openFailure(failure: Error | null): OpenFailure {
-    if (this.#phase === 'handshaking') return { category: 'tls_error', reason: tlsFailureReason(failure, this.origin) };
+    if (this.#state === 'handshaking') return { category: 'tls_error', reason: tlsFailureReason(failure, this.origin) };
     const code = codeOf(failure);
     if (ownLimits.has(code)) return { category: 'local_error', reason: code };
     return { category: 'connect_error', reason: `${this.address.address}: ${code}` };

@@ -2,6 +2,7 @@ import type { ErrorCategory } from '../../results/measurements.ts';
 import type { Linked } from './linked-list.ts';
 import type { Response } from '../response.ts';
 import type { ResponseParser } from './parser.ts';
+import { PhaseClock } from './phase-clock.ts';
 import type { HttpRequest } from './request.ts';
 
 /**
@@ -28,6 +29,8 @@ export class Exchange implements Linked<Exchange> {
   /** When the last byte of the response was read, and the response itself until the handler gets it. */
   answeredAtMs = 0;
   response: ResponseParser | null = null;
+  /** The client starts it with each request. The handler resets and stops it. */
+  readonly phases = new PhaseClock();
   deadlineMs = 0;
   bytesSent = 0;
   bytesReceived = 0;

@@ -12,15 +12,15 @@ export class KeptBody {
   }
 
   /** Appends bytes[start..end). `expected` is how much of the body is known to follow them. */
-  append(bytes: Uint8Array, start: number, end: number, expected: number): void {
-    const room = keptBodyBytes - this.#length;
+  append(bytes: Uint8Array, start: number, end: number, expected: number, limit = keptBodyBytes): void {
+    const room = limit - this.#length;
     if (end - start > room) this.isCut = true;
     const taken = Math.min(end - start, room);
     if (taken <= 0) return;
     const length = this.#length + taken;
     if (this.#buffer.length < length) {
       const size = Math.max(1024, 2 * this.#buffer.length, length + expected);
-      const larger = Buffer.allocUnsafe(Math.min(keptBodyBytes, size));
+      const larger = Buffer.allocUnsafe(Math.min(limit, size));
       larger.set(this.#buffer.subarray(0, this.#length));
       this.#buffer = larger;
     }
@@ -37,4 +37,5 @@ export class KeptBody {
 }
 
 const noBytes = Buffer.alloc(0);
-const reusableBytes = 16 * 1024;
+/** A buffer of this size is kept for the next body. */
+export const reusableBytes = 16 * 1024;

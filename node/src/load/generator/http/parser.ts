@@ -2,7 +2,7 @@ import { keptBodyBytes, type Response } from '../response.ts';
 import { decodeBody, type DecodedBody } from './decode-body.ts';
 import { Framing, textOf, withFoldedLine } from './framing.ts';
 import { HeaderSelection } from './header-selection.ts';
-import { KeptBody } from './kept-body.ts';
+import { KeptBody, reusableBytes } from './kept-body.ts';
 import { httpLimits } from './limits.ts';
 
 /** The parts of a response that the caller needs besides the status. The rest is parsed and discarded. */
@@ -10,6 +10,8 @@ export interface ParseOptions {
   /** Responses to HEAD have no body, whatever their headers say. */
   readonly isHead: boolean;
   readonly keepBody: boolean;
+  /** Without `keepBody`, keeps the start of the body if the status is 300 or more. */
+  readonly keepErrorBody?: boolean;
   readonly keepHeaders: HeaderSelection;
 }
 
@@ -118,6 +120,10 @@ export class ResponseParser implements Response {
     ));
   }
 
+  get #keepsBody(): boolean {
+    return this.#options.keepBody || (this.framing.status >= 300 && this.#options.keepErrorBody === true);
+  }
+
   #isLine(): boolean {
     const state = this.#state;
     return state <= headerLine || state === chunkSize || state === chunkEnd || state === trailerLine;
@@ -189,9 +195,8 @@ export class ResponseParser implements Response {
     let colon = start;
     while (colon < end && isNameByte[line[colon]!] === 1) colon++;
     if (colon === start || colon === end || line[colon] !== 0x3a) return 'a header line is malformed';
-    const { keepHeaders, keepBody } = this.#options;
-    let name = keepHeaders.selected(line, start, colon);
-    if (name === null && keepBody) name = bodyHeaders.selected(line, start, colon);
+    let name = this.#options.keepHeaders.selected(line, start, colon);
+    if (name === null && this.#keepsBody) name = bodyHeaders.selected(line, start, colon);
     this.#isHeaderKept = name !== null;
     if (name !== null) this.#headers.push(name, textOf(line, colon + 1, end));
     return this.framing.header(line, start, colon, end);
@@ -238,9 +243,9 @@ export class ResponseParser implements Response {
 
   #takeBody(bytes: Uint8Array, start: number, end: number): number {
     const stop = this.#state === untilClose ? end : Math.min(end, start + this.#left);
-    if (this.#options.keepBody) {
+    if (this.#keepsBody) {
       const expected = this.#state === fixedBody ? this.#left - (stop - start) : 0;
-      this.#body.append(bytes, start, stop, expected);
+      this.#body.append(bytes, start, stop, expected, this.#options.keepBody ? keptBodyBytes : reusableBytes);
     }
     if (this.#state === untilClose) return stop;
     this.#left -= stop - start;

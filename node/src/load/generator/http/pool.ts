@@ -10,6 +10,7 @@ import { IdlePool } from './idle-pool.ts';
 import { LinkedList, type Linked } from './linked-list.ts';
 import type { Network } from './network.ts';
 import type { Origin } from './origin.ts';
+import { phase } from './phase-clock.ts';
 
 export type PoolSettings = Pick<Plan, 'timeoutMs' | 'pool' | 'connections'>;
 
@@ -125,7 +126,7 @@ export class ConnectionPool implements ConnectionOwner {
     const { origin } = exchange.request!;
     if (!needsNew) {
       const idle = this.isShared ? this.#idle.take(address, nowMs) : this.#takeOwn(exchange, origin, nowMs);
-      if (idle !== null) return idle.send(exchange);
+      if (idle !== null) return idle.send(exchange, nowMs);
     }
     const demand = new Demand(origin, address);
     demand.exchange = exchange;
@@ -166,6 +167,7 @@ export class ConnectionPool implements ConnectionOwner {
     const demand = this.#demands.get(exchange);
     if (demand === undefined) return;
     this.#withdraw(demand);
+    demand.attempt?.noteOpening(exchange.phases);
     demand.attempt?.destroy();
   }
 
@@ -227,6 +229,7 @@ export class ConnectionPool implements ConnectionOwner {
   #notOpened(demand: Demand, exchange: Exchange, failure: OpenFailure): void {
     if (failure.category === 'local_error' && this.#canWait(demand)) {
       this.waitedForSocket++;
+      exchange.phases.enter(phase.blocked, this.#loop.nowMs());
       this.#pausedUntilMs = this.#loop.nowMs() + shortagePauseMs;
       return this.#enqueue(demand);
     }
@@ -294,7 +297,7 @@ export class ConnectionPool implements ConnectionOwner {
     const resumes = origin.secure && this.#settings.connections !== 'perUser';
     const own = this.#owner.tlsOptions(origin);
     const tls = resumes && origin.session !== null ? { ...own, session: origin.session } : own;
-    demand.attempt = new Connection(this, this.#owner, this.#network, { origin, address, tls });
+    demand.attempt = new Connection(this, this.#owner, this.#network, this.#loop, { origin, address, tls });
     if (resumes && nowMs >= origin.renewSessionMs) {
       origin.renewSessionMs = nowMs + sessionPeriodMs;
       demand.attempt.shareSession();
@@ -314,6 +317,7 @@ export class ConnectionPool implements ConnectionOwner {
     if (demand === undefined) return undefined;
     this.#attempts.delete(connection);
     demand.attempt = null;
+    if (demand.exchange !== null) connection.noteOpening(demand.exchange.phases);
     this.#pacer.ended(demand.origin.secure);
     return demand;
   }
@@ -322,7 +326,7 @@ export class ConnectionPool implements ConnectionOwner {
     const exchange = demand.exchange!;
     this.#endTurn(demand);
     this.#withdraw(demand);
-    connection.send(exchange);
+    connection.send(exchange, this.#loop.nowMs());
   }
 
   #withdraw(demand: Demand): void {

@@ -1,5 +1,7 @@
 import type { Plan, Step } from '../../plan/plan.ts';
+import { createTimes, kindOf } from '../../results/answer-times.ts';
 import type { ErrorCategory } from '../../results/measurements.ts';
+import { SparseHistogram } from '../../results/sparse-histogram.ts';
 import type { HttpClient } from '../http/client.ts';
 import { Exchange, type ExchangeHandler } from '../http/exchange.ts';
 import { HeaderSelection } from '../http/header-selection.ts';
@@ -9,19 +11,26 @@ import type { Extractor } from '../scenario/extractor.ts';
 import type { Protocol, StartStep, StepContext } from '../scenario/protocol.ts';
 import type { ResponseChecker } from '../scenario/response-checker.ts';
 import { cookieIn, type EarlierCookies } from '../scenario/response-view.ts';
+import { ExamplePicker, type ExampleSource } from './example-picker.ts';
 import { followRedirect, maxRedirects, redirectStatuses } from './redirect.ts';
 import { withCookies } from './request-headers.ts';
 import { RequestTemplate } from './request-template.ts';
+import { withTraceparent } from './traceparent.ts';
+
+/** Shorter waits at the end of a second are normal, and tell nothing. */
+const longWaitMs = 1_000;
 
 /** Carries out the steps that send an HTTP request. */
 export class RequestProtocol implements Protocol {
   readonly #plan: Plan;
   readonly #client: HttpClient;
+  readonly #examples: ExampleSource | null;
   /** Calls that have ended, kept for reuse. */
   readonly #free: Call[] = [];
 
-  constructor(plan: Plan, client: HttpClient) {
+  constructor(plan: Plan, client: HttpClient, examples: ExampleSource | null) {
     this.#plan = plan;
+    this.#examples = examples;
     this.#client = client;
   }
 
@@ -42,15 +51,19 @@ export class RequestProtocol implements Protocol {
     const parseOptions = {
       isHead: step.method === 'HEAD',
       keepBody: checker.needsBody || extractor.needsBody,
+      keepErrorBody: this.#examples?.hasBodies === true,
       keepHeaders: HeaderSelection.of(['set-cookie', 'location', ...checker.neededHeaders, ...extractor.neededHeaders]),
     };
     const template = new RequestTemplate(this.#plan, step, parseOptions, (url, dynamic) => client.origin(url, dynamic));
     const isAboutRedirect = extractor.takesLocation || redirectStatuses.some((status) => checker.expects(status));
     const followsRedirects = step.followRedirects !== false && !isAboutRedirect;
+    const picker = this.#examples === null ? null : new ExamplePicker(this.#examples);
+    const isTraced = this.#plan.traceparent === true && step.withoutHeaders?.includes('traceparent') !== true;
     return (context, nowMs) => {
       const request = template.render(context.variables, context.random);
-      if (request === null) context.end('template_error', '', nowMs);
-      else (this.#free.pop() ?? new Call(client, this.#free)).start(context, request, followsRedirects);
+      if (request === null) return context.end('template_error', '', nowMs);
+      const call = this.#free.pop() ?? new Call(client, this.#free);
+      call.start(context, isTraced ? withTraceparent(request) : request, followsRedirects, picker);
     };
   }
 
@@ -58,7 +71,13 @@ export class RequestProtocol implements Protocol {
     this.#client.expire(nowMs);
   }
 
+  noteLongWaits(atMs: number): void {
+    for (const { handler } of this.#client.sentUntil(atMs - longWaitMs))
+      if (handler instanceof Call) handler.noteWait(atMs);
+  }
+
   close(): void {
+    this.#client.giveUp(({ handler }, nowMs) => handler instanceof Call && handler.giveUp(nowMs));
     this.#client.close();
   }
 }
@@ -75,6 +94,7 @@ class Call implements ExchangeHandler, EarlierCookies {
   /** The latest request, without the cookies of the user. */
   #request!: HttpRequest;
   #followsRedirects = false;
+  #picker: ExamplePicker | null = null;
   /** The redirects that were followed, their service time, and the Set-Cookie headers of their responses. */
   #redirects = 0;
   #redirectsMs = 0;
@@ -85,7 +105,9 @@ class Call implements ExchangeHandler, EarlierCookies {
     this.#free = free;
   }
 
-  start(context: StepContext, request: HttpRequest, followsRedirects: boolean): void {
+  start(context: StepContext, request: HttpRequest, followsRedirects: boolean, picker: ExamplePicker | null): void {
+    this.#picker = picker;
+    this.#exchange.phases.reset();
     this.#context = context;
     this.#followsRedirects = followsRedirects;
     this.#redirects = 0;
@@ -101,6 +123,7 @@ class Call implements ExchangeHandler, EarlierCookies {
     const context = this.#context;
     const { measured } = context;
     const { status } = response;
+    exchange.phases.stop(nowMs);
     const cookies = response.headers('set-cookie');
     if (cookies.length > 0)
       measured.cookiesRefused += context.state.setCookies(
@@ -113,15 +136,29 @@ class Call implements ExchangeHandler, EarlierCookies {
     const next = isRedirect ? this.#afterRedirect(response) : null;
     if (next !== null && typeof next !== 'string') return this.#redirect(next, cookies, nowMs);
     const responseMs = nowMs - context.plannedMs;
-    measured.responseUs.record(responseMs * 1000);
-    measured.serviceUs.record((nowMs - exchange.sentAtMs + this.#redirectsMs) * 1000);
+    const failure = next === null ? context.judge(response, responseMs, this, nowMs) : 'protocol_error';
+    measured.answers.record(measured, kindOf(status, failure !== null), responseMs * 1000, this.#serviceUs(nowMs));
     measured.statuses.set(status, (measured.statuses.get(status) ?? 0) + 1);
-    if (next === null) this.#end(context.judge(response, responseMs, this, nowMs), '', nowMs);
-    else this.#end('protocol_error', next, nowMs);
+    this.#recordPhases();
+    this.#offer(response, failure, nowMs);
+    this.#end(failure, next ?? '', nowMs);
   }
 
   onError(exchange: Exchange, category: ErrorCategory, nowMs: number): void {
+    if (category === 'timeout_error') this.#recordUnanswered(nowMs);
+    this.#offer(null, category, nowMs);
     this.#end(category, exchange.failureReason, nowMs);
+  }
+
+  /** Records the wait of a request that the end of the run has cut off. It has not ended, so nothing else counts it. */
+  giveUp(nowMs: number): void {
+    this.#recordUnanswered(nowMs);
+    this.#offer(null, null, nowMs);
+  }
+
+  noteWait(atMs: number): void {
+    const { measured, plannedMs } = this.#context;
+    (measured.longWaitsUs ??= new SparseHistogram()).record((atMs - plannedMs) * 1000);
   }
 
   cookie(name: string): string | null {
@@ -130,6 +167,36 @@ class Call implements ExchangeHandler, EarlierCookies {
       ?.find(origin, path, hostOf(this.#request))
       .find(({ key }) => key === name);
     return cookieIn(this.#redirectCookies, name) ?? known?.value ?? null;
+  }
+
+  #serviceUs(nowMs: number): number {
+    return (nowMs - this.#exchange.sentAtMs + this.#redirectsMs) * 1000;
+  }
+
+  #recordUnanswered(nowMs: number): void {
+    const { measured, plannedMs } = this.#context;
+    const { responseUs, serviceUs } = (measured.unanswered ??= createTimes());
+    responseUs.record((nowMs - plannedMs) * 1000);
+    serviceUs.record(this.#serviceUs(nowMs));
+    const { phases } = this.#exchange;
+    const unfinished = phases.current;
+    phases.stop(nowMs);
+    this.#recordPhases();
+    if (unfinished >= 0) measured.phasesUs[unfinished]!.unanswered++;
+  }
+
+  #recordPhases(): void {
+    const { ms } = this.#exchange.phases;
+    const { phasesUs } = this.#context.measured;
+    for (let at = 0; at < ms.length; at++)
+      if (ms[at]! >= 0) (phasesUs[at] ??= new SparseHistogram()).record(ms[at]! * 1000);
+  }
+
+  #offer(response: Response | null, failure: ErrorCategory | null, nowMs: number): void {
+    const context = this.#context;
+    const ms = nowMs - context.plannedMs;
+    if (this.#picker?.wants(failure, ms))
+      this.#picker.offer({ context, request: this.#exchange.request ?? this.#request, response, failure, ms });
   }
 
   #send(request: HttpRequest): void {

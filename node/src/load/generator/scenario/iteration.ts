@@ -1,7 +1,7 @@
 import type { ErrorCategory, ScenarioMeasurements, StepMeasurements } from '../../results/measurements.ts';
 import type { IterationStart } from '../engine/runner.ts';
 import type { Response } from '../response.ts';
-import type { CompiledScenario } from './compile.ts';
+import type { CompiledScenario, CompiledStep } from './compile.ts';
 import type { DataSource } from './data-source.ts';
 import type { StepContext } from './protocol.ts';
 import type { Random } from './random.ts';
@@ -18,7 +18,8 @@ export interface IterationOwner {
   readonly sources: VariableSources;
   /** Calls `resume` on the iteration at `untilMs`. */
   sleep(iteration: Iteration, untilMs: number): void;
-  finished(iteration: Iteration, succeeded: boolean, nowMs: number): void;
+  /** `pauseMs` is the think time that its user still has to wait. */
+  finished(iteration: Iteration, succeeded: boolean, nowMs: number, pauseMs: number): void;
 }
 
 /** A scenario with its data, and where its results are recorded. */
@@ -96,7 +97,8 @@ export class Iteration implements StepContext {
 
   end(failure: ErrorCategory | null, reason: string, nowMs: number): void {
     const { measured } = this;
-    measured.requests++;
+    if (failure === 'template_error') measured.notBuilt++;
+    else measured.requests++;
     if (failure === null) return this.#proceed(nowMs);
     measured.failed++;
     measured.errors.set(failure, (measured.errors.get(failure) ?? 0) + 1);
@@ -116,8 +118,21 @@ export class Iteration implements StepContext {
     const { thinkTime } = this.scenario.steps[this.#step++]!;
     this.plannedMs = nowMs;
     if (thinkTime === null) return this.resume(nowMs);
-    this.plannedMs += thinkTime.minMs + this.random() * Math.max(0, thinkTime.maxMs - thinkTime.minMs);
+    this.plannedMs += this.#thinkMs(thinkTime);
     this.#owner.sleep(this, this.plannedMs);
+  }
+
+  #thinkMs(thinkTime: CompiledStep['thinkTime']): number {
+    return thinkTime === null ? 0 : thinkTime.minMs + this.random() * Math.max(0, thinkTime.maxMs - thinkTime.minMs);
+  }
+
+  /** A virtual user waits the think times that a failure skips, or else a failing target would get more load. */
+  #skippedThinkMs(): number {
+    const { steps } = this.scenario;
+    let ms = 0;
+    if (this.#owner.isClosedModel)
+      for (let at = this.#step; at < steps.length; at++) ms += this.#thinkMs(steps[at]!.thinkTime);
+    return ms;
   }
 
   #finish(succeeded: boolean, nowMs: number): void {
@@ -125,6 +140,6 @@ export class Iteration implements StepContext {
     if (succeeded) measured.succeeded++;
     else measured.failed++;
     measured.durationUs.record((nowMs - this.#startedMs) * 1000);
-    this.#owner.finished(this, succeeded, nowMs);
+    this.#owner.finished(this, succeeded, nowMs, this.#skippedThinkMs());
   }
 }

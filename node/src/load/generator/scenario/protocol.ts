@@ -38,7 +38,9 @@ export interface Protocol {
   readonly waitingSinceMs: number;
   /** What is lacking to open connections for the steps that wait. Null if none waits. */
   readonly shortage: 'processor' | 'sockets' | null;
-  /** Cancels all steps without ending them. */
+  /** Records how long the steps that have waited long for the target had done so at this instant. */
+  noteLongWaits(atMs: number): void;
+  /** Cancels all steps without ending them, and records how long they have waited. */
   close(): void;
 }
 

@@ -1,12 +1,12 @@
 import type { Measurements } from '../../results/measurements.ts';
 import type { IterationStart, Runner, RunnerHost } from '../engine/runner.ts';
 import { sliceMs } from '../event-loop.ts';
+import { TimerHeap } from '../engine/timer-heap.ts';
 import type { DataSource } from './data-source.ts';
 import type { CompiledScenario } from './compile.ts';
 import { Iteration, type IterationOwner, type RunnableScenario } from './iteration.ts';
 import type { Protocol, Protocols } from './protocol.ts';
 import type { Random } from './random.ts';
-import { TimerHeap } from './timer-heap.ts';
 import { UserStates } from './user-state.ts';
 import type { VariableSources } from './variables.ts';
 
@@ -95,6 +95,10 @@ export class ScenarioRunner implements Runner, IterationOwner {
     return wakeMs;
   }
 
+  noteLongWaits(atMs: number): void {
+    for (const protocol of this.#protocols) protocol.noteLongWaits(atMs);
+  }
+
   abandon(): void {
     this.#timers.clear();
     for (const protocol of this.#protocols) protocol.close();
@@ -105,10 +109,10 @@ export class ScenarioRunner implements Runner, IterationOwner {
     this.#host.wakeSooner(untilMs);
   }
 
-  finished(iteration: Iteration, succeeded: boolean, nowMs: number): void {
+  finished(iteration: Iteration, succeeded: boolean, nowMs: number, pauseMs: number): void {
     const { user, scenario, state } = iteration;
     this.#users.release(scenario, state);
     this.#free.push(iteration);
-    this.#host.iterationEnded(user, succeeded, nowMs);
+    this.#host.iterationEnded(user, succeeded, nowMs, pauseMs);
   }
 }

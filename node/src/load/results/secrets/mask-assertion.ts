@@ -3,7 +3,7 @@ import { describeAssertion } from '../describe-assertion.ts';
 import type { AssertionFailure } from '../report.ts';
 import { authScheme, hidden, namesCredential, ValueMask } from './mask-values.ts';
 
-const jsonWebToken = /\beyJ[\w-]{7,}[\w.-]*/g;
+export const jsonWebToken = /\beyJ[\w-]{7,}[\w.-]*/g;
 
 /**
  * Says what a failed assertion expected and what it found, without credentials. `found` is the generator's example: a

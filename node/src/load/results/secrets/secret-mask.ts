@@ -40,13 +40,14 @@ export class SecretMask {
     return `${line.slice(0, colon)}: ${this.#headerValue(name, value)}`;
   }
 
-  text(text: string): string {
+  /** `fields` matches the names whose values are hidden. */
+  text(text: string, fields = credentialField): string {
     let masked = text;
     for (const value of this.#known) masked = hideValue(masked, value);
     masked = masked.replace(multipartField, (all, head: string, name: string, value: string) =>
-      credentialField.test(name) ? head + this.#hide(value) : all,
+      fields.test(name) ? head + this.#hide(value) : all,
     );
-    return this.#withoutFields(masked);
+    return this.#withoutFields(masked, fields);
   }
 
   /** Returns the value of a variable, or what hides it. */
@@ -54,11 +55,11 @@ export class SecretMask {
     return credentialField.test(name) ? this.#hide(value) : this.text(value);
   }
 
-  #withoutFields(text: string): string {
+  #withoutFields(text: string, fields: RegExp): string {
     let masked = '';
     let at = 0;
     for (const { 0: start, 1: name = '', index } of text.matchAll(fieldStart)) {
-      if (index < at || !credentialField.test(name)) continue;
+      if (index < at || !fields.test(name)) continue;
       fieldValue.lastIndex = index + start.length;
       const [whole = ''] = fieldValue.exec(text) ?? [];
       const [quote = ''] = /^\\?["']/.exec(whole) ?? [];

@@ -1,4 +1,12 @@
-import { describeThreshold, isCountStatistic, isKnownOnlyAtEnd, type Threshold } from '../../plan/thresholds.ts';
+import { canBothAccept } from '../../plan/statuses.ts';
+import {
+  describeThreshold,
+  isCountStatistic,
+  isKnownOnlyAtEnd,
+  type Threshold,
+  type TimeStatistic,
+} from '../../plan/thresholds.ts';
+import { isLowerBound, type Histogram } from '../histogram.ts';
 import type { ThresholdReport } from '../report.ts';
 import type { JudgedPlan, Sample } from './sample.ts';
 import { samplesOf, type MeasuredRegion } from './windows.ts';
@@ -24,16 +32,20 @@ export function judgeThresholds(
   return thresholds.map((threshold, index): ThresholdReport => {
     const { fromMs = 0, toMs = Infinity, limit } = threshold;
     const lengthMs = Math.min(toMs, durationMs) - fromMs;
-    const actual = lengthMs > 0 ? valueOf(threshold, samples[index]!, lengthMs) : null;
+    const sample = samples[index]!;
+    const actual = lengthMs > 0 ? valueOf(threshold, sample, lengthMs) : null;
     const hasStopped = index === stoppedBy;
     const isJudged = settled ? lengthMs > 0 : actual !== null && (durationMs >= toMs || !isKnownOnlyAtEnd(threshold));
+    // In the last seconds, the value may have recovered.
+    const passed = hasStopped ? false : isJudged ? passes(threshold, sample, actual) : null;
     return {
       text: describeThreshold(threshold),
       unit: unitOf(threshold),
       limit,
       actual,
-      // In the last seconds, the value may have recovered.
-      passed: hasStopped ? false : isJudged ? actual !== null && holds(threshold, actual) : null,
+      ...(actual !== null && isAtLeast(threshold, sample) && { atLeast: true }),
+      passed,
+      ...(passed === true && withoutFailed(threshold, sample)),
       ...(hasStopped ? { stoppedRun: true } : {}),
     };
   });
@@ -61,7 +73,7 @@ export function thresholdToStopAt(
     const { fromMs = 0, toMs = Infinity } = threshold;
     const actual = valueOf(threshold, samples[index]!, Math.min(toMs, measuredMs) - fromMs);
     // Before the end of the window, the first measurements may still arrive.
-    return actual === null ? measuredMs >= toMs : !holds(threshold, actual);
+    return (actual !== null || measuredMs >= toMs) && !passes(threshold, samples[index]!, actual);
   });
   return failed === -1 ? null : failed;
 }
@@ -78,13 +90,46 @@ function unitOf({ statistic }: Threshold): ThresholdReport['unit'] {
 
 /** Returns the value in the unit of the limit, or null if nothing was measured. */
 function valueOf({ statistic }: Threshold, { matching, all, timesUs }: Sample, lengthMs: number): number | null {
+  if (!isCountStatistic(statistic)) return timeOf(statistic, timesUs);
   if (all === 0) return null;
   if (statistic === 'count') return matching;
-  if (statistic === 'share') return matching / all;
-  if (statistic === 'perSecond') return matching / (lengthMs / 1_000);
+  return statistic === 'share' ? matching / all : matching / (lengthMs / 1_000);
+}
+
+function timeOf(statistic: TimeStatistic, timesUs: Histogram): number | null {
   if (timesUs.count === 0) return null;
-  if (statistic === 'min' || statistic === 'max' || statistic === 'mean') return timesUs[statistic] / 1_000;
-  return timesUs.quantile(Number(statistic.slice(1)) / 100) / 1_000;
+  return (statistic === 'mean' ? timesUs.mean : timesUs.quantile(quantileOf(statistic))) / 1_000;
+}
+
+function quantileOf(statistic: Exclude<TimeStatistic, 'mean'>): number {
+  return statistic === 'min' ? 0 : statistic === 'max' ? 1 : Number(statistic.slice(1)) / 100;
+}
+
+/** The mean counts the waits as they are, or else one timeout in a million would fail it. */
+function isAtLeast({ statistic }: Threshold, { timesUs, unanswered }: Sample): boolean {
+  if (isCountStatistic(statistic) || statistic === 'mean') return false;
+  return isLowerBound(quantileOf(statistic), timesUs.count, unanswered);
+}
+
+const isUpperLimit = ({ operator }: Threshold): boolean => operator === '<' || operator === '<=';
+
+function passes(threshold: Threshold, sample: Sample, actual: number | null): boolean {
+  if (actual === null) return sample.matching > 0 && mayHaveNoTimes(threshold);
+  return holds(threshold, actual) && !(isUpperLimit(threshold) && isAtLeast(threshold, sample));
+}
+
+/** Returns whether a healthy run may have nothing that the threshold is about: no failure, or no new connection. */
+function mayHaveNoTimes({ metric, status, outcome }: Threshold): boolean {
+  if (metric === 'lookup' || metric === 'connect' || metric === 'tls') return true;
+  return outcome === 'failed' || (status !== undefined && !canBothAccept(status, [{ from: 100, to: 399 }]));
+}
+
+/** Tells if the successful requests alone would fail a threshold that has passed. */
+function withoutFailed(threshold: Threshold, { timesUs, failedUs }: Sample): Pick<ThresholdReport, 'withoutFailed'> {
+  const { statistic } = threshold;
+  if (failedUs.count === 0 || isCountStatistic(statistic) || !isUpperLimit(threshold)) return {};
+  const value = timeOf(statistic, timesUs.without(failedUs));
+  return value !== null && holds(threshold, value) ? {} : { withoutFailed: value };
 }
 
 function holds({ operator, limit }: Threshold, actual: number): boolean {

@@ -2,25 +2,37 @@ import { acceptsStatus } from '../../plan/statuses.ts';
 import type { Threshold } from '../../plan/thresholds.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { invariant } from '../../../lib/invariant.ts';
+import { isFailedKind, statusOfKind, type Times } from '../answer-times.ts';
 import { decodeHistogram, encodeHistogram } from '../encode-histogram.ts';
 import { Histogram } from '../histogram.ts';
 import type { Measurements, ScenarioMeasurements, StepMeasurements } from '../measurements.ts';
+import { phases } from '../phases.ts';
 
 /**
  * What a threshold is judged by. Like measurements, samples are added up, so that the result of a cluster does not
  * depend on who measured what.
  */
 export interface Sample {
-  /** The requests or iterations that the threshold counts. Always 0 for a threshold on times. */
+  /** The requests or iterations that the threshold counts. If it chooses among times, the responses to choose from. */
   matching: number;
   /** All requests or iterations of the same scenarios, steps, regions and time. */
   all: number;
   /** Empty for a threshold on counts. */
   readonly timesUs: Histogram;
+  /** How many of the times are the waits of requests without an answer. */
+  unanswered: number;
+  /** The times that belong to failed requests, if the threshold is about those of all requests. */
+  readonly failedUs: Histogram;
 }
 
-/** The JSON form of a sample. Equal samples have equal text. */
-export type EncodedSample = readonly [matching: number, all: number, timesUs: string];
+/** The JSON form of a sample. Equal samples have equal text. The last two are omitted if they are empty. */
+export type EncodedSample = readonly [
+  matching: number,
+  all: number,
+  timesUs: string,
+  unanswered?: number,
+  failedUs?: string,
+];
 
 /** The parts of a plan that thresholds refer to. A `Plan` has this shape. */
 export interface JudgedPlan {
@@ -28,27 +40,40 @@ export interface JudgedPlan {
   readonly thresholds?: readonly Threshold[];
 }
 
-export const createSample = (): Sample => ({ matching: 0, all: 0, timesUs: new Histogram() });
+export const createSample = (): Sample => ({
+  matching: 0,
+  all: 0,
+  timesUs: new Histogram(),
+  unanswered: 0,
+  failedUs: new Histogram(),
+});
 
 /** Adds `from` to `into`, and leaves `from` unchanged. */
 export function addSample(into: Sample, from: Sample): void {
   into.matching += from.matching;
   into.all += from.all;
   into.timesUs.add(from.timesUs);
+  into.unanswered += from.unanswered;
+  into.failedUs.add(from.failedUs);
 }
 
-export const encodeSample = ({ matching, all, timesUs }: Sample): EncodedSample => [
-  matching,
-  all,
-  encodeHistogram(timesUs),
-];
+export function encodeSample({ matching, all, timesUs, unanswered, failedUs }: Sample): EncodedSample {
+  const common = [matching, all, encodeHistogram(timesUs)] as const;
+  return unanswered + failedUs.count === 0 ? common : [...common, unanswered, encodeHistogram(failedUs)];
+}
 
 /** Decodes what `encodeSample` returned. The input may come from the network, so this throws INTERNAL for the rest. */
 export function decodeSample(encoded: unknown): Sample {
-  const [matching, all, timesUs] = Array.isArray(encoded) ? (encoded as unknown[]) : [];
-  if (!isCount(matching) || !isCount(all) || typeof timesUs !== 'string')
+  const [matching, all, timesUs, unanswered = 0, failedUs = ''] = Array.isArray(encoded) ? (encoded as unknown[]) : [];
+  if (
+    !isCount(matching) ||
+    !isCount(all) ||
+    typeof timesUs !== 'string' ||
+    !isCount(unanswered) ||
+    typeof failedUs !== 'string'
+  )
     throw new TuttiError('INTERNAL', 'cannot read the encoded sample of a threshold');
-  return { matching, all, timesUs: decodeHistogram(timesUs) };
+  return { matching, all, timesUs: decodeHistogram(timesUs), unanswered, failedUs: decodeHistogram(failedUs) };
 }
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
@@ -81,14 +106,20 @@ function addIterations(into: Sample, { metric }: Threshold, scenario: ScenarioMe
 }
 
 function addRequests(into: Sample, threshold: Threshold, step: StepMeasurements): void {
-  into.all += step.requests;
+  into.all += step.requests + step.notBuilt;
   switch (threshold.metric) {
     case 'responseTime':
-      into.timesUs.add(step.responseUs);
-      return;
+      return addChosenTimes(into, threshold, step, 'responseUs');
     case 'serviceTime':
-      into.timesUs.add(step.serviceUs);
-      return;
+      return addChosenTimes(into, threshold, step, 'serviceUs');
+    case 'blocked':
+    case 'lookup':
+    case 'connect':
+    case 'tls':
+    case 'send':
+    case 'firstByte':
+    case 'download':
+      return addPhase(into, step, phases.indexOf(threshold.metric));
     case 'lateness':
       into.timesUs.add(step.latenessUs);
       return;
@@ -105,7 +136,35 @@ function addRequests(into: Sample, threshold: Threshold, step: StepMeasurements)
   }
 }
 
-function matchingRequests({ status, error }: Threshold, step: StepMeasurements): number {
+/** Requests without an answer have no status, and count as failed. */
+function addChosenTimes(into: Sample, { status, outcome }: Threshold, step: StepMeasurements, time: keyof Times): void {
+  const { answers, unanswered } = step;
+  const choosesAll = status === undefined && outcome === undefined;
+  if (choosesAll) {
+    into.timesUs.add(step[time]);
+    into.failedUs.add(answers.of(step, isFailedKind)[time]);
+  } else {
+    const isChosen = (kind: number): boolean =>
+      status === undefined ? isFailedKind(kind) === (outcome === 'failed') : acceptsStatus(status, statusOfKind(kind));
+    into.matching += step[time].count;
+    into.timesUs.add(answers.of(step, isChosen)[time]);
+  }
+  if (unanswered === null || !(choosesAll || outcome === 'failed')) return;
+  into.timesUs.add(unanswered[time]);
+  into.unanswered += unanswered[time].count;
+  if (choosesAll) into.failedUs.add(unanswered[time]);
+}
+
+function addPhase(into: Sample, step: StepMeasurements, phase: number): void {
+  const us = step.phasesUs[phase];
+  into.matching += step.responseUs.count;
+  if (us === undefined) return;
+  into.timesUs.add(us.toHistogram());
+  into.unanswered += us.unanswered;
+}
+
+function matchingRequests({ status, outcome, error }: Threshold, step: StepMeasurements): number {
+  if (outcome !== undefined) return outcome === 'failed' ? step.failed : step.requests + step.notBuilt - step.failed;
   if (error !== undefined) return step.errors.get(error) ?? 0;
   if (status === undefined) return step.requests;
   const matching = [...step.statuses].filter(([each]) => typeof each === 'number' && acceptsStatus(status, each));

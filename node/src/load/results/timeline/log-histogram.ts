@@ -1,4 +1,5 @@
-import { bucketCount, middleOf, type Histogram } from '../histogram.ts';
+import { bucketCount, bucketOf, middleOf, type Histogram } from '../histogram.ts';
+import { lowerBounds } from '../percentiles.ts';
 import type { Bins, Period } from '../report.ts';
 
 /** The middle of such a bucket is within 2.2 % of each of its values. */
@@ -18,16 +19,21 @@ export interface LogHistogram {
   readonly max: number;
 }
 
-const empty: LogHistogram = { first: 0, counts: [], sum: 0, min: 0, max: 0 };
+export const emptyLogHistogram: LogHistogram = { first: 0, counts: [], sum: 0, min: 0, max: 0 };
 
 /** The bucket here for each bucket of `Histogram`. */
 const coarseBuckets = Uint16Array.from({ length: bucketCount }, (_, bucket) =>
   Math.floor(bucketsPerOctave * Math.log2(Math.max(1, middleOf(bucket)))),
 );
 
+/** Returns the bucket here of a whole number of microseconds. */
+export const coarseBucketOf = (whole: number): number => coarseBuckets[bucketOf(whole)]!;
+export const coarseMiddleOf = (bucket: number): number => 2 ** ((bucket + 0.5) / bucketsPerOctave);
+export const countOf = ({ counts }: LogHistogram): number => counts.reduce((total, each) => total + each, 0);
+
 /** Returns the same values in wider buckets. */
 export function coarsen(histogram: Histogram): LogHistogram {
-  if (histogram.count === 0) return empty;
+  if (histogram.count === 0) return emptyLogHistogram;
   const counts: number[] = [];
   let first = 0;
   histogram.forEachBucket((bucket, count) => {
@@ -42,7 +48,7 @@ export function coarsen(histogram: Histogram): LogHistogram {
 /** Adds up the counts, so the result does not depend on the order or on what was merged before. */
 export function mergeHistograms(histograms: readonly LogHistogram[]): LogHistogram {
   const filled = histograms.filter(({ counts }) => counts.length > 0);
-  if (filled.length <= 1) return filled[0] ?? empty;
+  if (filled.length <= 1) return filled[0] ?? emptyLogHistogram;
   const first = Math.min(...filled.map((each) => each.first));
   const end = Math.max(...filled.map((each) => each.first + each.counts.length));
   const counts = new Array<number>(end - first).fill(0);
@@ -58,9 +64,10 @@ export function mergeHistograms(histograms: readonly LogHistogram[]): LogHistogr
   };
 }
 
-/** Returns the percentiles by nearest rank, in milliseconds with three decimals. */
-export function percentilesOf({ first, counts, sum, min, max }: LogHistogram): Period['response'] {
-  const count = counts.reduce((total, each) => total + each, 0);
+/** Returns the percentiles by nearest rank, in milliseconds with three decimals. `unanswered` of the values are waits. */
+export function percentilesOf(histogram: LogHistogram, unanswered = 0): Period['response'] {
+  const { first, counts, sum, min, max } = histogram;
+  const count = countOf(histogram);
   if (count === 0) return { count, min: 0, mean: 0, p50: 0, p90: 0, p95: 0, p99: 0, max: 0 };
   const toMs = (us: number): number => Math.round(us) / 1_000;
   const quantileMs = (q: number): number => {
@@ -68,7 +75,7 @@ export function percentilesOf({ first, counts, sum, min, max }: LogHistogram): P
     if (rank === count) return toMs(max);
     let at = 0;
     for (let seen = counts[0]!; seen < rank; seen += counts[at]!) at++;
-    return toMs(Math.min(max, Math.max(min, 2 ** ((first + at + 0.5) / bucketsPerOctave))));
+    return toMs(Math.min(max, Math.max(min, coarseMiddleOf(first + at))));
   };
   return {
     count,
@@ -79,6 +86,7 @@ export function percentilesOf({ first, counts, sum, min, max }: LogHistogram): P
     p95: quantileMs(0.95),
     p99: quantileMs(0.99),
     max: toMs(max),
+    ...lowerBounds(['min', 'p50', 'p90', 'p95', 'p99', 'max'], count, unanswered),
   };
 }
 

@@ -1,6 +1,7 @@
 import type { RecentFigures } from '../progress.ts';
 import type { Period, RunPeriod, RunReport } from '../report.ts';
-import { binsOf, percentilesOf } from './log-histogram.ts';
+import { binsOf, countOf, mergeHistograms, percentilesOf } from './log-histogram.ts';
+import { stuckIn } from './stalls.ts';
 import { mergeSpans, type Series, type Span, type Timeline } from './timeline.ts';
 
 /** Long enough for steady percentiles, and short enough to show a change at once. */
@@ -36,15 +37,17 @@ export function withTimelines(
 function periodOf(span: Span): Period {
   const known = periods.get(span);
   if (known !== undefined) return known;
-  const { from, to, requests, errors, waiting, responseUs } = span;
+  const { from, to, requests, errors, waiting, responseUs, notBuilt } = span;
+  const stuckUs = stuckIn(span);
   const period = {
     fromMs: from * 1_000,
     toMs: to * 1_000,
     requests,
     failed: Object.values(errors).reduce((sum, count) => sum + count, 0),
+    ...(notBuilt !== undefined && { notBuilt }),
     errors,
     waiting: perSecond(waiting, span),
-    response: percentilesOf(responseUs),
+    response: percentilesOf(mergeHistograms([responseUs, stuckUs]), countOf(stuckUs)),
   };
   periods.set(span, period);
   return period;
@@ -59,7 +62,7 @@ function runPeriodOf(span: Span): RunPeriod {
     started,
     dropped,
     inFlight: perSecond(inFlight, span),
-    histogram: binsOf(span.responseUs),
+    histogram: binsOf(mergeHistograms([span.responseUs, stuckIn(span)])),
   };
   runPeriods.set(span, period);
   return period;

@@ -1,5 +1,7 @@
 import { errorCategories, type ErrorCategory, type Measurements, type StepMeasurements } from '../measurements.ts';
+import type { Stall } from '../report.ts';
 import { coarsen, mergeHistograms, type LogHistogram } from './log-histogram.ts';
+import { joinStalls, stallIn } from './stalls.ts';
 
 /** The most spans in a series. A run of up to ten minutes keeps every second. */
 const maxSpans = 600;
@@ -17,6 +19,12 @@ export interface Span {
   /** Added up over the ends of the seconds, like `inFlight`. */
   readonly waiting: number;
   readonly responseUs: LogHistogram;
+  /** These are omitted if they are empty. `longWaitsUs` are those at the end of the last second. */
+  readonly notBuilt?: number;
+  readonly unansweredUs?: LogHistogram;
+  readonly longWaitsUs?: LogHistogram;
+  /** Only in a span of several seconds, which could not tell otherwise. */
+  readonly stall?: Stall;
   /** Only in the series of the whole run. */
   readonly iterations?: SpanIterations;
 }
@@ -79,13 +87,23 @@ export function mergeSpans(spans: readonly Span[]): Span {
   if (spans.length === 1) return spans[0]!;
   const sum = (of: (span: Span) => number | undefined): number =>
     spans.reduce((total, span) => total + (of(span) ?? 0), 0);
+  const from = Math.min(...spans.map((span) => span.from));
+  const to = Math.max(...spans.map((span) => span.to));
+  const notBuilt = sum((span) => span.notBuilt);
+  const unanswered = spans.flatMap((span) => span.unansweredUs ?? []);
+  const longWaits = spans.flatMap((span) => (span.to === to ? (span.longWaitsUs ?? []) : []));
+  const stalls = to - from === 1 ? [] : spans.flatMap((span) => stallIn(span) ?? []);
   return {
-    from: Math.min(...spans.map(({ from }) => from)),
-    to: Math.max(...spans.map(({ to }) => to)),
+    from,
+    to,
     requests: sum(({ requests }) => requests),
     errors: countErrors((error) => sum(({ errors }) => errors[error])),
     waiting: sum(({ waiting }) => waiting),
     responseUs: mergeHistograms(spans.map(({ responseUs }) => responseUs)),
+    ...(notBuilt > 0 && { notBuilt }),
+    ...(unanswered.length > 0 && { unansweredUs: mergeHistograms(unanswered) }),
+    ...(longWaits.length > 0 && { longWaitsUs: mergeHistograms(longWaits) }),
+    ...(stalls.length > 0 && { stall: stalls.reduce(joinStalls) }),
     ...(spans[0]!.iterations && {
       iterations: {
         started: sum(({ iterations }) => iterations?.started),
@@ -96,7 +114,8 @@ export function mergeSpans(spans: readonly Span[]): Span {
   };
 }
 
-function spanOf({ requests, errors, waiting, responseUs }: StepMeasurements, second: number): Span {
+function spanOf(step: StepMeasurements, second: number): Span {
+  const { requests, errors, waiting, responseUs, notBuilt, unanswered, longWaitsUs } = step;
   return {
     from: second,
     to: second + 1,
@@ -104,6 +123,9 @@ function spanOf({ requests, errors, waiting, responseUs }: StepMeasurements, sec
     waiting,
     errors: countErrors((error) => errors.get(error) ?? 0),
     responseUs: coarsen(responseUs),
+    ...(notBuilt > 0 && { notBuilt }),
+    ...(unanswered !== null && { unansweredUs: coarsen(unanswered.responseUs) }),
+    ...(longWaitsUs !== null && { longWaitsUs: longWaitsUs.toLogHistogram() }),
   };
 }
 

@@ -6,6 +6,10 @@ import { checkAllCanRead } from '../../../../../node/src/cluster/coordinator/for
 import { batchIntervalMs } from '../../../../../node/src/cluster/coordinator/timings.ts';
 import { firstFormat, newestFormat } from '../../../../../node/src/cluster/state/formats.ts';
 import type { AgentRef } from '../../../../../node/src/cluster/state/state.ts';
+import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
+import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
+import { createTimes, kindOf } from '../../../../../node/src/load/results/answer-times.ts';
+import { buildReport } from '../../../../../node/src/load/results/build-report.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { encodeMeasurements } from '../../../../../node/src/load/results/encoding.ts';
 import { createMeasurements } from '../../../../../node/src/load/results/merge.ts';
@@ -96,6 +100,23 @@ describe('the interval controller', () => {
     send(a, 1, encodeMeasurements(measurements));
     await controller.reconcile(script.run);
     expect(seen()).toMatchObject({ requests: 10, redirects: 2, failedAssertions: new Map([[1, failed]]) });
+  });
+
+  it.each([undefined, 2] as const)('counts a run wholly by the rules of its submission: %s', async (rules) => {
+    script.state = { ...script.state, run: { ...script.run, ...(rules && { rules }) } };
+    const measurements = createMeasurements(script.run.plan);
+    const step = Object.assign(measurements.scenarios[0]!.steps[0]!, { requests: 2, notBuilt: 1, redirects: 2 });
+    step.answers.record(step, kindOf(500, true), 1_000, 1_000);
+    (step.unanswered = createTimes()).responseUs.record(2_000_000);
+    step.examples = [{ atMs: 0, ms: 1, node: 'a', status: 500, error: 'server_error' }];
+    send(a, 0, encodeMeasurements(measurements));
+    await controller.reconcile(script.run);
+    const report = buildReport(reportInput(script.run));
+    expect(buildReport(reportInput(decodeSnapshot(encodeSnapshot(script.state)).run!))).toEqual(report);
+    const { requests, redirects, response, examples } = report.scenarios[0]!.steps[0]!;
+    expect([script.state.format, requests, redirects, response.max, examples?.length]).toEqual(
+      rules === undefined ? [13, 3, 2, 1, undefined] : [18, 2, 2, 2_000, 1],
+    );
   });
 
   it('leaves out a node whose measurements are invalid, and counts those of the others', async () => {

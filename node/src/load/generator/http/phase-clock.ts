@@ -1,0 +1,31 @@
+import { phases, type Phase } from '../../results/phases.ts';
+
+/** The position of each phase in `phases`. */
+export const phase = Object.fromEntries(phases.map((name, at) => [name, at])) as Readonly<Record<Phase, number>>;
+
+const none = -1;
+
+/** Adds up the time that a request spends in each phase, also over redirects and resends. */
+export class PhaseClock {
+  /** By phase. Negative for those that the request did not have. */
+  readonly ms = new Float64Array(phases.length).fill(none);
+  /** Negative while the clock is stopped. */
+  current = none;
+  #sinceMs = 0;
+
+  reset(): void {
+    for (let at = 0; at < this.ms.length; at++) this.ms[at] = none;
+    this.current = none;
+  }
+
+  enter(next: number, nowMs: number): void {
+    const { current, ms } = this;
+    if (current !== none) ms[current] = Math.max(0, ms[current]!) + Math.max(0, nowMs - this.#sinceMs);
+    this.current = next;
+    this.#sinceMs = nowMs;
+  }
+
+  stop(nowMs: number): void {
+    this.enter(none, nowMs);
+  }
+}

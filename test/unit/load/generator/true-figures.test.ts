@@ -1,0 +1,198 @@
+import { describe, expect, it } from 'vitest';
+import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
+import type { RunReport } from '../../../../node/src/load/results/report.ts';
+import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
+import { runAgainst, type Site } from './simulated-site.ts';
+
+const hang = 1e9;
+const get = (path: string, more = ''): string => `{ request: { method: GET, path: "${path}" }, ${more} }`;
+
+function reportOf(
+  site: Site,
+  { config = '', load = 'model: rps, target: 50', duration = '10s', scenarios = [[get('/')]], thresholds = [''] },
+): RunReport {
+  const parsed = parsePlan(`version: "1.0"
+config: { baseUrl: "https://127.0.0.1", duration: ${duration}, ${config} }
+load: { ${load} }
+scenarios: [${scenarios.map((steps, at) => `{ name: s${at}, steps: [${steps.join()}] }`).join()}]
+thresholds: [${thresholds.map((each) => each && `{ metric: ${each} }`).join()}]`);
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
+  return runAgainst(site, parsed.plan).report();
+}
+
+const near = (ms: number, share = 0.03): number =>
+  expect.toSatisfy((value: number) => Math.abs(value - ms) <= ms * share + 1, `about ${ms}`) as number;
+
+describe('a request without an answer', () => {
+  it('counts with the time that it waited, and fails the upper limits that fall among such requests', () => {
+    const report = reportOf(
+      { responseMs: (atMs) => (atMs < 7_995 ? 20 : hang) },
+      {
+        config: 'timeout: 1s',
+        thresholds: [
+          'responseTime, expect: p50 < 50ms',
+          'responseTime, expect: p90 < 5s',
+          'serviceTime, from: 9s, expect: p50 < 5s',
+          'firstByte, expect: p90 < 5s',
+          'responseTime, expect: p90 > 500ms',
+          'responseTime, outcome: succeeded, expect: max < 50ms',
+        ],
+      },
+    );
+    const atLeast = ['p90', 'p95', 'p99', 'p999', 'max'];
+    expect(report.totals.response).toMatchObject({ count: 500, unanswered: 100, p90: near(1_000), atLeast });
+    expect(report.thresholds!.map(({ passed }) => passed)).toEqual([true, false, false, false, true, true]);
+    expect(report.thresholds![1]).toMatchObject({ actual: near(1_000), atLeast: true });
+    expect(report.scenarios[0]!.steps[0]!.slowest![0]).toMatchObject({ error: 'timeout_error', unanswered: true });
+  });
+
+  it('counts even if the run ends before its timeout', () => {
+    const report = reportOf(
+      { responseMs: () => hang },
+      { config: 'timeout: 5m, workers: 3', load: 'model: concurrent', thresholds: ['responseTime, expect: p50 < 1m'] },
+    );
+    expect(report.totals).toMatchObject({ requests: 0, response: { count: 3, unanswered: 3, p50: near(40_000) } });
+    expect(report.thresholds).toMatchObject([{ passed: false, atLeast: true }]);
+  });
+});
+
+describe('the timeline', () => {
+  const stalling: Site = {
+    responseMs: (atMs, request) =>
+      request.includes('/quick') ? 60 : atMs > 3_300 && atMs < 9_000 ? 9_800 - atMs : 800,
+  };
+  const scenarios = [[get('/quick')], [get('/slow')]];
+
+  it('does not improve while one of two steps stalls, and marks that', () => {
+    const { timeline, stalls } = reportOf(stalling, { scenarios, duration: '12s' });
+    expect(Math.min(...timeline!.slice(1, 12).map(({ response }) => response.p99))).toBeGreaterThan(780);
+    expect(timeline![7]!.response).toMatchObject({
+      p99: near(4_700, 0.06),
+      atLeast: expect.arrayContaining(['p99']) as [],
+    });
+    expect(stalls).toEqual([{ fromMs: near(3_300, 0.15), toMs: 9_000, longestWaitMs: near(5_700) }]);
+  });
+
+  it('keeps a stall when its seconds are merged into wider periods', () => {
+    const { timeline, stalls } = reportOf(stalling, { scenarios, duration: '11m', load: 'model: rps, target: 4' });
+    expect(timeline![0]!.toMs).toBe(2_000);
+    expect(stalls).toMatchObject([{ toMs: 9_000 }]);
+  });
+
+  it('neither inflates a few hanging requests nor takes a slow target for a stalled one', () => {
+    let requests = 0;
+    const few = reportOf({ responseMs: () => (requests++ % 50 === 0 ? hang : 20) }, { duration: '40s' });
+    expect(new Set(few.timeline!.slice(2, 40).map(({ response }) => response.atLeast?.join()))).toEqual(
+      new Set(['p99,max']),
+    );
+    expect(few.stalls?.filter(({ toMs }) => toMs <= 40_000) ?? []).toEqual([]);
+    expect(reportOf({ responseMs: () => 3_000 }, {}).stalls).toBeUndefined();
+  });
+});
+
+describe('quick errors', () => {
+  it('are kept apart from successes, and a threshold tells if it passes only thanks to them', () => {
+    let requests = 0;
+    const report = reportOf(
+      {
+        answer: () => ({ status: requests++ % 25 === 0 ? 200 : 503 }),
+        responseMs: () => (requests % 25 === 1 ? 600 : 5),
+      },
+      {
+        thresholds: [
+          'responseTime, expect: p95 < 300ms',
+          'responseTime, from: 2s, expect: p95 < 300ms',
+          'responseTime, expect: p95 < 700ms',
+          'responseTime, status: 2xx, expect: p95 < 300ms',
+          'serviceTime, outcome: failed, expect: p95 < 10ms',
+          'responseTime, status: 429, expect: p95 < 1ms',
+          'responseTime, status: 201, expect: p95 < 1s',
+          'requests, outcome: succeeded, expect: count >= 20',
+        ],
+      },
+    );
+    expect(report.totals.outcomes).toMatchObject({
+      succeeded: { count: 20, p50: near(600) },
+      failed: { count: 480, p50: near(5, 0.3) },
+    });
+    expect(report.thresholds!.map(({ passed, withoutFailed }) => [passed, withoutFailed])).toEqual([
+      [true, near(600)],
+      [true, near(600)],
+      ...[true, false, true, true, false, true].map((passed) => [passed, undefined]),
+    ]);
+  });
+
+  it('do not raise the load of users who think', () => {
+    const scenarios = [[get('/', 'thinkTime: 600ms'), get('/next', 'thinkTime: 400ms')]];
+    const site = { responseMs: () => 40, answer: () => ({ status: 503 }) };
+    const { totals, books, verdict } = reportOf(site, { scenarios, config: 'workers: 5', load: 'model: concurrent' });
+    expect(totals).toMatchObject({ requests: 50, failedIterations: 50, response: { max: near(45, 0.2) } });
+    expect([books.heldUserMs, verdict.kind]).toEqual([0, 'valid']);
+  });
+});
+
+describe('a step that cannot be built', () => {
+  it('is a failure, but no request', () => {
+    const steps = [get('/', 'extract: [{ type: header, name: id, header: X-Id }]'), get('/${id}')];
+    const thresholds = ['failedRequests, expect: share < 1%', 'requests, expect: perSecond > 60'];
+    const report = reportOf({ responseMs: () => 5 }, { scenarios: [steps], thresholds });
+    expect(report.totals).toMatchObject({ requests: 500, notBuilt: 500, failedRequests: 500, requestsPerSecond: 50 });
+    expect(report.timeline![3]).toMatchObject({ requests: 50, notBuilt: 50, errors: { template_error: 50 } });
+    expect(report.thresholds).toMatchObject([{ actual: 0.5, judgesFailures: true }, { actual: 50 }]);
+    expect(report.verdict.kind).toBe('valid');
+  });
+
+  it('degrades the run if the iteration has sent nothing', () => {
+    const report = reportOf({ responseMs: () => 5 }, { scenarios: [[get('/${env.NOT_READ}')]] });
+    expect(report.verdict).toMatchObject({ kind: 'degraded', reasons: [expect.stringContaining('500 of 500')] });
+    expect(exitCodeOf(report)).toBe(99);
+  });
+});
+
+it('phases tell a slow handshake from a slow first byte and a slow download, and add up to the service time', () => {
+  const site = { responseMs: () => 100, roundTripMs: 30, downloadMs: 200, answer: () => ({ status: 200, body: 'ok' }) };
+  const thresholds = ['tls, expect: p95 < 20ms', 'download, expect: mean < 210ms', 'lookup, expect: max < 1ms'];
+  const report = reportOf(site, { config: 'connections: perRequest', thresholds });
+  const { phases, service } = report.totals;
+  expect(phases).toMatchObject({
+    connect: { count: 500, p50: near(30) },
+    tls: { p50: near(31) },
+    firstByte: { p50: near(100) },
+    download: { p50: near(200) },
+  });
+  expect(Object.values(phases!).reduce((sum, { perRequest }) => sum + perRequest, 0)).toEqual(near(service.mean, 0));
+  expect(report.thresholds!.map(({ passed }) => passed)).toEqual([false, true, true]);
+});
+
+describe('examples', () => {
+  const traced = new Map<string, number>();
+  const site: Site = {
+    responseMs: (atMs) => (Math.round(atMs) % 3_000 === 2_000 ? 900 : 10),
+    answer(atMs, request) {
+      traced.set(/^traceparent: 00-(\w{32})-\w{16}-01\r$/m.exec(request)?.[1] ?? '', atMs);
+      const echo = '{"code":"deadlock","sent":"hunter2-key","password":"s3cret"}';
+      return { status: atMs < 5_000 ? 500 : 503, body: `${echo}\n${'x'.repeat(50_000)}` };
+    },
+  };
+  const stepWith = (config: string): RunReport['scenarios'][number]['steps'][number] =>
+    reportOf(site, { config: `customHeaders: "X-Api-Key: hunter2-key", ${config}` }).scenarios[0]!.steps[0]!;
+
+  it('are few, cover each status, hide credentials, and name their traces', () => {
+    const { examples, slowest } = stepWith('showBodies: true, traceparent: true');
+    expect(examples!.map(({ status, atMs }) => [status, atMs])).toEqual([
+      [500, 0],
+      [503, near(5_000)],
+      [500, 20],
+    ]);
+    expect(examples![0]).toMatchObject({ node: 'a', error: 'server_error' });
+    expect(examples![0]!.body).toBe(`${'{"code":"deadlock","sent":"***","password":"***"} '.padEnd(199, 'x')}…`);
+    expect(traced.size).toBe(500);
+    for (const { traceId, atMs } of [...examples!, ...slowest!])
+      expect(Math.abs(traced.get(traceId!)! - atMs)).toBeLessThan(10);
+    expect(slowest!.map(({ ms }) => ms)).toEqual([near(900), near(900), near(900)]);
+  });
+
+  it('have neither bodies nor trace ids unless the plan asks for them', () => {
+    expect(Object.keys(stepWith('').examples![0]!)).toEqual(['atMs', 'ms', 'node', 'status', 'error']);
+  });
+});
