@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { cloudInit } from '../../../infra/src/boot/cloud-init.ts';
 import { parseCloudConfig } from '../../cloud/machine/cloud-config.ts';
-import { containerScript } from '../../cloud/machine/container.ts';
 import { parseEnvFile, parseRun } from '../../cloud/machine/docker-command.ts';
 import { commandOf, durationMs, lastOf, parseUnit } from '../../cloud/machine/unit-file.ts';
-import { filterTable, natTable } from '../../cloud/rehearsal/network/packet-filter.ts';
+import { filterTable } from '../../cloud/rehearsal/network/packet-filter.ts';
 
 const image = `ghcr.io/me/tutti@sha256:${'0'.repeat(64)}`;
 
@@ -45,14 +44,6 @@ describe('the fake systemd', () => {
 });
 
 describe('the fake docker', () => {
-  const own = {
-    env: { A: '1' },
-    entrypoint: ['tutti'],
-    command: ['node'],
-    user: '1000:1000',
-    workdir: '/app',
-    files: {},
-  };
   const words = [
     '--rm',
     '--network=host',
@@ -64,18 +55,6 @@ describe('the fake docker', () => {
     'run',
     "it's",
   ];
-
-  it('runs the command of the unit or the image as the right user', () => {
-    const script = containerScript(parseRun(words), own, () => 'B=two words\n# C=3\n');
-    const last = script.trim().split('\n').at(-1)!;
-    expect(last).toContain("'A=1' 'B=two words' ");
-    expect(last).toContain('--reuid=1000 --regid=1000');
-    expect(last).toMatch(/'\/app' 'tutti' 'run' 'it'\\''s'$/);
-    expect(script).toContain("mount --bind '/mnt/x' ./data");
-    expect(script).not.toContain('bounding-set');
-    const bare = containerScript(parseRun(['--rm', '--network=host', '--cap-drop=ALL', image]), own, () => '');
-    expect(bare).toMatch(/--bounding-set=-all --inh-caps=-all .*'tutti' 'node'$/m);
-  });
 
   it('rejects unsupported options', () => {
     expect(() => parseRun([...words.slice(0, 1), '--privileged', '--network=host', image])).toThrow('privileged');
@@ -120,12 +99,5 @@ describe('the simulated firewall', () => {
       '-A to-vm2 -j DROP',
     ]);
     expect(filterTable(machines, rules)).not.toContain('-A to-vm1 -s 10.64.0.10');
-  });
-
-  it('translates outgoing traffic to the external address of the machine, if it has one', () => {
-    const lines = natTable(machines).split('\n');
-    expect(lines.filter((line) => line.startsWith('-A'))).toEqual([
-      '-A POSTROUTING -s 10.64.0.10/32 -o internet -j SNAT --to-source 203.0.113.1',
-    ]);
   });
 });

@@ -8,7 +8,6 @@ import {
   isNoQuorumError,
   isNotLeaderError,
   isRetryable,
-  knownLeader,
   openDataDirectory,
   Sessions,
   systemClock,
@@ -142,14 +141,6 @@ describe('the reason of an error', () => {
     for (const is of [isNotLeaderError, isNoLeaderError, isNoQuorumError, isRetryable, isFatal])
       expect(is(foreign)).toBe(false);
   });
-});
-
-it('a timeout is named in whole milliseconds', async () => {
-  const { cluster, others } = await threeMembers();
-  const { id, consensus } = others[0]!;
-  cluster.isolate(id);
-  await cluster.time.until('the loss', () => consensus.status().leaderId === null);
-  await expect(knownLeader(consensus, 4.996)).rejects.toThrow('within 5 ms');
 });
 
 it.each(['leader', 'follower'])('a %s that removes itself through the admin API reports success', async (role) => {

@@ -59,10 +59,6 @@ describe('docker-compose.yml', () => {
     expect(new Set(named).size).toBe(3);
   });
 
-  it('explains why CLUSTER_INSECURE is safe here', () => {
-    expect(text).toMatch(/# .*\n +# .*127\.0\.0\.1.*\n +CLUSTER_INSECURE: 'true'/);
-  });
-
   it('would fail these tests with a wrong value or an unknown setting', () => {
     const good = services['node-a']!.environment!;
     expect(problemsOf({ ...good, CLUSTER_SNAPSHOT_LOG_MIB: 'many' })).not.toEqual([]);

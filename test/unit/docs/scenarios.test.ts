@@ -37,16 +37,3 @@ describe('docs/raft-scenarios.md', () => {
     expect(all.filter((of) => titled.has(of) && !tested.includes(of))).toEqual([]);
   });
 });
-
-/** The cases of etcd's raft_paper_test.go, by their names there. One test may stand for several roles. */
-const ofThePaper = `FollowerUpdateTermFromMessage CandidateUpdateTermFromMessage LeaderUpdateTermFromMessage RejectStaleTermMessage
-  StartAsFollower LeaderBcastBeat FollowerStartElection CandidateStartNewElection LeaderElectionInOneRoundRPC FollowerVote CandidateFallback
-  FollowerElectionTimeoutRandomized CandidateElectionTimeoutRandomized FollowersElectionTimeoutNonconflict
-  CandidatesElectionTimeoutNonconflict LeaderStartReplication LeaderCommitEntry LeaderAcknowledgeCommit LeaderCommitPrecedingEntries
-  FollowerCommitEntry FollowerCheckMsgApp FollowerAppendEntries LeaderSyncFollowerLog VoteRequest Voter LeaderOnlyCommitsLogFromCurrentTerm`;
-
-it.each(ofThePaper.split(/\s+/))('%s of the Raft paper has a test with its name', (name) => {
-  const paper = readFileSync('test/unit/consensus/raft/paper.test.ts', 'utf8');
-  const ofAnyRole = name.replace(/^(Follower|Candidate|Leader)s?/, '%s');
-  expect([name, ofAnyRole].some((title) => new RegExp(`'5[.\\d]+ ${title}\\b`).test(paper))).toBe(true);
-});

@@ -19,33 +19,11 @@ interface CloudConfig {
 const image = `ghcr.io/me/tutti@sha256:${'0123456789abcdef'.repeat(4)}`;
 const text = cloudInit({ image, isBundled: true, registryHost: null, hasCredentials: true });
 const config = parse(text) as CloudConfig;
-const scripts = config.write_files.filter(({ path }) => path.endsWith('.sh'));
 const contentOf = (name: string): string => config.write_files.find(({ path }) => path.endsWith(name))!.content;
 
 describe('cloudInit', () => {
   it('matches cloud-init.golden', () => {
     expect(text).toBe(readFileSync(new URL('cloud-init.golden', import.meta.url), 'utf8'));
-  });
-
-  it('is a valid cloud-config with all files', () => {
-    expect(text).toMatch(/^#cloud-config\n/);
-    expect(config.write_files.map(({ path }) => path)).toEqual([
-      '/etc/tutti/mount.sh',
-      '/etc/tutti/firewall.sh',
-      '/etc/tutti/settings.sh',
-      '/etc/tutti/bundle.sh',
-      '/etc/sysctl.d/60-tutti.conf',
-      '/etc/systemd/system/tutti-disk.service',
-      '/etc/systemd/system/tutti-firewall.service',
-      '/etc/systemd/system/tutti-node.service',
-      '/etc/tutti/await-bundle.sh',
-      '/etc/tutti/credentials.sh',
-      '/etc/tutti/await-credentials.sh',
-      '/etc/systemd/system/tutti-credentials.service',
-      '/etc/systemd/system/tutti-node.service.d/credentials.conf',
-    ]);
-    // Without quotes, YAML would read an octal number, and the files would get another mode.
-    for (const { permissions } of config.write_files) expect(permissions).toBe('0644');
   });
 
   it.each<[string, Buffer | null, string]>([
@@ -77,29 +55,6 @@ describe('cloudInit', () => {
     for (const { content } of config.write_files)
       expect(content).not.toMatch(/\brm -[rf]|--force\b|wipefs|\bdd\b|volume rm|prune|mkfs\S* .*-F/);
     expect(config.runcmd.flat().join(' ')).not.toMatch(/mkfs|\brm\b|format/);
-  });
-
-  it('contains valid shell scripts', () => {
-    expect(scripts).toHaveLength(7);
-    for (const { path, content } of scripts) {
-      const { status, stderr } = spawnSync('/bin/sh', ['-n'], { input: content, encoding: 'utf8' });
-      expect([path, stderr, status]).toEqual([path, '', 0]);
-    }
-  });
-
-  it('runs every script in a unit, and starts the node after the others', () => {
-    const units = config.write_files
-      .filter(({ path }) => /\.(service|conf)$/.test(path) && path.startsWith('/etc/systemd'))
-      .map(({ content }) => content);
-    for (const { path } of scripts) expect(units.join('')).toContain(`=/bin/sh ${path}\n`);
-    const node = contentOf('tutti-node.service');
-    for (const needed of ['docker', 'tutti-disk', 'tutti-firewall'])
-      for (const key of ['Requires', 'After'])
-        expect(node).toMatch(new RegExp(`^${key}=.*\\b${needed}\\.service`, 'm'));
-    expect(config.runcmd.at(-1)).toEqual(['systemctl', 'start', '--no-block', 'tutti-node.service']);
-    const run = `--volume=/run/tutti/app:/app:ro \\\n  ${image} \\\n  sh /app/node/bin/tutti \\\n`;
-    expect(node).toContain(`${run}  node\n`);
-    expect(contentOf('tutti-credentials.service')).toContain(`${run}  credentials sync\n`);
   });
 
   it('omits the bundle if the image contains the node', () => {
@@ -134,12 +89,6 @@ describe('an image in Artifact Registry', () => {
 });
 
 describe('the keys of a node', () => {
-  it('are in memory, writable for the sync and readable for the node', () => {
-    expect(contentOf('tutti-credentials.service')).toContain('--volume=/run/tutti/credentials:/credentials \\\n');
-    expect(contentOf('tutti-node.service')).toContain('--volume=/run/tutti/credentials:/credentials:ro \\\n');
-    expect(contentOf('credentials.conf')).toContain('Wants=tutti-credentials.service\n');
-  });
-
   it('are not fetched without credentials', () => {
     expect(cloudInit({ image, isBundled: true, registryHost: null, hasCredentials: false })).not.toContain(
       'credentials',

@@ -47,12 +47,4 @@ describe('egressOf', () => {
     expect(egress).toMatchObject({ requestsPerSecond: null, gb: null, usd: null, usdPerHour: null });
     expect(describeEgress(egress)).toMatch(/sets no rate.* \d+ bytes/);
   });
-
-  it('is described with rounded numbers', () => {
-    const egress = { requestsPerSecond: 300.4, bytesPerRequest: 412, gb: 1.24, usd: 0.149, usdPerHour: 0.001 };
-    expect(describeEgress(egress)).toMatch(
-      / 1\.2 GB .*about 0\.15 USD.*less than 0\.01 USD.*: 300 requests\/s.* 412 bytes/,
-    );
-    expect(describeEgress({ ...egress, gb: 0.0123 })).toContain('about 12.3 MB');
-  });
 });

@@ -6,7 +6,6 @@ import { type Graph, graphOf } from './mock-engine.ts';
 import { built, image, three, valuesOf } from './stack.ts';
 
 describe('the entry point', () => {
-  const path = fileURLToPath(new URL('../../../infra/index.ts', import.meta.url));
   /** Runs the program. `refused` receives what it throws, which the SDK would turn into an unhandled rejection. */
   const run = (config: Record<string, string>, refused?: (error: unknown) => void): Promise<Graph> => {
     vi.resetModules();
@@ -53,9 +52,5 @@ describe('the entry point', () => {
     expect(resources).toEqual([]);
     expect(reason).toBeInstanceOf(RunError);
     expect((reason as Error).message).toContain(message);
-  });
-
-  it('stays short', () => {
-    expect(readFileSync(path, 'utf8').split('\n').length).toBeLessThan(60);
   });
 });

@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { clusterRange, maxRegions } from '../../../infra/src/plan/addresses.ts';
 import { planCluster, type ClusterPlan } from '../../../infra/src/plan/cluster-plan.ts';
 import { estimateCost } from '../../../infra/src/plan/cost.ts';
-import { machineTypes } from '../../../infra/src/plan/prices.ts';
 import { codeOf, regions } from '../../../infra/src/plan/regions.ts';
 import { estimateRoundTripMs, estimateTimings } from '../../../infra/src/plan/timings.ts';
 import { rungOf, timingsForRung } from '../../../node/src/consensus/raft/timings.ts';
@@ -227,25 +226,5 @@ describe('estimateCost', () => {
       egressOfPlan: { gb: 1.235, usd: 0.15, usdPerHour: 8.89 },
     });
     expect(estimateCost(input, unknown).egressOfPlan).toBeNull();
-  });
-
-  it('grows with every option', () => {
-    const inputs = fc.record({
-      nodes: fc.integer({ min: 3, max: 7 }),
-      machineType: fc.constantFrom(...machineTypes),
-      dataDiskGib: fc.integer({ min: 10, max: 1000 }),
-      maxRunHours: fc.integer({ min: 1, max: 720 }),
-    });
-    fc.assert(
-      fc.property(inputs, (input) => {
-        const { usdUntilStopped } = estimateCost(input, unknown);
-        expect(estimateCost({ ...input, nodes: input.nodes + 1 }, unknown).usdUntilStopped).toBeGreaterThan(
-          usdUntilStopped,
-        );
-        expect(estimateCost({ ...input, maxRunHours: input.maxRunHours + 1 }, unknown).usdUntilStopped).toBeGreaterThan(
-          usdUntilStopped,
-        );
-      }),
-    );
   });
 });

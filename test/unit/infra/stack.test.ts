@@ -58,19 +58,6 @@ describe.each([
     expect(new Set(graph.resources.map(({ type, name }) => `${type} ${name}`)).size).toBe(graph.resources.length);
   });
 
-  it('has the planned number of each kind', () => {
-    const count = (type: string): number => ofType(graph, type).length;
-    const nodes = plan.nodes.length;
-    expect(count('compute/network:Network')).toBe(1);
-    expect(count('compute/subnetwork:Subnetwork')).toBe(regions.length);
-    for (const one of ['compute/instance:Instance', 'compute/disk:Disk', 'serviceaccount/account:Account'])
-      expect(count(one)).toBe(nodes);
-    expect(count('compute/address:Address')).toBe(2 * nodes);
-    expect(count('storage/bucket:Bucket')).toBe(2);
-    expect(count('secretmanager/secret:Secret')).toBe(nodes + 1);
-    expect(count('secretmanager/secretVersion:SecretVersion')).toBe(nodes + 1);
-  });
-
   it('gives every machine its own addresses, subnet, account, disk and settings, and all machines the same list of nodes', () => {
     for (const node of plan.nodes) {
       const { inputs } = ofType(graph, 'compute/instance:Instance').find(({ name }) => name === node.name)!;

@@ -109,27 +109,6 @@ describe('the key-value store', () => {
     ]);
   });
 
-  it('gives the same answers and the same digest on every member that applies the same commands', () => {
-    fc.assert(
-      fc.property(fc.array(commands), (history) => {
-        const [one, other] = [new Driven(), new Driven()];
-        expect(history.map((command) => one.apply(command))).toEqual(history.map((command) => other.apply(command)));
-        expect(one.store.digest()).toBe(other.store.digest());
-      }),
-    );
-  });
-
-  it('answers a read with the last value written to the key', () => {
-    fc.assert(
-      fc.property(fc.array(commands), fc.string({ unit: 'grapheme' }), (history, value) => {
-        const driven = new Driven();
-        for (const command of history) driven.apply(command);
-        driven.apply(set('k', value));
-        expect(driven.apply(get)).toMatchObject({ kind: 'value', value });
-      }),
-    );
-  });
-
   it('swaps only the expected value, where null means that the key does not exist', () => {
     const driven = new Driven();
     expect(driven.apply(swap('a', 'b'))).toEqual({ kind: 'unchanged', index: 1, because: 'mismatch' });

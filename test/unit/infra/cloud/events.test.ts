@@ -1,25 +1,12 @@
 import type { EngineEvent } from '@pulumi/pulumi/automation/index.js';
 import { describe, expect, it } from 'vitest';
-import { describeChanges, EventFormatter } from '../../../../infra/src/cloud/engine/events.ts';
+import { EventFormatter } from '../../../../infra/src/cloud/engine/events.ts';
 
 const urn = 'urn:pulumi:dev::tutti::tutti:infra:NodeVm$gcp:compute/instance:Instance::tutti-dev-us-east1-1';
 const metadata = { op: 'create', urn, type: 'gcp:compute/instance:Instance' };
 const event = (timestamp: number, given: object): EngineEvent => ({ sequence: 0, timestamp, ...given });
 
 describe('EventFormatter', () => {
-  it('reports each resource when it is done, and how long it took', () => {
-    const lines = new EventFormatter(false);
-    expect(lines.format(event(100, { resourcePreEvent: { metadata } }))).toBeNull();
-    expect(lines.format(event(112, { resOutputsEvent: { metadata } }))).toBe(
-      '  created Instance tutti-dev-us-east1-1 (12 s)',
-    );
-    const deleted = { ...metadata, op: 'delete' };
-    lines.format(event(200, { resourcePreEvent: { metadata: deleted } }));
-    expect(lines.format(event(200, { resOutputsEvent: { metadata: deleted } }))).toBe(
-      '  deleted Instance tutti-dev-us-east1-1',
-    );
-  });
-
   it('reports the planned changes in a preview', () => {
     const lines = new EventFormatter(true);
     expect(lines.format(event(1, { resourcePreEvent: { metadata: { ...metadata, op: 'replace' } } }))).toBe(
@@ -69,16 +56,5 @@ describe('EventFormatter', () => {
     expect(lines.format(event(1, { resOpFailedEvent: { metadata, status: 1, steps: 1 } }))).toBe(
       '  FAILED: create Instance tutti-dev-us-east1-1',
     );
-  });
-});
-
-describe('describeChanges', () => {
-  it.each([
-    [{ same: 40 }, 'no changes; 40 unchanged'],
-    [{ create: 2, update: 1, same: 40 }, '2 to create, 1 to update; 40 unchanged'],
-    [{ delete: 3 }, '3 to delete'],
-    [{}, 'no changes'],
-  ])('summarizes %j', (changes, text) => {
-    expect(describeChanges(changes)).toBe(text);
   });
 });

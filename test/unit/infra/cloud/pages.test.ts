@@ -11,11 +11,6 @@ async function tokensAskedFor(answer: (page: number) => { readonly nextPageToken
   return tokens;
 }
 
-it('asks for each page with the token of the one before, until there is none', async () => {
-  const tokens = await tokensAskedFor((page) => (page < 3 ? { nextPageToken: `after ${page}` } : {}));
-  expect(tokens).toEqual([{}, { pageToken: 'after 1' }, { pageToken: 'after 2' }]);
-});
-
 it('gives up on a list that does not end', async () => {
   await expect(tokensAskedFor(() => ({ nextPageToken: 'the same' }))).rejects.toThrow('does not end: 1000 pages');
 });

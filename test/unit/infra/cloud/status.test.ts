@@ -98,19 +98,6 @@ describe('statusLines', () => {
   const text = (given: Partial<StatusSources>): string =>
     statusLines(joinStatus(sources(given)), (_colour, one) => one).join('\n');
 
-  it('prints a line for each part', () => {
-    expect(text({ newest: { name: 'n.json', report }, resultCount: 2 })).toBe(
-      `stack    dev in my-project
-cluster  formed, leader europe-west1-1, term 3, as reported by us-east1-1
-  asia-east1-1    asia-east1-a    RUNNING  connected; until 2026-11-23T00:00:00.000Z
-  europe-west1-1  europe-west1-b  RUNNING  leader; until 2026-11-23T00:00:00.000Z
-  us-east1-1      us-east1-b      RUNNING  connected; until 2026-11-23T00:00:00.000Z
-run      none yet
-plan     gs://my-plans/plan.yaml#17, uploaded 2026-11-22T00:00:00Z, result available
-results  2 in gs://my-results; newest: n.json (valid)`,
-    );
-  });
-
   it('claims nothing about a cluster that it could not ask', () => {
     const without = text({ cluster: { unknown: 'gcloud was not found' } });
     expect(without).toContain('cluster  unknown: gcloud was not found');

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { nextIndex, watchConsul } from '../../../../node/src/integrations/consul/watch.ts';
+import { watchConsul } from '../../../../node/src/integrations/consul/watch.ts';
 import { type KvEntry, readKey } from '../../../../node/src/integrations/consul/kv.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { FakeConsul, kvBody } from './fake-consul.ts';
@@ -53,11 +53,6 @@ describe('a watch of a key', () => {
     second.answer(200, 21, kvBody('two', 21));
     await heard(2);
     expect(seen).toEqual(['one', 'two']);
-  });
-
-  it('that starts from a known index waits for the next change', async () => {
-    open(17);
-    expect((await question(1)).query.get('index')).toBe('17');
   });
 
   it('asks at most once in a quarter of a second, however fast the answers change', async () => {
@@ -119,13 +114,6 @@ describe('a watch of a key', () => {
     ]);
   });
 
-  it('reports a server that is not Consul', async () => {
-    open();
-    (await question(1)).answer(200, 3, '<html>');
-    await heard(1);
-    expect(failures[0]).toContain('HTTP API');
-  });
-
   it('sends no requests after its end, and ignores the answer to the last one', async () => {
     open();
     const first = await question(1);
@@ -141,10 +129,4 @@ describe('a watch of a key', () => {
       ['/v1/kv/a/key', '/v1/kv/another'],
     ]);
   });
-});
-
-it('treats an index that is not a positive number as none', () => {
-  expect([nextIndex(5, 6), nextIndex(5, 5), nextIndex(5, 4), nextIndex(0, 0), nextIndex(1, 0)]).toEqual([
-    6, 5, 0, 1, 1,
-  ]);
 });

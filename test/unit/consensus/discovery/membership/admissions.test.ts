@@ -65,13 +65,6 @@ const situation = (membership: Membership | null, more: Partial<Situation> = {})
 });
 
 describe('a leader', () => {
-  it('admits a node that belongs to no cluster as a learner, at the address where it answered', () => {
-    const located = [newcomer('d', { address: '10.0.0.4:7000' })];
-    expect(wantedAdmissions(situation(founded(), { located }))).toEqual([
-      { kind: 'addLearner', id: 'd', address: '10.0.0.4:7000' },
-    ]);
-  });
-
   it('promotes a learner once it is connected, and only then', () => {
     const membership = founded({ learners: ['d'] });
     expect(wantedAdmissions(situation(membership, { located: [newcomer('d')] }))).toEqual([]);

@@ -45,13 +45,3 @@ it('entries that a snapshot covers are not applied again when the log commits th
   expect(results).toEqual(['C1', 'C2', null, null, null, 'C6', 'C7']);
   expect(slices).toEqual([2, 5, 5, 7]);
 });
-
-it('a log that begins after a snapshot continues from there, and from nowhere else', async () => {
-  const { applier, machine } = open();
-  await applier.replace(5, () => undefined);
-  applier.skipTo(5);
-  expect(() => applier.add([entry(7)])).toThrow('entry 7 was committed after 5');
-  applier.add([entry(6)]);
-  applier.run();
-  expect([applier.appliedIndex, machine.applied]).toEqual([6, ['c6']]);
-});

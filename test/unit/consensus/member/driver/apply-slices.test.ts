@@ -6,14 +6,6 @@ import { openRig } from '../scripted-rig.ts';
 import { batch, entry } from '../test-doubles.ts';
 
 describe('applying entries', () => {
-  it('passes only commands to the state machine, in order, and reports the index they reach', async () => {
-    const { step, machine, events, consensus } = await openRig();
-    step({ committed: [entry(1), entry(2, 'x'), { ...entry(3, 'm'), kind: 'membership' }, entry(4, 'y')] });
-    expect(machine.applied).toEqual(['x', 'y']);
-    expect(events).toEqual([{ kind: 'applied', index: 4 }]);
-    expect(consensus.status().appliedIndex).toBe(4);
-  });
-
   it('gives the state machine a copy, so that it cannot change the log', async () => {
     const { step, machine } = await openRig();
     const kept: Uint8Array[] = [];

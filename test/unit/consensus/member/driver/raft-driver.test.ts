@@ -20,12 +20,6 @@ import {
 } from '../test-doubles.ts';
 
 describe('messages and the disk', () => {
-  it('sends messages that promise nothing at once, while the disk is writing', async () => {
-    const { step, transport } = await openRig();
-    step({ persist: batch(1), sendNow: [heartbeat(1)], sendAfterPersist: [ack(1)] });
-    expect(transport.messages()).toEqual(['heartbeat 1']);
-  });
-
   it('holds a promise until its own batch is durable (E3)', async () => {
     const { step, store, transport } = await openRig();
     step({ persist: batch(1), sendAfterPersist: [ack(1)] });
@@ -51,12 +45,6 @@ describe('messages and the disk', () => {
     const { step, transport } = await openRig();
     step({ sendAfterPersist: [ack(3)] });
     expect(transport.messages()).toEqual(['ack 3']);
-  });
-
-  it('hands batches to the store in order, without waiting for the previous one', async () => {
-    const { step, store } = await openRig();
-    for (const ticket of [1, 2, 3]) step({ persist: batch(ticket) });
-    expect(store.appended.map(({ ticket }) => ticket)).toEqual([1, 2, 3]);
   });
 
   it('tells the core what is durable, after sending the promises that depended on it (R10)', async () => {

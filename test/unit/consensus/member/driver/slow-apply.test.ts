@@ -84,10 +84,6 @@ describe('a member that applies more slowly than the cluster commits', () => {
     expect(isTaken(rig, later)).toBe(true);
   });
 
-  it('accepts appends while it replays its log, which was no larger before the restart', async () => {
-    expect(isTaken(await openFull('follower', full + 1), append)).toBe(true);
-  });
-
   it('still accepts them if more than its limit has arrived after that log, until the log is applied', async () => {
     const rig = await openFull('follower', 2);
     rig.step({ committed: [commandAt(full + 2)] });

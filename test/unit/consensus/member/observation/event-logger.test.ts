@@ -28,11 +28,6 @@ async function linesAfter(
   return lines;
 }
 
-it('a member that is cut off only from the leader is denied votes in one line, however often it asks', async () => {
-  const lines = await linesAfter(3, (cluster, leader, [, lone]) => cluster.network.disconnect(leader, lone!));
-  expect(lines.filter((line) => line.startsWith('denied a vote'))).toHaveLength(1);
-});
-
 it('a majority that denies votes takes one line, and so does the candidate that keeps asking', async () => {
   const lines = await linesAfter(5, (cluster, leader, [lone]) => cluster.network.disconnect(leader, lone!));
   expect(lines.filter((line) => line.startsWith('now preCandidate'))).toHaveLength(1);

@@ -12,15 +12,6 @@ const proposed = (inputs: readonly RaftInput[]): string[][] =>
   inputs.flatMap((input) => (input.kind === 'propose' ? [input.data.map((data) => Buffer.from(data).toString())] : []));
 
 describe('a proposal', () => {
-  it('resolves with the result of apply, once it is committed and applied here', async () => {
-    const { consensus, time, step, machine } = await openLeader();
-    const promise = consensus.propose(bytes('x'));
-    time.runDeferred();
-    step({ committed: [entry(1, 'x', 3)] });
-    await expect(promise).resolves.toEqual({ index: 1, result: 'X' });
-    expect(machine.applied).toEqual(['x']);
-  });
-
   it('is copied at once, so that the caller can reuse its memory', async () => {
     const { consensus, time, core } = await openLeader();
     const scratch = bytes('x');

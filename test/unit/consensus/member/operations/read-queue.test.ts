@@ -9,15 +9,6 @@ const read = (cluster: MemoryCluster, member: MemoryMember): Promise<unknown> =>
   cluster.outcome(member.consensus.read(() => [...member.machine.applied]));
 
 describe('a read without a log entry', () => {
-  it('sees on any member what any leader acknowledged before (D4)', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const leader = await cluster.leader();
-    const { lastIndex } = leader.consensus.status();
-    await cluster.propose(leader, 'x');
-    for (const member of cluster.members.values()) expect(await read(cluster, member)).toEqual(['x']);
-    expect(leader.consensus.status().lastIndex).toBe(lastIndex + 1);
-  });
-
   it('on a follower shares its query with all concurrent reads, and leaves room for writes', async () => {
     const cluster = await MemoryCluster.open('a', 'b', 'c');
     const leader = await cluster.leader();

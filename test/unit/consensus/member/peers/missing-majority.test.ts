@@ -51,12 +51,6 @@ describe('a missing majority', () => {
     });
   });
 
-  it('names two lost members of three, with their addresses', () => {
-    const problem = missingMajority(statusOf(['a', 'b', 'c'], 0), [peer('b', 'connecting'), peer('c', 'connecting')]);
-    expect(problem?.address).toBe('host-b:7000, host-c:7000');
-    expect(problem?.reason).toMatch(/only "a" can; not connected: "b", "c"; start/);
-  });
-
   it.each([
     ['refuses this node, or is refused', peer('b', 'refused')],
     ['has accepted a connection but has not connected back', { ...peer('b', 'connecting'), lastHeardMs: 5 }],

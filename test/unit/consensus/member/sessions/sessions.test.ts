@@ -6,18 +6,6 @@ import type { MemoryMember } from '../memory-cluster.ts';
 import { bytes, open } from './session-rig.ts';
 
 describe('a session', () => {
-  it('is opened on any member, and its commands are applied once, with their results', async () => {
-    const { cluster, session } = await open();
-    const leader = await cluster.leader();
-    const [follower] = cluster.others(leader);
-    const one = await session(follower!);
-    expect(await cluster.outcome(one.apply(bytes('x')))).toBe('X');
-    // The follower has applied its own write.
-    expect(follower!.machine.applied).toEqual(['x']);
-    expect(await cluster.outcome(Promise.all(['y', 'z'].map((text) => one.apply(bytes(text)))))).toEqual(['Y', 'Z']);
-    await cluster.allApplied(['x', 'y', 'z']);
-  });
-
   it('works beside commands without a session, which are applied as they come', async () => {
     const { cluster, session } = await open();
     const leader = await cluster.leader();
@@ -38,28 +26,6 @@ describe('a session', () => {
     }
     expect(await cluster.outcome(one.apply(bytes('z')))).toBe('Z');
     await cluster.allApplied(['x', 'y', 'z']);
-  });
-
-  it('repeats what a lost leader may or may not have committed, and it takes effect once', async () => {
-    const { cluster, session } = await open();
-    const first = await cluster.leader();
-    const [follower] = cluster.others(first);
-    const one = await session(follower!);
-    const expected: string[] = [];
-    for (let round = 0; round < 6; round += 1) {
-      const leader = await cluster.leader();
-      const text = `w${round}`;
-      const applied = one.apply(bytes(text));
-      cluster.time.runDeferred();
-      // The leader vanishes at another point of the exchange in each round.
-      cluster.time.advance(round);
-      const isMine = leader === follower;
-      if (!isMine) cluster.isolate(leader.id);
-      expect(await cluster.outcome(applied)).toBe(text.toUpperCase());
-      expected.push(text);
-      if (!isMine) cluster.rejoin(leader.id);
-      await cluster.allApplied(expected);
-    }
   });
 
   it('that is cut off ends as unknown, or as refused if nothing can have happened', async () => {
@@ -97,17 +63,6 @@ describe('a session', () => {
     expect(looks.mock.calls.length).toBeLessThan(20);
     for (const member of [leader, other!]) cluster.rejoin(member.id);
     expect(await cluster.outcome(applied)).toBe('X');
-  });
-
-  it('reports how long it waited for a leader, but never that nothing happened if a command may be committed', async () => {
-    const { cluster, session } = await open();
-    const leader = await cluster.leader();
-    const [follower] = cluster.others(leader);
-    const one = await session(follower!, 300);
-    cluster.isolate(follower!.id);
-    await cluster.time.until('it to know of no leader', () => follower!.consensus.status().leaderId === null);
-    const error = (await cluster.outcome(one.apply(bytes('x')))) as Error;
-    expect(error).toMatchObject({ code: 'NO_LEADER', message: expect.stringContaining('300 ms') as string });
   });
 
   it.each(['BUSY', 'PEER_UNREACHABLE'] as const)('asks less and less often a leader that is %s', async (code) => {

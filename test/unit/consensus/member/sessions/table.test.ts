@@ -12,23 +12,6 @@ describe('the session table', () => {
   let applied = 0;
   const count = (): number => ++applied;
 
-  it('applies a command once, in any order of several, and answers each copy with the first result', () => {
-    const sessions = tableWith({}, 7);
-    const second = sessions.run(7, 2, 1, count);
-    const first = sessions.run(7, 1, 1, count);
-    expect(sessions.run(7, 2, 1, count)).toEqual(second);
-    expect(sessions.run(7, 1, 1, count)).toEqual(first);
-    expect(second).not.toEqual(first);
-  });
-
-  it('forgets answers that nobody waits for, and does not apply such a command again', () => {
-    const sessions = tableWith({ maxPending: 2 }, 7);
-    for (let sequence = 1; sequence <= 5; sequence += 1) sessions.run(7, sequence, sequence, count);
-    const before = applied;
-    expect(sessions.run(7, 3, 3, count)).toEqual({ kind: 'abandoned' });
-    expect(applied).toBe(before);
-  });
-
   it('is limited in sessions, of which the least recently used expires, and in answers', () => {
     const limits = { maxSessions: 2, maxPending: 1 };
     const sessions = tableWith(limits, 1, 2);

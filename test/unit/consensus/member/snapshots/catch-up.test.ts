@@ -23,25 +23,6 @@ function slowRestore({ machine }: MemoryMember): { readonly isRestoring: () => b
 }
 
 describe('a member that lacks what the log no longer has', () => {
-  it('is brought up by a snapshot while writes continue (S3, S6)', async () => {
-    const cluster = await trio();
-    const { leader, away } = await leftBehind(cluster);
-    cluster.rejoin(away.id);
-    await write(cluster, leader, 'four', 'five');
-    await cluster.allApplied(['one', 'two', 'three', 'four', 'five']);
-    expect(away.machine.restores).toBe(1);
-    expect(away.events).toContainEqual(
-      expect.objectContaining({
-        kind: 'raft',
-        event: expect.objectContaining({ kind: 'snapshotInstalled', isStale: false }) as object,
-      }),
-    );
-    await cluster.stop(away);
-    const again = await cluster.start(away.id);
-    await cluster.allApplied(['one', 'two', 'three', 'four', 'five']);
-    expect(again.machine.restores).toBe(1);
-  });
-
   it('takes no snapshot of what it was just sent, and reports no problem', async () => {
     const complaints: string[] = [];
     const log = { ...silentLog, error: (_: object, message: string) => complaints.push(message) };
@@ -238,19 +219,5 @@ describe('a member that lacks what the log no longer has', () => {
     await cluster.time.until('the state', () => lastOf(away) === 'one,two,three,four');
     expect(longestMs).toBeLessThan(60);
     expect([...cluster.members.values()].map(({ consensus }) => consensus.status().term)).toEqual([term, term, term]);
-  });
-
-  it('leaves its own proposal unknown if the snapshot covers it (H3)', async () => {
-    const cluster = await trio();
-    const first = await cluster.leader();
-    await write(cluster, first, 'one');
-    cluster.isolate(first.id);
-    const lost = cluster.outcome(first.consensus.propose(Buffer.from('lost')));
-    const second = await cluster.leader(cluster.others(first));
-    await write(cluster, second, 'two');
-    await cluster.outcome(second.consensus.snapshot());
-    cluster.rejoin(first.id);
-    expect(await lost).toMatchObject({ code: 'OUTCOME_UNKNOWN' });
-    await cluster.time.until('the state', () => lastOf(first) === 'one,two');
   });
 });

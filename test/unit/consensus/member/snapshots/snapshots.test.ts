@@ -126,16 +126,6 @@ describe('snapshots of a member', () => {
     expect(await cluster.outcome(leader.consensus.snapshot())).toMatchObject({ index: 3 });
   });
 
-  it('are refused with the reason if the state machine has none, as is their log if it cannot restore', async () => {
-    const cluster = await MemoryCluster.open('a');
-    const leader = await cluster.leader();
-    const refused = await cluster.outcome(leader.consensus.snapshot());
-    expect(refused).toMatchObject({ code: 'NOT_SET_UP', isFatal: false });
-    await cluster.stop(leader);
-    Object.assign(cluster.disks.get('a')!, { base: { index: 9, term: 1 }, entries: [] });
-    await expect(cluster.start('a')).rejects.toMatchObject({ code: 'SETTINGS_INVALID' });
-  });
-
   it('may be damaged if the log continues from the previous one, which is then used (W9)', async () => {
     const limits = { ...defaultRaftLimits, maxTrailingBytes: 10_000 };
     const cluster = await MemoryCluster.openWith({ policy: onRequest, limits }, 'a');

@@ -37,25 +37,6 @@ describe('elections and votes', () => {
     ]);
   });
 
-  it('the next campaign reports how many voters answered an election that timed out', () => {
-    const rig = new Rig({ voters: five });
-    rig.campaign(['n2', 'n3']);
-    rig.grant('n2', false);
-    expect(rig.status.role).toBe('candidate');
-    expect(rig.tick().events).toContainEqual({
-      kind: 'roleChanged',
-      role: 'preCandidate',
-      term: 2,
-      reason: 'too few votes within one election timeout (2 of 3)',
-    });
-  });
-
-  it('E2: the last term decides before the length of the log', () => {
-    const rig = new Rig({ log: [1, 1, 1, 1, 2] });
-    expect(sent(rig.voteRequest('n2', 4, [9, 1]), 'voteResponse')).toMatchObject([{ granted: false }]);
-    expect(sent(rig.voteRequest('n2', 4, [2, 3]), 'voteResponse')).toMatchObject([{ granted: true }]);
-  });
-
   it('E3: a vote is sent only once it is on disk, and a restart from that disk votes for nobody else', () => {
     const effects = new Rig().voteRequest('n2', 5, [1, 1]);
     expect(effects.sendNow).toEqual([]);

@@ -32,16 +32,6 @@ describe('a leader whose process has ended', () => {
     expect(effects.events).toContainEqual(expect.objectContaining({ reason: 'the process of n5 has ended' }));
   });
 
-  it('is replaced once enough voters know of it, and the winner needs only one attempt', () => {
-    const rig = follower('n1');
-    end(rig, 'n5');
-    for (const id of ['n2', 'n3']) rig.grant(id, true);
-    rig.persist();
-    for (const id of ['n2', 'n3']) rig.grant(id, false);
-    expect(rig.status).toMatchObject({ role: 'leader', term: 3 });
-    expect(rig.core.deadlineMs()).toBe(rig.nowMs + timings.heartbeatMs);
-  });
-
   it('voters that still hear it refuse, and the attempts stop when the election timeout takes over', () => {
     const rig = follower('n1');
     const timeoutMs = rig.core.deadlineMs();

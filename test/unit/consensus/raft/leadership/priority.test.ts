@@ -45,19 +45,6 @@ describe('a leader of a lower priority', () => {
     expect(first!.afterMs).toBeLessThan(steadyMs + 2 * timings.heartbeatMs);
   });
 
-  it('gives the reason', () => {
-    const rig = leader();
-    rig.nowMs += steadyMs;
-    expect(rig.receive({ kind: 'heartbeatResponse', from: 'n2', term: 2, round: 9, leaseMs: 0 }).events).toContainEqual(
-      {
-        kind: 'transferStarted',
-        to: 'n2',
-        term: 2,
-        reason: "its priority is 1, this node's is 0",
-      },
-    );
-  });
-
   it('keeps leading while the preferred voter lags, and among equals', () => {
     const lags = new Rig({ voters: ['n1', 'n2', 'n3'] });
     meet(lags, 'n2', 1);

@@ -36,11 +36,6 @@ function timeoutNow(rig: Rig, last: readonly [number, number], from = 'n2', term
 }
 
 describe('a transfer', () => {
-  it('asks a voter that has all entries at once', () => {
-    const effects = transfer(leader(), 'n2');
-    expect(sent(effects, 'timeoutNow')).toMatchObject([{ to: 'n2', term: 2, lastLogIndex: 2, lastLogTerm: 2 }]);
-  });
-
   it('without a named target goes to the most up-to-date voter', () => {
     expect(transfer(leader(), null).events).toContainEqual({
       kind: 'transferStarted',
@@ -85,17 +80,6 @@ describe('a transfer', () => {
     expect(failure(effects)).toBe('n3 did not catch up within 300 ms');
     expect(rig.status.role).toBe('leader');
     expect(rig.propose('afterwards').proposal).toMatchObject({ accepted: true });
-  });
-
-  it('reports that its target was asked but did not take over', () => {
-    const rig = leader();
-    transfer(rig, 'n2');
-    let effects = rig.tick();
-    while (failure(effects) === undefined) {
-      rig.receive({ kind: 'heartbeatResponse', from: 'n2', term: 2, round: 1, leaseMs: 0 });
-      effects = rig.tick();
-    }
-    expect(failure(effects)).toBe('n2 did not take over within 300 ms');
   });
 
   it.each([

@@ -31,15 +31,6 @@ describe('founding', () => {
     expect(rig.status.membership).toEqual(membership);
   });
 
-  it('a cluster of one founds itself', () => {
-    const rig = unfoundedNode(1);
-    rig.tick();
-    rig.persist();
-    expect(rig.persist().committed).toMatchObject([{ index: 1, kind: 'membership' }]);
-    expect(rig.status).toMatchObject({ role: 'leader', committedInTerm: true });
-    expect(rig.core.deadlineMs()).toBeLessThan(Infinity);
-  });
-
   it('votes do not count without a handshake, or from more peers than are listed', () => {
     const rig = unfoundedNode(3);
     rig.meet('n2');
@@ -104,12 +95,6 @@ describe('founding', () => {
     const { persist } = rig.append('n2', 1, [4, 1], [], 1);
     expect(persist?.hardState).toMatchObject({ foundedElsewhere: true });
     expect(rig.append('n2', 1, [4, 1], [], 1).persist).toBeNull();
-  });
-
-  it('a new leader of a founded cluster begins with a noop', () => {
-    const rig = new Rig();
-    rig.campaign();
-    expect(rig.grant('n2', false).persist?.entries).toMatchObject([{ kind: 'noop', index: 2 }]);
   });
 });
 

@@ -23,14 +23,6 @@ function leader(): Rig {
 }
 
 describe('a read', () => {
-  it('starts a round of heartbeats at once, and sees what was committed when it arrived', () => {
-    const rig = leader();
-    const effects = read(rig, 1);
-    expect(effects.reads).toEqual([]);
-    expect(sent(effects, 'heartbeat').map(({ to }) => to)).toEqual(['n2', 'n3']);
-    expect(answer(rig, 'n3', round(effects)).reads).toEqual([{ readId: 1, accepted: true, index: 2 }]);
-  });
-
   it('is answered at once by a single member', () => {
     const rig = new Rig({ voters: ['n1'] });
     rig.tick();

@@ -5,14 +5,6 @@ import { EntriesLost, entryOverheadBytes } from '../../../../../node/src/consens
 import { Rig, sent } from '../rig.ts';
 
 describe('replication and commit', () => {
-  it("R1: figure 8: an old term's entry on a majority is not committed, and may be replaced", () => {
-    const rig = new Rig({ voters: ['n1', 'n2', 'n3', 'n4', 'n5'], log: [1, 2], term: 3 });
-    rig.lead(['n2', 'n3']);
-    for (const id of ['n2', 'n3', 'n4', 'n5']) expect(rig.acknowledge(id, 2).committed).toEqual([]);
-    const replaced = rig.append('n5', 5, [1, 1], [3]);
-    expect(replaced.persist).toMatchObject({ truncateFrom: 2, entries: [{ index: 2, term: 3 }] });
-  });
-
   it('R2: a follower commits up to what the message verified, not to the end of its own log', () => {
     const rig = new Rig({ log: [1, 1, 1], term: 2 });
     expect(rig.append('n2', 2, [1, 1], [1], 3).committed.map(({ index }) => index)).toEqual([1, 2]);

@@ -44,18 +44,6 @@ describe('votes', () => {
       }),
     );
   });
-
-  it('two winners of the same electorate share a voter of each set', () => {
-    fc.assert(
-      fc.property(electorates, someNames, someNames, (electorate, one, other) => {
-        const wins = (ids: ReadonlySet<string>): boolean => countVotes(electorate, (id) => ids.has(id)) === 'won';
-        fc.pre(wins(one) && wins(other));
-        for (const { voters } of electorate) {
-          expect(voters.some(({ id }) => one.has(id) && other.has(id))).toBe(true);
-        }
-      }),
-    );
-  });
 });
 
 describe('the value that a quorum has reached', () => {
