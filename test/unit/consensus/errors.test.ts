@@ -16,20 +16,15 @@ import {
 import { LeaderClient } from '../../../node/src/consensus/admin/leader-client.ts';
 import { errorReasons } from '../../../node/src/lib/error-reasons.ts';
 import { logDamaged } from '../../../node/src/consensus/storage/disk/disk-errors.ts';
-import { MemoryCluster, type MemoryMember } from './member/memory-cluster.ts';
+import { MemoryCluster, type MemoryMember, openTrio, type Trio } from './member/memory-cluster.ts';
 import { Recorder } from './member/test-doubles.ts';
 
 const reasonOf = (error: unknown): unknown => (error as TuttiError).reason;
 
-async function threeMembers(): Promise<{
-  readonly cluster: MemoryCluster;
-  readonly leader: MemoryMember;
-  readonly others: readonly MemoryMember[];
-}> {
-  const cluster = await MemoryCluster.open('a', 'b', 'c');
-  const leader = await cluster.leader();
-  await cluster.time.until('all met', () => leader.consensus.status().membership?.unmet === 0);
-  return { cluster, leader, others: cluster.others(leader) };
+async function threeMembers(): Promise<Trio & { readonly others: readonly MemoryMember[] }> {
+  const trio = await openTrio();
+  await trio.cluster.time.until('all met', () => trio.leader.consensus.status().membership?.unmet === 0);
+  return { ...trio, others: [trio.follower, trio.other] };
 }
 
 describe('the reason of an error', () => {

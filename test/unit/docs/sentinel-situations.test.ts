@@ -4,27 +4,13 @@ import { encodeCommand } from '../../../node/src/cluster/state/codec.ts';
 import type { StateMachine } from '../../../node/src/consensus/member/consensus.ts';
 import { knownLeader } from '../../../node/src/consensus/member/leadership/known-leader.ts';
 import { defaultRaftLimits } from '../../../node/src/consensus/member/options.ts';
-import { defaultSnapshotPolicy } from '../../../node/src/consensus/member/snapshots/policy.ts';
 import { createReplicatedState } from '../../../node/src/cluster/replicated-state.ts';
 import { closeServers, start } from '../server/api/api-server.ts';
 import { fakeBackend } from '../server/api/fake-backend.ts';
-import { MemoryCluster } from '../consensus/member/memory-cluster.ts';
+import { MemoryCluster, openTrio, type Trio } from '../consensus/member/memory-cluster.ts';
 import type { MemoryMember } from '../consensus/member/memory-cluster.ts';
 import { codesIn, tableUnder } from './consensus-tables.ts';
-
-interface Trio {
-  readonly cluster: MemoryCluster;
-  readonly leader: MemoryMember;
-  readonly follower: MemoryMember;
-}
-
-async function openTrio(): Promise<Trio> {
-  const policy = { ...defaultSnapshotPolicy, intervalMs: 1e9, logBytes: 1e12 };
-  const cluster = await MemoryCluster.openWith({ policy }, 'a', 'b', 'c');
-  const leader = await cluster.leader();
-  await cluster.time.until('all met', () => leader.consensus.status().membership?.unmet === 0);
-  return { cluster, leader, follower: cluster.others(leader)[0]! };
-}
+import { onRequest } from '../consensus/member/snapshots/snapshot-trio.ts';
 
 const x = Buffer.from('x');
 
@@ -91,7 +77,8 @@ function codesHere(sentinel: string): string[] {
 it.each(Object.entries(situations))(
   '%s is what the table in docs/consensus-reference.md says',
   async (sentinel, bringAbout) => {
-    const trio = await openTrio();
+    const trio = await openTrio({ policy: onRequest });
+    await trio.cluster.time.until('all met', () => trio.leader.consensus.status().membership?.unmet === 0);
     const error = await trio.cluster.outcome(bringAbout(trio));
     expect(codesHere(sentinel), String(error)).toContain((error as { code?: string }).code);
   },
@@ -109,8 +96,7 @@ function replicatedValue(): StateMachine<string> {
 }
 
 it('StaleTerm is what it says: a command of a leader that has lost its office since has no effect', async () => {
-  const cluster = await MemoryCluster.openWith({ around: replicatedValue }, 'a', 'b', 'c');
-  const leader = await cluster.leader();
+  const { cluster, leader } = await openTrio({ around: replicatedValue });
   const { term } = leader.consensus.status();
   const command = encodeCommand({ term, kind: 'noteSource', source: 's', reason: 'r', isWaiting: false });
   const propose = (member: MemoryMember): Promise<unknown> => cluster.outcome(member.consensus.propose(command));

@@ -8,6 +8,7 @@ import {
 import { FakeApiServer } from '../../../e2e/support/fake-api-server.ts';
 import { FakeConsul } from '../../integrations/consul/fake-consul.ts';
 import { NameServer } from './name-server.ts';
+import { errorWith } from '../../../support/error-with.ts';
 
 const patience = { timeout: 30_000, interval: 5 };
 const node: Registration = {
@@ -114,6 +115,6 @@ it.each([
   [{ type: 'consul', url: 'http://127.0.0.1:1', serviceName: 'kv', tls: {} }, /does not begin with https/],
   [{ type: 'api-server', url: 'http://me:secret@127.0.0.1:1' }, /^discovery: url must be [^@]*$/],
 ])('%j is refused', async (options, message) => {
-  const refusal = { code: 'SETTINGS_INVALID', message: expect.stringMatching(message) as string };
+  const refusal = errorWith('SETTINGS_INVALID', message);
   await expect(createDiscovery(options as DiscoveryOptions)).rejects.toMatchObject(refusal);
 });

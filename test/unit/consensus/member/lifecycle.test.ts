@@ -1,18 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { MemoryCluster } from './memory-cluster.ts';
-import { initialMembership } from '../../../../node/src/consensus/raft/state/membership.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import type { Log } from '../../../../node/src/lib/log.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
 import { closeTimeoutMs } from '../../../../node/src/consensus/member/local-member.ts';
-import { EventLogger } from '../../../../node/src/consensus/member/observation/event-logger.ts';
-import type { RaftEvent } from '../../../../node/src/consensus/raft/core.ts';
 import { defaultSnapshotPolicy } from '../../../../node/src/consensus/member/snapshots/policy.ts';
 import { SimulatedDisk } from '../storage/disk/simulated-disk.ts';
 import { storeOn } from '../storage/snapshot/snapshot-rig.ts';
-import { ManualTime, turn } from './manual-time.ts';
+import { turn } from './manual-time.ts';
 import { openRig } from './scripted-rig.ts';
 import { entry, ManualStore, RecordingTransport } from './test-doubles.ts';
+import { errorWith } from '../../../support/error-with.ts';
 
 describe('opening and closing', () => {
   it("fails with the store's error, and starts no transport", async () => {
@@ -115,90 +113,9 @@ describe('opening and closing', () => {
   });
 });
 
-describe('the log lines', () => {
-  const told = (...events: RaftEvent[]): string[] => {
-    const lines: string[] = [];
-    const line =
-      (level: string) =>
-      (fields: object, message: string): void =>
-        void lines.push(`${level} ${message} ${JSON.stringify(fields)}`);
-    const log = { debug: line('debug'), info: line('info'), warn: line('warn'), error: line('error') };
-    const logger = new EventLogger(log, 'a', new ManualTime().clock);
-    for (const event of events) logger.log({ kind: 'raft', event });
-    return lines;
-  };
-
-  it('an election is one line with term, votes, reason and leader', () => {
-    const won = { kind: 'electionWon', term: 4, votes: 2, needed: 2 } as const;
-    const line = (reason: string): string =>
-      `info elected leader of term 4 with 2 votes (2 needed) {"leader":"a","term":4,"votes":2,"needed":2,"reason":"${reason}","lastLeader":null}`;
-    const stands = (role: 'preCandidate' | 'candidate', reason: string): RaftEvent => ({
-      kind: 'roleChanged',
-      role,
-      term: 3,
-      reason,
-    });
-    const afterSilence = told(stands('preCandidate', 'nobody leads'), stands('candidate', 'a quorum would grant'), won);
-    expect(afterSilence.at(-1)).toBe(line('nobody leads'));
-    expect(told(stands('candidate', 'b is handing over leadership'), won).at(-1)).toBe(
-      line('b is handing over leadership'),
-    );
-    expect(told({ kind: 'roleChanged', role: 'leader', term: 4, reason: 'elected with 2 votes' })).toEqual([]);
-    expect(told({ kind: 'leaderChanged', leaderId: 'a', term: 4 })).toEqual([]);
-  });
-
-  it('each names the previous leader', () => {
-    const lines = told(
-      { kind: 'leaderChanged', leaderId: 'b', term: 5 },
-      { kind: 'leaderChanged', leaderId: null, term: 5 },
-      { kind: 'electionWon', term: 6, votes: 2, needed: 2 },
-    );
-    expect(lines[1]).toBe('info no leader is known {"leader":null,"term":5,"lastLeader":"b"}');
-    expect(lines[2]).toMatch('"lastLeader":"b"');
-  });
-
-  it('a peer that falls silent and answers again is a line each', () => {
-    const lines = told(
-      { kind: 'heartbeatFailed', id: 'b', term: 5, silentMs: 150.4 },
-      { kind: 'heartbeatResumed', id: 'b', term: 5, silentMs: 900 },
-    );
-    expect(lines).toEqual([
-      'warn b has not answered for 150 ms {"peer":"b","term":5,"silentMs":150}',
-      'info b answers again, after 900 ms {"peer":"b","term":5,"silentMs":900}',
-    ]);
-  });
-
-  it('a step-down, a vote, a transfer and a membership change are one line each, with reason, term and last leader', () => {
-    const told5 = (event: RaftEvent): string[] =>
-      told({ kind: 'leaderChanged', leaderId: 'c', term: 4 }, event).slice(1);
-    expect(told5({ kind: 'roleChanged', role: 'follower', term: 5, reason: 'b is in term 5' })).toEqual([
-      'info now follower: b is in term 5 {"role":"follower","term":5,"reason":"b is in term 5","lastLeader":"c"}',
-    ]);
-    expect(told5({ kind: 'voteCast', candidate: 'b', term: 5, granted: false, reason: 'its log is behind' })).toEqual([
-      'info denied a vote to b: its log is behind {"candidate":"b","term":5,"granted":false,"reason":"its log is behind","lastLeader":"c"}',
-    ]);
-    expect(told5({ kind: 'transferStarted', to: 'b', term: 5, reason: 'this node is stopped' })).toEqual([
-      'info transferring the leadership to b: this node is stopped {"to":"b","term":5,"reason":"this node is stopped","lastLeader":"c"}',
-    ]);
-    expect(told5({ kind: 'transferFailed', to: 'b', term: 5, reason: 'b did not catch up' })).toEqual([
-      'warn could not transfer the leadership: b did not catch up {"to":"b","term":5,"reason":"b did not catch up","lastLeader":"c"}',
-    ]);
-    const membership = initialMembership({ clusterId: 'c', voters: [{ id: 'a', incarnation: '1' }], unmet: 2 });
-    const reason = 'asked for: b is removed';
-    expect(told5({ kind: 'membershipChanged', membership, index: 7, term: 5, reason })).toEqual([
-      'info members: a, 2 not met yet (asked for: b is removed) ' +
-        '{"term":5,"reason":"asked for: b is removed","lastLeader":"c","clusterId":"c","voters":["a"],"unmet":2,"index":7}',
-    ]);
-    expect(told({ kind: 'truncated', fromIndex: 7, term: 5 })[0]).toMatch(/^warn .* from index 7 on/);
-    expect(told({ kind: 'leaderChanged', leaderId: 'b', term: 5 })[0]).toMatch(/^info b leads term 5/);
-    expect(told({ kind: 'leaderChanged', leaderId: null, term: 5 })[0]).toMatch(/^info no leader is known/);
-  });
-});
-
 it.each([-1, 1.5, NaN, 101])('a member with an election priority of %d is not opened', async (electionPriority) => {
   const self = { nodeId: 'a', incarnation: 'disk', session: 's', region: '', apiAddress: '', electionPriority };
-  await expect(MemoryCluster.openWith({ self }, 'a')).rejects.toMatchObject({
-    code: 'SETTINGS_INVALID',
-    message: expect.stringContaining(`electionPriority is ${electionPriority}`) as string,
-  });
+  await expect(MemoryCluster.openWith({ self }, 'a')).rejects.toMatchObject(
+    errorWith('SETTINGS_INVALID', `electionPriority is ${electionPriority}`),
+  );
 });

@@ -62,6 +62,12 @@ export class ManualTime {
     }
   }
 
+  /** Lets at least this much time pass, as `until` does. */
+  async pass(ms: number): Promise<void> {
+    const untilMs = this.nowMs + ms;
+    await this.until(`${ms} ms to pass`, () => this.nowMs >= untilMs, ms + 5_000);
+  }
+
   /** Fires the due timers in order. */
   advance(byMs: number): void {
     this.nowMs += byMs;

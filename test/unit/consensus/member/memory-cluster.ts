@@ -117,6 +117,13 @@ export class MemoryCluster {
     for (const other of this.#ids) if (other !== id) this.network.heal(id, other);
   }
 
+  /** Makes the disks of these members hang until the returned function is called. */
+  hang(...members: readonly MemoryMember[]): () => void {
+    const { promise, resolve } = Promise.withResolvers<undefined>();
+    for (const { id } of members) this.syncs.set(id, () => promise);
+    return () => resolve(undefined);
+  }
+
   others(member: MemoryMember): MemoryMember[] {
     return [...this.members.values()].filter((other) => other !== member);
   }
@@ -178,4 +185,16 @@ export class MemoryCluster {
     this.#seed = (Math.imul(this.#seed, 1_664_525) + 1_013_904_223) >>> 0;
     return this.#seed / 2 ** 32;
   }
+}
+
+export interface Trio extends Readonly<Record<'leader' | 'follower' | 'other', MemoryMember>> {
+  readonly cluster: MemoryCluster;
+}
+
+/** Opens the members a, b and c, and waits until one of them leads. */
+export async function openTrio(options: MemberOverrides = {}): Promise<Trio> {
+  const cluster = await MemoryCluster.openWith(options, 'a', 'b', 'c');
+  const leader = await cluster.leader();
+  const [follower, other] = cluster.others(leader) as [MemoryMember, MemoryMember];
+  return { cluster, leader, follower, other };
 }

@@ -2,35 +2,19 @@ import { expect, it } from 'vitest';
 import { createService } from '../../../../node/src/consensus/member/service.ts';
 import type { ObservedEvent } from '../../../../node/src/consensus/member/observation/observers.ts';
 import type { ClusterInfo } from '../../../../node/src/consensus/member/service.ts';
-import type { Consensus, ConsensusStatus, StateMachine } from '../../../../node/src/consensus/member/consensus.ts';
+import type { Consensus, ConsensusStatus } from '../../../../node/src/consensus/member/consensus.ts';
 import { Session } from '../../../../node/src/consensus/member/sessions/session.ts';
-import { Sessions } from '../../../../node/src/consensus/member/sessions/sessions.ts';
 import { initialMembership } from '../../../../node/src/consensus/raft/state/membership.ts';
 import { timingProfiles } from '../../../../node/src/consensus/raft/types.ts';
 import type { Member, VoterSet } from '../../../../node/src/consensus/raft/types.ts';
 import type { PeerStatus } from '../../../../node/src/consensus/transport/transport.ts';
 import { MemoryCluster } from './memory-cluster.ts';
+import { open } from './sessions/session-rig.ts';
 
 it('the service reports what the member reports, and acts through it', async () => {
-  const machines = new Map<string, Sessions<string>>();
-  const cluster = await MemoryCluster.openWith(
-    {
-      around: (recorder, id) => {
-        machines.set(id, new Sessions<string>(recorder));
-        return machines.get(id) as unknown as StateMachine<string>;
-      },
-    },
-    'a',
-    'b',
-    'c',
-  );
-  for (const { id, consensus } of cluster.members.values()) machines.get(id)!.serve(consensus);
-  const leader = await cluster.leader();
+  const { cluster, leader, follower: away, session } = await open();
   await cluster.time.until('all met', () => leader.consensus.status().membership?.unmet === 0);
-  const { clock } = cluster.time;
-  const opening = machines.get(leader.id)!.open(leader.consensus, { clock });
-  await cluster.outcome(opening);
-  const service = createService(leader.consensus, await opening);
+  const service = createService(leader.consensus, await session(leader));
   expect([service.isLeader(), service.getLeader(), service.getRole()]).toEqual([true, leader.id, 'leader']);
   expect(service.getTerm()).toBe(leader.consensus.status().term);
   expect(await cluster.outcome(service.apply(Buffer.from('x')))).toBe('X');
@@ -43,10 +27,9 @@ it('the service reports what the member reports, and acts through it', async () 
     reachedNodes: 3,
     hasQuorum: true,
   });
-  const [away] = cluster.others(leader);
-  cluster.isolate(away!.id);
+  cluster.isolate(away.id);
   await cluster.time.until('a loss', () => service.getClusterInfo().reachedNodes === 2);
-  expect(service.getClusterInfo().nodes.find(({ id }) => id === away!.id)).toMatchObject({ isReached: false });
+  expect(service.getClusterInfo().nodes.find(({ id }) => id === away.id)).toMatchObject({ isReached: false });
   expect(await cluster.outcome(service.stepDown())).toBeUndefined();
   expect(service.getRole()).toBe('follower');
   expect(await cluster.outcome(service.stepDown())).toMatchObject({ code: 'NOT_LEADER' });
@@ -92,10 +75,12 @@ it('counts learners as nodes but not for the quorum, and during a membership cha
   };
   const info = infoOf(null, peer('b'), peer('e'));
   expect(info).toMatchObject({ totalNodes: 4, reachedNodes: 3, hasQuorum: true });
-  expect(info.nodes.map(({ id, isVoter }) => [id, isVoter])).toEqual([
-    ...(['a', 'b', 'c'] as const).map((id) => [id, true]),
-    ['e', false],
-  ]);
+  expect(Object.fromEntries(info.nodes.map(({ id, isVoter }) => [id, isVoter]))).toEqual({
+    a: true,
+    b: true,
+    c: true,
+    e: false,
+  });
   expect(infoOf(null, peer('b', 'another disk'), peer('e')).hasQuorum).toBe(false);
   const before = { voters: of('a', 'f', 'g'), unmet: 0 };
   expect(infoOf(before, peer('b'))).toMatchObject({ totalNodes: 6, hasQuorum: false });

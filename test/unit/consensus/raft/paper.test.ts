@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../simulation/world/random.ts';
-import { Rig, sent, timings } from './rig.ts';
+import { isGranted, Rig, sent, timings } from './rig.ts';
 
 /** The cases of etcd's raft_paper_test.go under their original names, each for a section of the Raft paper. */
 describe('Raft paper', () => {
@@ -89,7 +89,7 @@ describe('Raft paper', () => {
     { votedFor: 'n3', candidate: 'n2', granted: false },
   ])('5.2 FollowerVote: voted for $votedFor, asked by $candidate: $granted', ({ votedFor, candidate, granted }) => {
     const rig = new Rig({ term: 2, votedFor });
-    expect(sent(rig.voteRequest(candidate, 2, [1, 1]), 'voteResponse')).toMatchObject([{ granted }]);
+    expect(isGranted(rig.voteRequest(candidate, 2, [1, 1]))).toBe(granted);
   });
 
   it.each([2, 3])('5.2 CandidateFallback: a leader of term %i ends the candidacy', (term) => {
@@ -274,7 +274,7 @@ describe('Raft paper', () => {
     { log: [2, 2], last: [1, 1], granted: false },
   ] as const)('5.4.1 Voter (E2): log $log, candidate ends at $last: $granted', ({ log, last, granted }) => {
     const rig = new Rig({ log });
-    expect(sent(rig.voteRequest('n2', 3, last), 'voteResponse')).toMatchObject([{ granted }]);
+    expect(isGranted(rig.voteRequest('n2', 3, last))).toBe(granted);
   });
 
   it('5.4.2 LeaderOnlyCommitsLogFromCurrentTerm (R1, figure 8): older entries wait for one of its own', () => {

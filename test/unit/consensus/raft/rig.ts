@@ -90,14 +90,16 @@ export interface RigOptions {
 
 type Incoming<M> = M extends Message ? Omit<M, 'to'> : never;
 
-/** Feeds one core by hand. The effects of the last step stay readable, and nothing becomes durable by itself. */
 type PlainAnswer = Omit<HeartbeatResponse, 'to' | 'isReplaying'>;
 
+/** Feeds one core by hand. Nothing becomes durable by itself. */
 export class Rig {
   readonly core: RaftCore;
   readonly id: NodeId;
   /** The log as the core has it in memory, reconstructed from what it gives to the disk. */
   readonly log = new DurableState();
+  /** The effects of the first step. */
+  readonly started: Effects;
   nowMs = 1_000;
   #ticket = 0;
 
@@ -126,7 +128,7 @@ export class Rig {
       entries,
       limits: { ...roomyLimits, ...options.limits },
     });
-    this.step({ kind: 'tick' });
+    this.started = this.step({ kind: 'tick' });
   }
 
   get status(): ReturnType<RaftCore['status']> {
@@ -224,6 +226,11 @@ export class Rig {
     });
   }
 
+  /** Receives the answer to a round of heartbeats. */
+  answer(from: NodeId, round = 1, leaseMs = 0): Effects {
+    return this.receive({ kind: 'heartbeatResponse', from, term: this.status.term, round, leaseMs });
+  }
+
   refuse(from: NodeId, index: number, hintIndex: number, hintTerm: number): Effects {
     const { term } = this.status;
     return this.receive({ kind: 'appendResponse', from, term, success: false, index, hintIndex, hintTerm });
@@ -277,6 +284,13 @@ export class Rig {
 export function sent<K extends Message['kind']>(effects: Effects, kind: K): Extract<Message, { kind: K }>[] {
   const all: readonly Message[] = [...effects.sendNow, ...effects.sendAfterPersist];
   return all.filter((message): message is Extract<Message, { kind: K }> => message.kind === kind);
+}
+
+/** Returns whether a step grants a vote. Throws unless it answers exactly one request. */
+export function isGranted(effects: Effects): boolean {
+  const [answer, ...more] = sent(effects, 'voteResponse');
+  if (answer === undefined || more.length > 0) throw new Error('expected one answer to a vote request');
+  return answer.granted;
 }
 
 export function unfoundedNode(listedSize = 3, id = 'n1'): Rig {

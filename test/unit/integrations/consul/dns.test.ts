@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { instancesByDns } from '../../../../node/src/integrations/consul/dns.ts';
 import type { Instance } from '../../../../node/src/integrations/consul/services.ts';
 import { dnsAnswer, FakeDns, recordsOf } from './fake-dns.ts';
+import { errorWith } from '../../../support/error-with.ts';
 
 describe('the instances of a service in Consul’s DNS', () => {
   let dns: FakeDns;
@@ -56,10 +57,7 @@ describe('the instances of a service in Consul’s DNS', () => {
     ],
   ])('cannot be read from a server that %s, and no connection remains', async (_what, answer, reason) => {
     dns.onQuery = answer;
-    await expect(ask()).rejects.toMatchObject({
-      code: 'CONSUL_FAILED',
-      message: expect.stringMatching(reason) as string,
-    });
+    await expect(ask()).rejects.toMatchObject(errorWith('CONSUL_FAILED', reason));
     await vi.waitFor(() => expect(dns.openConnections).toBe(0), { timeout: 10_000, interval: 5 });
   });
 

@@ -5,6 +5,7 @@ import type { ConsulAddress } from '../../../../node/src/integrations/consul/htt
 import { deleteKeyIf, readKey, writeKeyIf } from '../../../../node/src/integrations/consul/kv.ts';
 import { deregisterService, healthyInstances, readService } from '../../../../node/src/integrations/consul/services.ts';
 import { FakeConsul, kvBody } from './fake-consul.ts';
+import { errorWith } from '../../../support/error-with.ts';
 
 const nothing = { token: null, ca: null, cert: null, key: null, serverName: null, verify: true };
 const json = 'HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n';
@@ -59,19 +60,13 @@ describe('a server that is no Consul, or a broken one', () => {
       ['does not speak HTTP', 'SSH-2.0-OpenSSH_9.2\r\n', /Parse Error/],
     ])('when it %s', async (_what, sent, reason) => {
       answer = (socket) => socket.write(sent);
-      await expect(call(consul)).rejects.toMatchObject({
-        code: 'CONSUL_FAILED',
-        message: expect.stringMatching(reason) as string,
-      });
+      await expect(call(consul)).rejects.toMatchObject(errorWith('CONSUL_FAILED', reason));
       await closed();
     });
 
     it('at once, when it closes the connection within its answer', async () => {
       answer = (socket) => socket.end(`${json}content-length: 9\r\n\r\n[{`);
-      await expect(call(consul)).rejects.toMatchObject({
-        code: 'CONSUL_FAILED',
-        message: expect.stringContaining('closed the connection') as string,
-      });
+      await expect(call(consul)).rejects.toMatchObject(errorWith('CONSUL_FAILED', 'closed the connection'));
       await closed();
     });
   });

@@ -4,6 +4,7 @@ import { consulKvSource, keysBeside } from '../../../../node/src/server/plan-sou
 import type { PlanSource, SourcedPlan } from '../../../../node/src/server/plan-source/source.ts';
 import { FakeConsul, kvBody } from '../../integrations/consul/fake-consul.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
+import { errorWith } from '../../../support/error-with.ts';
 
 const signal = new AbortController().signal;
 
@@ -66,10 +67,9 @@ describe('a plan in Consul’s KV', () => {
 
   it('that is missing is reported with the command that creates it', async () => {
     consul.onRequest = (request) => request.answer(404, 5, '');
-    await expect(source('my/key').fetch(signal, null)).rejects.toMatchObject({
-      code: 'SOURCE_FAILED',
-      message: expect.stringContaining('consul kv put my/key @config.yaml') as string,
-    });
+    await expect(source('my/key').fetch(signal, null)).rejects.toMatchObject(
+      errorWith('SOURCE_FAILED', 'consul kv put my/key @config.yaml'),
+    );
   });
 
   it.each([
@@ -83,10 +83,7 @@ describe('a plan in Consul’s KV', () => {
     ['another page', 200, '[]', /HTTP API/],
   ])('is not read from %s', async (_what, status, body, reason) => {
     consul.onRequest = (request) => request.answer(status, 5, body);
-    await expect(source().fetch(signal, null)).rejects.toMatchObject({
-      code: 'CONSUL_FAILED',
-      message: expect.stringMatching(reason) as string,
-    });
+    await expect(source().fetch(signal, null)).rejects.toMatchObject(errorWith('CONSUL_FAILED', reason));
   });
 
   it('is not read beyond the size limit', async () => {

@@ -1,5 +1,4 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { initialMembership } from '../../../../node/src/consensus/raft/state/membership.ts';
 import { initialState } from '../../../../node/src/cluster/state/reducer/reducer.ts';
 import type { SourceDecision } from '../../../../node/src/cluster/state/state.ts';
 import type { ConsensusStatus, ObservedEvent } from '../../../../node/src/consensus/member/consensus.ts';
@@ -9,9 +8,10 @@ import { FileDelivery } from '../../../../node/src/server/plan-source/file-deliv
 import type { PlanDelivery } from '../../../../node/src/server/plan-source/source.ts';
 import type { PlanSource } from '../../../../node/src/server/plan-source/source.ts';
 import type { PeerStatus } from '../../../../node/src/consensus/transport/transport.ts';
-import { timingProfiles } from '../../../../node/src/consensus/raft/types.ts';
 import { observed } from '../../../support/observed.ts';
 import { checkPlanHere } from '../../../../node/src/load/check/check-plan.ts';
+import { peer as identityOf } from '../../consensus/member/test-doubles.ts';
+import { members } from '../../consensus/discovery/membership/situation.ts';
 
 const path = '/etc/plan.yaml';
 const plan = { text: 'version: "1.0"\n', submissionId: 'file:1' };
@@ -25,39 +25,9 @@ scenarios: [{ name: s, steps: [{ request: { method: GET, path: "/" } }] }]
 const nothingYet = 'nothing yet';
 const patience = { timeout: 10_000, interval: 5 };
 
-const peer = {
-  nodeId: 'b',
-  incarnation: 'i',
-  session: 's',
-  clusterId: null,
-  listedSize: 3,
-  region: 'local',
-  apiAddress: '',
-  electionPriority: 0,
-  isLearner: false,
-};
+const peer = identityOf('b');
 
-const status: ConsensusStatus = {
-  nodeId: 'a',
-  incarnation: 'i',
-  role: 'follower',
-  term: 1,
-  leaderId: 'b',
-  lastIndex: 1,
-  commitIndex: 1,
-  appliedIndex: 1,
-  snapshotIndex: 0,
-  membershipIndex: 0,
-  membership: initialMembership({
-    clusterId: 'c',
-    voters: ['a', 'b'].map((id) => ({ id, incarnation: 'i' })),
-    unmet: 0,
-  }),
-  listedSize: 3,
-  timings: timingProfiles.lan,
-  leading: false,
-  problems: [],
-};
+const status = { nodeId: 'a', listedSize: 3, membership: members(['a', 'b']) } as ConsensusStatus;
 
 describe('a plan file', () => {
   let listeners: Set<(event: ObservedEvent) => void>;

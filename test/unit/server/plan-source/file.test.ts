@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { fileSource } from '../../../../node/src/server/plan-source/file.ts';
+import { errorWith } from '../../../support/error-with.ts';
 
 const patient = new AbortController().signal;
 
@@ -39,10 +40,9 @@ it('a file system that hangs gets an answer each time, and occupies a single thr
   await begun.promise;
   patience.abort();
   for (const fetch of [...fetched, source.fetch(patience.signal, null)]) {
-    await expect(fetch).rejects.toMatchObject({
-      code: 'SETTINGS_INVALID',
-      message: expect.stringContaining('/plan.yaml: it did not deliver a plan in time') as string,
-    });
+    await expect(fetch).rejects.toMatchObject(
+      errorWith('SETTINGS_INVALID', '/plan.yaml: it did not deliver a plan in time'),
+    );
   }
   expect(reads).toBe(1);
   const next = source.fetch(patient, null);

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import type { ConsensusStatus } from '../../../../../node/src/consensus/member/consensus.ts';
-import type { LocatedNode } from '../../../../../node/src/server/discovery/founding.ts';
 import {
   Admissions,
   learnerGoneAfterMs,
@@ -13,56 +12,12 @@ import { TuttiError, type ErrorCode } from '../../../../../node/src/lib/errors.t
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { nextMembership } from '../../../../../node/src/consensus/raft/membership/next-membership.ts';
 import type { MemberChange } from '../../../../../node/src/consensus/raft/core.ts';
-import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
 import type { Membership } from '../../../../../node/src/consensus/raft/types.ts';
 import type { PeerStatus } from '../../../../../node/src/consensus/transport/transport.ts';
 import { ManualTime } from '../../member/manual-time.ts';
+import { connected, members, newcomer, situation } from './situation.ts';
 
-const founded = (more: Partial<Membership> = {}): Membership => ({
-  ...initialMembership({
-    clusterId: 'x',
-    voters: ['a', 'b', 'c'].map((id) => ({ id, incarnation: `${id}1` })),
-    unmet: 0,
-  }),
-  ...more,
-});
-const newcomer = (nodeId: string, more: Partial<LocatedNode> = {}): LocatedNode => ({
-  nodeId,
-  incarnation: `${nodeId}1`,
-  session: 's',
-  clusterId: null,
-  isLearner: false,
-  address: `${nodeId}:7000`,
-  ...more,
-});
-const connected = (nodeId: string): PeerStatus => ({
-  address: `${nodeId}:7000`,
-  expectedId: nodeId,
-  state: 'connected',
-  problem: null,
-  lastHeardMs: 0,
-  identity: {
-    nodeId,
-    incarnation: `${nodeId}1`,
-    session: 's',
-    clusterId: 'x',
-    listedSize: 3,
-    region: '',
-    apiAddress: '',
-    electionPriority: 0,
-    isLearner: false,
-  },
-});
-const situation = (membership: Membership | null, more: Partial<Situation> = {}): Situation => ({
-  status: { leading: true, membership, nodeId: 'a' },
-  isLearner: false,
-  peers: [connected('b'), connected('c')],
-  located: [],
-  answeringMs: new Map(),
-  awayMs: new Map(),
-  waitingMs: new Map(),
-  ...more,
-});
+const founded = (more: Partial<Membership> = {}): Membership => ({ ...members(['a', 'b', 'c']), ...more });
 
 describe('a leader', () => {
   it('promotes a learner once it is connected, and only then', () => {

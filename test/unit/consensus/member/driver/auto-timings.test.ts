@@ -3,7 +3,7 @@ import { AutoTimings, unmeasuredTimings } from '../../../../../node/src/consensu
 import { timingsForRung } from '../../../../../node/src/consensus/raft/timings.ts';
 import { timingProfiles } from '../../../../../node/src/consensus/raft/types.ts';
 import type { Timings } from '../../../../../node/src/consensus/raft/types.ts';
-import { MemoryCluster } from '../memory-cluster.ts';
+import { openTrio } from '../memory-cluster.ts';
 import { ManualTime } from '../manual-time.ts';
 import { peer } from '../test-doubles.ts';
 
@@ -89,8 +89,7 @@ it('timings ignore a removed peer', () => {
 });
 
 it('a cluster with auto adopts the timings of its network, and keeps running', async () => {
-  const cluster = await MemoryCluster.openWith({ timings: 'auto' }, 'a', 'b', 'c');
-  const leader = await cluster.leader();
+  const { cluster, leader } = await openTrio({ timings: 'auto' });
   for (const { consensus, events } of cluster.members.values()) {
     await cluster.time.until('the timings', () => consensus.status().timings.electionTimeoutMaxMs === 300);
     expect(events).toContainEqual(expect.objectContaining({ kind: 'timingsChanged', timings: timingProfiles.lan }));

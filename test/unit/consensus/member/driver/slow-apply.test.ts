@@ -5,7 +5,7 @@ import type { AppendRequest } from '../../../../../node/src/consensus/raft/messa
 import { timingProfiles } from '../../../../../node/src/consensus/raft/types.ts';
 import type { Entry } from '../../../../../node/src/consensus/raft/types.ts';
 import type { SnapshotPolicy } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
-import { MemoryCluster } from '../memory-cluster.ts';
+import { MemoryCluster, openTrio } from '../memory-cluster.ts';
 import type { MemoryMember } from '../memory-cluster.ts';
 import { onRequest } from '../snapshots/snapshot-trio.ts';
 import { openRig } from '../scripted-rig.ts';
@@ -146,9 +146,7 @@ describe('a cluster with a member that applies slowly', () => {
       snapshot: () => new Uint8Array(1),
       restore: () => void (restores += 1),
     });
-    const cluster = await MemoryCluster.openWith({ around, ...options }, 'a', 'b', 'c');
-    const leader = await cluster.leader();
-    const [behind] = cluster.others(leader) as [MemoryMember];
+    const { cluster, leader, follower: behind } = await openTrio({ around, ...options });
     slowId = behind.id;
     cluster.busyMs.set(slowId, 20);
     const { term } = leader.consensus.status();

@@ -1,30 +1,28 @@
 import { describe, expect, it } from 'vitest';
 import { timingProfiles } from '../../../../../node/src/consensus/raft/types.ts';
 import { turn } from '../manual-time.ts';
-import { MemoryCluster } from '../memory-cluster.ts';
+import { openTrio } from '../memory-cluster.ts';
 import { openRig } from '../scripted-rig.ts';
+import { errorWith } from '../../../../support/error-with.ts';
 
 const { electionTimeoutMinMs } = timingProfiles.lan;
 
 describe('a leadership transfer', () => {
   it('makes the named member the leader in much less than an election timeout, and loses nothing', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const first = await cluster.leader();
+    const { cluster, leader: first, follower: target } = await openTrio();
     await cluster.propose(first, 'x');
-    const [target] = cluster.others(first);
     const beganMs = cluster.time.nowMs;
-    expect(await cluster.outcome(first.consensus.transferLeadership(target!.id))).toBeUndefined();
-    expect(first.consensus.status()).toMatchObject({ role: 'follower', leaderId: target!.id });
+    expect(await cluster.outcome(first.consensus.transferLeadership(target.id))).toBeUndefined();
+    expect(first.consensus.status()).toMatchObject({ role: 'follower', leaderId: target.id });
     // Closing `first` now takes no vote or acknowledgement from a leader that has just begun.
-    expect(target!.consensus.status().leading).toBe(true);
+    expect(target.consensus.status().leading).toBe(true);
     expect(cluster.time.nowMs - beganMs).toBeLessThan(electionTimeoutMinMs / 2);
-    await cluster.propose(target!, 'y');
+    await cluster.propose(target, 'y');
     await cluster.allApplied(['x', 'y']);
   });
 
   it('settles earlier proposals, and answers later ones with BUSY', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const first = await cluster.leader();
+    const { cluster, leader: first } = await openTrio();
     const before = first.consensus.propose(Buffer.from('x'));
     // Proposals of one turn are appended at its end.
     cluster.time.runDeferred();
@@ -36,24 +34,18 @@ describe('a leadership transfer', () => {
   });
 
   it('fails with the reason if the target cannot take over, and the leader continues', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const first = await cluster.leader();
-    const [target] = cluster.others(first);
-    let answer!: () => void;
-    const hang = new Promise<void>((resolve) => (answer = resolve));
-    cluster.syncs.set(target!.id, () => hang);
+    const { cluster, leader: first, follower: target } = await openTrio();
+    const answer = cluster.hang(target);
     await cluster.propose(first, 'x');
-    expect(await cluster.outcome(first.consensus.transferLeadership(target!.id))).toMatchObject({
-      code: 'TRANSFER_FAILED',
-      message: expect.stringContaining(`${target!.id} did not catch up within 300 ms`) as string,
-    });
+    expect(await cluster.outcome(first.consensus.transferLeadership(target.id))).toMatchObject(
+      errorWith('TRANSFER_FAILED', `${target.id} did not catch up within 300 ms`),
+    );
     expect(await cluster.propose(first, 'y')).toMatchObject({ result: 'Y' });
     answer();
   });
 
   it.each([200, 280])('takes one term, under load on disks that take %d ms', async (syncMs) => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const first = await cluster.leader();
+    const { cluster, leader: first } = await openTrio();
     const { clock } = cluster.time;
     for (const id of ['a', 'b', 'c']) {
       cluster.syncs.set(id, () => new Promise((resolve) => clock.at(clock.nowMs() + syncMs, resolve)));
@@ -69,8 +61,7 @@ describe('a leadership transfer', () => {
   });
 
   it('is refused to a second caller, on a follower, and after the end', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const first = await cluster.leader();
+    const { cluster, leader: first } = await openTrio();
     const one = first.consensus.transferLeadership();
     expect(await cluster.outcome(first.consensus.transferLeadership())).toMatchObject({
       message: expect.stringContaining('another transfer') as string,
@@ -82,8 +73,7 @@ describe('a leadership transfer', () => {
   });
 
   it('resolves at once if the named member already leads, so that a failed transfer that succeeds late can be repeated', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const first = await cluster.leader();
+    const { cluster, leader: first } = await openTrio();
     expect(await cluster.outcome(first.consensus.transferLeadership(first.id))).toBeUndefined();
     const transfer = first.consensus.transferLeadership();
     expect(await cluster.outcome(first.consensus.transferLeadership(first.id))).toMatchObject({
@@ -96,8 +86,7 @@ describe('a leadership transfer', () => {
   });
 
   it('is rejected when the node ends', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const first = await cluster.leader();
+    const { cluster, leader: first } = await openTrio();
     const transfer = cluster.outcome(first.consensus.transferLeadership());
     await cluster.stop(first);
     expect(await transfer).toMatchObject({ code: 'SHUTTING_DOWN' });
@@ -106,17 +95,15 @@ describe('a leadership transfer', () => {
 
 describe('a leader that steps down during a transfer', () => {
   it('waits for the transfer, which gives the target time to catch up', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const first = await cluster.leader();
+    const { cluster, leader: first, follower: target } = await openTrio();
     const { term } = first.consensus.status();
-    const [target] = cluster.others(first);
     const { clock } = cluster.time;
-    cluster.syncs.set(target!.id, () => new Promise((resolve) => clock.at(clock.nowMs() + 100, resolve)));
+    cluster.syncs.set(target.id, () => new Promise((resolve) => clock.at(clock.nowMs() + 100, resolve)));
     await cluster.propose(first, 'x');
-    const transfer = first.consensus.transferLeadership(target!.id);
+    const transfer = first.consensus.transferLeadership(target.id);
     expect(await cluster.outcome(first.consensus.stepDown())).toBeUndefined();
     expect(await cluster.outcome(transfer)).toBeUndefined();
-    expect(target!.consensus.status()).toMatchObject({ leading: true, term: term + 1 });
+    expect(target.consensus.status()).toMatchObject({ leading: true, term: term + 1 });
     expect(first.events).not.toContainEqual(expect.objectContaining({ reason: 'this node was asked to step down' }));
   });
 

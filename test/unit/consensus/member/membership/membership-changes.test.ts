@@ -4,12 +4,13 @@ import type { Effects } from '../../../../../node/src/consensus/raft/core.ts';
 import { encodeMembership, initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
 import type { Entry, Membership } from '../../../../../node/src/consensus/raft/types.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
-import { MemoryCluster } from '../memory-cluster.ts';
+import { openTrio } from '../memory-cluster.ts';
 import { turn } from '../manual-time.ts';
 import type { ManualTime } from '../manual-time.ts';
 import { openRig } from '../scripted-rig.ts';
 import { peer, roleChanged, ScriptedCore } from '../test-doubles.ts';
 import type { Rig } from '../scripted-rig.ts';
+import { errorWith } from '../../../../support/error-with.ts';
 
 const trio = initialMembership({
   clusterId: 'c',
@@ -94,10 +95,7 @@ describe('a membership change', () => {
     core.respond = (input): Partial<Effects> =>
       input.kind === 'change' ? { change: { accepted: false, code, reason: 'the reason', leaderId: 'b' } } : {};
     const { consensus, time } = await openRig({ core });
-    await expect(time.settled(consensus.promote('d'))).rejects.toMatchObject({
-      code: expected,
-      message: expect.stringMatching(/the reason|"b" is/) as string,
-    });
+    await expect(time.settled(consensus.promote('d'))).rejects.toMatchObject(errorWith(expected, /the reason|"b" is/));
   });
 
   it('that waits for a refused learner says why the learner was refused', async () => {
@@ -113,44 +111,21 @@ describe('a membership change', () => {
     await expect(time.settled(consensus.promote('d'))).rejects.toThrow('d does not answer');
   });
 
-  it.each(['nonsense:port', '', 'h:1,x=h:2', '::1', 'h:1\n', 'h:1 ', 'h:1/learner'])(
-    'with the address "%s" is refused before it reaches the log',
-    async (at) => {
-      const { consensus, core, time } = await leader();
-      const inputs = core.inputs.length;
-      await expect(time.settled(consensus.addNode('d', at))).rejects.toMatchObject({ code: 'CHANGE_IMPOSSIBLE' });
-      expect(core.inputs).toHaveLength(inputs);
-    },
-  );
+  const adding = (id: string, address?: string): object => ({ kind: 'addLearner', id, address });
+  const badAddresses = ['nonsense:port', '', 'h:1,x=h:2', '::1', 'h:1\n', 'h:1 ', 'h:1/learner'];
+  const badIds = [' d', 'd ', '\nd', 'x,d', 'x=h,d', 'rack1/d', ''];
 
-  it.each([' d', 'd ', '\nd', 'x,d', 'x=h,d', 'rack1/d', ''])(
-    'with the id %j is refused before it reaches the log',
-    async (id) => {
-      const { consensus, core, time } = await leader();
-      const inputs = core.inputs.length;
-      const message = expect.stringContaining(`${JSON.stringify(id)} is not a node id`) as string;
-      await expect(time.settled(consensus.addNode(id, 'h:1'))).rejects.toMatchObject({
-        code: 'CHANGE_IMPOSSIBLE',
-        message,
-      });
-      expect(core.inputs).toHaveLength(inputs);
-    },
-  );
-
-  it.each([
+  it.each<[object, string]>([
+    ...badAddresses.map((address): [object, string] => [adding('d', address), '']),
+    ...badIds.map((id): [object, string] => [adding(id, 'h:1'), `${JSON.stringify(id)} is not a node id`]),
     [{ kind: 'add', id: 'd', address: 'h:1' }, 'unknown change "add"'],
     [{ kind: 'remove', id: 5 }, 'must be strings'],
-    [{ kind: 'addLearner', id: 'd' }, 'must be strings'],
-  ])('is refused if a program without types passes %o', async (change, reason) => {
+    [adding('d'), 'must be strings'],
+  ])('like %j is refused before it reaches the log', async (change, reason) => {
     const { consensus, core, time } = await leader();
-    const inputs = core.inputs.length;
-    const message = expect.stringContaining(reason) as string;
-    const changes = [change] as unknown as Parameters<typeof consensus.changeMembers>[0];
-    await expect(time.settled(consensus.changeMembers(changes))).rejects.toMatchObject({
-      code: 'CHANGE_IMPOSSIBLE',
-      message,
-    });
-    expect(core.inputs).toHaveLength(inputs);
+    const changing = time.settled(consensus.changeMembers([change as never]));
+    await expect(changing).rejects.toMatchObject(errorWith('CHANGE_IMPOSSIBLE', reason));
+    expect(core.fedKinds()).not.toContain('change');
   });
 
   it('H3: is unknown if the leadership is lost before it is committed, or if another entry takes its place', async () => {
@@ -256,8 +231,7 @@ describe('the transport', () => {
 });
 
 it('a learner that returns at another address is the same learner, and cannot be added there again (M11)', async () => {
-  const cluster = await MemoryCluster.open('a', 'b', 'c');
-  const first = await cluster.leader();
+  const { cluster, leader: first } = await openTrio();
   await cluster.propose(first, 'x');
   expect(await cluster.outcome(first.consensus.addNode('d', 'host-d:7000'))).toBeUndefined();
   const learner = await cluster.start('d');

@@ -1,9 +1,11 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { EventLogger } from '../../../../../node/src/consensus/member/observation/event-logger.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import type { Log } from '../../../../../node/src/lib/log.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 import { MemoryCluster } from '../memory-cluster.ts';
+import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
+import type { RaftEvent } from '../../../../../node/src/consensus/raft/core.ts';
 
 const keeping = (lines: string[]): Log => ({
   ...silentLog,
@@ -23,8 +25,7 @@ async function linesAfter(
   const others = cluster.others(leader).map(({ id }) => id);
   lines.length = 0;
   await fault(cluster, leader.id, others);
-  const untilMs = cluster.time.nowMs + 3_000;
-  await cluster.time.until('three seconds', () => cluster.time.nowMs >= untilMs);
+  await cluster.time.pass(3_000);
   return lines;
 }
 
@@ -101,4 +102,25 @@ it('a peer with an unstable link is logged as silent and as back once a minute, 
     'c has not answered for 156 ms (2 more times in the last 61 s)',
     'c answers again, after 157 ms',
   ]);
+});
+
+const membership = initialMembership({ clusterId: 'c', voters: [{ id: 'a', incarnation: '1' }], unmet: 2 });
+const why = { term: 5, reason: 'the reason' };
+
+it.each<[RaftEvent, keyof Log, object]>([
+  [{ kind: 'electionWon', term: 5, votes: 2, needed: 2 }, 'info', { leader: 'a', votes: 2, reason: 'nobody leads' }],
+  [{ kind: 'leaderChanged', leaderId: null, term: 5 }, 'info', { leader: null }],
+  [{ kind: 'roleChanged', role: 'follower', ...why }, 'info', why],
+  [{ kind: 'voteCast', candidate: 'b', granted: false, ...why }, 'info', why],
+  [{ kind: 'transferStarted', to: 'b', ...why }, 'info', why],
+  [{ kind: 'transferFailed', to: 'b', ...why }, 'warn', why],
+  [{ kind: 'membershipChanged', membership, index: 7, ...why }, 'info', { ...why, voters: ['a'], unmet: 2 }],
+])('%j is one line, with the term, the reason and the last leader as fields', (event, level, fields) => {
+  const line = vi.fn();
+  const logger = new EventLogger({ ...silentLog, [level]: line }, 'a', new ManualClock());
+  logger.log({ kind: 'raft', event: { kind: 'leaderChanged', leaderId: 'c', term: 4 } });
+  logger.log({ kind: 'raft', event: { kind: 'roleChanged', role: 'preCandidate', term: 4, reason: 'nobody leads' } });
+  line.mockClear();
+  logger.log({ kind: 'raft', event });
+  expect(line.mock.calls).toMatchObject([[{ term: 5, lastLeader: 'c', ...fields }, expect.any(String)]]);
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { chunkBytes } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
 import type { MemoryMember } from '../memory-cluster.ts';
-import { MemoryCluster } from '../memory-cluster.ts';
+import { MemoryCluster, openTrio } from '../memory-cluster.ts';
 import { lastOf, leftBehind, onRequest, trio, write } from '../snapshots/snapshot-trio.ts';
 
 /** The health events of a member from now on, each with the index applied at that time. */
@@ -25,9 +25,7 @@ async function comesBack(cluster: MemoryCluster, leader: MemoryMember, away: Mem
 }
 
 it('a returning member is recovering until it has everything that was committed without it', async () => {
-  const cluster = await MemoryCluster.open('a', 'b', 'c');
-  const leader = await cluster.leader();
-  const [away] = cluster.others(leader) as [MemoryMember];
+  const { cluster, leader, follower: away } = await openTrio();
   await cluster.time.until('all to be met', () => leader.consensus.status().membership?.unmet === 0);
   cluster.isolate(away.id);
   // More than fits into one message.

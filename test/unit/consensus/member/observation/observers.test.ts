@@ -7,22 +7,20 @@ import { defaultSnapshotPolicy } from '../../../../../node/src/consensus/member/
 import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
 import type { Membership } from '../../../../../node/src/consensus/raft/types.ts';
 import type { MemoryMember } from '../memory-cluster.ts';
-import { MemoryCluster } from '../memory-cluster.ts';
+import { MemoryCluster, openTrio } from '../memory-cluster.ts';
 import { turn } from '../manual-time.ts';
 import { openRig } from '../scripted-rig.ts';
 import { batch, entry } from '../test-doubles.ts';
 
 /** The events of the other service, which prefixes each with `consensus.`, and of which it emits three. */
-const namesElsewhere: readonly EventName[] = [
-  ...(['node.started', 'node.stopped', 'node.joined', 'node.left', 'node.failed', 'node.recovered'] as const),
-  ...(['leader.elected', 'leader.stepdown', 'leader.transfer', 'leader.lost'] as const),
-  ...(['role.changed', 'role.follower', 'role.candidate', 'role.leader'] as const),
-  ...(['cluster.formed', 'cluster.updated', 'quorum.achieved', 'quorum.lost', 'membership.changed'] as const),
-  ...(['log.appended', 'log.committed', 'log.compacted', 'log.truncated'] as const),
-  ...(['snapshot.started', 'snapshot.completed', 'snapshot.failed', 'snapshot.restored'] as const),
-  ...(['health.healthy', 'health.unhealthy', 'health.degraded', 'health.recovering'] as const),
-  ...(['config.updated', 'config.reloaded'] as const),
-];
+const namesElsewhere = `node.started node.stopped node.joined node.left node.failed node.recovered
+  leader.elected leader.stepdown leader.transfer leader.lost
+  role.changed role.follower role.candidate role.leader
+  cluster.formed cluster.updated quorum.achieved quorum.lost membership.changed
+  log.appended log.committed log.compacted log.truncated
+  snapshot.started snapshot.completed snapshot.failed snapshot.restored
+  health.healthy health.unhealthy health.degraded health.recovering
+  config.updated config.reloaded`.split(/\s+/) as EventName[];
 
 const namesOf = ({ events }: MemoryMember): EventName[] => events.flatMap(({ names }) => names);
 
@@ -101,20 +99,11 @@ describe('observers', () => {
 
   it('see every name, in the order in which things happened, numbered without gaps', async () => {
     const { first, second } = await eventfulLife();
-    expectInOrder(first, [
-      ...(['node.started', 'health.unhealthy', 'role.candidate', 'leader.elected', 'role.leader'] as const),
-      ...(['health.degraded', 'cluster.formed', 'log.committed', 'cluster.updated', 'health.healthy'] as const),
-      ...([
-        'config.updated',
-        'config.reloaded',
-        'log.appended',
-        'quorum.lost',
-        'node.failed',
-        'role.follower',
-        'leader.stepdown',
-      ] as const),
-      ...(['leader.lost', 'health.unhealthy', 'quorum.achieved', 'health.recovering', 'log.truncated'] as const),
-    ]);
+    const ofFirst = `node.started health.unhealthy role.candidate leader.elected role.leader health.degraded
+      cluster.formed log.committed cluster.updated health.healthy config.updated config.reloaded
+      log.appended quorum.lost node.failed role.follower leader.stepdown leader.lost health.unhealthy
+      quorum.achieved health.recovering log.truncated`;
+    expectInOrder(first, ofFirst.split(/\s+/) as EventName[]);
     expectInOrder(second, ['node.failed', 'node.recovered', 'leader.transfer', 'leader.elected', 'node.stopped']);
     const seen = new Set([...namesOf(first), ...namesOf(second)]);
     // The next test covers these.
@@ -151,10 +140,8 @@ describe('observers', () => {
 
   it('see a name for members that leave, and for each stage of a snapshot', async () => {
     const policy = { ...defaultSnapshotPolicy, intervalMs: 1e9, logBytes: 1e12 };
-    const cluster = await MemoryCluster.openWith({ policy }, 'a', 'b', 'c');
-    const leader = await cluster.leader();
+    const { cluster, leader, follower: away, other } = await openTrio({ policy });
     await cluster.time.until('all met', () => leader.consensus.status().membership?.unmet === 0);
-    const [away, other] = cluster.others(leader) as [MemoryMember, MemoryMember];
     cluster.isolate(away.id);
     await cluster.propose(leader, 'x');
     await cluster.outcome(leader.consensus.snapshot());
@@ -226,14 +213,12 @@ describe('observers', () => {
   });
 
   it('see a peer fail once, whatever follows, and recover once', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const leader = await cluster.leader();
-    const [silent] = cluster.others(leader);
+    const { cluster, leader, follower: silent } = await openTrio();
     const count = (name: EventName): number => namesOf(leader).filter((other) => other === name).length;
-    cluster.isolate(silent!.id);
+    cluster.isolate(silent.id);
     await cluster.time.until('a silence', () => count('node.failed') === 1);
     await cluster.propose(leader, 'x');
-    cluster.rejoin(silent!.id);
+    cluster.rejoin(silent.id);
     await cluster.allApplied(['x']);
     await cluster.time.until('an answer', () => count('node.recovered') === 1);
     expect(count('node.failed')).toBe(1);
@@ -242,23 +227,19 @@ describe('observers', () => {
 
 describe('the health of a member', () => {
   it('is degraded while one of three is away, and unhealthy without a leader or while the disk hangs', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const leader = await cluster.leader();
+    const { cluster, leader, follower: away } = await openTrio();
     const health = (member: MemoryMember): string | undefined =>
       member.events.findLast((event) => event.kind === 'health')?.health;
     await cluster.time.until('health', () => health(leader) === 'healthy');
-    const [away] = cluster.others(leader);
-    cluster.isolate(away!.id);
-    await cluster.time.until('a judgement', () => health(leader) === 'degraded' && health(away!) === 'unhealthy');
-    cluster.rejoin(away!.id);
-    await cluster.time.until('health', () => health(leader) === 'healthy' && health(away!) === 'healthy');
-    let answer!: () => void;
-    const hang = new Promise<void>((resolve) => (answer = resolve));
-    cluster.syncs.set(away!.id, () => hang);
+    cluster.isolate(away.id);
+    await cluster.time.until('a judgement', () => health(leader) === 'degraded' && health(away) === 'unhealthy');
+    cluster.rejoin(away.id);
+    await cluster.time.until('health', () => health(leader) === 'healthy' && health(away) === 'healthy');
+    const answer = cluster.hang(away);
     await cluster.propose(leader, 'x');
-    await cluster.time.until('the hang', () => health(away!) === 'unhealthy');
+    await cluster.time.until('the hang', () => health(away) === 'unhealthy');
     answer();
-    await cluster.time.until('the end of the hang', () => health(away!) === 'healthy');
+    await cluster.time.until('the end of the hang', () => health(away) === 'healthy');
     expect(health(leader)).toBe('healthy');
   });
 });

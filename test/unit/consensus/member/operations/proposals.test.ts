@@ -7,6 +7,7 @@ import { bytes, openLeader, outcomeOf } from '../leading-rig.ts';
 import type { Rig } from '../scripted-rig.ts';
 import { openRig } from '../scripted-rig.ts';
 import { entry, roleChanged } from '../test-doubles.ts';
+import { errorWith } from '../../../../support/error-with.ts';
 
 const proposed = (inputs: readonly RaftInput[]): string[][] =>
   inputs.flatMap((input) => (input.kind === 'propose' ? [input.data.map((data) => Buffer.from(data).toString())] : []));
@@ -27,10 +28,7 @@ describe('a proposal', () => {
     const late = outcomeOf(consensus.propose(bytes('x')));
     time.runDeferred();
     time.advance(commitTimeoutMs);
-    expect(await time.settled(late)).toMatchObject({
-      code: 'OUTCOME_UNKNOWN',
-      message: expect.stringContaining('it was not committed within 30 s') as string,
-    });
+    expect(await time.settled(late)).toMatchObject(errorWith('OUTCOME_UNKNOWN', 'it was not committed within 30 s'));
     step({ committed: [entry(1, 'x', 3)] });
     time.runDeferred();
     expect(machine.applied).toEqual(['x']);
@@ -134,40 +132,18 @@ describe('a proposal', () => {
     time.runDeferred();
     step({ committed: [entry(1, 'x', 3)], events: [roleChanged('follower', 4, 'b is in term 4')] });
     await expect(committed).resolves.toEqual({ index: 1, result: 'X' });
-    await expect(time.settled(appended)).rejects.toMatchObject({
-      code: 'OUTCOME_UNKNOWN',
-      message: expect.stringContaining('b is in term 4') as string,
-    });
-  });
-
-  it('is refused by a follower, which names the leader', async () => {
-    const { consensus, time, core } = await openRig();
-    core.respond = () => ({ proposal: { accepted: false, reason: 'notLeader', leaderId: 'b' } });
-    const promise = outcomeOf(consensus.propose(bytes('x')));
-    time.runDeferred();
-    expect(await time.settled(promise)).toMatchObject({
-      code: 'NOT_LEADER',
-      message: expect.stringContaining('"b"') as string,
-    });
-  });
-
-  it('is refused for now by a leader that has committed nothing in its term', async () => {
-    const { consensus, time, core } = await openRig();
-    core.respond = () => ({ proposal: { accepted: false, reason: 'notReady', leaderId: 'a' } });
-    const promise = outcomeOf(consensus.propose(bytes('x')));
-    time.runDeferred();
-    expect(await time.settled(promise)).toMatchObject({ code: 'BUSY' });
+    await expect(time.settled(appended)).rejects.toMatchObject(errorWith('OUTCOME_UNKNOWN', 'b is in term 4'));
   });
 
   it.each([
-    ['busy', 'BUSY'],
-    ['tooLarge', 'TOO_LARGE'],
-  ] as const)('that the core refuses as %s is %s', async (reason, code) => {
+    ['notLeader', 'NOT_LEADER', '"b"'],
+    ['notReady', 'BUSY', ''],
+    ['busy', 'BUSY', ''],
+    ['tooLarge', 'TOO_LARGE', ''],
+  ] as const)('that the core refuses as %s is %s', async (reason, code, named) => {
     const { consensus, time, core } = await openRig();
-    core.respond = () => ({ proposal: { accepted: false, reason, leaderId: null } });
-    const promise = outcomeOf(consensus.propose(bytes('x')));
-    time.runDeferred();
-    expect(await time.settled(promise)).toMatchObject({ code });
+    core.respond = () => ({ proposal: { accepted: false, reason, leaderId: 'b' } });
+    await expect(time.settled(consensus.propose(bytes('x')))).rejects.toMatchObject(errorWith(code, named));
   });
 
   it.each([['text'], [[1, 2]], [undefined]])(
@@ -175,10 +151,9 @@ describe('a proposal', () => {
     async (command) => {
       const { consensus, time, core } = await openLeader();
       void outcomeOf(consensus.propose(bytes('x')));
-      expect(await time.settled(outcomeOf(consensus.propose(command as never)))).toMatchObject({
-        code: 'NOT_BYTES',
-        message: expect.stringContaining('Buffer.from(text)') as string,
-      });
+      expect(await time.settled(outcomeOf(consensus.propose(command as never)))).toMatchObject(
+        errorWith('NOT_BYTES', 'Buffer.from(text)'),
+      );
       time.runDeferred();
       expect(proposed(core.inputs)).toEqual([['x']]);
     },

@@ -2,17 +2,16 @@ import { describe, expect, it } from 'vitest';
 import { applySliceMs } from '../../../../../node/src/consensus/member/driver/applier.ts';
 import { catchUpTimeoutMs, maxPendingReads } from '../../../../../node/src/consensus/member/operations/read-queue.ts';
 import { maxOutstandingRequests } from '../../../../../node/src/consensus/member/requests/request-client.ts';
-import { MemoryCluster } from '../memory-cluster.ts';
+import { MemoryCluster, openTrio } from '../memory-cluster.ts';
 import type { MemoryMember } from '../memory-cluster.ts';
+import { errorWith } from '../../../../support/error-with.ts';
 
 const read = (cluster: MemoryCluster, member: MemoryMember): Promise<unknown> =>
   cluster.outcome(member.consensus.read(() => [...member.machine.applied]));
 
 describe('a read without a log entry', () => {
   it('on a follower shares its query with all concurrent reads, and leaves room for writes', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const leader = await cluster.leader();
-    const [follower] = cluster.others(leader) as [MemoryMember];
+    const { cluster, leader, follower } = await openTrio();
     leader.consensus.handle('write', () => Promise.resolve(new Uint8Array(1)));
     let questions = 0;
     cluster.onSend = (from, _to, { kind }) => {
@@ -27,9 +26,7 @@ describe('a read without a log entry', () => {
   });
 
   it('on a follower is answered although no request of its program ever is', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const leader = await cluster.leader();
-    const [follower] = cluster.others(leader) as [MemoryMember];
+    const { cluster, leader, follower } = await openTrio();
     leader.consensus.handle('never', () => new Promise(() => undefined));
     const pending = Array.from({ length: maxOutstandingRequests }, () =>
       follower.consensus.request(leader.id, 'never', new Uint8Array(1), 1_000),
@@ -61,8 +58,7 @@ describe('a read without a log entry', () => {
   });
 
   it('is refused on any member while too many are pending', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    await cluster.leader();
+    const { cluster } = await openTrio();
     for (const { consensus } of cluster.members.values()) {
       const waiting = Array.from({ length: maxPendingReads }, () => consensus.read(() => 'read'));
       await expect(cluster.time.settled(consensus.read(() => 'read'))).rejects.toMatchObject({ code: 'BUSY' });
@@ -71,8 +67,7 @@ describe('a read without a log entry', () => {
   });
 
   it('on a leader that is cut off is refused, and never shows outdated state', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const first = await cluster.leader();
+    const { cluster, leader: first } = await openTrio();
     await cluster.propose(first, 'x');
     cluster.isolate(first.id);
     const stale = first.consensus.read(() => [...first.machine.applied]);
@@ -86,18 +81,16 @@ describe('a read without a log entry', () => {
   });
 
   it('is refused without a leader, and at the end', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const leader = await cluster.leader();
-    const [follower] = cluster.others(leader);
-    cluster.isolate(follower!.id);
-    await cluster.time.until('no leader', () => follower!.consensus.status().leaderId === null);
-    expect(await read(cluster, follower!)).toMatchObject({ code: 'NOT_LEADER', message: 'no leader is known' });
+    const { cluster, leader, follower } = await openTrio();
+    cluster.isolate(follower.id);
+    await cluster.time.until('no leader', () => follower.consensus.status().leaderId === null);
+    expect(await read(cluster, follower)).toMatchObject({ code: 'NOT_LEADER', message: 'no leader is known' });
     const last = leader.consensus.read(() => 0);
     await cluster.stop(leader);
     expect(await cluster.outcome(last)).toMatchObject({ code: 'SHUTTING_DOWN' });
     // Also the error of a member that knows no leader: another member can be asked.
-    await cluster.stop(follower!);
-    for (const ended of [leader, follower!]) {
+    await cluster.stop(follower);
+    for (const ended of [leader, follower]) {
       expect(await read(cluster, ended)).toMatchObject({ code: 'SHUTTING_DOWN' });
     }
   });
@@ -105,9 +98,7 @@ describe('a read without a log entry', () => {
 
 describe("a read on a member that is cut off between the leader's answer and the entries", () => {
   it('ends with TIMEOUT, and says what is missing', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const leader = await cluster.leader();
-    const [behind] = cluster.others(leader) as [MemoryMember];
+    const { cluster, leader, follower: behind } = await openTrio();
     let isAnswered = false;
     cluster.onSend = (_from, to, frame) => {
       if (to === behind.id && frame.kind === 'response') isAnswered = true;
@@ -119,18 +110,16 @@ describe("a read on a member that is cut off between the leader's answer and the
     const answeredMs = cluster.time.nowMs;
     await cluster.time.until('most of its patience', () => cluster.time.nowMs > answeredMs + catchUpTimeoutMs / 2);
     const { appliedIndex } = behind.consensus.status();
-    expect(await cluster.outcome(reading)).toMatchObject({
-      code: 'TIMEOUT',
-      message: expect.stringMatching(`applied entry ${appliedIndex}, .* entry ${appliedIndex + 1}`) as string,
-    });
+    expect(await cluster.outcome(reading)).toMatchObject(
+      errorWith('TIMEOUT', new RegExp(`applied entry ${appliedIndex}, .* entry ${appliedIndex + 1}`)),
+    );
     cluster.onSend = () => true;
     expect(await read(cluster, behind)).toEqual(['x']);
   });
 });
 
 it('a read on a leader whose followers cannot write its first entry ends with TIMEOUT (W8)', async () => {
-  const cluster = await MemoryCluster.open('a', 'b', 'c');
-  const first = await cluster.leader();
+  const { cluster, leader: first } = await openTrio();
   await cluster.propose(first, 'x');
   const others = cluster.others(first);
   // Votes are written, and nothing after that.
@@ -149,8 +138,7 @@ describe('a lease read', () => {
   const lease = { maxClockDriftPpm: 500 };
 
   it('is answered by the leader without any message, and on a follower after one query to the leader', async () => {
-    const cluster = await MemoryCluster.openWith({ lease }, 'a', 'b', 'c');
-    const leader = await cluster.leader();
+    const { cluster, leader } = await openTrio({ lease });
     await cluster.propose(leader, 'x');
     const beats = leader.consensus.stats().messages.sent;
     await cluster.time.until('promises', () => leader.consensus.stats().messages.sent > beats + 4);
@@ -171,17 +159,15 @@ describe('a lease read', () => {
   });
 
   it('a stale read is answered by any member, also one that is cut off, until its end', async () => {
-    const cluster = await MemoryCluster.open('a', 'b', 'c');
-    const leader = await cluster.leader();
+    const { cluster, leader, follower: away } = await openTrio();
     await cluster.propose(leader, 'x');
     await cluster.allApplied(['x']);
-    const [away] = cluster.others(leader);
-    cluster.isolate(away!.id);
+    cluster.isolate(away.id);
     await cluster.propose(leader, 'y');
     const stale = (): Promise<unknown> =>
-      cluster.outcome(away!.consensus.read(() => [...away!.machine.applied], { consistency: 'stale' }));
+      cluster.outcome(away.consensus.read(() => [...away.machine.applied], { consistency: 'stale' }));
     expect(await stale()).toEqual(['x']);
-    await cluster.stop(away!);
+    await cluster.stop(away);
     expect(await stale()).toMatchObject({ code: 'SHUTTING_DOWN' });
   });
 });

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
 import * as consensus from '../../../../../node/src/consensus/member/peers/missing-majority.ts';
 import type { PeerProblem, PeerStatus } from '../../../../../node/src/consensus/transport/transport.ts';
+import { peer as identityOf } from '../test-doubles.ts';
 
 type Status = Parameters<typeof consensus.missingMajority>[0];
 
@@ -24,17 +25,7 @@ const statusOf = (voters: readonly string[], unmet: number, changes: Partial<Sta
 const peer = (id: string, state: PeerStatus['state'], incarnation = `disk-${id}`): PeerStatus => ({
   address: `host-${id}:7000`,
   expectedId: id,
-  identity: {
-    nodeId: id,
-    incarnation,
-    session: 's',
-    clusterId: null,
-    listedSize: 3,
-    region: '',
-    apiAddress: '',
-    electionPriority: 0,
-    isLearner: false,
-  },
+  identity: { ...identityOf(id), incarnation },
   state,
   problem: null,
   lastHeardMs: null,

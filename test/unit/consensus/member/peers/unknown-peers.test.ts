@@ -2,27 +2,14 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { PeerReconciler, dialUnknownMs } from '../../../../../node/src/consensus/member/peers/peer-reconciler.ts';
 import { UnknownPeers } from '../../../../../node/src/consensus/member/peers/unknown-peers.ts';
 import type { UnknownPeersOptions } from '../../../../../node/src/consensus/member/peers/unknown-peers.ts';
-import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
 import type { PeerIdentity, PeerStatus } from '../../../../../node/src/consensus/transport/transport.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
+import { peer as peerOf } from '../test-doubles.ts';
+import { members } from '../../discovery/membership/situation.ts';
 
-const trio = initialMembership({
-  clusterId: 'x',
-  voters: ['a', 'b', 'c'].map((id) => ({ id, incarnation: '1' })),
-  unmet: 0,
-});
+const trio = members(['a', 'b', 'c']);
 
-const identity = (nodeId: string, clusterId: string | null): PeerIdentity => ({
-  nodeId,
-  clusterId,
-  incarnation: '1',
-  session: 's',
-  listedSize: 3,
-  region: '',
-  apiAddress: '',
-  electionPriority: 0,
-  isLearner: false,
-});
+const identity = (nodeId: string, clusterId: string | null): PeerIdentity => ({ ...peerOf(nodeId), clusterId });
 const connected = (id: string, clusterId: string | null): PeerStatus => ({
   address: `${id}:7000`,
   expectedId: id,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
-import { MemoryCluster } from '../memory-cluster.ts';
+import { MemoryCluster, openTrio } from '../memory-cluster.ts';
 import type { MemoryMember } from '../memory-cluster.ts';
 import { write } from '../snapshots/snapshot-trio.ts';
 
@@ -11,8 +11,7 @@ const reasonsOf = ({ consensus }: MemoryMember): string[] => consensus.status().
 
 /** Expects the problem once in each place: in the log, as an event, and in the status. */
 async function expectSaid(cluster: MemoryCluster, member: MemoryMember, reason: RegExp): Promise<void> {
-  const untilMs = cluster.time.nowMs + 90_000;
-  await cluster.time.until('what it says to be said', () => cluster.time.nowMs > untilMs, 100_000);
+  await cluster.time.pass(90_000);
   expect(errors).toEqual([expect.stringMatching(reason)]);
   expect(reasonsOf(member)).toEqual(errors);
   const told = member.events.flatMap((event) => (event.kind === 'problem' ? [event.problem.reason] : []));
@@ -34,8 +33,7 @@ describe('a member without a majority from its start says who is missing', () =>
   });
 
   it('if a power cut has left it alone', async () => {
-    const cluster = await MemoryCluster.openWith({ log }, 'a', 'b', 'c');
-    const leader = await cluster.leader();
+    const { cluster, leader } = await openTrio({ log });
     await write(cluster, leader, 'one');
     await cluster.allApplied(['one']);
     await cluster.time.until('all to be met', () => leader.consensus.status().membership?.unmet === 0);

@@ -11,6 +11,7 @@ import type { RecordingTransport } from '../test-doubles.ts';
 import { turn } from '../manual-time.ts';
 import { openRig } from '../scripted-rig.ts';
 import { peer } from '../test-doubles.ts';
+import { errorWith } from '../../../../support/error-with.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 const request = (requestId: number, method: string, body = ''): PeerFrame => ({
@@ -57,10 +58,7 @@ describe('a request to a member', () => {
     const lost = outcomeOf(consensus.request('b', 'slow', bytes(''), 200));
     const other = consensus.request('c', 'slow', bytes(''), 200);
     transport.handlers.onPeerDown(peer('b'), 'reset');
-    expect(await time.settled(lost)).toMatchObject({
-      code: 'PEER_LOST',
-      message: expect.stringContaining('reset') as string,
-    });
+    expect(await time.settled(lost)).toMatchObject(errorWith('PEER_LOST', 'reset'));
     transport.handlers.onFrame(peer('c'), response(lastId(transport), 'still there'));
     expect(await other).toEqual(bytes('still there'));
     transport.accepts = false;
@@ -92,14 +90,12 @@ describe('a request to a member', () => {
     consensus.handle('huge', () => Promise.resolve(Buffer.alloc(maxRequestBytes + 1)));
     const ask = (method: string): Promise<unknown> =>
       time.settled(outcomeOf(consensus.request('a', method, bytes(''), 100)));
-    expect(await ask('forgets to answer')).toMatchObject({
-      code: 'PEER_FAILED',
-      message: expect.stringContaining('the answer to "forgets to answer" is of type undefined') as string,
-    });
-    expect(await ask('huge')).toMatchObject({
-      code: 'PEER_FAILED',
-      message: expect.stringContaining(`the answer to "huge" has ${maxRequestBytes + 1} bytes`) as string,
-    });
+    expect(await ask('forgets to answer')).toMatchObject(
+      errorWith('PEER_FAILED', 'the answer to "forgets to answer" is of type undefined'),
+    );
+    expect(await ask('huge')).toMatchObject(
+      errorWith('PEER_FAILED', `the answer to "huge" has ${maxRequestBytes + 1} bytes`),
+    );
   });
 
   it('is limited in number and size', async () => {

@@ -8,7 +8,6 @@ import type { Session } from '../../../../../node/src/consensus/member/sessions/
 import { maxForwarded } from '../../../../../node/src/consensus/member/sessions/forwarding.ts';
 import { maxPendingBytes } from '../../../../../node/src/consensus/member/sessions/session.ts';
 import { maxInTurn } from '../../../../../node/src/consensus/member/sessions/turn-limiter.ts';
-import type { MemoryMember } from '../memory-cluster.ts';
 import { bytes, open } from './session-rig.ts';
 
 describe('a session with many commands at once', () => {
@@ -24,8 +23,7 @@ describe('a session with many commands at once', () => {
   });
 
   it('refuses at once what its member cannot hold until it knows a leader, and what no leader would accept', async () => {
-    const { cluster, session } = await open();
-    const [follower] = cluster.others(await cluster.leader()) as [MemoryMember];
+    const { cluster, follower, session } = await open();
     const [one, two] = [await session(follower, 300), await session(follower, 300)];
     cluster.isolate(follower.id);
     await cluster.time.until('no leader', () => follower.consensus.status().leaderId === null);
@@ -42,12 +40,10 @@ describe('a session with many commands at once', () => {
   });
 
   it('asks the leader once for each command, however many there are on a follower', async () => {
-    const { cluster, session } = await open();
-    const leader = await cluster.leader();
-    const [follower] = cluster.others(leader);
+    const { cluster, leader, follower, session } = await open();
     const sessions: Session<string>[] = [];
-    while (sessions.length < 12) sessions.push(await session(follower!));
-    const asked = vi.spyOn(follower!.consensus, 'request');
+    while (sessions.length < 12) sessions.push(await session(follower));
+    const asked = vi.spyOn(follower.consensus, 'request');
     const texts = Array.from({ length: 2 * maxOutstandingRequests }, (_, at) => `w${at}`);
     const applied = texts.map((text, at) => sessions[at % sessions.length]!.apply(bytes(text)));
     expect(await cluster.outcome(Promise.all(applied))).toHaveLength(texts.length);
@@ -56,8 +52,7 @@ describe('a session with many commands at once', () => {
   });
 
   it('lets its member take part in the cluster between commands, however many there are on the leader', async () => {
-    const { cluster, session } = await open();
-    const leader = await cluster.leader();
+    const { cluster, leader, session } = await open();
     const { consensus, machine } = leader;
     const sessions: Session<string>[] = [];
     while (sessions.length < 8) sessions.push(await session(leader));
@@ -77,9 +72,7 @@ describe('a session with many commands at once', () => {
   });
 
   it('reports for each of a thousand commands that there is no leader', async () => {
-    const { cluster, session } = await open();
-    const leader = await cluster.leader();
-    const [follower, other] = cluster.others(leader) as [MemoryMember, MemoryMember];
+    const { cluster, leader, follower, other, session } = await open();
     const sessions: Session<string>[] = [];
     while (sessions.length < 5) sessions.push(await session(follower, 300));
     for (const gone of [leader, other]) await cluster.stop(gone);
@@ -90,8 +83,7 @@ describe('a session with many commands at once', () => {
   });
 
   it('queues no command for longer than its deadline, and then nothing has happened', async () => {
-    const { cluster, session } = await open();
-    const leader = await cluster.leader();
+    const { cluster, leader, session } = await open();
     const followers = cluster.others(leader);
     const [one, two, three] = [
       await session(followers[0]!),
@@ -99,9 +91,7 @@ describe('a session with many commands at once', () => {
       await session(followers[0]!),
     ];
     const hasty = await session(followers[0]!, 300);
-    let answer!: () => void;
-    const hang = new Promise<void>((resolve) => (answer = resolve));
-    for (const { id } of followers) cluster.syncs.set(id, () => hang);
+    const answer = cluster.hang(...followers);
     const first = Array.from({ length: maxForwarded + 2 }, (_, at) => [one, two, three][at % 3]!.apply(bytes('x')));
     expect(await cluster.outcome(hasty.apply(bytes('y')))).toMatchObject({ code: 'BUSY' });
     answer();

@@ -105,8 +105,7 @@ describe('a member that lacks what the log no longer has', () => {
     };
     cluster.rejoin(away.id);
     await cluster.time.until('a piece', () => sent > 0);
-    const untilMs = cluster.time.nowMs + 500;
-    await cluster.time.until('half a second of silence', () => cluster.time.nowMs > untilMs);
+    await cluster.time.pass(500);
     expect(sent).toBe(2 * chunkBytes);
     isSilent = false;
     await cluster.time.until('the state', () => lastOf(away) === lastOf(leader));
@@ -170,8 +169,7 @@ describe('a member that lacks what the log no longer has', () => {
     await cluster.outcome(isLoading);
     let seen: string | null = null;
     void away.consensus.read(() => (seen = lastOf(away)), { consistency: 'stale' });
-    const untilMs = cluster.time.nowMs + 100;
-    await cluster.time.until('a while', () => cluster.time.nowMs > untilMs);
+    await cluster.time.pass(100);
     expect(seen).toBeNull();
     release();
     await cluster.time.until('the read', () => seen !== null);

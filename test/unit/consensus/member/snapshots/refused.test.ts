@@ -40,8 +40,7 @@ describe('a member that cannot take the snapshot it is sent', () => {
     const refusals = refusalsIn(cluster);
     cluster.rejoin(away.id);
     await cluster.time.until('a refusal', () => refusals.length > 0);
-    const untilMs = cluster.time.nowMs + 25_000;
-    await cluster.time.until('a while', () => cluster.time.nowMs > untilMs, 30_000);
+    await cluster.time.pass(25_000);
     expect(new Set(refusals)).toEqual(new Set(['its disk has no room for it']));
     expect(refusals.length).toBeLessThan(5);
     expect(away.events.filter(({ kind }) => kind === 'fatal')).toEqual([]);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { TuttiError } from '../../../../../node/src/lib/errors.ts';
-import { MemoryCluster } from '../memory-cluster.ts';
-import { leftBehind, onRequest, trio, write } from './snapshot-trio.ts';
+import { alone, leftBehind, trio } from './snapshot-trio.ts';
 import { Recorder } from '../test-doubles.ts';
+import { errorWith } from '../../../../support/error-with.ts';
 
 /** Like a build with another snapshot format. */
 class OtherBuild extends Recorder {
@@ -15,9 +15,7 @@ class OtherBuild extends Recorder {
 
 describe('a state machine that cannot restore a snapshot ends the member, and the error names the entry, the reason and the remedy', () => {
   it('at a start, and leaves the disk unchanged', async () => {
-    const cluster = await MemoryCluster.openWith({ policy: onRequest }, 'a');
-    const leader = await cluster.leader();
-    await write(cluster, leader, 'one');
+    const { cluster, leader } = await alone();
     const { index } = (await cluster.outcome(leader.consensus.snapshot())) as { readonly index: number };
     await cluster.stop(leader);
     const machine = new OtherBuild();
@@ -33,9 +31,7 @@ describe('a state machine that cannot restore a snapshot ends the member, and th
   });
 
   it("at a start with data of a newer version, with the state machine's own error", async () => {
-    const cluster = await MemoryCluster.openWith({ policy: onRequest }, 'a');
-    const leader = await cluster.leader();
-    await write(cluster, leader, 'one');
+    const { cluster, leader } = await alone();
     await cluster.outcome(leader.consensus.snapshot());
     await cluster.stop(leader);
     const error = new TuttiError('DATA_TOO_NEW', 'start the newer version again');
@@ -57,7 +53,7 @@ describe('a state machine that cannot restore a snapshot ends the member, and th
       const fatal = await cluster.time.until('its end', () => away.events.find(({ kind }) => kind === 'fatal'), 20_000);
       const message = `^the state machine could not restore the snapshot at entry ${index} from the leader: Unt.* a build`;
       expect(fatal).toMatchObject({
-        error: { code: 'APPLY_FAILED', message: expect.stringMatching(message) as string },
+        error: errorWith('APPLY_FAILED', message),
       });
     },
   );

@@ -13,6 +13,14 @@ export async function write(cluster: MemoryCluster, member: MemoryMember, ...tex
   for (const text of texts) expect(await cluster.propose(member, text)).toMatchObject({ result: text.toUpperCase() });
 }
 
+/** A single member that leads, and has written "one". */
+export async function alone(policy = onRequest): Promise<{ cluster: MemoryCluster; leader: MemoryMember }> {
+  const cluster = await MemoryCluster.openWith({ policy }, 'a');
+  const leader = await cluster.leader();
+  await write(cluster, leader, 'one');
+  return { cluster, leader };
+}
+
 export const lastOf = ({ machine }: MemoryMember): string => machine.applied.join();
 
 /** A follower that is away while the others write, and compact what they wrote. */

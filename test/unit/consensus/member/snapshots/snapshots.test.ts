@@ -4,7 +4,7 @@ import { TuttiError } from '../../../../../node/src/lib/errors.ts';
 import { diskFailed } from '../../../../../node/src/consensus/storage/disk/disk-errors.ts';
 import { errno } from '../../storage/disk/simulated-disk.ts';
 import { MemoryCluster } from '../memory-cluster.ts';
-import { lastOf, onRequest, trio, write } from './snapshot-trio.ts';
+import { alone, lastOf, onRequest, trio, write } from './snapshot-trio.ts';
 import type { Recorder } from '../test-doubles.ts';
 
 describe('snapshots of a member', () => {
@@ -25,9 +25,7 @@ describe('snapshots of a member', () => {
   });
 
   it('are taken at the interval if enough entries were applied', async () => {
-    const cluster = await MemoryCluster.openWith({ policy: { ...onRequest, intervalMs: 10_000, entries: 5 } }, 'a');
-    const leader = await cluster.leader();
-    await write(cluster, leader, 'one');
+    const { cluster, leader } = await alone({ ...onRequest, intervalMs: 10_000, entries: 5 });
     await cluster.time.until('the first look', () => cluster.time.nowMs > 12_000, 20_000);
     expect(leader.machine.snapshots).toBe(0);
     await write(cluster, leader, 'two', 'three', 'four');
@@ -76,9 +74,7 @@ describe('snapshots of a member', () => {
   });
 
   it('show the moment of the request, though commands are applied while they are written', async () => {
-    const cluster = await MemoryCluster.openWith({ policy: onRequest }, 'a');
-    const leader = await cluster.leader();
-    await write(cluster, leader, 'one');
+    const { cluster, leader } = await alone();
     leader.machine.snapshot = function* (this: Recorder) {
       const texts = [...this.applied];
       yield Buffer.from('[');
@@ -99,9 +95,7 @@ describe('snapshots of a member', () => {
   });
 
   it('that the state machine cannot provide are reported, and the log is kept', async () => {
-    const cluster = await MemoryCluster.openWith({ policy: onRequest }, 'a');
-    const leader = await cluster.leader();
-    await write(cluster, leader, 'one');
+    const { cluster, leader } = await alone();
     leader.machine.snapshot = () => {
       throw new Error('no memory');
     };
@@ -114,9 +108,7 @@ describe('snapshots of a member', () => {
   });
 
   it('without room on the disk are refused, and the member continues (W8)', async () => {
-    const cluster = await MemoryCluster.openWith({ policy: onRequest }, 'a');
-    const leader = await cluster.leader();
-    await write(cluster, leader, 'one');
+    const { cluster, leader } = await alone();
     const full = diskFailed('/snapshots/1', errno('ENOSPC', '/snapshots/1'));
     cluster.snapshotSyncs.set('a', () => Promise.reject(full));
     const outcome = await cluster.outcome(leader.consensus.snapshot());
@@ -147,9 +139,7 @@ describe('snapshots of a member', () => {
   });
 
   it('must exist if the log begins after one (W9)', async () => {
-    const cluster = await MemoryCluster.openWith({ policy: onRequest }, 'a');
-    const leader = await cluster.leader();
-    await write(cluster, leader, 'one');
+    const { cluster, leader } = await alone();
     await cluster.outcome(leader.consensus.snapshot());
     await cluster.stop(leader);
     cluster.snapshotFiles.get('a')!.length = 0;

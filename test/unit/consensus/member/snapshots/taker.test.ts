@@ -6,6 +6,7 @@ import { createFileSnapshotStore } from '../../../../../node/src/consensus/stora
 import { settle, SimulatedDisk } from '../../storage/disk/simulated-disk.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 import { ScriptedCore } from '../test-doubles.ts';
+import { errorWith } from '../../../../support/error-with.ts';
 
 const stateBytes = 1_000;
 const twoPieces = (): Uint8Array[] => [Buffer.alloc(stateBytes / 2), Buffer.alloc(stateBytes / 2)];
@@ -52,10 +53,9 @@ it('a snapshot that no member would accept is not kept, and neither is log dropp
   const { fileBytes } = await takingWith(Infinity, whole).taking.request();
   const disk = new SimulatedDisk();
   const refused = takingWith(fileBytes - 1, disk);
-  await expect(refused.taking.request()).rejects.toMatchObject({
-    code: 'SNAPSHOT_FAILED',
-    message: expect.stringContaining(`more than the ${fileBytes - 1} bytes allowed`) as string,
-  });
+  await expect(refused.taking.request()).rejects.toMatchObject(
+    errorWith('SNAPSHOT_FAILED', `more than the ${fileBytes - 1} bytes allowed`),
+  );
   expect(refused.saved).toEqual([]);
   expect(disk.names()).toEqual([]);
   const longest = takingWith(fileBytes, disk);
@@ -66,19 +66,17 @@ it('a snapshot that no member would accept is not kept, and neither is log dropp
 it('one without room, or that does not read back as written, fails with the place and the remedy', async () => {
   const full = new SimulatedDisk();
   full.capacityBytes = 10;
-  await expect(takingWith(Infinity, full).taking.request()).rejects.toMatchObject({
-    code: 'SNAPSHOT_FAILED',
-    message: expect.stringMatching(/no room for it in \/snapshots: free some/) as string,
-  });
+  await expect(takingWith(Infinity, full).taking.request()).rejects.toMatchObject(
+    errorWith('SNAPSHOT_FAILED', /no room for it in \/snapshots: free some/),
+  );
   const forgetful = new SimulatedDisk();
   forgetful.fault = (operation, path) => {
     if (operation === 'read') forgetful.contents(path).fill(0);
     return null;
   };
-  await expect(takingWith(Infinity, forgetful).taking.request()).rejects.toMatchObject({
-    code: 'SNAPSHOT_FAILED',
-    message: expect.stringMatching(/in \/snapshots .*as it was written.*: check that disk/) as string,
-  });
+  await expect(takingWith(Infinity, forgetful).taking.request()).rejects.toMatchObject(
+    errorWith('SNAPSHOT_FAILED', /in \/snapshots .*as it was written.*: check that disk/),
+  );
 });
 
 it("the state machine's generator is closed, even if the snapshot fails before anything is written", async () => {

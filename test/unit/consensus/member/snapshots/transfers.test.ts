@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { defaultRaftLimits } from '../../../../../node/src/consensus/member/options.ts';
 import { chunkBytes, defaultSnapshotPolicy } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
 import type { PeerFrame } from '../../../../../node/src/consensus/transport/transport.ts';
-import { MemoryCluster } from '../memory-cluster.ts';
+import { MemoryCluster, openTrio } from '../memory-cluster.ts';
 import type { MemoryMember } from '../memory-cluster.ts';
 
 const stateChunks = 40;
@@ -27,11 +27,9 @@ interface Scene {
 async function slowTransfer(): Promise<Scene> {
   const policy = { ...defaultSnapshotPolicy, intervalMs: 1e9, logBytes: 3_000, maxBytesPerSecond: 10 * chunkBytes };
   const limits = { ...defaultRaftLimits, maxTrailingBytes: 1_000 };
-  const cluster = await MemoryCluster.openWith({ policy, limits }, 'a', 'b', 'c');
-  const leader = await cluster.leader();
+  const { cluster, leader, follower: away } = await openTrio({ policy, limits });
   await cluster.propose(leader, 'one');
   await cluster.allApplied(['one']);
-  const [away] = cluster.others(leader) as [MemoryMember];
   cluster.isolate(away.id);
   for (let count = 0; count < 10; count += 1) await cluster.propose(leader, `${count}`.padEnd(1_000, 'x'));
   for (const { machine } of cluster.members.values()) machine.padding = stateChunks * chunkBytes;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Rig, sent, timings } from '../rig.ts';
+import { isGranted, Rig, sent, timings } from '../rig.ts';
 
 const five = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
@@ -43,7 +43,7 @@ describe('elections and votes', () => {
     expect(effects.persist?.hardState).toEqual({ term: 5, votedFor: 'n2', foundedElsewhere: false });
     expect(sent(effects, 'voteResponse')).toMatchObject([{ granted: true, to: 'n2' }]);
     const restarted = new Rig({ term: 5, votedFor: 'n2' });
-    expect(sent(restarted.voteRequest('n3', 5, [1, 1]), 'voteResponse')).toMatchObject([{ granted: false }]);
+    expect(isGranted(restarted.voteRequest('n3', 5, [1, 1]))).toBe(false);
   });
 
   it('E3: a vote request is sent only once the term and the end of the log are on disk', () => {
@@ -61,13 +61,13 @@ describe('elections and votes', () => {
     const again = rig.voteRequest('n2', 2, [1, 1]);
     expect(again.persist).toBeNull();
     expect(again.sendNow).toEqual([]);
-    expect(sent(again, 'voteResponse')).toMatchObject([{ granted: true }]);
+    expect(isGranted(again)).toBe(true);
   });
 
   it('a voter that grants a vote waits for a whole election timeout from then on', () => {
     const rig = new Rig();
     rig.nowMs = rig.core.deadlineMs() - 1;
-    expect(sent(rig.voteRequest('n2', 2, [1, 1]), 'voteResponse')).toMatchObject([{ granted: true }]);
+    expect(isGranted(rig.voteRequest('n2', 2, [1, 1]))).toBe(true);
     expect(rig.core.deadlineMs() - rig.nowMs).toBeGreaterThanOrEqual(timings.electionTimeoutMinMs);
   });
 
@@ -77,7 +77,7 @@ describe('elections and votes', () => {
     rig.heartbeat('n3', 2);
     expect(rig.status).toMatchObject({ role: 'follower', term: 2, votedFor: 'n1' });
     rig.nowMs += timings.electionTimeoutMaxMs;
-    expect(sent(rig.voteRequest('n2', 2, [1, 1]), 'voteResponse')).toMatchObject([{ granted: false }]);
+    expect(isGranted(rig.voteRequest('n2', 2, [1, 1]))).toBe(false);
   });
 
   it('E5: a pre-candidate that falls back within its term keeps its vote', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { timingProfiles } from '../../../../../node/src/consensus/raft/types.ts';
 import type { Effects } from '../../../../../node/src/consensus/raft/core.ts';
-import { Rig, sent, timings } from '../rig.ts';
+import { isGranted, Rig, sent, timings } from '../rig.ts';
 
 const five = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const { fastElectionStepMs } = timings;
@@ -49,9 +49,7 @@ describe('a leader whose process has ended', () => {
 
   it('a voter that heard it a moment ago refuses the pre-vote, then grants it unasked once it knows', () => {
     const rig = follower('n2');
-    expect(sent(rig.voteRequest('n1', 3, [1, 1], { preVote: true }), 'voteResponse')).toMatchObject([
-      { granted: false },
-    ]);
+    expect(isGranted(rig.voteRequest('n1', 3, [1, 1], { preVote: true }))).toBe(false);
     rig.step({ kind: 'peerDown', id: 'n5' });
     const answers = sent(rig.step({ kind: 'peerEnded', id: 'n5' }), 'voteResponse');
     expect(answers).toMatchObject([{ to: 'n1', granted: true, preVote: true, requestTerm: 3 }]);
@@ -63,9 +61,7 @@ describe('a leader whose process has ended', () => {
     const rig = follower('n3');
     end(rig, 'n5');
     rig.nowMs = rig.core.deadlineMs() - 0.5;
-    expect(sent(rig.voteRequest('n1', 3, [1, 1], { preVote: true }), 'voteResponse')).toMatchObject([
-      { granted: true },
-    ]);
+    expect(isGranted(rig.voteRequest('n1', 3, [1, 1], { preVote: true }))).toBe(true);
     expect(rig.core.deadlineMs()).toBeGreaterThanOrEqual(rig.nowMs + 8 * fastElectionStepMs);
   });
 
@@ -94,11 +90,11 @@ describe('a leader whose process has ended', () => {
       end(rig, 'n5');
       if (rig === second) rig.tick();
     }
-    const isGranted = (rig: Rig, candidate: string, last: readonly [number, number]): boolean =>
-      sent(rig.voteRequest(candidate, 3, last, { preVote: true }), 'voteResponse')[0]!.granted;
-    expect(isGranted(first, 'n2', [1, 1])).toBe(false);
-    expect(isGranted(second, 'n1', [1, 1])).toBe(true);
-    expect(isGranted(first, 'n2', [2, 1])).toBe(true);
+    const grants = (rig: Rig, candidate: string, last: readonly [number, number]): boolean =>
+      isGranted(rig.voteRequest(candidate, 3, last, { preVote: true }));
+    expect(grants(first, 'n2', [1, 1])).toBe(false);
+    expect(grants(second, 'n1', [1, 1])).toBe(true);
+    expect(grants(first, 'n2', [2, 1])).toBe(true);
   });
 
   it('a new leader ends the attempts', () => {

@@ -1,34 +1,30 @@
 import { describe, expect, it } from 'vitest';
 import type { Effects } from '../../../../../node/src/consensus/raft/core.ts';
-import { Rig, sent, timings } from '../rig.ts';
+import { isGranted, Rig, sent, timings } from '../rig.ts';
 
 describe('pre-vote, check-quorum and stickiness', () => {
   it('L1: a member that returns from a partition does not depose the leader', () => {
     const rig = new Rig();
     rig.lead();
     const { term } = rig.status;
-    expect(sent(rig.voteRequest('n3', term + 1, [1, 1], { preVote: true }), 'voteResponse')).toMatchObject([
-      { granted: false },
-    ]);
-    expect(sent(rig.voteRequest('n3', term + 5, [9, 9]), 'voteResponse')).toMatchObject([{ granted: false }]);
+    expect(isGranted(rig.voteRequest('n3', term + 1, [1, 1], { preVote: true }))).toBe(false);
+    expect(isGranted(rig.voteRequest('n3', term + 5, [9, 9]))).toBe(false);
     expect(rig.status).toMatchObject({ role: 'leader', term });
   });
 
   it('L1: a follower refuses other candidates and their terms while it hears its leader, and not after that', () => {
     const rig = new Rig();
     rig.heartbeat('n2', 1);
-    expect(sent(rig.voteRequest('n3', 9, [9, 9]), 'voteResponse')).toMatchObject([{ granted: false }]);
+    expect(isGranted(rig.voteRequest('n3', 9, [9, 9]))).toBe(false);
     expect(rig.status.term).toBe(1);
     rig.nowMs += timings.electionTimeoutMinMs;
-    expect(sent(rig.voteRequest('n3', 9, [9, 9]), 'voteResponse')).toMatchObject([{ granted: true }]);
+    expect(isGranted(rig.voteRequest('n3', 9, [9, 9]))).toBe(true);
   });
 
   it('L1: a leader that asks for votes no longer leads, so its followers need not wait', () => {
     const rig = new Rig();
     rig.heartbeat('n2', 1);
-    expect(sent(rig.voteRequest('n2', 2, [1, 1], { preVote: true }), 'voteResponse')).toMatchObject([
-      { granted: true },
-    ]);
+    expect(isGranted(rig.voteRequest('n2', 2, [1, 1], { preVote: true }))).toBe(true);
   });
 
   it('a candidate that gives up reports who refused, and why', () => {
@@ -59,7 +55,7 @@ describe('pre-vote, check-quorum and stickiness', () => {
     behind.receive(answer);
     expect(behind.status).toMatchObject({ role: 'follower', term: 6 });
     const retry = sent(behind.tick(), 'voteRequest').find(({ to }) => to === 'n2')!;
-    expect(sent(ahead.receive(retry), 'voteResponse')).toMatchObject([{ granted: true }]);
+    expect(isGranted(ahead.receive(retry))).toBe(true);
   });
 
   it('L2: a voter with a lower term can grant a pre-vote, and keeps its term', () => {
@@ -77,9 +73,7 @@ describe('pre-vote, check-quorum and stickiness', () => {
     rig.heartbeat('n3', 1);
     rig.tick();
     expect(rig.status).toMatchObject({ role: 'preCandidate', leaderId: null });
-    expect(sent(rig.voteRequest('n2', 2, [1, 1], { preVote: true }), 'voteResponse')).toMatchObject([
-      { granted: true },
-    ]);
+    expect(isGranted(rig.voteRequest('n2', 2, [1, 1], { preVote: true }))).toBe(true);
   });
 
   it('L4: a candidate with a higher term is freed: the leader learns of that term and steps down', () => {
@@ -102,7 +96,7 @@ describe('pre-vote, check-quorum and stickiness', () => {
     rig.meet('n4', 'c1');
     rig.receive({ kind: 'heartbeatResponse', from: 'n4', term: 50, round: 1, leaseMs: 0 });
     expect(rig.status).toMatchObject({ role: 'follower', term: 50, votedFor: null });
-    expect(sent(rig.voteRequest('n4', 51, [1, 1]), 'voteResponse')).toMatchObject([{ granted: false }]);
+    expect(isGranted(rig.voteRequest('n4', 51, [1, 1]))).toBe(false);
     expect(rig.status).toMatchObject({ role: 'follower', term: 51, votedFor: null });
     rig.lead(['n2', 'n3']);
     expect(rig.status.role).toBe('leader');
@@ -116,8 +110,8 @@ describe('pre-vote, check-quorum and stickiness', () => {
     for (const rig of [alone, heard]) {
       while (rig.nowMs < untilMs) {
         rig.tick();
-        const { term, role } = rig.status;
-        if (rig === heard) rig.receive({ kind: 'heartbeatResponse', from: 'n3', term, round: 1, leaseMs: 0 });
+        const { role } = rig.status;
+        if (rig === heard) rig.answer('n3');
         else if (rig.nowMs < untilMs) expect(role).toBe('leader');
       }
     }

@@ -49,9 +49,7 @@ function uselessLeader(): Rig {
   for (const untilMs = rig.nowMs + stuckMs; rig.nowMs < untilMs;) {
     const [beat] = sent(rig.tick(), 'heartbeat');
     if (beat === undefined) continue;
-    for (const from of ['n2', 'n3']) {
-      rig.receive({ kind: 'heartbeatResponse', from, term: beat.term, round: beat.round, leaseMs: 0 });
-    }
+    for (const from of ['n2', 'n3']) rig.answer(from, beat.round);
   }
   expect(rig.status.role).toBe('leader');
   return rig;

@@ -22,7 +22,7 @@ function leader(): Rig {
 }
 
 const promise = (rig: Rig, from: string, round: number, promisedMs: number = leaseMs): Effects =>
-  rig.receive({ kind: 'heartbeatResponse', from, term: rig.status.term, round, leaseMs: promisedMs });
+  rig.answer(from, round, promisedMs);
 
 const round = (effects: Effects): number => sent(effects, 'heartbeat')[0]!.round;
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Effects, RaftEvent } from '../../../../../node/src/consensus/raft/core.ts';
 import { steadyTimeouts } from '../../../../../node/src/consensus/raft/leadership/priority.ts';
-import { Rig, sent, timings } from '../rig.ts';
+import { isGranted, Rig, sent, timings } from '../rig.ts';
 
 const { electionTimeoutMinMs, electionTimeoutMaxMs } = timings;
 const steadyMs = steadyTimeouts * electionTimeoutMaxMs;
@@ -29,9 +29,7 @@ function reign(rig: Rig, forMs: number): { to: string; afterMs: number }[] {
   };
   while (rig.nowMs < beganMs + forMs && asked.length === 0) {
     note(rig.tick());
-    for (const from of ['n2', 'n3']) {
-      note(rig.receive({ kind: 'heartbeatResponse', from, term: rig.status.term, round: 1, leaseMs: 0 }));
-    }
+    for (const from of ['n2', 'n3']) note(rig.answer(from));
   }
   return asked;
 }
@@ -67,7 +65,7 @@ describe('a leader of a lower priority', () => {
     const asked: unknown[] = [];
     for (const untilMs = rig.nowMs + 2 * steadyMs; rig.nowMs < untilMs;) {
       asked.push(...sent(rig.tick(), 'timeoutNow'));
-      rig.receive({ kind: 'heartbeatResponse', from: 'n3', term: rig.status.term, round: 1, leaseMs: 0 });
+      rig.answer('n3');
     }
     expect(asked).toEqual([]);
     expect(reign(rig, 3 * timings.heartbeatMs)).toMatchObject([{ to: 'n2' }]);
@@ -80,8 +78,7 @@ describe('a leader of a lower priority', () => {
     for (let round = 1; asked.length === 0 && rig.nowMs < beganMs + 2 * steadyMs; round += 1) {
       rig.nowMs += timings.heartbeatMs / 5;
       asked = sent(rig.step({ kind: 'read', readId: round, byLease: false }), 'timeoutNow');
-      for (const from of ['n2', 'n3'])
-        rig.receive({ kind: 'heartbeatResponse', from, term: rig.status.term, round, leaseMs: 0 });
+      for (const from of ['n2', 'n3']) rig.answer(from, round);
     }
     expect(asked).toMatchObject([{ to: 'n2' }]);
   });
@@ -135,7 +132,7 @@ describe('a follower of a lower priority', () => {
   it('votes for any candidate with a good log, preferred or not', () => {
     const rig = new Rig({ priority: 5 });
     meet(rig, 'n2', 0);
-    expect(sent(rig.voteRequest('n2', 2, [1, 1]), 'voteResponse')).toMatchObject([{ granted: true }]);
+    expect(isGranted(rig.voteRequest('n2', 2, [1, 1]))).toBe(true);
   });
 
   it("campaigns later when the leader's process has ended", () => {

@@ -9,9 +9,7 @@ function pass(rig: Rig, ms: number): void {
   for (const untilMs = rig.nowMs + ms; rig.nowMs < untilMs && rig.status.role === 'leader';) {
     const [beat] = sent(rig.tick(), 'heartbeat');
     if (beat === undefined) continue;
-    for (const from of ['n2', 'n3']) {
-      rig.receive({ kind: 'heartbeatResponse', from, term: beat.term, round: beat.round, leaseMs: 0 });
-    }
+    for (const from of ['n2', 'n3']) rig.answer(from, beat.round);
   }
 }
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Effects } from '../../../../../node/src/consensus/raft/core.ts';
 import { timingProfiles } from '../../../../../node/src/consensus/raft/types.ts';
 import { silentAfterMs } from '../../../../../node/src/consensus/transport/stream/liveness.ts';
-import { Rig, sent, timings } from '../rig.ts';
+import { isGranted, Rig, sent, timings } from '../rig.ts';
 
 const { electionTimeoutMaxMs, electionTimeoutMinMs, heartbeatMs } = timings;
 
@@ -47,14 +47,13 @@ describe('a transfer', () => {
 
   it('T7: without a named target avoids a voter that does not answer, even if it is the most up to date', () => {
     const rig = leader();
-    const { term } = rig.status;
     rig.propose('x');
     rig.persist();
     rig.acknowledge('n2', 3);
     rig.acknowledge('n3', 2);
     for (const untilMs = rig.nowMs + 4 * heartbeatMs; rig.nowMs < untilMs;) {
       rig.beat();
-      rig.receive({ kind: 'heartbeatResponse', from: 'n3', term, round: 1, leaseMs: 0 });
+      rig.answer('n3');
     }
     expect(transfer(rig, null).events).toMatchObject([{ kind: 'transferStarted', to: 'n3' }]);
   });
@@ -74,7 +73,7 @@ describe('a transfer', () => {
     expect(effects.proposal).toMatchObject({ accepted: false, reason: 'transferring' });
     while (rig.nowMs < untilMs) {
       effects = rig.tick();
-      rig.receive({ kind: 'heartbeatResponse', from: 'n2', term: 2, round: 1, leaseMs: 0 });
+      rig.answer('n2');
     }
     expect(rig.nowMs).toBe(untilMs);
     expect(failure(effects)).toBe('n3 did not catch up within 300 ms');
@@ -87,7 +86,7 @@ describe('a transfer', () => {
     { writingMs: 1_000, patienceMs: 6 * electionTimeoutMaxMs },
   ])('T1, T2: lasts longer by three writes of $writingMs ms, within bounds', ({ writingMs, patienceMs }) => {
     const rig = leader();
-    const hear = (): Effects => rig.receive({ kind: 'heartbeatResponse', from: 'n2', term: 2, round: 1, leaseMs: 0 });
+    const hear = (): Effects => rig.answer('n2');
     for (let write = 0; write < 2; write += 1) {
       rig.propose('slow');
       for (let part = 0; part < 4; part += 1) {
@@ -119,8 +118,7 @@ describe('a transfer', () => {
 
   it('T3: asks again if the target answers heartbeats sent after the request, but has not campaigned', () => {
     const rig = leader();
-    const answer = (round: number): Effects =>
-      rig.receive({ kind: 'heartbeatResponse', from: 'n2', term: 2, round, leaseMs: 0 });
+    const answer = (round: number): Effects => rig.answer('n2', round);
     const before = sent(rig.beat(), 'heartbeat')[0]!.round;
     transfer(rig, 'n2');
     expect(sent(answer(before), 'timeoutNow')).toEqual([]);
@@ -237,12 +235,10 @@ describe('a node that is asked to take over', () => {
 
   it("T6: gets votes although the leader was just heard from, even the leader's vote", () => {
     const effects = follower().voteRequest('n3', 3, [2, 2], { transfer: true });
-    expect(sent(effects, 'voteResponse')).toMatchObject([{ granted: true }]);
+    expect(isGranted(effects)).toBe(true);
     const old = leader();
     transfer(old, 'n2');
-    expect(sent(old.voteRequest('n2', 3, [2, 2], { transfer: true }), 'voteResponse')).toMatchObject([
-      { granted: true },
-    ]);
+    expect(isGranted(old.voteRequest('n2', 3, [2, 2], { transfer: true }))).toBe(true);
     expect(old.status).toMatchObject({ role: 'follower', term: 3 });
   });
 
@@ -253,7 +249,7 @@ describe('a node that is asked to take over', () => {
     ] as const) {
       const rig = follower();
       const effects = rig.voteRequest('n3', term, last, { transfer: true });
-      expect(sent(effects, 'voteResponse')).toMatchObject([{ granted: false }]);
+      expect(isGranted(effects)).toBe(false);
       if (term === 5) expect(rig.status).toMatchObject({ term: 2, leaderId: 'n2' });
     }
   });

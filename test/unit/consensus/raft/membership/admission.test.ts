@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { encodeMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
-import { command, foundCluster, memberOf, Rig, sent, unfoundedNode } from '../rig.ts';
+import { command, foundCluster, isGranted, memberOf, Rig, sent, unfoundedNode } from '../rig.ts';
 
 describe('a listed member that connects later', () => {
   it('receives the log at once, and is bound once the leader has committed in its term', () => {
@@ -161,9 +161,9 @@ describe('a member with another incarnation', () => {
       lastLogTerm: 3,
       transfer: false,
     } as const;
-    expect(sent(rig.receive(asked, 'a new disk'), 'voteResponse')).toMatchObject([{ granted: true }]);
+    expect(isGranted(rig.receive(asked, 'a new disk'))).toBe(true);
     // Only the name of a vote is remembered, so another disk of that member may have received it.
-    expect(sent(rig.receive(asked, 'a new disk'), 'voteResponse')).toMatchObject([{ granted: false }]);
+    expect(isGranted(rig.receive(asked, 'a new disk'))).toBe(false);
     rig.receive({ ...from, kind: 'heartbeat', commitIndex: 0, round: 1, leaseMs: 0 }, 'a new disk');
     expect(rig.status).toMatchObject({ term: 4, leaderId: 'n3' });
     const entries = [{ index: 3, term: 3, kind: 'command' as const, data: command('x') }];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Effects } from '../../../../../node/src/consensus/raft/core.ts';
-import { Rig, sent, timings } from '../rig.ts';
+import { isGranted, Rig, sent, timings } from '../rig.ts';
 import {
   n4,
   leader,
@@ -43,7 +43,7 @@ describe('a learner', () => {
 
   it('E8: votes when asked, as the candidate may already know that it is a voter', () => {
     const rig = new Rig({ id: 'n4', learners: ['n4'], log: [1, 1] });
-    expect(sent(rig.voteRequest('n2', 2, [3, 1]), 'voteResponse')).toMatchObject([{ granted: true }]);
+    expect(isGranted(rig.voteRequest('n2', 2, [3, 1]))).toBe(true);
     expect(rig.status.votedFor).toBe('n2');
   });
 

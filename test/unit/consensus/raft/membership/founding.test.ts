@@ -6,7 +6,7 @@ import {
   initialMembership,
 } from '../../../../../node/src/consensus/raft/state/membership.ts';
 import { emptyHardState } from '../../../../../node/src/consensus/raft/types.ts';
-import { foundCluster, memberOf, Rig, sent, unfoundedNode } from '../rig.ts';
+import { foundCluster, isGranted, memberOf, Rig, sent, unfoundedNode } from '../rig.ts';
 
 describe('founding', () => {
   it('nobody campaigns before a majority of the list has connected', () => {
@@ -74,8 +74,8 @@ describe('founding', () => {
     rig.meet('n2', 'c1');
     rig.meet('n3');
     for (let round = 0; round < 5; round += 1) expect(rig.tick().sendNow).toEqual([]);
-    expect(sent(rig.voteRequest('n3', 1, [0, 0]), 'voteResponse')).toMatchObject([{ granted: false }]);
-    expect(sent(rig.voteRequest('n2', 2, [3, 1]), 'voteResponse')).toMatchObject([{ granted: true }]);
+    expect(isGranted(rig.voteRequest('n3', 1, [0, 0]))).toBe(false);
+    expect(isGranted(rig.voteRequest('n2', 2, [3, 1]))).toBe(true);
   });
 
   it('M14: a node still knows after a restart that it met a founded cluster, even if it cannot reach that cluster', () => {
@@ -84,7 +84,7 @@ describe('founding', () => {
     const restarted = new Rig({ log: [], listedSize: 3, ...persist!.hardState });
     restarted.meet('n3');
     for (let round = 0; round < 5; round += 1) expect(restarted.tick().sendNow).toEqual([]);
-    expect(sent(restarted.voteRequest('n3', 1, [0, 0]), 'voteResponse')).toMatchObject([{ granted: false }]);
+    expect(isGranted(restarted.voteRequest('n3', 1, [0, 0]))).toBe(false);
     expect(restarted.voteRequest('n2', 2, [3, 1]).persist?.hardState).toMatchObject({ foundedElsewhere: true });
   });
 

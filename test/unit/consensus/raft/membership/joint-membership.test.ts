@@ -49,8 +49,7 @@ describe('changing more than one voter at once', () => {
     const rig = withLearner();
     rig.change(...swap);
     const round = sent(rig.step({ kind: 'read', readId: 1 }), 'heartbeat')[0]!.round;
-    const answer = (from: string): Effects =>
-      rig.receive({ kind: 'heartbeatResponse', from, term: rig.status.term, round, leaseMs: 0 });
+    const answer = (from: string): Effects => rig.answer(from, round);
     expect(answer('n3').reads).toEqual([]);
     expect(answer('n4').reads).toMatchObject([{ readId: 1, accepted: true }]);
   });

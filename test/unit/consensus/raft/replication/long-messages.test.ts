@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Effects } from '../../../../../node/src/consensus/raft/core.ts';
-import { Rig, sent, timings } from '../rig.ts';
+import { isGranted, Rig, sent, timings } from '../rig.ts';
 
 const { electionTimeoutMaxMs, electionTimeoutMinMs: leaseMs, heartbeatMs } = timings;
 const lease = { maxClockDriftPpm: 10_000 };
@@ -25,9 +25,7 @@ describe('a long message that is still arriving', () => {
     const effects = whileArriving(rig, 'n2');
     expect(effects.flatMap((one) => sent(one, 'voteRequest'))).toEqual([]);
     expect(rig.status).toMatchObject({ role: 'follower', leaderId: 'n2', term: 1 });
-    expect(sent(rig.voteRequest('n3', 2, [1, 1], { preVote: true }), 'voteResponse')).toMatchObject([
-      { granted: false },
-    ]);
+    expect(isGranted(rig.voteRequest('n3', 2, [1, 1], { preVote: true }))).toBe(false);
     // The message ends, and so does the leader.
     let last = rig.tick();
     while (sent(last, 'voteRequest').length === 0) last = rig.tick();
@@ -94,8 +92,7 @@ describe('a long message that is still arriving', () => {
 });
 
 describe('a leader that is sending a long message', () => {
-  const hear = (rig: Rig): Effects =>
-    rig.receive({ kind: 'heartbeatResponse', from: 'n2', term: rig.status.term, round: 0, leaseMs: 0 });
+  const hear = (rig: Rig): Effects => rig.answer('n2', 0);
 
   /** A leader of three members with its first entry committed and a lease that ends at once. */
   function leader(): Rig {
@@ -118,8 +115,7 @@ describe('a leader that is sending a long message', () => {
     }
     expect(reads).toEqual([]);
     expect(rig.status).toMatchObject({ role: 'leader' });
-    const { term } = rig.status;
-    const answered = rig.receive({ kind: 'heartbeatResponse', from: 'n2', term, round, leaseMs: 0 });
+    const answered = rig.answer('n2', round);
     expect(answered.reads).toEqual([{ readId: 1, accepted: true, index: 2 }]);
   });
 

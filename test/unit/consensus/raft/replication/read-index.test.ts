@@ -10,10 +10,6 @@ function round(effects: Effects): number {
   return sent(effects, 'heartbeat')[0]!.round;
 }
 
-function answer(rig: Rig, from: string, ofRound: number): Effects {
-  return rig.receive({ kind: 'heartbeatResponse', from, term: rig.status.term, round: ofRound, leaseMs: 0 });
-}
-
 /** A leader of three members that has committed its first entry (index 2). */
 function leader(): Rig {
   const rig = new Rig();
@@ -36,10 +32,10 @@ describe('a read', () => {
     rig.lead();
     const effects = read(rig, 1);
     expect(sent(effects, 'heartbeat')).toEqual([]);
-    expect(answer(rig, 'n2', 1).reads).toEqual([]);
+    expect(rig.answer('n2', 1).reads).toEqual([]);
     const committed = rig.acknowledge('n2', 2);
     expect(committed.reads).toEqual([]);
-    expect(answer(rig, 'n2', round(committed)).reads).toEqual([{ readId: 1, accepted: true, index: 2 }]);
+    expect(rig.answer('n2', round(committed)).reads).toEqual([{ readId: 1, accepted: true, index: 2 }]);
   });
 
   it('D2: is not confirmed by an answer to an earlier round', () => {
@@ -47,8 +43,8 @@ describe('a read', () => {
     const earlier = round(rig.beat());
     const own = round(read(rig, 1));
     expect(own).toBeGreaterThan(earlier);
-    expect(answer(rig, 'n2', earlier).reads).toEqual([]);
-    expect(answer(rig, 'n2', own).reads).toHaveLength(1);
+    expect(rig.answer('n2', earlier).reads).toEqual([]);
+    expect(rig.answer('n2', own).reads).toHaveLength(1);
   });
 
   it('D2: is not confirmed by an answer to a leader of an older term, which may lead the newer term by then', () => {
@@ -62,28 +58,28 @@ describe('a read', () => {
     const first = round(read(rig, 1));
     const later = [read(rig, 2), read(rig, 3), read(rig, 4)];
     expect(later.flatMap((effects) => sent(effects, 'heartbeat'))).toEqual([]);
-    const second = answer(rig, 'n2', first);
+    const second = rig.answer('n2', first);
     expect(second.reads.map(({ readId }) => readId)).toEqual([1]);
-    expect(answer(rig, 'n3', first).reads).toEqual([]);
-    const rest = answer(rig, 'n3', round(second)).reads;
+    expect(rig.answer('n3', first).reads).toEqual([]);
+    const rest = rig.answer('n3', round(second)).reads;
     expect(rest.map(({ readId }) => readId)).toEqual([2, 3, 4]);
-    expect(answer(rig, 'n2', round(second)).reads).toEqual([]);
+    expect(rig.answer('n2', round(second)).reads).toEqual([]);
   });
 
   it('D3: is answered as often as it is asked, even if two have the same number', () => {
     const rig = leader();
     const first = round(read(rig, 1));
     read(rig, 1);
-    const next = answer(rig, 'n2', first);
+    const next = rig.answer('n2', first);
     expect(next.reads).toEqual([{ readId: 1, accepted: true, index: 2 }]);
-    expect(answer(rig, 'n2', round(next)).reads).toEqual([{ readId: 1, accepted: true, index: 2 }]);
+    expect(rig.answer('n2', round(next)).reads).toEqual([{ readId: 1, accepted: true, index: 2 }]);
   });
 
   it('is also confirmed by a later round if the answers to its own were lost', () => {
     const rig = leader();
     read(rig, 1);
     const next = round(rig.beat());
-    expect(answer(rig, 'n2', next).reads).toMatchObject([{ readId: 1, accepted: true }]);
+    expect(rig.answer('n2', next).reads).toMatchObject([{ readId: 1, accepted: true }]);
   });
 
   it('L9, D2: is refused if its leader is deposed or loses its quorum', () => {

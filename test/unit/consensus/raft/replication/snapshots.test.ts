@@ -1,9 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { encodeMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
-import { createRaft } from '../../../../../node/src/consensus/raft/raft.ts';
-import { emptyHardState } from '../../../../../node/src/consensus/raft/types.ts';
 import type { Membership, SnapshotMetadata } from '../../../../../node/src/consensus/raft/types.ts';
-import { command, logOf, Rig, roomyLimits, sent, snapshotAt, timings, trio } from '../rig.ts';
+import { command, Rig, sent, snapshotAt, trio } from '../rig.ts';
 
 /** A follower that has heard n2 lead this term. */
 function follower(options: ConstructorParameters<typeof Rig>[0], leaderTerm: number): Rig {
@@ -113,21 +111,19 @@ describe('a start from a snapshot, even after a crash that left only the snapsho
     ['ends before it', [1, 1]],
     ['disagrees with it', [1, 1, 2, 2, 2]],
   ])('writes the new beginning that a crash has left out, where the log %s', (_, log) => {
-    const { core, nowMs } = { core: coreOf(log, snapshotAt(4, 3)), nowMs: 1_000 };
-    const { persist } = core.step({ kind: 'tick' }, nowMs);
-    expect(persist).toMatchObject({ truncateFrom: 1, base: { index: 4, term: 3 }, hardState: { term: 3 } });
+    const { core, started } = start(log, snapshotAt(4, 3));
+    expect(started.persist).toMatchObject({ truncateFrom: 1, base: { index: 4, term: 3 }, hardState: { term: 3 } });
     expect(core.status()).toMatchObject({ lastIndex: 4, commitIndex: 4, membership: trio });
   });
 
   it('drops the log before it in the first step, because nothing else may free space on a full disk (W8)', () => {
-    const { persist } = coreOf([1, 1, 3, 3, 3], snapshotAt(4, 3)).step({ kind: 'tick' }, 1_000);
-    expect(persist).toMatchObject({ truncateFrom: null, base: { index: 4, term: 3 }, hardState: { term: 3 } });
+    const { started } = start([1, 1, 3, 3, 3], snapshotAt(4, 3));
+    expect(started.persist).toMatchObject({ truncateFrom: null, base: { index: 4, term: 3 }, hardState: { term: 3 } });
   });
 
   it("uses at least the snapshot's term, if a crash lost the write that recorded it", () => {
-    const core = coreOf([1, 1], snapshotAt(4, 6), 'n2');
-    const { persist } = core.step({ kind: 'tick' }, 1_000);
-    expect(persist).toMatchObject({ base: { index: 4, term: 6 }, hardState: { term: 6, votedFor: null } });
+    const { core, started } = new Rig({ log: [1, 1], snapshot: snapshotAt(4, 6), term: 3, votedFor: 'n2' });
+    expect(started.persist).toMatchObject({ base: { index: 4, term: 6 }, hardState: { term: 6, votedFor: null } });
     expect(core.status()).toMatchObject({ term: 6, votedFor: null });
   });
 
@@ -136,23 +132,4 @@ describe('a start from a snapshot, even after a crash that left only the snapsho
       'the log begins after entry 3, but the snapshot ends at entry 2',
     );
   });
-
-  const coreOf = (
-    log: readonly number[],
-    snapshot: SnapshotMetadata,
-    votedFor: string | null = null,
-  ): ReturnType<typeof createRaft> =>
-    createRaft({
-      self: { id: 'n1', incarnation: 'n1-disk' },
-      listedSize: 3,
-      proposedClusterId: 'c',
-      removeDeadAfterMs: Infinity,
-      timings,
-      random: () => 0.5,
-      limits: roomyLimits,
-      snapshot,
-      base: { index: 0, term: 0 },
-      hardState: { ...emptyHardState, term: 3, votedFor },
-      entries: logOf(log, ['n1', 'n2', 'n3']),
-    });
 });

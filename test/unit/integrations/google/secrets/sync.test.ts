@@ -8,6 +8,7 @@ import { issueCertificate, makeAuthority } from '../../../../../infra/src/cloud/
 import { FakeGoogle } from '../storage/fake-google.ts';
 import { FakeSecrets } from '../storage/fake-secrets.ts';
 import { HastyClock } from '../storage/hasty-clock.ts';
+import { errorWith } from '../../../../support/error-with.ts';
 
 const keysName = 'projects/my-project/secrets/tutti-dev-a-keys';
 const tokenName = 'projects/my-project/secrets/tutti-dev-api-token';
@@ -118,10 +119,7 @@ describe('a sync of credentials', () => {
     await sync();
     const before = read('node.key');
     breakIt();
-    await expect(sync()).rejects.toMatchObject({
-      code: 'CREDENTIALS_FAILED',
-      message: expect.stringMatching(reason) as string,
-    });
+    await expect(sync()).rejects.toMatchObject(errorWith('CREDENTIALS_FAILED', reason));
     expect([read('node.key'), sets().length]).toEqual([before, 1]);
   });
 
@@ -135,10 +133,7 @@ describe('a sync of credentials', () => {
     secrets.add(keysName, payloadFor('a'));
     secrets.add(tokenName, token);
     mkdirSync(join(folder, 'current', 'x'), { recursive: true });
-    await expect(sync()).rejects.toMatchObject({
-      code: 'CREDENTIALS_FAILED',
-      message: expect.stringMatching(/^CREDENTIALS_DIR: cannot write /) as string,
-    });
+    await expect(sync()).rejects.toMatchObject(errorWith('CREDENTIALS_FAILED', /^CREDENTIALS_DIR: cannot write /));
     expect(readdirSync(join(folder, 'current'))).toEqual(['x']);
   });
 });

@@ -5,6 +5,7 @@ import { defaultCredentials } from '../../../../../node/src/integrations/google/
 import { readText } from '../../../../../node/src/integrations/google/storage/read-text.ts';
 import { FakeGoogle, withoutCredentials } from './fake-google.ts';
 import { HastyClock } from './hasty-clock.ts';
+import { errorWith } from '../../../../support/error-with.ts';
 
 describe('Application Default Credentials', () => {
   let google: FakeGoogle;
@@ -43,12 +44,9 @@ describe('Application Default Credentials', () => {
 
   it('that are missing are reported with a remedy, before any request is sent', async () => {
     const read = await reader();
-    await expect(read()).rejects.toMatchObject({
-      code: 'GCS_FAILED',
-      message: expect.stringMatching(
-        /^there are no Google credentials; .*gcloud auth application-default login$/,
-      ) as string,
-    });
+    await expect(read()).rejects.toMatchObject(
+      errorWith('GCS_FAILED', /^there are no Google credentials; .*gcloud auth application-default login$/),
+    );
     expect(google.requests).toEqual([]);
   });
 

@@ -4,6 +4,7 @@ import type { ObjectAddress, StoredText } from '../../../../../node/src/integrat
 import { readText } from '../../../../../node/src/integrations/google/storage/read-text.ts';
 import { type ReceivedRequest, FakeGoogle } from './fake-google.ts';
 import { HastyClock } from './hasty-clock.ts';
+import { errorWith } from '../../../../support/error-with.ts';
 
 describe('an object in Cloud Storage', () => {
   let google: FakeGoogle;
@@ -67,22 +68,21 @@ describe('an object in Cloud Storage', () => {
 
   it('that stays missing is reported within seconds, with the command that creates it', async () => {
     google.onRequest = (request) => request.answer(404, 'No such object: plans/plan.yaml');
-    await expect(read()).rejects.toMatchObject({
-      code: 'SOURCE_FAILED',
-      message: expect.stringMatching(
+    await expect(read()).rejects.toMatchObject(
+      errorWith(
+        'SOURCE_FAILED',
         /^gs:\/\/plans\/plan.yaml .*gcloud storage cp config.yaml gs:\/\/plans\/plan.yaml \(No such object/,
-      ) as string,
-    });
+      ),
+    );
     expect(clock.nowMs()).toBeGreaterThan(1_000);
     expect(clock.nowMs()).toBeLessThanOrEqual(3_000);
   });
 
   it('that keeps failing with server errors is reported with the last of them', async () => {
     google.onRequest = (request) => request.answer(503, '{"error":{"code":503,"message":"Backend Error"}}');
-    await expect(read()).rejects.toMatchObject({
-      code: 'GCS_FAILED',
-      message: expect.stringMatching(/^gs:\/\/plans\/plan.yaml: .*503 \(Backend Error\)$/) as string,
-    });
+    await expect(read()).rejects.toMatchObject(
+      errorWith('GCS_FAILED', /^gs:\/\/plans\/plan.yaml: .*503 \(Backend Error\)$/),
+    );
     expect(clock.nowMs()).toBeGreaterThan(2_000);
     expect(clock.nowMs()).toBeLessThanOrEqual(5_000);
   });
@@ -94,10 +94,7 @@ describe('an object in Cloud Storage', () => {
       clock.skip(ms);
       return AbortSignal.abort(new DOMException('late', 'TimeoutError'));
     });
-    await expect(read()).rejects.toMatchObject({
-      code: 'GCS_FAILED',
-      message: expect.stringContaining('no answer within 4 s') as string,
-    });
+    await expect(read()).rejects.toMatchObject(errorWith('GCS_FAILED', 'no answer within 4 s'));
     expect(limitsMs[0]).toBe(4_000);
     expect(clock.nowMs()).toBeLessThanOrEqual(5_000);
   });
@@ -109,10 +106,7 @@ describe('an object in Cloud Storage', () => {
     [304, '', /304/],
   ])('that is answered with %i is requested once, and the error names the remedy', async (status, body, reason) => {
     google.onRequest = (request) => request.answer(status, body);
-    await expect(read()).rejects.toMatchObject({
-      code: 'GCS_FAILED',
-      message: expect.stringMatching(reason) as string,
-    });
+    await expect(read()).rejects.toMatchObject(errorWith('GCS_FAILED', reason));
     expect(google.requests).toHaveLength(1);
   });
 
@@ -120,18 +114,12 @@ describe('an object in Cloud Storage', () => {
     google.onRequest = (request) => request.give(1, 'x'.repeat(1_000));
     expect((await read())?.text).toHaveLength(1_000);
     google.onRequest = (request) => request.give(1, 'x'.repeat(1_001));
-    await expect(read()).rejects.toMatchObject({
-      code: 'SOURCE_FAILED',
-      message: expect.stringContaining('1000 bytes') as string,
-    });
+    await expect(read()).rejects.toMatchObject(errorWith('SOURCE_FAILED', '1000 bytes'));
   });
 
   it('must be text and come from Cloud Storage', async () => {
     google.onRequest = (request) => request.give(1, Buffer.from([0xff]));
-    await expect(read()).rejects.toMatchObject({
-      code: 'SOURCE_FAILED',
-      message: expect.stringContaining('UTF-8') as string,
-    });
+    await expect(read()).rejects.toMatchObject(errorWith('SOURCE_FAILED', 'UTF-8'));
     google.onRequest = (request) => request.answer(200, 'a page');
     await expect(read()).rejects.toThrow(/is this Cloud Storage/);
   });

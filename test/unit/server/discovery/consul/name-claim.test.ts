@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { claimName, releaseName } from '../../../../../node/src/server/discovery/consul/name-claim.ts';
 import type { LocatedNode, NodeInfo } from '../../../../../node/src/server/discovery/founding.ts';
 import { FakeConsul, kvBody } from '../../../integrations/consul/fake-consul.ts';
+import { errorWith } from '../../../../support/error-with.ts';
 
 /** One key with Consul's check-and-set. */
 class Key {
@@ -66,12 +67,12 @@ describe('the claim of a node id', () => {
   it('is refused while a process with this id answers, with both addresses', async () => {
     key.put(claimOf('s0', '10.0.0.9:7000'));
     alive.set('10.0.0.9:7000', { nodeId: 'a', incarnation: 'i0', session: 's0', clusterId: null, isLearner: false });
-    await expect(claim()).rejects.toMatchObject({
-      code: 'SETTINGS_INVALID',
-      message: expect.stringContaining(
+    await expect(claim()).rejects.toMatchObject(
+      errorWith(
+        'SETTINGS_INVALID',
         'two processes call themselves "a": one at 10.0.0.9:7000, and this one at 10.0.0.1:7000',
-      ) as string,
-    });
+      ),
+    );
   });
 
   it('replaces one whose address now has another node, or this one', async () => {

@@ -3,19 +3,13 @@ import { describe, expect, it } from 'vitest';
 import type { LocatedNode } from '../../../../../node/src/server/discovery/founding.ts';
 import { decideJoin } from '../../../../../node/src/server/discovery/list/join-decision.ts';
 import type { ListedMember } from '../../../../../node/src/server/discovery/list/member-list.ts';
+import { newcomer } from '../../../consensus/discovery/membership/situation.ts';
 
 const listed = (...ids: string[]): ListedMember[] =>
   ids.map((id) => ({ id: id[0]!, address: `${id[0]!}:7000`, isLearner: id.endsWith('/learner') }));
 const founders = (...ids: string[]): { id: string; address: string }[] =>
   ids.map((id) => ({ id, address: `${id}:7000` }));
-const answers = (nodeId: string, clusterId: string | null = null): LocatedNode => ({
-  nodeId,
-  incarnation: `${nodeId}1`,
-  session: nodeId,
-  isLearner: false,
-  clusterId,
-  address: `${nodeId}:7000`,
-});
+const answers = (nodeId: string, clusterId: string | null = null): LocatedNode => newcomer(nodeId, { clusterId });
 const self = { nodeId: 'a', isLearner: false };
 
 describe('a node without a log', () => {

@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { LocatedNode } from '../../../../../node/src/server/discovery/founding.ts';
 import type { ListedMember } from '../../../../../node/src/server/discovery/list/member-list.ts';
 import {
   certainAfterMs,
@@ -15,52 +14,19 @@ import {
   changesByList as nextByView,
 } from '../../../../../node/src/server/discovery/list/list-changes.ts';
 import type { MemberChange } from '../../../../../node/src/consensus/raft/core.ts';
-import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
 import { majority } from '../../../../../node/src/consensus/raft/state/quorum.ts';
 import type { Membership } from '../../../../../node/src/consensus/raft/types.ts';
-import type { PeerStatus } from '../../../../../node/src/consensus/transport/transport.ts';
+import {
+  connected,
+  members,
+  newcomer,
+  situation as withTwoPeers,
+} from '../../../consensus/discovery/membership/situation.ts';
 
 const listed = (...ids: string[]): ListedMember[] => ids.map((id) => ({ id, address: `${id}:7000`, isLearner: false }));
-const members = (voters: readonly string[], learners: readonly string[] = []): Membership => ({
-  ...initialMembership({ clusterId: 'x', voters: voters.map((id) => ({ id, incarnation: `${id}1` })), unmet: 0 }),
-  learners,
-});
-const newcomer = (nodeId: string): LocatedNode => ({
-  nodeId,
-  incarnation: `${nodeId}1`,
-  session: nodeId,
-  clusterId: null,
-  isLearner: false,
-  address: `${nodeId}:7000`,
-});
-const connected = (nodeId: string): PeerStatus => ({
-  address: `${nodeId}:7000`,
-  expectedId: nodeId,
-  state: 'connected',
-  problem: null,
-  lastHeardMs: 0,
-  identity: {
-    nodeId,
-    incarnation: `${nodeId}1`,
-    session: 's',
-    clusterId: 'x',
-    listedSize: 3,
-    region: '',
-    apiAddress: '',
-    electionPriority: 0,
-    isLearner: false,
-  },
-});
-const situation = (membership: Membership, more: Partial<Situation> = {}): Situation => ({
-  status: { leading: true, membership, nodeId: 'a' },
-  isLearner: false,
-  peers: ['b', 'c', 'd'].map(connected),
-  located: [],
-  answeringMs: new Map(),
-  awayMs: new Map(),
-  waitingMs: new Map(),
-  ...more,
-});
+const situation = (membership: Membership, more: Partial<Situation> = {}): Situation =>
+  withTwoPeers(membership, { peers: ['b', 'c', 'd'].map(connected), ...more });
+
 /** Decides by a list that has long named the nodes that are still missing. */
 const changesByList = (now: Situation, view: Omit<ListView, 'comingMs'>): readonly MemberChange[] =>
   nextByView(now, { ...view, comingMs: new Map() });

@@ -10,9 +10,9 @@ import {
 } from '../../../../../node/src/consensus/discovery/membership/membership-reconciler.ts';
 import { nextMembership } from '../../../../../node/src/consensus/raft/membership/next-membership.ts';
 import type { MemberChange } from '../../../../../node/src/consensus/raft/core.ts';
-import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
 import type { Membership } from '../../../../../node/src/consensus/raft/types.ts';
 import { ManualTime, turn } from '../../../consensus/member/manual-time.ts';
+import { connected, members } from '../../../consensus/discovery/membership/situation.ts';
 
 const listed = (ids: string): ListedMember[] =>
   ids.split('').map((id) => ({ id, address: `${id}:7000`, isLearner: false }));
@@ -21,31 +21,12 @@ let reconciler: MembershipReconciler;
 afterEach(() => reconciler.close());
 
 it('a leader removes no voter for five minutes while the machine of a new voter in the list is still missing', async () => {
-  const voters = ['a', 'b', 'c'].map((id) => ({ id, incarnation: `${id}1` }));
-  let membership: Membership = initialMembership({ clusterId: 'x', voters, unmet: 0 });
+  let membership = members(['a', 'b', 'c']);
   let ids = 'abc';
   const made: MemberChange[] = [];
-  const peers = ['b', 'c'].map((nodeId) => ({
-    address: `${nodeId}:7000`,
-    expectedId: nodeId,
-    state: 'connected' as const,
-    problem: null,
-    lastHeardMs: 0,
-    identity: {
-      nodeId,
-      incarnation: `${nodeId}1`,
-      session: 's',
-      clusterId: 'x',
-      listedSize: 3,
-      region: '',
-      apiAddress: '',
-      electionPriority: 0,
-      isLearner: false,
-    },
-  }));
   const consensus: MembershipReconcilerOptions['consensus'] & ListPolicyOptions['consensus'] = {
     status: () => ({ leading: true, membership, nodeId: 'a' }) as ConsensusStatus,
-    peers: () => peers,
+    peers: () => ['b', 'c'].map(connected),
     subscribe: () => () => undefined,
     changeMembers: (changes) => {
       made.push(...changes);
