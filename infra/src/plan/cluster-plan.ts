@@ -89,7 +89,7 @@ export function planCluster(wanted: ClusterPlanInput): ClusterPlan {
  * Formats nodes as "id=address:port[/learner],...", sorted by id so that the order of the regions in the configuration
  * does not matter.
  */
-export function clusterNodesOf(nodes: readonly Pick<PlannedNode, 'id' | 'internalIp' | 'role'>[]): string {
+function clusterNodesOf(nodes: readonly Pick<PlannedNode, 'id' | 'internalIp' | 'role'>[]): string {
   return nodes
     .map(({ id, internalIp, role }) => `${id}=${internalIp}:${raftPort}${role === 'learner' ? '/learner' : ''}`)
     .sort()

@@ -43,7 +43,7 @@ export const result: CloudCommand = {
 };
 
 /** Returns the name under which the leader submits the plan that is in the bucket now. */
-export async function currentSubmission({ storage }: CloudContext, { plan }: StackOutputs): Promise<string> {
+async function currentSubmission({ storage }: CloudContext, { plan }: StackOutputs): Promise<string> {
   const { bucket, object } = objectOf(plan);
   const now = await storage.stat(bucket, object);
   if (now === null)

@@ -96,6 +96,6 @@ async function rollAll(
 }
 
 /** Picks the next node to restart. The leader comes last, since stopping a leader costs an election. */
-export function nextToRoll(left: readonly NodeOutputs[], leader: string | null): NodeOutputs {
+function nextToRoll(left: readonly NodeOutputs[], leader: string | null): NodeOutputs {
   return left.find(({ id }) => id !== leader) ?? left[0]!;
 }

@@ -91,7 +91,7 @@ async function orInputFailure<Made>(make: () => Made | Promise<Made>): Promise<M
  * Parses the outputs of a stack; null if there are none. Throws CloudFailure if another version of the program wrote
  * them.
  */
-export function readOutputs(outputs: Readonly<Record<string, unknown>>): StackOutputs | null {
+function readOutputs(outputs: Readonly<Record<string, unknown>>): StackOutputs | null {
   if (Object.keys(outputs).length === 0) return null;
   const parsed = outputsSchema.safeParse(outputs);
   if (parsed.success) return parsed.data;

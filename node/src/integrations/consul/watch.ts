@@ -74,7 +74,7 @@ export function watchConsul<Value>(options: WatchOptions<Value>): () => void {
  * value is read again at once. An answer without a usable index counts as index 1, because a request with index 1
  * waits, while one with index 0 would cause a busy loop.
  */
-export function nextIndex(known: number, answered: number): number {
+function nextIndex(known: number, answered: number): number {
   const index = Math.max(1, answered);
   return index < known ? 0 : index;
 }

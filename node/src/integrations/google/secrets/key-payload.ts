@@ -5,7 +5,7 @@ import { z } from 'zod';
  * The content of one version of a node's secret: PEM texts in one JSON object, so that key and certificate always
  * belong together.
  */
-export const keyPayload = z.strictObject({
+const keyPayload = z.strictObject({
   certificate: z.string().min(1),
   key: z.string().min(1),
   /** All trusted authorities, one after the other. */

@@ -7,7 +7,7 @@ import { parseKeyPayload } from './key-payload.ts';
 import { readSecret } from './secret.ts';
 
 /** The files of a set, which CLUSTER_TLS_*_FILE and API_AUTH_TOKEN_FILE name. */
-export const setFiles = { certificate: 'node.pem', key: 'node.key', ca: 'ca.pem', token: 'api-token' } as const;
+const setFiles = { certificate: 'node.pem', key: 'node.key', ca: 'ca.pem', token: 'api-token' } as const;
 
 export interface SyncOptions {
   readonly access: GoogleAccess;
