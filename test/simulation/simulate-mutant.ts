@@ -1,4 +1,4 @@
-// Runs `npm run simulate` with a known bug in the core. simulate.test.ts uses it to see how a failing seed is reported.
+// Runs `npm run simulate` with a known bug in the core. simulate.long.test.ts uses it to see a failing seed reported.
 import { allMutants } from './mutants/all-mutants.ts';
 import { simulateByFlags } from './by-flags.ts';
 

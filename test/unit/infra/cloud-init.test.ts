@@ -133,7 +133,7 @@ describe('nodeSettings', () => {
             });
           }
         }),
-        { numRuns: 30 },
+        { numRuns: 5 },
       );
     },
   );

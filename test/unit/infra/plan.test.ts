@@ -7,13 +7,14 @@ import { codeOf, regions } from '../../../infra/src/plan/regions.ts';
 import { estimateRoundTripMs, estimateTimings } from '../../../infra/src/plan/timings.ts';
 import { rungOf, timingsForRung } from '../../../node/src/consensus/raft/timings.ts';
 import { parseClusterNodes } from '../../../node/src/consensus/transport/addresses.ts';
+import { byDepth } from '../../support/depth.ts';
 
 const names = regions.map(({ name }) => name);
 const lists = fc.uniqueArray(fc.constantFrom(...names), { minLength: 1, maxLength: 7 });
 const sizes = fc.integer({ min: 1, max: 7 });
 /** The longest name that the configuration accepts. */
 const stacks = fc.constantFrom('dev', 'a23456789-123456');
-const loads = fc.integer({ min: 0, max: 50 });
+const loads = fc.integer({ min: 0, max: byDepth({ quick: 5, all: 50, soak: 50 }) });
 const plan = (list: readonly string[], nodesPerRegion: number, stack = 'dev', loadNodesPerRegion = 0): ClusterPlan =>
   planCluster({ stack, regions: list, nodesPerRegion, loadNodesPerRegion });
 

@@ -1,7 +1,5 @@
-import { beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { type Resource, rules, violations } from '../../../infra/policy/rules.ts';
-import { type Graph } from './mock-engine.ts';
-import { stackOf, seven, three, valuesOf } from './stack.ts';
 
 const labels = { application: 'tutti', stack: 'dev', 'managed-by': 'pulumi' };
 const good: readonly Resource[] = [
@@ -112,24 +110,5 @@ describe('the rules', () => {
     const settings =
       'API_AUTH_TOKEN_SECRET=projects/my-project/secrets/tutti-dev-token\nAPI_AUTH_TOKEN_FILE=/run/tutti/token\n';
     expect(violations(changed('i', metadataOf({ 'tutti-settings': settings })))).toEqual([]);
-  });
-});
-
-describe.each([
-  [1, ['europe-west1'], 3],
-  [3, three, 1],
-  [7, seven, 1],
-])('a stack of %d region(s)', (_, regions, nodesPerRegion) => {
-  let graph: Graph;
-  beforeAll(async () => {
-    graph = await stackOf(valuesOf(regions, nodesPerRegion));
-  });
-
-  it('breaks no rule', () => {
-    const found = graph.resources.flatMap(({ type, name, inputs }) =>
-      violations({ type, name, props: inputs }).map((text) => `${type} ${name}: ${text}`),
-    );
-    expect(found).toEqual([]);
-    expect(graph.resources.length).toBeGreaterThan(30);
   });
 });

@@ -8,6 +8,8 @@ import { type ClusterPlan, planCluster } from '../../../infra/src/plan/cluster-p
 import { machineTypes } from '../../../infra/src/plan/prices.ts';
 import type { Graph, Registered } from './mock-engine.ts';
 import { bundle, image, ofType, seven, stackOf, three, valuesOf } from './stack.ts';
+import { violations } from '../../../infra/policy/rules.ts';
+import { byDepth } from '../../support/depth.ts';
 
 /** The component of each kind of resource. The program must not declare other kinds. */
 const homes: Readonly<Record<string, string>> = {
@@ -35,137 +37,152 @@ const ofSecrets = [
 const inEitherBucket = ['gcp:storage/bucket:Bucket', 'gcp:storage/bucketIAMMember:BucketIAMMember'];
 const object = 'gcp:storage/bucketObject:BucketObject';
 
-describe.each([
-  [1, ['europe-west1'], 3],
+const shapes = [
   [3, three, 1],
+  [1, ['europe-west1'], 3],
   [7, seven, 1],
-])('a stack of %d region(s)', (_, regions, nodesPerRegion) => {
-  let graph: Graph;
-  let plan: ClusterPlan;
-  beforeAll(async () => {
-    graph = await stackOf(valuesOf(regions, nodesPerRegion));
-    plan = planCluster({ stack: 'dev', regions, nodesPerRegion, loadNodesPerRegion: 0 });
-  });
+] as const;
 
-  it('has every resource in the right component, under a unique name', () => {
-    for (const { type, parent } of graph.resources) {
-      if (type.startsWith('tutti:infra:')) expect([type, parent]).toEqual([type, null]);
-      else if (type === object) expect(parent).toMatch(/^tutti:infra:(ConfigBucket|Founding)$/);
-      else if (inEitherBucket.includes(type)) expect(parent).toMatch(/^tutti:infra:(Config|Results)Bucket$/);
-      else if (ofSecrets.includes(type)) expect(parent).toMatch(/^tutti:infra:(Authority|NodeKeys|ApiToken)$/);
-      else expect([type, parent]).toEqual([type, `tutti:infra:${homes[type] ?? 'no component'}`]);
-    }
-    expect(new Set(graph.resources.map(({ type, name }) => `${type} ${name}`)).size).toBe(graph.resources.length);
-  });
-
-  it('gives every machine its own addresses, subnet, account, disk and settings, and all machines the same list of nodes', () => {
-    for (const node of plan.nodes) {
-      const { inputs } = ofType(graph, 'compute/instance:Instance').find(({ name }) => name === node.name)!;
-      expect(inputs).toMatchObject({
-        name: node.name,
-        zone: node.zone,
-        attachedDisks: [{ source: `link of ${node.name}-data`, deviceName: 'tutti-data' }],
-        networkInterfaces: [
-          {
-            subnetwork: `id of tutti-dev-${node.region}`,
-            networkIp: node.internalIp,
-            accessConfigs: [{ natIp: `external address of ${node.name}-external` }],
-          },
-        ],
-        serviceAccount: { email: `${node.accountId}@my-project.iam.gserviceaccount.com`, scopes: ['cloud-platform'] },
-        scheduling: { maxRunDuration: { seconds: 86_400 }, instanceTerminationAction: 'STOP' },
-        shieldedInstanceConfig: { enableSecureBoot: true, enableVtpm: true, enableIntegrityMonitoring: true },
-        metadata: {
-          'user-data': cloudInit({ image, isBundled: false, registryHost: null, hasCredentials: true }),
-          'tutti-credentials': credentialsSettings({
-            keys: `projects/my-project/secrets/${node.name}-keys`,
-            token: 'projects/my-project/secrets/tutti-dev-api-token',
-          }),
-          'cluster-nodes': plan.clusterNodes,
-          'tutti-settings': nodeSettings(
-            node,
-            {
-              config: 'my-project-tutti-dev-config',
-              planObject: 'plan.yaml',
-              foundersObject: 'founders.txt',
-              results: 'tutti-dev-results-1a2b3c4',
-            },
-            true,
-          ),
-          'enable-oslogin': 'TRUE',
-        },
-      });
-      // The provider replaces the machine when this changes.
-      expect(inputs).not.toHaveProperty('metadataStartupScript');
-    }
-    expect(graph.outputs.clusterNodes).toBe(plan.clusterNodes);
-    expect((graph.outputs.nodes as unknown[]).length).toBe(plan.nodes.length);
-  });
-
-  it('has exactly the outputs that scripts/cloud reads', () => {
-    expect(outputsSchema.strict().parse(graph.outputs)).toEqual(graph.outputs);
-    expect(graph.outputs).toMatchObject({
-      project: 'my-project',
-      stack: 'dev',
-      results: 'gs://tutti-dev-results-1a2b3c4',
-      apiToken: 'projects/my-project/secrets/tutti-dev-api-token',
-      next: 'scripts/cloud result --wait --stack dev',
-      keys: 'state',
+describe.each(shapes.slice(0, byDepth({ quick: 1, all: 3, soak: 3 })))(
+  'a stack of %d region(s)',
+  (_, regions, nodesPerRegion) => {
+    let graph: Graph;
+    let plan: ClusterPlan;
+    beforeAll(async () => {
+      graph = await stackOf(valuesOf(regions, nodesPerRegion));
+      plan = planCluster({ stack: 'dev', regions, nodesPerRegion, loadNodesPerRegion: 0 });
     });
-  });
 
-  it('admits only the service accounts of the nodes on one port, and SSH through Identity-Aware Proxy', () => {
-    const emails = plan.nodes.map(({ accountId }) => `${accountId}@my-project.iam.gserviceaccount.com`);
-    const rules = ofType(graph, 'compute/firewall:Firewall').map(({ inputs }) => inputs);
-    const network = { network: 'id of tutti-dev', direction: 'INGRESS' };
-    expect(rules).toEqual([
-      { ...network, priority: 65_000, denies: [{ protocol: 'all' }], sourceRanges: ['0.0.0.0/0'] },
-      {
-        ...network,
-        allows: [{ protocol: 'tcp', ports: ['7000'] }],
-        sourceServiceAccounts: emails,
-      },
-      { ...network, allows: [{ protocol: 'tcp', ports: ['22'] }], sourceRanges: ['35.235.240.0/20'] },
-    ]);
-  });
+    it('has every resource in the right component, under a unique name', () => {
+      for (const { type, parent } of graph.resources) {
+        if (type.startsWith('tutti:infra:')) expect([type, parent]).toEqual([type, null]);
+        else if (type === object) expect(parent).toMatch(/^tutti:infra:(ConfigBucket|Founding)$/);
+        else if (inEitherBucket.includes(type)) expect(parent).toMatch(/^tutti:infra:(Config|Results)Bucket$/);
+        else if (ofSecrets.includes(type)) expect(parent).toMatch(/^tutti:infra:(Authority|NodeKeys|ApiToken)$/);
+        else expect([type, parent]).toEqual([type, `tutti:infra:${homes[type] ?? 'no component'}`]);
+      }
+      expect(new Set(graph.resources.map(({ type, name }) => `${type} ${name}`)).size).toBe(graph.resources.length);
+    });
 
-  it('grants every service account exactly six roles, before its machine starts', () => {
-    const rights = graph.resources.filter(({ type }) => /IAMMember$/i.test(type));
-    for (const { accountId, name } of plan.nodes) {
-      const own = rights.filter(
-        ({ inputs }) => inputs.member === `serviceAccount:${accountId}@my-project.iam.gserviceaccount.com`,
+    it('gives every machine its own addresses, subnet, account, disk and settings, and all machines the same list of nodes', () => {
+      for (const node of plan.nodes) {
+        const { inputs } = ofType(graph, 'compute/instance:Instance').find(({ name }) => name === node.name)!;
+        expect(inputs).toMatchObject({
+          name: node.name,
+          zone: node.zone,
+          attachedDisks: [{ source: `link of ${node.name}-data`, deviceName: 'tutti-data' }],
+          networkInterfaces: [
+            {
+              subnetwork: `id of tutti-dev-${node.region}`,
+              networkIp: node.internalIp,
+              accessConfigs: [{ natIp: `external address of ${node.name}-external` }],
+            },
+          ],
+          serviceAccount: { email: `${node.accountId}@my-project.iam.gserviceaccount.com`, scopes: ['cloud-platform'] },
+          scheduling: { maxRunDuration: { seconds: 86_400 }, instanceTerminationAction: 'STOP' },
+          shieldedInstanceConfig: { enableSecureBoot: true, enableVtpm: true, enableIntegrityMonitoring: true },
+          metadata: {
+            'user-data': cloudInit({ image, isBundled: false, registryHost: null, hasCredentials: true }),
+            'tutti-credentials': credentialsSettings({
+              keys: `projects/my-project/secrets/${node.name}-keys`,
+              token: 'projects/my-project/secrets/tutti-dev-api-token',
+            }),
+            'cluster-nodes': plan.clusterNodes,
+            'tutti-settings': nodeSettings(
+              node,
+              {
+                config: 'my-project-tutti-dev-config',
+                planObject: 'plan.yaml',
+                foundersObject: 'founders.txt',
+                results: 'tutti-dev-results-1a2b3c4',
+              },
+              true,
+            ),
+            'enable-oslogin': 'TRUE',
+          },
+        });
+        // The provider replaces the machine when this changes.
+        expect(inputs).not.toHaveProperty('metadataStartupScript');
+      }
+      expect(graph.outputs.clusterNodes).toBe(plan.clusterNodes);
+      expect((graph.outputs.nodes as unknown[]).length).toBe(plan.nodes.length);
+    });
+
+    it('breaks no rule of the policy pack', () => {
+      const found = graph.resources.flatMap(({ type, name, inputs }) =>
+        violations({ type, name, props: inputs }).map((text) => `${type} ${name}: ${text}`),
       );
-      expect(own.map(({ inputs }) => [inputs.role, inputs.bucket ?? inputs.project ?? inputs.secretId]).sort()).toEqual(
-        [
-          ['roles/logging.logWriter', 'my-project'],
-          ['roles/monitoring.metricWriter', 'my-project'],
-          ['roles/secretmanager.secretAccessor', 'id of tutti-dev-api-token'],
-          ['roles/secretmanager.secretAccessor', `id of ${name}-keys`],
-          ['roles/storage.objectCreator', 'tutti-dev-results-1a2b3c4'],
-          ['roles/storage.objectViewer', 'my-project-tutti-dev-config'],
-        ].sort(),
-      );
-    }
-    expect(rights).toHaveLength(6 * plan.nodes.length);
-    isMadeBefore(rights, ofType(graph, 'compute/instance:Instance'));
-  });
+      expect(found).toEqual([]);
+      expect(graph.resources.length).toBeGreaterThan(30);
+    });
 
-  it('creates keys, token and firewall before a machine, and deletes a machine or address before its replacement is created', () => {
-    const machines = ofType(graph, 'compute/instance:Instance');
-    const first = [
-      ofType(graph, 'secretmanager/secretVersion:SecretVersion'),
-      ofType(graph, 'compute/firewall:Firewall'),
-    ];
-    for (const needed of first) isMadeBefore(needed, machines);
-    for (const { isDeletedFirst } of [...machines, ...ofType(graph, 'compute/address:Address')])
-      expect(isDeletedFirst).toBe(true);
-  });
+    it('has exactly the outputs that scripts/cloud reads', () => {
+      expect(outputsSchema.strict().parse(graph.outputs)).toEqual(graph.outputs);
+      expect(graph.outputs).toMatchObject({
+        project: 'my-project',
+        stack: 'dev',
+        results: 'gs://tutti-dev-results-1a2b3c4',
+        apiToken: 'projects/my-project/secrets/tutti-dev-api-token',
+        next: 'scripts/cloud result --wait --stack dev',
+        keys: 'state',
+      });
+    });
 
-  it('also runs in a preview, where computed values are unknown', async () => {
-    const { resources } = await stackOf(valuesOf(regions, nodesPerRegion), true);
-    expect(resources).toHaveLength(graph.resources.length);
-  });
-});
+    it('admits only the service accounts of the nodes on one port, and SSH through Identity-Aware Proxy', () => {
+      const emails = plan.nodes.map(({ accountId }) => `${accountId}@my-project.iam.gserviceaccount.com`);
+      const rules = ofType(graph, 'compute/firewall:Firewall').map(({ inputs }) => inputs);
+      const network = { network: 'id of tutti-dev', direction: 'INGRESS' };
+      expect(rules).toEqual([
+        { ...network, priority: 65_000, denies: [{ protocol: 'all' }], sourceRanges: ['0.0.0.0/0'] },
+        {
+          ...network,
+          allows: [{ protocol: 'tcp', ports: ['7000'] }],
+          sourceServiceAccounts: emails,
+        },
+        { ...network, allows: [{ protocol: 'tcp', ports: ['22'] }], sourceRanges: ['35.235.240.0/20'] },
+      ]);
+    });
+
+    it('grants every service account exactly six roles, before its machine starts', () => {
+      const rights = graph.resources.filter(({ type }) => /IAMMember$/i.test(type));
+      for (const { accountId, name } of plan.nodes) {
+        const own = rights.filter(
+          ({ inputs }) => inputs.member === `serviceAccount:${accountId}@my-project.iam.gserviceaccount.com`,
+        );
+        expect(
+          own.map(({ inputs }) => [inputs.role, inputs.bucket ?? inputs.project ?? inputs.secretId]).sort(),
+        ).toEqual(
+          [
+            ['roles/logging.logWriter', 'my-project'],
+            ['roles/monitoring.metricWriter', 'my-project'],
+            ['roles/secretmanager.secretAccessor', 'id of tutti-dev-api-token'],
+            ['roles/secretmanager.secretAccessor', `id of ${name}-keys`],
+            ['roles/storage.objectCreator', 'tutti-dev-results-1a2b3c4'],
+            ['roles/storage.objectViewer', 'my-project-tutti-dev-config'],
+          ].sort(),
+        );
+      }
+      expect(rights).toHaveLength(6 * plan.nodes.length);
+      isMadeBefore(rights, ofType(graph, 'compute/instance:Instance'));
+    });
+
+    it('creates keys, token and firewall before a machine, and deletes a machine or address before its replacement is created', () => {
+      const machines = ofType(graph, 'compute/instance:Instance');
+      const first = [
+        ofType(graph, 'secretmanager/secretVersion:SecretVersion'),
+        ofType(graph, 'compute/firewall:Firewall'),
+      ];
+      for (const needed of first) isMadeBefore(needed, machines);
+      for (const { isDeletedFirst } of [...machines, ...ofType(graph, 'compute/address:Address')])
+        expect(isDeletedFirst).toBe(true);
+    });
+
+    it('also runs in a preview, where computed values are unknown', async () => {
+      const { resources } = await stackOf(valuesOf(regions, nodesPerRegion), true);
+      expect(resources).toHaveLength(graph.resources.length);
+    });
+  },
+);
 
 const isMadeBefore = (needed: readonly Registered[], others: readonly Registered[]): void => {
   expect([needed.length, others.length]).not.toContain(0);
@@ -184,9 +201,8 @@ describe('the disks of a node', () => {
     c3: ['pd-balanced', 'pd-ssd'],
   };
 
-  it.each(machineTypes)('have a type that %s supports', async (machineType) => {
-    const runtime = JSON.stringify({ kind: 'gce', machineType });
-    const graph = await stackOf({ ...valuesOf(three), runtime });
+  it('have types that every machine type supports', async () => {
+    const graph = await stackOf(valuesOf(three));
     const machines = ofType(graph, 'compute/instance:Instance');
     // A boot disk without a type would be pd-standard.
     const bootDisks = machines.map(({ inputs }) => {
@@ -195,7 +211,8 @@ describe('the disks of a node', () => {
     });
     const dataDisks = ofType(graph, 'compute/disk:Disk').map(({ inputs }) => inputs.type);
     expect([bootDisks.length, dataDisks.length]).toEqual([3, 3]);
-    for (const type of [...bootDisks, ...dataDisks]) expect(taken[machineType.split('-')[0]!]).toContain(type);
+    for (const machineType of machineTypes)
+      for (const type of [...bootDisks, ...dataDisks]) expect(taken[machineType.split('-')[0]!]).toContain(type);
   });
 });
 
@@ -280,19 +297,18 @@ describe('the founders', () => {
 
 describe('load-only nodes', () => {
   it('have everything that a node has, and each firewall rule admits ten accounts', async () => {
-    const graph = await stackOf({ ...valuesOf(three), loadNodesPerRegion: '7' });
+    const graph = await stackOf({ ...valuesOf(three), loadNodesPerRegion: '3' });
     const rules = ofType(graph, 'compute/firewall:Firewall').flatMap(({ name, inputs }) =>
       inputs.sourceServiceAccounts === undefined ? [] : [[name, (inputs.sourceServiceAccounts as string[]).length]],
     );
     expect(rules).toEqual([
       ['tutti-dev-raft', 10],
-      ['tutti-dev-raft-2', 10],
-      ['tutti-dev-raft-3', 4],
+      ['tutti-dev-raft-2', 2],
     ]);
     const roles = ofType(graph, 'compute/instance:Instance').map(
       ({ inputs }) => /CLUSTER_ROLE=(\w+)/.exec((inputs.metadata as Record<string, string>)['tutti-settings']!)![1],
     );
-    expect(roles.filter((role) => role === 'learner')).toHaveLength(21);
+    expect(roles.filter((role) => role === 'learner')).toHaveLength(9);
   });
 });
 

@@ -10,6 +10,8 @@ import { fakeContext, type FakeContext } from '../../../support/cloud/fake-conte
 import { stackOutputs } from '../../../support/cloud/outputs.ts';
 
 const external: StackOutputs = { ...stackOutputs, keys: 'external' };
+/** Each node's keys take two runs of openssl. */
+const oneNode: StackOutputs = { ...external, nodes: external.nodes.slice(0, 1) };
 const token = stackOutputs.apiToken!;
 
 let folder: string;
@@ -19,7 +21,7 @@ let fake: FakeContext;
 beforeEach(() => {
   folder = join(mkdtempSync(join(tmpdir(), 'tutti-cloud-keys-')), 'authority');
   versions = new Map();
-  fake = contextOf(external);
+  fake = contextOf(oneNode);
 });
 afterEach(() => rmSync(join(folder, '..'), { recursive: true }));
 
@@ -56,6 +58,7 @@ const signerOf = ({ certificate, authorities }: Kept): number =>
 
 describe('scripts/cloud keys', () => {
   it('uploads a key and a certificate with the name and address of each node, and a token', async () => {
+    fake = contextOf(external);
     expect(await run()).toBe(0);
     const secrets = [...stackOutputs.nodes.map(({ keysSecret }) => keysSecret!), token];
     expect([...versions.keys()]).toEqual(secrets);

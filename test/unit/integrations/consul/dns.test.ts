@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { instancesByDns } from '../../../../node/src/integrations/consul/dns.ts';
 import type { Instance } from '../../../../node/src/integrations/consul/services.ts';
 import { dnsAnswer, FakeDns, recordsOf } from './fake-dns.ts';
@@ -47,7 +47,6 @@ describe('the instances of a service in Consul’s DNS', () => {
   it.each<[string, FakeDns['onQuery'], RegExp]>([
     ['refuses', (query, socket) => socket.write(dnsAnswer(query, {}, 5)), /answered REFUSED/],
     ['hangs up', (_query, socket) => socket.end(), /closed the connection/],
-    ['stops within its answer', (_query, socket) => socket.write(Buffer.from([1, 0, 7])), /no answer within 2 s/],
     ['answers nonsense', (_query, socket) => socket.write(Buffer.from([0, 3, 255, 255, 255])), /CONSUL_DNS/],
     [
       'leaves out the addresses',
@@ -58,6 +57,15 @@ describe('the instances of a service in Consul’s DNS', () => {
   ])('cannot be read from a server that %s, and no connection remains', async (_what, answer, reason) => {
     dns.onQuery = answer;
     await expect(ask()).rejects.toMatchObject(errorWith('CONSUL_FAILED', reason));
+    await vi.waitFor(() => expect(dns.openConnections).toBe(0), { timeout: 10_000, interval: 5 });
+  });
+
+  it('are not waited for longer than two seconds, and no connection remains', async () => {
+    const late = new AbortController();
+    const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(late.signal);
+    onTestFinished(() => timeout.mockRestore());
+    dns.onQuery = (_query, socket) => socket.write(Buffer.from([1, 0, 7]), () => late.abort());
+    await expect(ask()).rejects.toMatchObject(errorWith('CONSUL_FAILED', 'no answer within 2 s'));
     await vi.waitFor(() => expect(dns.openConnections).toBe(0), { timeout: 10_000, interval: 5 });
   });
 

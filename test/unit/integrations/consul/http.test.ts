@@ -9,8 +9,8 @@ import { errorWith } from '../../../support/error-with.ts';
 
 const nothing = { token: null, ca: null, cert: null, key: null, serverName: null, verify: true };
 const json = 'HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n';
-/** Long enough for a busy machine to answer, and short enough to wait for. */
-const timeoutMs = 300;
+/** Only the tests of a server that never finishes its answer shorten this. */
+let timeoutMs: number;
 const signal = new AbortController().signal;
 const blocking = { index: 1, wait: '10s' };
 
@@ -31,7 +31,7 @@ describe('a server that is no Consul, or a broken one', () => {
   let answer: (socket: Socket) => void;
 
   beforeEach(async () => {
-    sockets = [];
+    [sockets, timeoutMs] = [[], 20_000];
     answer = () => undefined;
     server = createServer((socket) => {
       sockets.push(socket);
@@ -55,11 +55,12 @@ describe('a server that is no Consul, or a broken one', () => {
 
   describe.each(Object.entries(calls))('ends %s with CONSUL_FAILED and leaves no connection open', (_call, call) => {
     it.each([
-      ['does not answer', '', /no answer within 0\.3 s/],
-      ['stops within its answer', `${json}content-length: 9\r\n\r\n[{`, /no answer within 0\.3 s/],
+      ['does not answer', '', /no answer within 0\.1 s/],
+      ['stops within its answer', `${json}content-length: 9\r\n\r\n[{`, /no answer within 0\.1 s/],
       ['does not speak HTTP', 'SSH-2.0-OpenSSH_9.2\r\n', /Parse Error/],
     ])('when it %s', async (_what, sent, reason) => {
       answer = (socket) => socket.write(sent);
+      if (reason.source.includes('no answer')) timeoutMs = 100;
       await expect(call(consul)).rejects.toMatchObject(errorWith('CONSUL_FAILED', reason));
       await closed();
     });

@@ -81,7 +81,7 @@ describe('the result of a run', () => {
     for (const name of keeper.bucket.keys()) expect(name).toMatch(/^\d{4}-\d\d-\d\dT\d{6}Z-run-\d\.\w+$/);
   });
 
-  it('is written in every format, under the same name and with its content type', async () => {
+  it('is written in every format, under one name, and the next leader writes those that are missing', async () => {
     const keeper = new Keeper();
     keeper.ended('run-1');
     await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
@@ -93,12 +93,6 @@ describe('the result of a run', () => {
       ['xml', 'application/xml; charset=utf-8', expect.stringContaining('<testsuites ')],
       ['md', 'text/markdown; charset=utf-8', expect.stringContaining('Run: run-1')],
     ]);
-  });
-
-  it('is completed by the next leader if only its JSON was written', async () => {
-    const keeper = new Keeper();
-    keeper.ended('run-1');
-    await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
     keeper.leads = false;
     keeper.changed();
     for (const name of keeper.bucket.keys()) if (!name.endsWith('.json')) keeper.bucket.delete(name);

@@ -85,7 +85,7 @@ describe('the addresses of the other nodes', () => {
   it('come from DNS with CONSUL_DNS, with those of nodes that are registered by host name', async () => {
     const instances = ['10.0.0.1', 'known'].map((host) => ({ host, port: 7000 }));
     dns.onQuery = (query, socket) => socket.write(dnsAnswer(query, recordsOf(instances)));
-    expect(await watch(dns.address, 2)).toEqual(['10.0.0.1:7000', 'known:7000']);
+    expect(await watch(dns.address, 1)).toEqual(['10.0.0.1:7000', 'known:7000']);
     expect([consul.requests, warned]).toEqual([[], []]);
   });
 

@@ -53,7 +53,7 @@ describe('a state machine that cannot restore a snapshot ends the member, and th
       const fatal = await cluster.time.until('its end', () => away.events.find(({ kind }) => kind === 'fatal'), 20_000);
       const message = `^the state machine could not restore the snapshot at entry ${index} from the leader: Unt.* a build`;
       expect(fatal).toMatchObject({
-        error: errorWith('APPLY_FAILED', message),
+        error: errorWith('APPLY_FAILED', new RegExp(message)),
       });
     },
   );

@@ -32,7 +32,7 @@ async function slowTransfer(): Promise<Scene> {
   await cluster.allApplied(['one']);
   cluster.isolate(away.id);
   for (let count = 0; count < 10; count += 1) await cluster.propose(leader, `${count}`.padEnd(1_000, 'x'));
-  for (const { machine } of cluster.members.values()) machine.padding = stateChunks * chunkBytes;
+  leader.machine.padding = stateChunks * chunkBytes;
   await cluster.outcome(leader.consensus.snapshot());
   const transferred: Transferred = { bytes: 0, indexes: new Set() };
   cluster.onSend = (_from, to, frame) => {
