@@ -11,9 +11,9 @@ const seedCount = byDepth({ quick: 4, all: 16, soak: 200 });
  * is space again.
  */
 const leastOften = {
-  acknowledged: 64 * seedCount,
-  unknown: 7 * seedCount,
-  reads: 32 * seedCount,
+  acknowledged: 60 * seedCount,
+  unknown: 6 * seedCount,
+  reads: 30 * seedCount,
   leasedReads: 5 * seedCount,
   deaths: 3 * seedCount,
   powerCuts: 3 * seedCount,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { chunkBytes } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
-import type { MemoryMember } from '../memory-cluster.ts';
-import { MemoryCluster, openTrio } from '../memory-cluster.ts';
+import type { MemoryCluster, MemoryMember } from '../memory-cluster.ts';
+import { openTrio } from '../memory-cluster.ts';
 import { lastOf, leftBehind, onRequest, trio, write } from '../snapshots/snapshot-trio.ts';
 
 /** The health events of a member from now on, each with the index applied at that time. */

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { defaultRaftLimits } from '../../../../../node/src/consensus/member/options.ts';
 import { chunkBytes, defaultSnapshotPolicy } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
 import type { PeerFrame } from '../../../../../node/src/consensus/transport/transport.ts';
-import { MemoryCluster, openTrio } from '../memory-cluster.ts';
-import type { MemoryMember } from '../memory-cluster.ts';
+import { openTrio } from '../memory-cluster.ts';
+import type { MemoryCluster, MemoryMember } from '../memory-cluster.ts';
 
 const stateChunks = 40;
 
