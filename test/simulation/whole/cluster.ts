@@ -1,6 +1,6 @@
 import { TuttiError } from '../../../node/src/lib/errors.ts';
 import { createRaft } from '../../../node/src/consensus/raft/raft.ts';
-import { MemoryNetwork } from '../../../node/src/consensus/transport/memory/memory-network.ts';
+import { MemoryNetwork } from '../../support/memory-network/memory-network.ts';
 import type { StoredSnapshot } from '../../../node/src/consensus/storage/snapshot-store.ts';
 import type { SimulatedDisk } from '../../unit/consensus/storage/disk/simulated-disk.ts';
 import { World } from '../cluster-run/world.ts';

@@ -12,7 +12,7 @@ import type {
   StoredSnapshot,
 } from '../../../node/src/consensus/storage/snapshot-store.ts';
 import { createWalStore } from '../../../node/src/consensus/storage/wal/wal-store.ts';
-import type { MemoryNetwork } from '../../../node/src/consensus/transport/memory/memory-network.ts';
+import type { MemoryNetwork } from '../../support/memory-network/memory-network.ts';
 import type { PeerFrame, Transport } from '../../../node/src/consensus/transport/transport.ts';
 import type { SimulatedDisk } from '../../unit/consensus/storage/disk/simulated-disk.ts';
 import { MachineClock, type World } from '../cluster-run/world.ts';

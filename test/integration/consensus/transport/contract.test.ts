@@ -1,4 +1,4 @@
-import { MemoryNetwork } from '../../../../node/src/consensus/transport/memory/memory-network.ts';
+import { MemoryNetwork } from '../../../support/memory-network/memory-network.ts';
 import { systemClock } from '../../../../node/src/lib/clock.ts';
 import { type CreateTransport, identityOf, LoopbackCluster, networkTransports } from './support/loopback.ts';
 import { transportContract, type TransportNetwork } from './support/transport-contract.ts';

@@ -8,7 +8,7 @@ import { timingProfiles } from '../../../../node/src/consensus/raft/types.ts';
 import { MemoryDisk, MemoryLogStore } from '../../../support/memory-stores/memory-log-store.ts';
 import { MemorySnapshotStore } from '../../../support/memory-stores/memory-snapshot-store.ts';
 import type { MemorySnapshotFiles } from '../../../support/memory-stores/memory-snapshot-store.ts';
-import { MemoryNetwork } from '../../../../node/src/consensus/transport/memory/memory-network.ts';
+import { MemoryNetwork } from '../../../support/memory-network/memory-network.ts';
 import type { PeerFrame, Transport } from '../../../../node/src/consensus/transport/transport.ts';
 import { ManualTime } from './manual-time.ts';
 import { Recorder } from './test-doubles.ts';

@@ -1,4 +1,4 @@
-import { MemoryNetwork } from '../../../../../node/src/consensus/transport/memory/memory-network.ts';
+import { MemoryNetwork } from '../../../../support/memory-network/memory-network.ts';
 import type { Transport } from '../../../../../node/src/consensus/transport/transport.ts';
 import { systemClock } from '../../../../../node/src/lib/clock.ts';
 import { takePort } from '../../../../support/ports.ts';

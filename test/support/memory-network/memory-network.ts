@@ -1,12 +1,12 @@
-import type { Clock } from '../../../lib/clock.ts';
-import { invariant } from '../../../lib/invariant.ts';
-import { entryBytes } from '../../raft/state/log.ts';
-import type { NodeId } from '../../raft/types.ts';
-import { refusedDelayMs } from '../connect/backoff.ts';
-import { silentAfterMs } from '../stream/liveness.ts';
-import { queueLimitBytes } from '../stream/peer-stream.ts';
-import { maxFrameBytes } from '../stream/wire.ts';
-import type { PeerFrame, PeerIdentity, Transport } from '../transport.ts';
+import type { Clock } from '../../../node/src/lib/clock.ts';
+import { invariant } from '../../../node/src/lib/invariant.ts';
+import { entryBytes } from '../../../node/src/consensus/raft/state/log.ts';
+import type { NodeId } from '../../../node/src/consensus/raft/types.ts';
+import { refusedDelayMs } from '../../../node/src/consensus/transport/connect/backoff.ts';
+import { silentAfterMs } from '../../../node/src/consensus/transport/stream/liveness.ts';
+import { queueLimitBytes } from '../../../node/src/consensus/transport/stream/peer-stream.ts';
+import { maxFrameBytes } from '../../../node/src/consensus/transport/stream/wire.ts';
+import type { PeerFrame, PeerIdentity, Transport } from '../../../node/src/consensus/transport/transport.ts';
 import { type MemoryHub, MemoryTransport } from './memory-transport.ts';
 
 /** The assumed size of a frame without its payload, so that the limits also apply to many tiny frames. */

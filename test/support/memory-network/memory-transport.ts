@@ -1,4 +1,4 @@
-import type { NodeId } from '../../raft/types.ts';
+import type { NodeId } from '../../../node/src/consensus/raft/types.ts';
 import type {
   ClockOffset,
   PeerFrame,
@@ -7,7 +7,7 @@ import type {
   PeerStatus,
   Transport,
   TransportHandlers,
-} from '../transport.ts';
+} from '../../../node/src/consensus/transport/transport.ts';
 
 /** What a MemoryTransport needs from its network. */
 export interface MemoryHub {
