@@ -35,6 +35,8 @@ export interface AcceptorOptions {
   readonly clock: Clock;
   readonly handshake: () => HandshakeSettings;
   readonly list: PeerDirectory;
+  /** Returns how many peers may dial this node at once. */
+  readonly expectedPeers: () => number;
   /** For programs outside the cluster, which connect to the same port by gRPC. */
   readonly services: AddServices | null;
 }
@@ -63,6 +65,7 @@ export class Acceptor {
       onConnection: (socket, remote, protocol) => this.#connected(socket, remote, protocol),
       onProblem: (remote, reason) => handlers.onProblem(remote, reason, unidentified),
       describeHost: (remote) => this.#describeHost(remote),
+      expectedPeers: options.expectedPeers,
     });
   }
 

@@ -4,16 +4,11 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { formatAddress } from '../addresses.ts';
 import { handshakeTimeoutMs } from '../handshake/handshake.ts';
 import type { TlsSource } from '../options.ts';
-import { oldestOfBusiestHost, remoteAddress } from '../stream/remote-address.ts';
+import { remoteAddress } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';
 import { type CertificateNames, unknownCertificate } from '../tls/certificate-names.ts';
 import { TlsAcceptor } from './tls-acceptor.ts';
-
-/**
- * The limit for simultaneous connections whose peers have not proven their identity. Each member has one, so this
- * suffices when all members restart at once.
- */
-export const maxUnprovenConnections = 64;
+import { connectionToDrop } from './unproven-limit.ts';
 
 /** The first byte of a TLS record that opens a handshake (RFC 8446 section 5.1). */
 const tlsHandshake = 0x16;
@@ -32,6 +27,8 @@ export interface ListenerHandlers {
   onProblem(remote: string, reason: string): void;
   /** Returns the host of a remote address for messages, with the id that the list has for it. */
   describeHost(remote: string): string;
+  /** Returns how many peers may dial this node at once. */
+  expectedPeers(): number;
 }
 
 /**
@@ -113,7 +110,6 @@ export class PeerListener {
     const remote = remoteAddress(socket);
     // A peer may reset its connection at any time. The `close` event handles this.
     socket.on('error', () => socket.destroy());
-    if (this.#unproven.size >= maxUnprovenConnections) this.#dropUnproven();
     this.#sockets.set(remote, socket);
     const deadlineMs = this.#clock.nowMs() + handshakeTimeoutMs;
     this.#unproven.set(
@@ -125,15 +121,11 @@ export class PeerListener {
       this.#sockets.delete(remote);
     });
     socket.once('readable', () => this.#detectProtocol(socket, remote));
+    this.#limitUnproven();
   }
 
-  /**
-   * Makes room for a new connection by closing the oldest one of the host with the most unproven connections. A member
-   * has only one and proves itself within a few round trips, so a host that blocks the port has many. Closing the
-   * oldest connection of all would hit a distant member in its handshake while another host keeps connecting.
-   */
-  #dropUnproven(): void {
-    const remote = oldestOfBusiestHost([...this.#unproven.keys()]);
+  #limitUnproven(): void {
+    const remote = connectionToDrop([...this.#unproven.keys()], this.#handlers.expectedPeers());
     if (remote === undefined) return;
     this.proven(remote);
     this.#sockets.get(remote)?.destroy();

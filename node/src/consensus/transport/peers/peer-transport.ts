@@ -38,10 +38,10 @@ export class PeerTransport implements Transport {
   readonly #entries: PeerEntries<OutboundLink>;
   readonly #diallers: DiallerSet;
   /**
-   * The entries of the connected peers. When a peer goes down, its stream is already closed, and a list without ids no
+   * The entries of the connected peers, so that no frame costs a search. When a peer goes down, its stream is already closed, and a list without ids no
    * longer shows which entry was its own.
    */
-  readonly #upAt = new Map<NodeId, PeerEntry>();
+  readonly #upAt = new Map<NodeId, PeerEntry<OutboundLink>>();
   readonly #acceptor: Acceptor;
   readonly #problems: PeerProblems;
   readonly #connections: ConnectionLog;
@@ -84,7 +84,7 @@ export class PeerTransport implements Transport {
 
   send(to: NodeId, frame: PeerFrame): boolean {
     if (this.#pairs?.isUp(to) !== true) return false;
-    return this.#entries.byId(to)?.outbound?.send(frame) ?? false;
+    return this.#upAt.get(to)?.outbound?.send(frame) ?? false;
   }
 
   addPeer(id: NodeId, address: string): void {
@@ -121,7 +121,7 @@ export class PeerTransport implements Transport {
   }
 
   clockOffset(to: NodeId): ClockOffset | null {
-    return this.#entries.byId(to)?.outbound?.clockOffset.best() ?? null;
+    return (this.#upAt.get(to) ?? this.#entries.byId(to))?.outbound?.clockOffset.best() ?? null;
   }
 
   refuse(id: NodeId, reason: string): void {
@@ -152,6 +152,7 @@ export class PeerTransport implements Transport {
         clock,
         handshake: () => this.#handshake(),
         services: this.#options.services ?? null,
+        expectedPeers: () => this.#entries.all.length,
         list: {
           idAt: (address, claimed) => this.#entries.idAt(address, claimed),
           addressesOf: (id) => this.#entries.candidatesFor(id).map(({ address }) => address),
@@ -308,6 +309,7 @@ export class PeerTransport implements Transport {
    * connects again under that id.
    */
   #reportUnlisted({ identity, address }: InboundLink): void {
+    if (this.#upAt.has(identity.nodeId)) return;
     const isKnown = (): boolean => this.#entries.byId(identity.nodeId) !== undefined;
     if (address === null || isKnown() || this.#entries.atAddress(address).length > 0) return;
     this.#handlers?.onStranger(identity, address);

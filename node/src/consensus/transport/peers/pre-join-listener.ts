@@ -58,6 +58,7 @@ export class PreJoinListener {
         tls: security.tls,
         handshake: () => this.#handshake(),
         services: this.#options.services ?? null,
+        expectedPeers: () => options.self().listedSize,
         list: { idAt: () => null, addressesOf: () => [], idsOnHost: () => [] },
       },
       {

@@ -12,11 +12,3 @@ export function remoteAddress(socket: Pick<Socket, 'remoteAddress' | 'remotePort
 export function remoteHost(remote: string): string {
   return remote.replace(/:\d+$/, '');
 }
-
-/** Returns the oldest connection of the host that has the most connections, or undefined if there are none. */
-export function oldestOfBusiestHost(remotes: readonly string[]): string | undefined {
-  const counts = new Map<string, number>();
-  for (const host of remotes.map(remoteHost)) counts.set(host, (counts.get(host) ?? 0) + 1);
-  const most = Math.max(...counts.values());
-  return remotes.find((remote) => counts.get(remoteHost(remote)) === most);
-}

@@ -4,7 +4,7 @@ import * as grpc from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../../../../node/src/consensus/transport/codec/codec.ts';
 import { protocolVersion, type WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
-import { maxUnprovenConnections } from '../../../../../node/src/consensus/transport/connect/listener.ts';
+import { spareConnections } from '../../../../../node/src/consensus/transport/connect/unproven-limit.ts';
 import { createGrpcTransport } from '../../../../../node/src/consensus/transport/create-transport.ts';
 import { connectPath } from '../../../../../node/src/consensus/transport/grpc/peer-service.ts';
 import { grpcWire } from '../../../../../node/src/consensus/transport/grpc/wire.ts';
@@ -113,7 +113,7 @@ describe.each(networkTransports)('%s transport: hostile and broken peers', (_, c
     let closed = 0;
     const sockets: net.Socket[] = [];
     const enough = new Promise<void>((resolve) => {
-      for (let index = 0; index < 80; index += 1) {
+      for (let index = 0; index < spareConnections + 1 + 16; index += 1) {
         const socket = net.connect(pair.port, '127.0.0.1');
         socket.on('error', () => socket.destroy());
         socket.on('data', () => undefined);
@@ -135,7 +135,7 @@ describe.each(networkTransports)('%s transport: hostile and broken peers', (_, c
     const a = cluster.make(0, 'a', { clock: new ManualClock() });
     const pair = { a, b: cluster.make(1, 'b'), atA: new Recorder(), atB: new Recorder() };
     await pair.a.start(pair.atA);
-    const unproven = Array.from({ length: maxUnprovenConnections }, () =>
+    const unproven = Array.from({ length: spareConnections + 1 }, () =>
       net.connect(cluster.listed[0]!.port, '127.0.0.1').on('error', () => undefined),
     );
     await Promise.all(unproven.map((socket) => once(socket, 'connect')));
