@@ -5,7 +5,7 @@ import { onStopRequest } from '../lib/stop-requests.ts';
 import { exitCodeOf } from '../load/results/verdict.ts';
 import type { RunControls } from '../load/run/standalone.ts';
 import type { LocalPlan } from '../server/standalone/local-runs.ts';
-import { readSettings } from '../settings/read.ts';
+import { readingToken, readSettings } from '../settings/read.ts';
 import { addOutOption, checkOutputFiles, printNote, printReport } from './output.ts';
 import { loadPlanOrUrl } from './plan-file.ts';
 import { progressLine, type ProgressLine } from './progress.ts';
@@ -77,6 +77,7 @@ function settingsFor(options: RunOptions): ReturnType<typeof readSettings> {
 
 async function run(file: string, options: RunOptions): Promise<void> {
   const settings = settingsFor(options);
+  const metricsToken = settings.metricsAddress === null ? null : readingToken(settings);
   const { createLog } = await import('../lib/logger.ts');
   const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
   const { GeneratorLauncher } = await import('../load/run/generator-launcher.ts');
@@ -128,6 +129,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
       sourceAddresses: settings.sourceAddresses,
       allowMetadataAddresses: settings.allowMetadataAddresses,
       metricsAddress: settings.metricsAddress,
+      metricsToken,
       hostNames: settings.apiHostNames,
       onProgress: (progress, live) => shown.show(progress, live),
     }).finally(() => {

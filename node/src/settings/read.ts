@@ -57,17 +57,6 @@ export function readCredentialsSettings(environment: Environment, flags: Flags =
   return read;
 }
 
-/** Reads only CLUSTER_DATA_DIR. Throws SETTINGS_INVALID. */
-export function readDataDirectory(environment: Environment, flags: Flags): string {
-  const problems: string[] = [];
-  const { dataDirectory } = readEach(['dataDirectory'], environment, flags, problems) as Pick<
-    Settings,
-    'dataDirectory'
-  >;
-  if (problems.length > 0) throw invalid(problems);
-  return dataDirectory;
-}
-
 function readEach(
   which: readonly SettingName[],
   environment: Environment,

@@ -119,7 +119,7 @@ export const settings = {
   postgresUrl: secret(
     'CLUSTER_POSTGRES_URL',
     z.string().refine(isPostgresUrl, 'must be postgres://user:password@host:port/database').nullable().default(null),
-    'The database for CLUSTER_STORAGE=postgres, which requires it: postgres://user:password@host:port/database, with the parameters of libpq, such as sslmode. It can leave out the password, which is then read from PGPASSFILE.',
+    'The database for CLUSTER_STORAGE=postgres, which requires it: postgres://user:password@host:port/database, with parameters such as sslmode (docs/storage.md). It can leave out the password, which is then read from PGPASSFILE.',
   ),
   transport: setting(
     'CLUSTER_TRANSPORT',

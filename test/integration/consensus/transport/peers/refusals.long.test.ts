@@ -1,6 +1,7 @@
 import { describe, expect, it, type TestContext, vi } from 'vitest';
 import type { PeerIdentity, Transport } from '../../../../../node/src/consensus/transport/transport.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
+import { depth } from '../../../../support/depth.ts';
 import { type CreateTransport, LoopbackCluster, networkTransports, type NodeChanges } from '../support/loopback.ts';
 import { Recorder } from '../support/recorder.ts';
 
@@ -125,26 +126,30 @@ describe.concurrent.each(networkTransports)('%s transport: a refused peer is rep
     expect(new Set(reasons).size).toBe(reasons.length);
   });
 
-  it('with one connected and one lost message, if it is refused each time it is up', async (context) => {
-    const { cluster, start } = createCluster(context, create, ['a', 'b']);
-    const logged: Record<string, string[]> = { a: [], b: [] };
-    const logOf = (id: string): NodeChanges => ({
-      log: { ...silentLog, info: (_fields: object, message: string) => void logged[id]!.push(message) },
-    });
-    const b = await start(1, 'b', logOf('b'));
-    const transport = cluster.make(0, 'a', logOf('a'));
-    class Refusing extends Recorder {
-      override onPeerUp(peer: PeerIdentity): void {
-        super.onPeerUp(peer);
-        transport.refuse(peer.nodeId, 'its disk was replaced');
+  // Only some attempts get far enough on both sides, and each takes two seconds.
+  it.runIf(depth === 'soak')(
+    'with one connected and one lost message, if it is refused each time it is up',
+    async (context) => {
+      const { cluster, start } = createCluster(context, create, ['a', 'b']);
+      const logged: Record<string, string[]> = { a: [], b: [] };
+      const logOf = (id: string): NodeChanges => ({
+        log: { ...silentLog, info: (_fields: object, message: string) => void logged[id]!.push(message) },
+      });
+      const b = await start(1, 'b', logOf('b'));
+      const transport = cluster.make(0, 'a', logOf('a'));
+      class Refusing extends Recorder {
+        override onPeerUp(peer: PeerIdentity): void {
+          super.onPeerUp(peer);
+          transport.refuse(peer.nodeId, 'its disk was replaced');
+        }
       }
-    }
-    const seen = new Refusing();
-    await transport.start(seen);
-    await Promise.all([seen, b.seen].map((each) => each.until(() => each.down.length === 2)));
-    const lost = expect.stringMatching(/^lost: refused: .*its disk was replaced/) as string;
-    expect(logged).toEqual({ a: ['connected', lost], b: ['connected', lost] });
-  });
+      const seen = new Refusing();
+      await transport.start(seen);
+      await Promise.all([seen, b.seen].map((each) => each.until(() => each.down.length === 2)));
+      const lost = expect.stringMatching(/^lost: refused: .*its disk was replaced/) as string;
+      expect(logged).toEqual({ a: ['connected', lost], b: ['connected', lost] });
+    },
+  );
 
   it('until it is corrected, without a restart of the others', async (context) => {
     const { start } = createCluster(context, create, ['a', 'b']);
