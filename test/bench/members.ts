@@ -60,7 +60,7 @@ async function order<Name extends keyof Orders>(
 }
 
 const askAll = <Name extends 'states' | 'usage'>(name: Name): Promise<Answer<Name>[]> =>
-  Promise.all(hosts.map((_, index) => order(String(index), name, null)));
+  Promise.all(hosts.map((_, index) => order(String(index), name, undefined)));
 const states = async (): Promise<readonly MemberState[]> => (await askAll('states')).flat();
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 const cpuMs = async (): Promise<number> => sum((await askAll('usage')).map((usage) => usage.cpuMs));

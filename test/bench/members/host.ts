@@ -47,13 +47,13 @@ const orders = {
     const { index } = await members.get(leader)!.propose(new Uint8Array(256));
     return { index, tookMs: performance.now() - startedMs };
   },
-  states: (_: null): readonly MemberState[] =>
+  states: (): readonly MemberState[] =>
     [...members].map(([id, member]) => {
       const { leading, term, appliedIndex, membership } = member.status();
       const connectedPeers = member.peers().filter(({ state }) => state === 'connected').length;
       return { id, leading, term, isFounded: membership?.unmet === 0, appliedIndex, connectedPeers };
     }),
-  usage(_: null): { readonly cpuMs: number; readonly rssBytes: number } {
+  usage(): { readonly cpuMs: number; readonly rssBytes: number } {
     const { user, system } = process.cpuUsage();
     return { cpuMs: (user + system) / 1_000, rssBytes: process.memoryUsage.rss() };
   },
