@@ -5,6 +5,9 @@ import { badRequest } from './errors.ts';
 
 /** Names that clients add to get past caches or to have JSON indented. They never ask for another answer. */
 const withoutMeaning = /^(?:_.*|[\d.]+|t|ts|timestamp|cb|nocache|cachebust(?:er)?|rand(?:om)?|pretty)$/i;
+/** Names by which a reader asks for another run, a part of it or another form. Any other one has always been harmless. */
+const selecting =
+  /^(?:(?:test_?)?run.*|id|tenant|submission.*|plan.*|format|scenario|step|region|node.*|from|to|since|until|limit)$/i;
 const maxShownLength = 100;
 
 /** The query parameters that a route obeys. */
@@ -30,9 +33,7 @@ export const ignoringQuery = { query: { names: [], ignoresOthers: true } } as co
 /** Answers 400 to parameters that a route does not declare, after the checks of access and before the body is read. */
 export function refuseUnknownParameters(server: FastifyInstance): void {
   server.addHook('preParsing', (request, _reply, payload, done) => {
-    const problem = request.is404
-      ? null
-      : queryProblem(request.url, request.routeOptions.config.query ?? { names: [] });
+    const problem = request.is404 ? null : queryProblem(request, request.routeOptions.config.query ?? { names: [] });
     done(problem === null ? null : badRequest(problem), payload);
   });
 }
@@ -41,11 +42,13 @@ export function refuseUnknownParameters(server: FastifyInstance): void {
  * Returns why the query of a request target such as `/result?run=7` is refused, or null. A parameter that was ignored
  * would get the client an answer to another question, or a change that it did not ask for.
  */
-function queryProblem(target: string, { names, ignoresOthers }: QueryRule): string | null {
-  const query = queryOf(target);
+function queryProblem({ method, url }: FastifyRequest, { names, ignoresOthers }: QueryRule): string | null {
+  const query = queryOf(url);
   const repeated = names.find((name) => query.getAll(name).length > 1);
   if (repeated !== undefined) return `the parameter "${repeated}" is given more than once; give it once`;
-  const unknown = [...query.keys()].find((name) => !names.includes(name) && !withoutMeaning.test(name));
+  const isRead = method === 'GET' || method === 'HEAD';
+  const matters = (name: string): boolean => (isRead ? selecting.test(name) : !withoutMeaning.test(name));
+  const unknown = [...query.keys()].find((name) => !names.includes(name) && matters(name));
   if (unknown === undefined || ignoresOthers) return null;
   const known = names.length === 0 ? 'no parameters' : `only ${names.map((name) => `"${name}"`).join(' and ')}`;
   return `unknown parameter "${unknown.slice(0, maxShownLength)}"; this request takes ${known} in its query`;

@@ -116,7 +116,13 @@ describe('a query parameter', slow, () => {
   }
 
   it('that a route does not know is refused, except by those for probes, scrapers and browsers', async () => {
-    expect(await ignoring('dry_run=true')).toEqual([...forProbes, '/metrics'].sort());
+    expect(await ignoring('format=csv')).toEqual([...forProbes, '/metrics'].sort());
+  });
+
+  it('that selects nothing is refused where something would change, and ignored in a read', async () => {
+    const paths = await ignoring('dry_run=true');
+    expect(paths).toContain('/result');
+    expect(paths.filter((path) => ['/config', '/load', '/stop', '/reload'].includes(path))).toEqual([]);
   });
 
   it('that names another run never gets the answer about this one', async () => {
