@@ -28,10 +28,10 @@ const checks: readonly (readonly [name: string, ...command: string[]])[] = [
 ];
 
 /**
- * Generators run ten steps nicer than their node, which beside other tests leaves them a tenth of a share of the
+ * Generators run ten steps nicer than their node, which beside the builds of the long tests leaves them a tenth of a share of the
  * processor. From here on only three steps are left, so they get half a share.
  */
-const fairToGenerators = ['nice', '-n', '16'];
+const fairToGenerators = all ? ['nice', '-n', '16'] : [];
 
 const tally = { passed: 0, failed: 0, skipped: 0 };
 /** Printed again at the end, because a CI may keep only the last lines of a long log. */

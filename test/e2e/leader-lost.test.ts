@@ -13,7 +13,7 @@ const looks = [
 ];
 const run = { runId: 'run-1', state: 'running', elapsedMs: 0, durationMs: 1_000, percent: 0, iterations: { fired: 0 } };
 const report = {
-  run: { state: 'finished', ended: 'completed' },
+  run: { id: 'run-1', state: 'finished', ended: 'completed' },
   verdict: { kind: 'valid', reasons: [] },
   books: {},
   totals: { iterations: 1, failedIterations: 0 },

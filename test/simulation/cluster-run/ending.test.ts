@@ -56,11 +56,11 @@ describe('between regions, where the horizon lies further ahead than a node can 
     runMs: number,
     seed: number,
     plan = planText(20, 40),
-    prepare = (_: SimulatedCluster): unknown => null,
+    prepare?: (sim: SimulatedCluster) => unknown,
   ) {
     const sim = new SimulatedCluster(seed, 3, timingProfiles.wan.electionTimeoutMaxMs);
     Object.assign(sim.cluster, { distanceMs: 150, maxCommitMs: 300 });
-    prepare(sim);
+    prepare?.(sim);
     await sim.untilFormed();
     await sim.submit(plan);
     await sim.until(() => (sim.runMs() ?? -Infinity) >= runMs);

@@ -78,10 +78,10 @@ describe('the API', () => {
   });
 
   it.each(['/run', '/result'])('escapes it in the answer of %s, too', async (path) => {
-    const answer = (): Promise<never> => Promise.resolve({ planName: 'a\u202eb\u009b2J' } as never);
+    const answer = (): Promise<never> => Promise.resolve({ run: { planName: 'a\u202eb\u009b2J' } } as never);
     const server = await start(fakeBackend({ runs: { progress: answer, report: answer } }));
     const { body } = await call(server, 'GET', path);
-    expect(body).toBe('{"planName":"a\\u202eb\\u009b2J"}');
+    expect(body).toBe('{"run":{"planName":"a\\u202eb\\u009b2J"}}');
   });
 
   it.each([

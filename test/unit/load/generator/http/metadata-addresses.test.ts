@@ -20,11 +20,12 @@ function visit(keys: Partial<Plan>, { location = '', allowMetadataAddresses = fa
   const clock = new VirtualClock();
   const soon = (then: () => void): unknown => clock.at(clock.nowMs() + 1, then);
   const connected: string[] = [];
-  const connect = ({ address }: Address, { buffer, callback }: OnReadOpts): Socket => {
+  const connect = ({ address }: Address, onread: OnReadOpts): Socket => {
+    const buffer = onread.buffer as Buffer;
     connected.push(address);
     const head = location !== '' && address === '192.0.2.1' ? `302 Found\r\nLocation: ${location}` : '200 OK';
     const response = Buffer.from(`HTTP/1.1 ${head}\r\nContent-Length: 0\r\n\r\n`);
-    const write = (): unknown => soon(() => callback(response.copy(buffer as Buffer), buffer as Buffer));
+    const write = (): unknown => soon(() => onread.callback(response.copy(buffer), buffer));
     const socket = Object.assign(new EventEmitter(), { writableLength: 0, destroy: () => undefined, write });
     soon(() => socket.emit('connect'));
     return socket as unknown as Socket;
