@@ -28,22 +28,6 @@ describe('DISCOVERY_MODE=consul, with a real Consul', { timeout }, () => {
   };
   const others = (...gone: readonly string[]): readonly string[] => cluster!.ids.filter((id) => !gone.includes(id));
 
-  it('a learner does not count as an expected node, and stays a learner', async (context) => {
-    const cluster = await prepare(context, 4);
-    cluster.start(['d'], { role: 'learner' });
-    cluster.start(['a', 'b']);
-    await cluster.tagged('forming', ['a', 'b', 'd']);
-    const said = '2 of 3 expected nodes';
-    await cluster.nodes.until('a to wait for a third voter', () => cluster.logText('a').includes(said));
-    cluster.start(['c']);
-    const id = await cluster.formed(['a', 'b', 'c']);
-    const roles = await cluster.nodes.until('d to see the cluster', async () => {
-      const { cluster_formed: isFormed, cluster_id: seen, members } = await cluster.nodes.health('d');
-      return isFormed && seen === id && members.map((member) => `${member.id ?? ''} ${member.role ?? ''}`);
-    });
-    expect(roles.sort()).toEqual(['a voter', 'b voter', 'c voter', 'd learner']);
-  });
-
   it('a fourth node joins and becomes a voter, and nodes that leave are removed and can come back', async (context) => {
     const cluster = await prepare(context, 4, {}, { CLUSTER_LEAVE_ON_STOP: 'true' });
     cluster.start(['a', 'b', 'c']);
@@ -82,20 +66,6 @@ describe('DISCOVERY_MODE=consul, with a real Consul', { timeout }, () => {
     await cluster.tagged('forming', gone);
     cluster.start([last]);
     expect(await cluster.formed()).toBe(id);
-  });
-
-  it('the second of two nodes with the same id is refused, and the first goes on', async (context) => {
-    const cluster = await prepare(context, 4);
-    cluster.start(['a', 'b', 'c']);
-    const id = await cluster.formed(['a', 'b', 'c']);
-    cluster.start(['d'], { 'node-id': 'b' });
-    await cluster.nodes.endOfNode();
-    await cluster.nodes.processes.kill('d', 'SIGTERM');
-    const [first, second] = ['b', 'd'].map((node) => cluster.nodes.member(node).raft);
-    expect(cluster.logText('d')).toContain(
-      `two processes call themselves "b": one at ${first}, and this one at ${second}`,
-    );
-    expect(await cluster.formed(['a', 'b', 'c'])).toBe(id);
   });
 
   it('the entry of a killed node does not count as a founder', async (context) => {

@@ -15,7 +15,6 @@ const longest = [
   'e2e/upgrade.long.test.ts',
   'e2e/linearizability.long.test.ts',
   'e2e/install.long.test.ts',
-  'cloud/scripts.long.test.ts',
   'e2e/live-page.long.test.ts',
   'e2e/cluster.test.ts',
   'e2e/readme.test.ts',

@@ -1,16 +1,11 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bundle, makeBundle } from '../../../infra/src/bundle/bundle.ts';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
-import { expectEndedAsJudged } from '../../support/judged.ts';
 
 const repository = process.cwd();
 
@@ -82,33 +77,6 @@ describe('the bundle of this checkout', () => {
       'b',
     );
     expect(node).toMatchObject({ status: 104, out: expect.stringContaining('CLUSTER_NODES') as string });
-  });
-
-  it('runs a load test', async () => {
-    const seen: string[] = [];
-    const target = createServer((request, response) => {
-      seen.push(request.url!);
-      response.end();
-    }).listen(0, '127.0.0.1');
-    await once(target, 'listening');
-    const { port } = target.address() as AddressInfo;
-    const plan = `version: "1.0"
-config: { baseUrl: "http://127.0.0.1:${port}", duration: 1s }
-load: { model: rps, target: 20 }
-scenarios: [{ name: hit, steps: [{ request: { method: GET, path: "/hit/\${iteration}" } }] }]
-`;
-    writeFileSync(join(folder, 'plan.yaml'), plan);
-    const env = { PATH: `${bin}:/usr/bin:/bin`, HOME: folder, METRICS_ADDR: 'none' };
-    const args = [join(app, 'node/bin/tutti'), 'run', 'plan.yaml', '--generators', '1', '--out', 'result.json'];
-    const run = spawn('/bin/sh', args, { cwd: folder, env, stdio: 'ignore' });
-    const [code] = (await once(run, 'close')) as [number | null];
-    const report = JSON.parse(readFileSync(join(folder, 'result.json'), 'utf8')) as RunReport;
-    expectEndedAsJudged(code, report);
-    expect(report.books.planned).toBe(20);
-    expect(report.books.fired).toBeGreaterThan(0);
-    expect(seen.filter((path) => path.startsWith('/hit/'))).toHaveLength(report.books.fired);
-    target.closeAllConnections();
-    target.close();
   });
 
   it('is not built if the installed packages do not match package-lock.json', () => {

@@ -15,6 +15,7 @@ import {
   write,
 } from '../open-members.ts';
 import type { Node } from '../open-members.ts';
+import { byDepth } from '../../../../support/depth.ts';
 
 closeMembersAfterEach();
 
@@ -39,7 +40,7 @@ function writer(): { written: () => number; stop: () => Promise<number> } {
   return { written: () => written, stop: () => ((isStopped = true), ended) };
 }
 
-describe.each(['grpc', 'tcp'] as const)('over %s', (wire) => {
+describe.each(byDepth<readonly ('grpc' | 'tcp')[]>({ all: ['grpc'], soak: ['grpc', 'tcp'] }))('over %s', (wire) => {
   it('a cluster of three adds a fourth member, and removes one member and its leader, while it is written to', async () => {
     const ports = await freePorts(4);
     const at = (id: string): string => `127.0.0.1:${ports[['a', 'b', 'c', 'd'].indexOf(id)]}`;

@@ -6,7 +6,6 @@ import { TestAuthority } from '../integration/consensus/transport/support/certif
 import { type LogLine, TestCluster } from './support/cluster.ts';
 import { expectFiredOnce } from './support/fired-once.ts';
 import { type Recorder, startRecorder } from './support/recorder.ts';
-import { byDepth } from '../support/depth.ts';
 
 const takes = /^using the new keys/;
 const ratePerSecond = 50;
@@ -51,7 +50,7 @@ async function rotate(keysOf: (id: string) => TlsIdentity): Promise<void> {
   await cluster.until('all nodes to take their keys', () => lines(takes).length === before + cluster.members.length);
 }
 
-describe.each(byDepth({ all: ['grpc'], soak: ['grpc', 'tcp'] }))(
+describe.each(['grpc', 'tcp'])(
   'renewing keys under load with CLUSTER_TRANSPORT=%s',
   { timeout: 600_000 },
   (transport) => {

@@ -10,7 +10,6 @@ import { availableOrSkip } from '../../support/available.ts';
 import { FakeGoogleCloud } from '../../support/cloud/fake-google-cloud.ts';
 import { buildTimeoutMs } from '../../support/go-build.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
-import { depth } from '../../support/depth.ts';
 
 /** For a dozen commands of the engine, each of which takes seconds, on a busy machine. */
 const timeout = buildTimeoutMs + 600_000;
@@ -77,21 +76,19 @@ it('scripts/cloud creates and deletes a stack with the real engine', { timeout }
     expect(made.stdout).toMatch(/^next: scripts\/cloud result --wait --stack dev$/m);
     expect(count(sandbox, 'Instance')).toBe(3);
 
-    if (depth === 'soak') {
-      const again = await cloud('up', '--yes', '--no-wait', '--json');
-      expect(JSON.parse(again.stdout)).toMatchObject({
-        formed: false,
-        stack: 'dev',
-        nodes: [{ id: 'us-central1-1' }, {}, {}],
-      });
-      expect(again.stderr).not.toMatch(/^ {2}(created|updated|deleted)/m);
+    const again = await cloud('up', '--yes', '--no-wait', '--json');
+    expect(JSON.parse(again.stdout)).toMatchObject({
+      formed: false,
+      stack: 'dev',
+      nodes: [{ id: 'us-central1-1' }, {}, {}],
+    });
+    expect(again.stderr).not.toMatch(/^ {2}(created|updated|deleted)/m);
 
-      // The command fails with the message of the provider.
-      await stack.configure({ 'tutti:runtime.kind': 'gce', 'tutti:runtime.machineType': 'e2-standard-4' });
-      const refused = await cloud('up', '--yes', '--no-wait');
-      expect(refused.code).toBe(1);
-      expect(refused.stderr).toMatch(/error: tutti-dev-\S+: .*Changing machineType on a started instance/);
-    }
+    // The command fails with the message of the provider.
+    await stack.configure({ 'tutti:runtime.kind': 'gce', 'tutti:runtime.machineType': 'e2-standard-4' });
+    const refused = await cloud('up', '--yes', '--no-wait');
+    expect(refused.code).toBe(1);
+    expect(refused.stderr).toMatch(/error: tutti-dev-\S+: .*Changing machineType on a started instance/);
 
     const gone = await cloud('destroy', '--yes', '--stack', 'dev');
     expect([gone.code, count(sandbox, 'Instance'), count(sandbox, 'Bucket')]).toEqual([0, 0, 1]);
