@@ -1,5 +1,5 @@
 import type { LiveRun, LiveView } from '../load/results/progress.ts';
-import { formatCounted, formatRunTime } from '../load/results/text/format.ts';
+import { capitalized, formatCounted, formatRunTime } from '../load/results/text/format.ts';
 import { silentSteps } from '../load/results/text/silent-steps.ts';
 
 /** What the page concludes from the answers of its node. */
@@ -30,8 +30,6 @@ export interface Alert {
   readonly title: string;
   readonly detail: string;
 }
-
-export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 const seconds = (ms: number): string => formatRunTime(Math.round(ms / 1_000) * 1_000).replace('.0', '');
 

@@ -4,7 +4,7 @@ import { assertionTable, outcomeTable, statusTable } from '../../load/results/fo
 import type { RunReport } from '../../load/results/report.ts';
 import { phaseColors } from '../../load/results/series-colors.ts';
 import { bodiesNote } from '../../load/results/text/examples.ts';
-import { formatMs } from '../../load/results/text/format.ts';
+import { capitalized, formatMs } from '../../load/results/text/format.ts';
 import {
   phaseNames,
   type PhaseRow,
@@ -13,7 +13,7 @@ import {
   phasesIn,
   phasesNote,
 } from '../../load/results/text/phase-text.ts';
-import { type Column, sharedTable, Table } from './table.ts';
+import { type Column, SharedTable, Table } from './table.ts';
 
 /** The tables that say why a run is slow, and what its responses were. */
 
@@ -22,7 +22,7 @@ interface Props {
 }
 
 export const Outcomes = ({ report }: Props): ComponentChild =>
-  sharedTable('Successful and failed requests', outcomeTable(report));
+  h(SharedTable, { title: 'Successful and failed requests', table: outcomeTable(report) });
 
 /** A stacked bar for each step and region, all on the same scale. */
 export function Phases({ report }: Props): ComponentChild {
@@ -42,7 +42,7 @@ export function Phases({ report }: Props): ComponentChild {
     { name: 'Phases', isText: true, cell: bar },
     { name: 'Mean', cell: ({ totalMs }) => formatMs(totalMs) },
     ...phasesIn(rows).map((phase) => ({
-      name: phaseNames[phase],
+      name: capitalized(phaseNames[phase]),
       cell: ({ phases }: PhaseRow) => (phases[phase] ? formatMs(phases[phase].perRequest) : '-'),
     })),
   ];
@@ -60,10 +60,10 @@ export function Responses({ report }: Props): ComponentChild {
     h(
       'div',
       { class: 'halves' },
-      sharedTable('Status codes', statusTable(report)),
-      sharedTable('Failed assertions', assertionTable(report)),
+      h(SharedTable, { title: 'Status codes', table: statusTable(report) }),
+      h(SharedTable, { title: 'Failed assertions', table: assertionTable(report) }),
     ),
-    sharedTable('Examples of failed requests', exampleTable(report), bodiesNote(report)),
-    sharedTable('Slowest requests', slowestTable(report), slowestNote),
+    h(SharedTable, { title: 'Examples of failed requests', table: exampleTable(report), note: bodiesNote(report) }),
+    h(SharedTable, { title: 'Slowest requests', table: slowestTable(report), note: slowestNote }),
   );
 }

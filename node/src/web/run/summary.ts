@@ -1,14 +1,13 @@
 import { type ComponentChild, h } from 'preact';
 import type { LiveRun, RecentFigures } from '../../load/results/progress.ts';
 import type { RunReport, ThresholdReport } from '../../load/results/report.ts';
-import { formatCount, formatCounted, formatRate, formatShare } from '../../load/results/text/format.ts';
+import { capitalized, formatCount, formatCounted, formatRate, formatShare } from '../../load/results/text/format.ts';
 import { headlineOf, headlineText } from '../../load/results/text/headline.ts';
 import { happeningsOf } from '../../load/results/text/stalls.ts';
 import { caveatOf, describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
 import { attemptsOf, failedShare, formatTime, timeNotes } from '../../load/results/text/times.ts';
 import { verdictText } from '../../load/results/text/verdict-text.ts';
 import { clockTime, eventTone, perSecond } from '../charts/series.ts';
-import { capitalized } from '../status.ts';
 
 /** The run in words and in a few figures. */
 
@@ -26,7 +25,7 @@ export function Verdict({ report }: { readonly report: RunReport }): ComponentCh
       'li',
       null,
       h('span', { class: `status ${toneOf(threshold)}` }, capitalized(outcomeOf(threshold).toLowerCase())),
-      h('span', null, threshold.text, threshold.withoutFailed !== undefined && h('small', null, caveatOf(threshold))),
+      h('span', null, threshold.text, h('small', null, caveatOf(threshold))),
       h('b', null, describeActual(threshold)),
     ),
   );
@@ -37,7 +36,7 @@ export function Verdict({ report }: { readonly report: RunReport }): ComponentCh
       'div',
       null,
       h('h2', null, headlineText(headline)),
-      headline.notes.map((note) => h('p', null, note)),
+      headline.notes.map((note) => h('p', null, `${capitalized(note)}.`)),
       h('small', null, `Measurement ${sentence}.`),
       reasons.length > 0 &&
         h(

@@ -1,5 +1,5 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type * as Shared from '../../load/results/formats/tables.ts';
 import { formatCount } from '../../load/results/text/format.ts';
 
@@ -66,21 +66,35 @@ export function Table<Row>({ title, columns, rows, legend, note }: TableProps<Ro
   );
 }
 
+/** Returns whether the window is as narrow as a phone. */
+export function useIsNarrow(): boolean {
+  const [query] = useState(() => matchMedia('(max-width: 640px)'));
+  const [isNarrow, setNarrow] = useState(query.matches);
+  useEffect(() => {
+    const listener = (): void => setNarrow(query.matches);
+    query.addEventListener('change', listener);
+    return () => query.removeEventListener('change', listener);
+  }, []);
+  return isNarrow;
+}
+
+interface SharedProps {
+  readonly title: string;
+  readonly table: Shared.Table;
+  readonly note?: string | null;
+}
+
 /** Draws a table that the reports have too, or nothing if it has no rows. */
-export function sharedTable(
-  title: string,
-  { columns, rows }: Shared.Table,
-  note: string | null = null,
-): ComponentChild {
+export function SharedTable({ title, table: { columns, rows }, note = null }: SharedProps): ComponentChild {
+  const isNarrow = useIsNarrow();
   if (rows.length === 0) return null;
-  return h(Table<Shared.Row>, {
-    title,
-    rows,
-    note,
-    columns: columns.map(({ title: name, kind }, at) => ({
-      name,
-      isText: kind === 'text',
-      cell: ({ cells }: Shared.Row) => (kind === 'text' ? h('div', { class: 'name' }, cells[at]) : cells[at]),
-    })),
-  });
+  const drawn = columns.map(({ title: name, kind, isKey = false, isUnbroken }, at) => ({
+    name,
+    isText: kind === 'text',
+    isEarly: at === 0 || (isNarrow && isKey),
+    cell: ({ cells }: Shared.Row) =>
+      kind === 'text' && !isUnbroken ? h('div', { class: 'name' }, cells[at]) : cells[at],
+  }));
+  drawn.sort((one, other) => Number(other.isEarly) - Number(one.isEarly));
+  return h(Table<Shared.Row>, { title, rows, note, columns: drawn });
 }

@@ -1,5 +1,4 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
 import type { ErrorCategory } from '../../load/results/measurements.ts';
 import type { LiveRun, LiveView } from '../../load/results/progress.ts';
 import type { NodeReport, Percentiles, Period } from '../../load/results/report.ts';
@@ -10,7 +9,7 @@ import { failedShare, formatTime } from '../../load/results/text/times.ts';
 import { connectionsText, usageColumns, usageNote } from '../../load/results/text/usage-text.ts';
 import { perSecond } from '../charts/series.ts';
 import { originOf } from '../connection/follow.ts';
-import { type Column, Table } from './table.ts';
+import { type Column, Table, useIsNarrow } from './table.ts';
 
 /** The requests of a step or a region. */
 interface Requests {
@@ -25,18 +24,6 @@ interface Requests {
 
 const failures = (counts: Pick<Period, 'failed' | 'requests' | 'notBuilt'>): ComponentChildren =>
   counts.failed === 0 ? '0' : h('span', { class: 'bad' }, `${formatCount(counts.failed)} (${failedShare(counts)})`);
-
-/** Returns whether the window is as narrow as a phone. */
-function useIsNarrow(): boolean {
-  const [query] = useState(() => matchMedia('(max-width: 640px)'));
-  const [isNarrow, setNarrow] = useState(query.matches);
-  useEffect(() => {
-    const listener = (): void => setNarrow(query.matches);
-    query.addEventListener('change', listener);
-    return () => query.removeEventListener('change', listener);
-  }, []);
-  return isNarrow;
-}
 
 interface RequestsProps {
   readonly title: string;
@@ -86,7 +73,7 @@ export function Steps({ run }: { readonly run: LiveRun }): ComponentChild {
   const rows = scenarios.flatMap((scenario, scenarioAt) =>
     scenario.steps.map((step, stepAt) => ({
       ...step,
-      name: [scenarios.length > 1 && h('span', { class: 'muted' }, `${scenario.name} › `), step.name],
+      name: [scenarios.length > 1 && h('span', { class: 'muted' }, `${scenario.name} / `), step.name],
       recent: run.recentSteps[scenarioAt]?.[stepAt] ?? null,
       isSilent: silent.has(scenarios.length > 1 ? `${scenario.name}: ${step.name}` : step.name),
     })),

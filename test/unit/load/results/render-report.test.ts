@@ -246,6 +246,11 @@ describe('the text report', () => {
     expect(screen).toMatch(/^response time .* p95 .*\nall steps [^]*FAILED .* p99 < 100ms[^]*in step buy \/ log in/m);
   });
 
+  it('keeps the times of all steps on the last screen when much has gone wrong', () => {
+    const screen = renderReport(reports.explained(), { width: 80, color: false }).split('\n').slice(-23).join('\n');
+    expect(screen).toMatch(/^response time .* p95 [^]*^all steps .*≥2\.00s/m);
+  });
+
   it('says loudly when the iterations do not add up', () => {
     expect(text(input({ planned: 2_010 }))).toContain('DOES NOT ADD UP: off by 10');
   });

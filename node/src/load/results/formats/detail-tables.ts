@@ -1,6 +1,6 @@
 import type { RunReport } from '../report.ts';
 import { exampleResult, exampleTime, failedExamples, slowestRequests, type StepExample } from '../text/examples.ts';
-import { formatMs, formatRunTime } from '../text/format.ts';
+import { capitalized, formatMs, formatRunTime } from '../text/format.ts';
 import { phaseNames, type PhaseRow, phasesIn } from '../text/phase-text.ts';
 import { type Column, figures, type Table, texts } from './tables.ts';
 
@@ -9,7 +9,7 @@ import { type Column, figures, type Table, texts } from './tables.ts';
 export function phaseTable(rows: readonly PhaseRow[]): Table {
   const shown = phasesIn(rows);
   return {
-    columns: [...texts('Step'), ...figures('Mean', ...shown.map((phase) => phaseNames[phase]))],
+    columns: [...texts('Step'), ...figures('Mean', ...shown.map((phase) => capitalized(phaseNames[phase])))],
     rows: rows.map(({ title, phases, totalMs }) => ({
       cells: [
         title,
@@ -28,8 +28,8 @@ const exampleColumns: readonly ExampleColumn[] = [
   { title: 'Result', kind: 'text', cell: exampleResult },
   { title: 'Start of the body', kind: 'text', cell: ({ body }) => body },
   { title: 'At', kind: 'figure', cell: ({ atMs }) => formatRunTime(atMs) },
-  { title: 'Node', kind: 'text', cell: ({ node }) => node },
-  { title: 'Trace id', kind: 'text', cell: ({ traceId }) => traceId },
+  { title: 'Node', kind: 'text', isUnbroken: true, cell: ({ node }) => node },
+  { title: 'Trace id', kind: 'text', isUnbroken: true, cell: ({ traceId }) => traceId },
 ];
 
 /** Leaves out the columns that no example has. */

@@ -2,7 +2,7 @@ import { markdownCell, markdownText } from '../../../lib/escape/markdown.ts';
 import { clip } from '../../plan/units.ts';
 import type { RunReport } from '../report.ts';
 import { bodiesNote } from '../text/examples.ts';
-import { formatCount, formatRunTime } from '../text/format.ts';
+import { capitalized, formatCount, formatRunTime } from '../text/format.ts';
 import { headlineOf } from '../text/headline.ts';
 import { phaseRowsOf, phasesNote } from '../text/phase-text.ts';
 import { notableSteps, stepsOf } from '../text/steps.ts';
@@ -53,7 +53,7 @@ function head(report: RunReport, rows: number): readonly string[] {
   return [
     `## ${icons[tone]} ${outcome}: ${inLine(titleOf(report))}`,
     `**${inLine(reason)}**`,
-    ...notes.map(inLine),
+    ...notes.map((note) => inLine(`${capitalized(note)}.`)),
     `Measurement ${sentence}.`,
     ...listOf(reasons.map(inLine), rows),
     facts.join(' · '),

@@ -19,12 +19,16 @@ export interface Column {
   readonly kind: 'text' | 'figure';
   /** A phone shows this column right after the first one, where it needs no scrolling. */
   readonly isKey?: boolean;
+  /** For ids, which people copy. */
+  readonly isUnbroken?: boolean;
 }
 
 export interface Row {
   readonly cells: readonly string[];
   /** The column that shows what went wrong, if anything did. */
   readonly badColumn?: number;
+  /** Whether that is a warning rather than a failure. */
+  readonly isWarning?: boolean;
 }
 
 export const texts = (...titles: readonly string[]): readonly Column[] =>
@@ -133,7 +137,7 @@ export function thresholdTable({ thresholds = [] }: RunReport): Table {
           describeActual(each),
         ],
         ...(each.passed === false && { badColumn: 0 }),
-        ...(each.withoutFailed !== undefined && { badColumn: 1 }),
+        ...(each.withoutFailed !== undefined && { badColumn: 0, isWarning: true }),
       })),
   };
 }

@@ -3,6 +3,7 @@ import type { ShownPlan } from '../formats/formats.ts';
 import { storyOf } from '../formats/story.ts';
 import { factsOf, keyFigures, titleOf } from '../formats/summary.ts';
 import type { RunReport } from '../report.ts';
+import { capitalized } from '../text/format.ts';
 import { headlineOf, headlineText } from '../text/headline.ts';
 import { timeNotes } from '../text/times.ts';
 import { verdictText } from '../text/verdict-text.ts';
@@ -83,7 +84,7 @@ function verdict(report: RunReport): Markup {
   const headline = headlineOf(report);
   const { sentence, reasons } = verdictText(report);
   return markup`<div class="verdict ${headline.tone}"><h2>${headlineText(headline)}</h2>
-${headline.notes.map((note) => markup`<p>${note}</p>`)}<p class="note">Measurement ${sentence}.</p>
+${headline.notes.map((note) => markup`<p>${capitalized(note)}.</p>`)}<p class="note">Measurement ${sentence}.</p>
 ${reasons.length === 0 ? null : markup`<ul>${reasons.map((reason) => markup`<li>${reason}</li>`)}</ul>`}</div>`;
 }
 

@@ -70,11 +70,11 @@ function table(
   const usual = [...columns.keys()].map((column) => ({ column, isCopy: false }));
   const copies = usual.filter(({ column }) => columns[column]!.isKey).map(({ column }) => ({ column, isCopy: true }));
   const places = usual.toSpliced(1, 0, ...copies);
-  const attributes = ({ column, isCopy }: (typeof places)[number], text: string, isBad = false): Markup | null => {
-    const { kind, isKey = false } = columns[column]!;
+  const attributes = ({ column, isCopy }: (typeof places)[number], text: string, tone?: string): Markup | null => {
+    const { kind, isKey = false, isUnbroken = false } = columns[column]!;
     const names = [
-      ...(kind === 'figure' ? ['n'] : text.length > 18 ? ['long'] : []),
-      ...(isBad ? ['bad'] : []),
+      ...(kind === 'figure' ? ['n'] : text.length > 18 && !isUnbroken ? ['long'] : []),
+      ...(tone === undefined ? [] : [tone]),
       ...(isKey ? [isCopy ? 'early' : 'minor'] : []),
     ];
     return names.length === 0 ? null : markup` class="${names.join(' ')}"${isCopy ? markup` hidden` : null}`;
@@ -84,10 +84,11 @@ function table(
     return markup`<th${attributes(place, title)}>${title}</th>`;
   });
   if (bars) head.splice(1, 0, markup`<td></td>`);
-  const body = rows.slice(0, maxRows).map(({ cells, badColumn }, index) => {
+  const body = rows.slice(0, maxRows).map(({ cells, badColumn, isWarning }, index) => {
+    const tone = isWarning ? 'warning' : 'bad';
     const data = places.map((place) => {
       const cell = cells[place.column]!;
-      return markup`<td${attributes(place, cell, place.column === badColumn)}>${cell}</td>`;
+      return markup`<td${attributes(place, cell, place.column === badColumn ? tone : undefined)}>${cell}</td>`;
     });
     if (bars) data.splice(1, 0, markup`<td class="bar">${bars[index]!}</td>`);
     const total = hasTotal === true && index === rows.length - 1 ? markup` class="total"` : null;

@@ -63,7 +63,7 @@ th, td { padding: 7px 12px; text-align: left; vertical-align: top; white-space: 
 th { color: var(--soft); font-size: 13px; font-weight: 600 }
 tbody td { border-top: 1px solid var(--line) }
 td svg { margin-top: 2px }
-td.bad, .total td { font-weight: 600 }
+td.bad, td.warning, .total td { font-weight: 600 }
 .long { min-width: 170px; white-space: normal }
 .bar { width: 40%; min-width: 110px }
 .n { width: 1%; text-align: right }

@@ -22,9 +22,9 @@ export function failedRequests(report: RunReport): FailedRequests | null {
   const attempts = attemptsOf(report.totals);
   const isJudged = areFailuresJudged(report);
   const isUnjudged = isJudged === false && !isTotalFailure(report);
+  const share = formatShare(failed, attempts) + (notBuilt > 0 ? `; ${formatCount(notBuilt)} not built` : '');
   const parts = [
-    `${formatCount(failed)} of ${formatCounted(attempts, notBuilt > 0 ? 'step' : 'request')} failed (${formatShare(failed, attempts)})`,
-    ...(notBuilt > 0 ? [`including ${formatCount(notBuilt)} that could not be built`] : []),
+    `${formatCount(failed)} of ${formatCounted(attempts, notBuilt > 0 ? 'step' : 'request')} failed (${share})`,
     ...placeOfFailures(report),
     ...(isUnjudged ? ['and no threshold judges that'] : []),
   ];

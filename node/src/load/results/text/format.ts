@@ -52,3 +52,5 @@ export function formatRunTime(ms: number): string {
   const [hours, minutes, rest] = [Math.floor(whole / 3_600), Math.floor(whole / 60) % 60, whole % 60];
   return `${hours > 0 ? `${hours} h ` : ''}${minutes} min ${rest} s`;
 }
+
+export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

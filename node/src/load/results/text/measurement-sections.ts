@@ -37,10 +37,11 @@ interface Row {
   readonly hasFailed?: boolean;
 }
 
-/** The headings of a longer table may have left the screen, so they are repeated above the row of all steps. */
-const maxRowsUnderHeadings = 8;
+/** A terminal of 24 rows shows this much of the summary, besides its prompt and a message or two. */
+const lastScreenLines = 21;
 
-export function steps(report: RunReport, colors: Colors, width: number): TextLines {
+/** If the headings leave the last screen because of the `linesBelow`, they are repeated above the row of all steps. */
+export function steps(report: RunReport, colors: Colors, width: number, linesBelow: number): TextLines {
   const seconds = report.run.durationMs / 1_000;
   const shown = ['p50', 'p90', 'p95', 'p99', 'max'] as const;
   const headings = ['response time', 'requests', 'failed', 'per s', ...shown];
@@ -78,9 +79,10 @@ export function steps(report: RunReport, colors: Colors, width: number): TextLin
   );
   const [head, ...body] = table;
   const lines = body.map((line, index) => (rows[index]?.hasFailed === true ? colors.red(line) : line));
-  if (rows.length > maxRowsUnderHeadings) lines.splice(rows.length, 0, colors.bold(head!));
+  if (table.length + linesBelow > lastScreenLines) lines.splice(rows.length, 0, colors.bold(head!));
+  // The notes come first, which leaves more of the last screen to the table.
   const notes = ['Response time = sent late by + service time.', ...timeNotes(report)];
-  return [colors.bold(head!), ...lines, ...notes.flatMap((each) => wrap(each, width, '')).map(colors.dim)];
+  return [...notes.flatMap((each) => wrap(each, width, '')).map(colors.dim), colors.bold(head!), ...lines];
 }
 
 /** Returns the causes of failed requests with their counts, the most frequent first. */

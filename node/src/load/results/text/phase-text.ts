@@ -9,7 +9,7 @@ import { paddingOf, widthOf } from './width.ts';
 /** Where the time of requests went: the rows of the stacked bars in every medium, and the bars of the terminal. */
 
 export const phaseNames = {
-  blocked: 'waiting',
+  blocked: 'blocked',
   lookup: 'lookup',
   connect: 'connecting',
   tls: 'TLS',
@@ -19,7 +19,7 @@ export const phaseNames = {
 } as const satisfies Record<Phase, string>;
 
 export const phasesNote =
-  'The mean per request. Waiting is the wait for a connection. Only requests that open one have lookup, connecting and TLS.';
+  'The mean service time of a request, in parts. A request is blocked while it waits for a connection. Only those that open one have lookup, connecting and TLS.';
 
 export interface PhaseRow {
   readonly title: string;

@@ -26,6 +26,8 @@ export function renderReport(given: RunReport, options: TextOptions): string {
   const report = mapTexts(given, visibleText);
   const colors = colorsFor(options.color);
   const { width } = options;
+  const linesBelow = [lastThresholds, outcome].reduce((sum, part) => sum + part(report, colors, width).length + 1, 0);
+  const times = (): TextLines => steps(report, colors, width, linesBelow);
   // A run that never started has no measurements, and a page of empty tables would look like a result.
   const parts =
     report.verdict.kind === 'aborted'
@@ -44,7 +46,7 @@ export function renderReport(given: RunReport, options: TextOptions): string {
           failuresByStep,
           errors,
           totals,
-          steps,
+          times,
           lastThresholds,
           outcome,
         ];

@@ -18,8 +18,17 @@ export function flatteredThresholds({ thresholds = [] }: RunReport): string | nu
   return `${formatCounted(count, 'threshold')} ${count === 1 ? 'passes' : 'pass'} only thanks to failed requests`;
 }
 
-/** Says that a threshold passes only thanks to failed requests, and what the others measured. Returns null otherwise. */
-export function caveatOf({ withoutFailed, text, unit, limit, passed }: ThresholdReport): string | null {
+/** Explains an outcome that the measured value alone does not. Returns null if there is nothing to explain. */
+export function caveatOf({
+  withoutFailed,
+  atLeast,
+  actual,
+  text,
+  unit,
+  limit,
+  passed,
+}: ThresholdReport): string | null {
+  if (atLeast && passed === false && actual !== null && actual <= limit) return 'because requests got no answer';
   if (withoutFailed === undefined) return null;
   const alone = describeActual({ text, unit, limit, passed, actual: withoutFailed });
   return `only thanks to failed requests: ${withoutFailed === null ? 'none succeeded' : `${alone} without them`}`;
@@ -47,13 +56,13 @@ function listed(title: string, all: readonly ThresholdReport[], colors: Colors, 
     all.map((each) => [`  ${outcomeOf(each)}`, describeActual(each)]),
     Infinity,
   );
-  const lines = all.flatMap((each, index) => {
-    const wrapped = wrap(`${rows[index]!}  ${each.text}`, width, '    ');
-    const caveat = caveatOf(each);
-    if (caveat !== null) return [...wrapped, ...wrap(`    ${caveat}`, width, '    ')].map(colors.yellow);
-    return each.passed === false ? wrapped.map(colors.red) : wrapped;
+  const body = all.flatMap((each, index) => {
+    const lines = [`${rows[index]!}  ${each.text}`, ...[caveatOf(each) ?? []].flat().map((caveat) => `    ${caveat}`)];
+    const wrapped = lines.flatMap((line) => wrap(line, width, '    '));
+    if (each.passed === false) return wrapped.map(colors.red);
+    return each.withoutFailed === undefined ? wrapped : wrapped.map(colors.yellow);
   });
-  return [colors.bold(title), ...lines];
+  return [colors.bold(title), ...body];
 }
 
 export function outcomeOf({ passed }: ThresholdReport): string {

@@ -123,7 +123,7 @@ export function explainedReport(body = 'deadlock detected'): RunReport {
     stalls: [{ fromMs: 20_000, toMs: 26_000, longestWaitMs: 6_000 }],
     thresholds: [
       { ...threshold('responseTime p50 < 500ms', 30, true), withoutFailed: 600 },
-      { ...threshold('responseTime p99 < 3s', 2_000, false), atLeast: true },
+      { ...threshold('responseTime p99 < 3s', 2_000, false), limit: 3_000, atLeast: true },
     ],
   };
 }
