@@ -53,7 +53,8 @@ it('tutti try shows one iteration of each scenario, and ends with 1 if one fails
   const { code, stdout, stderr } = await tutti(['try', file]);
   expect(code).toBe(1);
   expect(stdout).toContain('1. log in\n   > GET http://127.0.0.1');
-  expect(stdout).toContain('   < {"token":"***","renewalToken":"***"}\n   token = ***\n   next = ***\n');
+  expect(stdout).toContain('   < {"token":"***","renewalToken":"***"}\n');
+  expect(stdout).toMatch(/█ first byte [\d.]+ m?s.*\n {3}token = \*{3}\n {3}next = \*{3}\n/);
   expect(stdout).toContain('   > Authorization: Bearer ***\n');
   expect(stdout).toContain('   < a page \\u001b[2J of the shop\n');
   expect(stdout).toContain('\nmember: succeeded\n');

@@ -1,9 +1,11 @@
 import { isUtf8 } from 'node:buffer';
 import { visibleText } from '../lib/escape/terminal.ts';
 import { clip } from '../load/plan/units.ts';
+import { phases } from '../load/results/phases.ts';
 import { formatBytes, formatCount, formatMs } from '../load/results/text/format.ts';
 import type { Colors } from '../load/results/text/layout.ts';
 import { errorMeanings } from '../load/results/text/measurement-sections.ts';
+import { phaseBar, phaseGlyphs, phaseNames } from '../load/results/text/phase-text.ts';
 import type { ReceivedResponse, SentRequest } from '../load/trial/recording-client.ts';
 import type { TriedStep } from '../load/trial/try-scenario.ts';
 import type { SecretMask } from '../load/results/secrets/secret-mask.ts';
@@ -24,8 +26,8 @@ export function describeStep(step: TriedStep, number: number, mask: Mask, colors
     ...describeRequest(request, mask),
     ...(response === null ? [] : describeResponse(response, mask)),
   ]);
-  const extracted = step.extracted.map(({ name, value }) =>
-    value === null ? `${name}: not found in the response` : `${name} = ${clip(mask.value(name, value), 200)}`,
+  const extracted = step.extracted.map(({ name, value, problem = 'not found in the response' }) =>
+    value === null ? `${name}: ${mask.text(problem)}` : `${name} = ${clip(mask.value(name, value), 200)}`,
   );
   const { category, reason } = step.failure ?? { category: null, reason: null };
   const failure = category === null ? [] : [`FAILED: ${category}: ${mask.text(reason ?? errorMeanings[category])}`];
@@ -35,11 +37,23 @@ export function describeStep(step: TriedStep, number: number, mask: Mask, colors
   return [
     colors.bold(visibleText(`${number}. ${mask.text(step.name)}`)),
     ...safe(exchanges),
+    ...safe(describePhases(step)),
     ...safe(extracted),
     // The assertions say more than their category.
     ...safe(category === 'assertion_failed' ? assertions : [...failure, ...assertions]).map(colors.red),
     '',
   ];
+}
+
+const barWidth = 40;
+
+function describePhases({ phases: times = {} }: TriedStep): readonly string[] {
+  const totalMs = Object.values(times).reduce((sum, ms) => sum + ms, 0);
+  if (totalMs === 0) return [];
+  const parts = phases.flatMap((phase) =>
+    times[phase] === undefined ? [] : [`${phaseGlyphs[phase]} ${phaseNames[phase]} ${formatMs(times[phase])}`],
+  );
+  return [`${phaseBar((phase) => times[phase] ?? 0, barWidth / totalMs)} ${formatMs(totalMs)}`, parts.join('  ')];
 }
 
 function describeRequest({ method, url, headers, body, streamedBytes }: SentRequest, mask: Mask): string[] {
