@@ -1,3 +1,4 @@
+import { newestFormat } from '../../../node/src/cluster/state/formats.ts';
 import type { CommandResult } from '../../../node/src/cluster/state/commands.ts';
 import type { ReplicatedState } from '../../../node/src/cluster/replicated-state.ts';
 import type {
@@ -83,6 +84,7 @@ export class LeaderConsensus implements Used {
         nodeId: id,
         incarnation: id,
         session: sessionOf(id),
+        readableFormat: newestFormat,
         clusterId: 'bench',
         listedSize: ids.length,
         region: regionOf(id),
