@@ -1,4 +1,4 @@
-import { nearest } from '../../lib/nearest.ts';
+import { editDistance } from '../../lib/nearest.ts';
 import { planLimits } from './limits.ts';
 import type { Assertion, Extraction, Plan, Step } from './plan.ts';
 import { builtinVariables, isSecretName, isVariableName } from './template.ts';
@@ -44,10 +44,19 @@ export function keepOnlyLikelyVariables(text: string, syntax: LenientSyntax, nam
     if (names.includes(word) || isSecretName(word)) return false;
     // Searching takes time, and no more problems than this are listed.
     if (++searches > planLimits.problems) return true;
-    const dot = word.indexOf('.');
-    if (dot !== -1 && nearest(word.slice(0, dot), ['env', 'secret']) !== null) return false;
-    return nearest(word, names.slice(-planLimits.itemsPerList)) === null;
+    return !isNearMiss(word, names.slice(-planLimits.itemsPerList));
   });
+}
+
+/** Built-in names are one letter away from ordinary words (`users`, `guid`), so for them only the case may differ. */
+function isNearMiss(word: string, names: readonly string[]): boolean {
+  const isWithin = (edits: number, written: string, name: string): boolean =>
+    Math.abs(written.length - name.length) <= edits && editDistance(written.toLowerCase(), name.toLowerCase()) <= edits;
+  const [, source, key] = /^([^.]*)\.(.*)$/s.exec(word) ?? [];
+  const editsOfEnv = key === key?.toUpperCase() ? 1 : 0;
+  if (source !== undefined && (isWithin(editsOfEnv, source, 'env') || isWithin(1, source, 'secret'))) return true;
+  const builtins: readonly string[] = builtinVariables;
+  return names.some((name) => isWithin(builtins.includes(name) ? 0 : 1, word, name));
 }
 
 /** Escapes each `${` of a regular expression that is not followed by a name and a brace. */

@@ -54,6 +54,10 @@ describe('in the fields that version 0.1.0 took literally', () => {
     ]);
   });
 
+  it.each(['duration', 'guid', 'users', 'en.title', 'tokenized'])('an ordinary word is no near miss: %s', (word) => {
+    expect(planOf(withHeaders(`"A: \${${word}}"`)).warnings).toHaveLength(1);
+  });
+
   it('the remedy of the warning gives the same plan without it', () => {
     const { warnings, ...plan } = planOf(withHeaders('"X: ${API_KEY}, Y: ${token}"'));
     expect(warnings).toEqual([
