@@ -38,7 +38,7 @@ describe('a node that shuts down in an orderly way during a run', () => {
     for (const id of others(sim, 'n0')) sim.kill(id);
     void sim.end('n0');
     expect(await sim.until(() => !sim.nodes.has('n0'))).toBe(true);
-    expect(sim.world.nowMs - sinceMs).toBeLessThan(6_000);
+    expect(sim.world.nowMs - sinceMs).toBeLessThan(9_000);
   });
 
   it('does not wait if it has no part in a run', async () => {
@@ -67,10 +67,10 @@ describe('between regions, where the horizon lies further ahead than a node can 
     return sim;
   }
 
-  /** Stops a node as the cloud does: it is killed after ten seconds, of which leaving the membership may need four. */
+  /** Stops a node as the cloud does: it is killed after ten seconds, of which leaving the membership may need one. */
   async function stop(sim: SimulatedCluster, id: string): Promise<void> {
     void sim.end(id);
-    expect(await sim.until(() => !sim.nodes.has(id), 6_000)).toBe(true);
+    expect(await sim.until(() => !sim.nodes.has(id), 9_000)).toBe(true);
   }
 
   async function finished(sim: SimulatedCluster) {
@@ -88,6 +88,8 @@ describe('between regions, where the horizon lies further ahead than a node can 
       await stop(sim, id);
       const { report } = await finished(sim);
       expect(report.books).toMatchObject({ planned: 800, fired: 800 });
+      // Iterations take up to 1.5 s, and none is cut off.
+      expect(report.books.answered).toBe(800);
       expect(report.nodes.map(({ state }) => state)).toEqual(['finished', 'finished', 'finished']);
       expect(report.events!.filter(({ kind }) => kind !== 'leaderElected')).toMatchObject([{ kind: 'nodeLost' }]);
     }
@@ -141,7 +143,7 @@ describe('between regions, where the horizon lies further ahead than a node can 
 
   it('nothing is handed over, and so nothing repeated, if the generators read their order too late', async () => {
     const sim = await runningFarAt(5_000, 1);
-    sim.nodes.get(follower(sim))!.generators!.readsAfterMs = 4_000;
+    sim.nodes.get(follower(sim))!.generators!.readsAfterMs = 3_500;
     await stop(sim, follower(sim));
     expect((await finished(sim)).report.books.lost).toBeGreaterThan(0);
   });

@@ -16,9 +16,9 @@ const reconcileIntervalMs = 250;
 
 /**
  * How long a node that is shutting down waits for the cluster to take over its stripe and count its last measurements.
- * It sends load for three of these seconds, and supervisors kill it after ten.
+ * Its iterations may take seven of these seconds, and supervisors kill it after ten.
  */
-const handOverTimeoutMs = 5_500;
+const handOverTimeoutMs = 8_500;
 
 /** Carries out this node's part of a run. Every node has an agent, including the leader. */
 export interface Agent {

@@ -15,8 +15,8 @@ import { UnsentIntervalSaver } from './unsent-interval-saver.ts';
 const lastLoadMs = 3_000;
 /** The run clocks of an agent and its generators differ by far less than this. */
 const promiseMarginMs = 250;
-/** How long iterations in flight may take on a node that is shutting down, once others have taken over its stripe. */
-const endingGraceMs = 1_000;
+/** How much longer than that its iterations in flight may take. The rest of ten seconds is for reporting and leaving. */
+const endingGraceMs = 4_000;
 /**
  * Smaller corrections of the start are not sent to the generators, because their timers are no more precise than that.
  */
@@ -178,7 +178,8 @@ export class LocalRun {
     const last = run.tables.findLastIndex((table) => table.slots.includes(key));
     if (last === run.tables.length - 1) return null;
     const atMs = Math.max(runMs, last < 0 ? 0 : run.tables[last + 1]!.fromMs);
-    return { atMs, deadlineMs: atMs + endingGraceMs };
+    const loadEndsMs = runMs + this.#lastLoadAtMs - this.#context.clock.nowMs();
+    return { atMs, deadlineMs: Math.max(atMs, loadEndsMs + endingGraceMs) };
   }
 
   /**

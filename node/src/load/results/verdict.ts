@@ -181,7 +181,7 @@ function missingReasons(judged: VerdictInput): readonly string[] {
         : 'their open requests count with the time that they had waited';
     reasons.push(
       `${ofAll(givenUp, books.fired)} iterations were still unanswered when the time to finish them ran out: ` +
-        `${effect} (the target hangs, or an iteration takes longer than that)`,
+        `${effect} (the target hangs, an iteration takes longer than that, or its node was stopped)`,
     );
   }
   if (settled && !books.balanced)

@@ -8,7 +8,7 @@ import type { NodeContext } from '../node-context.ts';
 
 const method = 'membership.leave';
 /** Short enough for the time that supervisors give a process to stop. */
-const leaveTimeoutMs = 4_000;
+const leaveTimeoutMs = 5_000;
 const retryAfterMs = 100;
 const emptyBody = new Uint8Array();
 
