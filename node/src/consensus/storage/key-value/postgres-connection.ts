@@ -87,13 +87,14 @@ const mayWorkWithoutTls = (error: NodeJS.ErrnoException): boolean =>
   lacksTls(error) || error.code === notAuthorized || /^(ERR_SSL_|EPROTO$)/.test(error.code ?? '');
 
 function remedyFor(error: NodeJS.ErrnoException): string {
+  if (error.syscall === 'open') return 'correct the name of that file in CLUSTER_POSTGRES_URL';
   if (lacksTls(error)) return 'set ssl = on on the server, or remove sslmode from CLUSTER_POSTGRES_URL';
   if (error.code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     return 'use a name from the certificate in CLUSTER_POSTGRES_URL, or set sslmode=verify-ca with sslrootcert=FILE there';
   }
   if (!/CERT|UNABLE_TO_VERIFY/.test(error.code ?? '')) return 'check that the server runs, and CLUSTER_POSTGRES_URL';
   return (
-    "tutti verifies the server's certificate, also with sslmode=require: add sslrootcert=FILE with its authority to " +
+    "tutti verifies the server's certificate, also with sslmode=require or a mode that it does not know: add sslrootcert=FILE with its authority to " +
     'CLUSTER_POSTGRES_URL, or set sslmode=no-verify there to encrypt without verifying'
   );
 }
