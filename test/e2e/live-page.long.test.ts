@@ -10,6 +10,7 @@ import { expect, it, type TestContext } from 'vitest';
 import type { LiveView } from '../../node/src/load/results/progress.ts';
 import type { RunPeriod, RunReport } from '../../node/src/load/results/report.ts';
 import { formatCount } from '../../node/src/load/results/text/format.ts';
+import { happeningsOf } from '../../node/src/load/results/text/stalls.ts';
 import { verdictText } from '../../node/src/load/results/text/verdict-text.ts';
 import { withoutSettings } from '../../scripts/lib/processes.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
@@ -232,7 +233,7 @@ it(
     // Only a request with the token gets the plan.
     expect(await download(page, 'HTML')).toContain('dataFile');
     expect(report.run.ended).toBe('stopped');
-    expect(await events.getByRole('listitem').count()).toBe(report.events!.length);
+    expect(await events.getByRole('listitem').count()).toBe(happeningsOf(report).length);
     const verdict = await region(page, 'Verdict').textContent();
     expect(verdict).toContain('1 of 1 threshold failed');
     expect(verdict).toContain(verdictText(report).meaning);
