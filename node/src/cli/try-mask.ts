@@ -1,4 +1,4 @@
-import { hideValue } from '../load/plan/hide-value.ts';
+import { hideValues } from '../load/plan/hide-value.ts';
 import type { Assertion } from '../load/plan/plan.ts';
 import type { SecretValues } from '../load/plan/secrets.ts';
 import { maskFailure } from '../load/results/secrets/mask-assertion.ts';
@@ -14,14 +14,11 @@ export class TryMask extends SecretMask {
 
   constructor(secrets: SecretValues) {
     super();
-    // The longest come first, because one value may contain another.
-    this.#values = Object.values(secrets)
-      .filter(({ length }) => length >= minSecretLength)
-      .sort((one, other) => other.length - one.length);
+    this.#values = Object.values(secrets).filter(({ length }) => length >= minSecretLength);
   }
 
   override text(text: string): string {
-    const shown = this.#values.reduce((rest, value) => hideValue(rest, value), text);
+    const shown = hideValues(text, this.#values);
     this.hasHidden ||= shown !== text;
     return super.text(shown);
   }

@@ -11,7 +11,7 @@ import {
   visit,
   type YAMLMap,
 } from 'yaml';
-import { hideValue } from '../plan/hide-value.ts';
+import { hideValues } from '../plan/hide-value.ts';
 import type { Mask } from '../plan/schema/fields.ts';
 import { annotatedSchema, type JsonSchema } from '../plan/schema/json-schema.ts';
 import { readDocument } from '../plan/yaml/document.ts';
@@ -108,10 +108,7 @@ class DocumentMasker {
     // One search through all texts for each credential is much faster than one through each.
     const joined = texts.map((text) => text.replaceAll('\0', '\ufffd')).join('\0');
     const credentials = [...this.#values.credentials].filter((each) => !each.includes('\0')).slice(0, maxCredentials);
-    const masked = credentials
-      .sort((a, b) => b.length - a.length)
-      .reduce((all, credential) => hideValue(all, credential), joined)
-      .split('\0');
+    const masked = hideValues(joined, credentials).split('\0');
     const byText = new Map(texts.map((text, index) => [text, masked[index]!]));
     for (const node of nodes) {
       const pieces = piecesOf(node).map((piece, index) => (index % 2 === 1 ? piece : byText.get(piece)!));

@@ -3,26 +3,38 @@ const hidden = '***';
 const startLength = 8;
 
 /**
- * Replaces a value in a text that is shown to people, also where a URL, a form, JSON or HTML spells its characters in
- * another way. With `hidesCut`, a text that was cut in the middle of the value does not show its beginning, either, if
+ * Replaces values in a text that is shown to people, also where a URL, a form, JSON or HTML spells their characters in
+ * another way. With `hidesCut`, a text that was cut in the middle of a value does not show its beginning, either, if
  * that has at least 8 characters.
  */
-export function hideValue(text: string, value: string, hidesCut = false): string {
+export function hideValues(text: string, values: Iterable<string>, hidesCut = false): string {
+  // All are looked for in the whole text, because values may overlap: every JSON Web Token has the same beginning.
+  const places = [...values].flatMap((value) => placesOf(value, text, hidesCut)).sort((a, b) => a.from - b.from);
+  let shown = '';
+  let shownUntil = 0;
+  for (const { from, to } of places) {
+    if (from >= shownUntil) shown += text.slice(shownUntil, from) + hidden;
+    shownUntil = Math.max(shownUntil, to);
+  }
+  return shown + text.slice(shownUntil);
+}
+
+interface Place {
+  readonly from: number;
+  readonly to: number;
+}
+
+function placesOf(value: string, text: string, mayBeCut: boolean): readonly Place[] {
   const characters = Array.from(value);
   const start = new RegExp(characters.slice(0, startLength).map(spellings).join(''), 'g');
   const rest = characters.slice(startLength);
-  let shown = '';
-  let shownUntil = 0;
+  const places: Place[] = [];
   for (let match = start.exec(text); match !== null; match = start.exec(text)) {
-    const end = endOf(rest, text, start.lastIndex, hidesCut);
-    if (end === null) {
-      start.lastIndex = match.index + 1;
-      continue;
-    }
-    shown += text.slice(shownUntil, match.index) + hidden;
-    shownUntil = start.lastIndex = end;
+    const to = endOf(rest, text, start.lastIndex, mayBeCut);
+    if (to !== null) places.push({ from: match.index, to });
+    start.lastIndex = to ?? match.index + 1;
   }
-  return shown + text.slice(shownUntil);
+  return places;
 }
 
 /** Returns where the rest of a value ends in a text, or null if the text goes on differently. */

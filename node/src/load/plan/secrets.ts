@@ -1,5 +1,5 @@
 import { baseUrlProblem } from './addresses.ts';
-import { hideValue } from './hide-value.ts';
+import { hideValues } from './hide-value.ts';
 import type { Plan } from './plan.ts';
 import { isSecretName, scanTemplate, variablesOf } from './template.ts';
 import { variablesIn } from './used-variables.ts';
@@ -32,7 +32,6 @@ const shortest = 4;
 
 /** Replaces the values in a text that is shown to people, even if the text was cut in the middle of one. */
 export function hideSecrets(text: string, values: SecretValues): string {
-  return Object.values(values)
-    .filter((value) => value.length >= shortest)
-    .reduce((shown, value) => hideValue(shown, value, true), text);
+  const secrets = Object.values(values).filter((value) => value.length >= shortest);
+  return hideValues(text, secrets, true);
 }

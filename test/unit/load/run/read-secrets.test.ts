@@ -89,6 +89,8 @@ it('values are hidden in texts for people, even if the text was cut', () => {
   const values = { 'env.TOKEN': 'abcdefghijkl', 'secret.pin': '12' };
   expect(hideSecrets('"abcdefghijkl" and abcdefghijkl, 12', values)).toBe('"***" and ***, 12');
   expect(hideSecrets('"Bearer abcdefghij...', values)).toBe('"Bearer ***...');
+  const tokens = { 'env.A': 'eyJhbGciOiJ.first', 'env.B': 'eyJhbGciOiJ.second' };
+  expect(hideSecrets('eyJhbGciOiJ.second, eyJhbGciOiJ.fir', tokens)).toBe('***, ***');
   expect(hideSecrets('abcdef', values)).toBe('abcdef');
 });
 

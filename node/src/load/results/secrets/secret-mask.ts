@@ -1,4 +1,4 @@
-import { hideValue } from '../../plan/hide-value.ts';
+import { hideValues } from '../../plan/hide-value.ts';
 
 const hidden = '***';
 /** Shorter values would hide parts of ordinary words wherever they appear. */
@@ -42,10 +42,9 @@ export class SecretMask {
 
   /** `fields` matches the names whose values are hidden. */
   text(text: string, fields = credentialField): string {
-    let masked = text;
-    for (const value of this.#known) masked = hideValue(masked, value);
-    masked = masked.replace(multipartField, (all, head: string, name: string, value: string) =>
-      fields.test(name) ? head + this.#hide(value) : all,
+    const masked = hideValues(text, this.#known).replace(
+      multipartField,
+      (all, head: string, name: string, value: string) => (fields.test(name) ? head + this.#hide(value) : all),
     );
     return this.#withoutFields(masked, fields);
   }
