@@ -20,6 +20,7 @@ import type {
   RunEvent,
   RunReport,
   ScenarioReport,
+  Stall,
   StepReport,
 } from './report.ts';
 import { maskFailure } from './secrets/mask-assertion.ts';
@@ -30,7 +31,7 @@ import { samplesOf, type MeasuredRegion } from './thresholds/windows.ts';
 import { binsOf, coarsen } from './timeline/log-histogram.ts';
 import { withTimelines } from './timeline/periods.ts';
 import { stallsOf } from './timeline/stalls.ts';
-import type { Timeline } from './timeline/timeline.ts';
+import type { Series, Timeline } from './timeline/timeline.ts';
 import { verdictOf, lateAboveMs, type OutOfContact } from './verdict.ts';
 
 /** The input for a report. Standalone runs and clusters provide the same values, so that both get the same report. */
@@ -99,14 +100,10 @@ export interface ReportNode extends Omit<NodeReport, 'countedMs' | 'usage' | 're
 
 /** Builds the report. Throws an InvariantViolation if the measurements do not have the shape of the plan. */
 export function buildReport(input: ReportInput): RunReport {
-  const { iterations, allSteps, samples, scenarios, regions } = summaryOf(input);
+  const { iterations, allSteps, usualMs, samples, scenarios, regions } = summaryOf(input);
   const seconds = shownSeconds(input);
   const timed = withTimelines({ scenarios, regions }, input.timeline, seconds);
-  const usualMs = allSteps.responseUs.count === 0 ? 0 : allSteps.responseUs.quantile(0.25) / 1_000;
-  const stalls = stallsOf(
-    input.timeline.run.filter(({ from }) => from < seconds),
-    usualMs,
-  );
+  const stalls = stallsUntil(seconds, input, usualMs);
   const books = iterationsOf(input);
   const localErrors = { requests: allSteps.errors.get('local_error') ?? 0, of: allSteps.requests };
   const late = { requests: allSteps.latenessUs.countAbove(lateAboveMs * 1_000), of: allSteps.latenessUs.count };
@@ -149,6 +146,12 @@ export function buildReport(input: ReportInput): RunReport {
   };
 }
 
+function stallsUntil(seconds: number, { timeline, run }: ReportInput, usualMs: readonly number[]): readonly Stall[] {
+  const shown = (series: Series): Series => series.filter(({ from }) => from < seconds);
+  const steps = usualMs.map((ms, step) => ({ series: shown(timeline.steps[step] ?? timeline.run), usualMs: ms }));
+  return stallsOf(shown(timeline.run), steps, run.durationMs);
+}
+
 /** Leaves out the scenarios with unique data, whose rows may run out as planned. */
 function unsentIterations({ nodes, plan, run }: ReportInput, scenarios: RunReport['scenarios']): number {
   // A result that only nodes of earlier releases measured keeps its verdict. Those report no usage.
@@ -183,6 +186,8 @@ interface Summary extends Pick<RunReport, 'scenarios' | 'regions'> {
   readonly hasBodies: boolean;
   readonly iterations: { readonly succeeded: number; readonly failed: number };
   readonly allSteps: StepMeasurements;
+  /** For each step, the time within which the quickest quarter of its responses arrived. */
+  readonly usualMs: readonly number[];
   readonly samples: readonly Sample[];
 }
 
@@ -208,7 +213,10 @@ function summaryOf({ plan, regions, run }: ReportInput): Summary {
     failed: whole.scenarios.reduce((sum, scenario) => sum + scenario.failed, 0),
   };
   const samples = samplesOf(plan, regions);
-  const summary = { plan, hasBodies, iterations, allSteps, samples, scenarios, regions: byRegion };
+  const usualMs = whole.scenarios.flatMap(({ steps }) =>
+    steps.map(({ responseUs }) => (responseUs.count === 0 ? 0 : responseUs.quantile(0.25) / 1_000)),
+  );
+  const summary = { plan, hasBodies, iterations, allSteps, usualMs, samples, scenarios, regions: byRegion };
   summaries.set(regions, summary);
   return summary;
 }

@@ -28,13 +28,14 @@ export function headlineOf(report: RunReport): Headline {
   }
   const failed = failedRequests(report);
   const flattered = flatteredThresholds(report);
+  const stalled = stallsText(report);
   const failures = [thresholdFailure(report), totalFailure(report)].filter((text) => text !== null);
   const findings = [
     ...failures,
     ...thresholds.filter(({ stoppedRun }) => stoppedRun).map(({ text }) => `the run was stopped because of ${text}`),
     flattered,
     failed?.text ?? null,
-    stallsText(report),
+    stalled,
   ].filter((text) => text !== null);
   const headline = (outcome: string, tone: Headline['tone'], ...first: readonly string[]): Headline => {
     const [reason = '', ...notes] = [...first, ...findings];
@@ -58,6 +59,8 @@ export function headlineOf(report: RunReport): Headline {
   const judged = thresholds.filter(({ passed }) => passed === true).length;
   const word = judged === 0 ? 'Completed' : 'Passed';
   if (isWorrying) return headline(`${word} with failures`, 'warning');
+  if (stalled !== null)
+    return { ...headline(`${word} with stalls`, 'warning', stalled), notes: failed ? [failed.text] : [] };
   if (judged === 0) return headline(word, 'good', 'no request failed, and no threshold judges the times');
   return headline(word, 'good', `${judged} of ${formatCounted(thresholds.length, 'threshold')} passed`);
 }

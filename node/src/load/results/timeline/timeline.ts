@@ -1,7 +1,6 @@
 import { errorCategories, type ErrorCategory, type Measurements, type StepMeasurements } from '../measurements.ts';
-import type { Stall } from '../report.ts';
 import { coarsen, mergeHistograms, type LogHistogram } from './log-histogram.ts';
-import { joinStalls, stallIn } from './stalls.ts';
+import { joinStalls, stallIn, type SpanStall } from './stalls.ts';
 
 /** The most spans in a series. A run of up to ten minutes keeps every second. */
 const maxSpans = 600;
@@ -24,7 +23,7 @@ export interface Span {
   readonly unansweredUs?: LogHistogram;
   readonly longWaitsUs?: LogHistogram;
   /** Only in a span of several seconds, which could not tell otherwise. */
-  readonly stall?: Stall;
+  readonly stall?: SpanStall;
   /** Only in the series of the whole run. */
   readonly iterations?: SpanIterations;
 }
