@@ -70,7 +70,7 @@ function statisticOf(name: string): Statistic | null {
 }
 
 function limitOf(statistic: Statistic, written: string): ParseResult<number> {
-  if (!isCountStatistic(statistic)) return parseDurationMs(written);
+  if (!isCountStatistic(statistic)) return parseDurationMs(written, ['ms', 's']);
   const [, amount, percent] = /^(\d+(?:\.\d+)?)\s*(%?)$/.exec(written) ?? [];
   if (statistic === 'share') {
     const share = Number(amount) / (percent === '%' ? 100 : 1);
@@ -115,4 +115,13 @@ function describeWindow(fromMs: number | undefined, toMs: number | undefined): s
  */
 export function isKnownOnlyAtEnd({ statistic, operator }: Condition): boolean {
   return statistic === 'perSecond' || (statistic === 'count' && (operator === '>' || operator === '>='));
+}
+
+export const isUpperLimit = ({ operator }: Threshold): boolean => operator === '<' || operator === '<=';
+
+/** Returns the limit in microseconds if a request that still waits beyond it already counts against the threshold. */
+export function overdueLimitUs(threshold: Threshold): number | null {
+  const { metric, status, outcome, limit } = threshold;
+  const isWhole = metric === 'responseTime' || metric === 'serviceTime' || metric === 'iterationDuration';
+  return isWhole && isUpperLimit(threshold) && (status ?? outcome) === undefined ? Math.round(limit * 1_000) : null;
 }

@@ -18,15 +18,17 @@ export const sizeFormat = `a size such as ${sizeExamples}`;
  * Parses a duration into whole milliseconds. A number means seconds. Text is one or more numbers with the units d, h,
  * m, s and ms, the largest first and each at most once. The Rust tool accepts only whole numbers of a single unit.
  */
-export function parseDurationMs(value: number | string): ParseResult<number> {
+export function parseDurationMs(value: number | string, likelyUnits = ['s', 'ms', 'm']): ParseResult<number> {
   if (typeof value === 'number') {
     if (!Number.isFinite(value) || value < 0)
       return refused(`${value} is not a duration; write, for example, ${durationExamples}`);
     return { ok: true, value: Math.round(value * 1000) };
   }
   const text = value.trim();
-  if (/^\d+(\.\d+)?$/.test(text))
-    return refused(`"${clipWord(value)}" has no unit; write ${text}s, ${text}ms or ${text}m`);
+  if (/^\d+(\.\d+)?$/.test(text)) {
+    const written = likelyUnits.map((unit) => text + unit);
+    return refused(`"${clipWord(value)}" has no unit; write ${written.slice(0, -1).join(', ')} or ${written.at(-1)}`);
+  }
   if (!/^(\d+(\.\d+)?(ms|[smhd]))+$/.test(text))
     return refused(`"${clipWord(value)}" is not a duration; write, for example, ${durationExamples}`);
   let sumMs = 0;

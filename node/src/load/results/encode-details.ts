@@ -7,18 +7,28 @@ import type { RequestExample } from './report.ts';
 import { SparseHistogram } from './sparse-histogram.ts';
 import { count, histogram, list, record, unreadable, type Unchecked } from './unchecked.ts';
 
+/** Leaves `stragglers`, which are whole steps, to the caller. So does `decodeDetails`. */
 export function encodeDetails(step: StepDetails): EncodedDetails {
   const { notBuilt, answers, unanswered, longWaitsUs, phasesUs, examples, slowest } = step;
-  const encodedPhases = phasesUs.flatMap((us, phase) => (us ? [[phases[phase]!, us.encode()] as const] : []));
+  const { broken, givenUpUs, failedIterationsUs, overdue, failedPhasesUs } = step;
   return {
     ...(notBuilt > 0 && { notBuilt }),
     ...(answers.lowestKind < Infinity && { answers: encodeAnswers(answers) }),
     ...(unanswered !== null && { unanswered: encodeTimes(unanswered) }),
     ...(longWaitsUs !== null && { longWaits: longWaitsUs.encode() }),
-    ...(encodedPhases.length > 0 && { phases: Object.fromEntries(encodedPhases) }),
+    ...(broken !== null && { broken: encodeTimes(broken) }),
+    ...(givenUpUs !== null && { givenUp: encodeHistogram(givenUpUs) }),
+    ...(failedIterationsUs !== null && { failedIterations: encodeHistogram(failedIterationsUs) }),
+    ...(overdue !== null && { overdue: Object.fromEntries([...overdue].sort(([one], [other]) => one - other)) }),
+    ...(phasesUs.some(Boolean) && { phases: encodePhases(phasesUs) }),
+    ...(failedPhasesUs.some(Boolean) && { failedPhases: encodePhases(failedPhasesUs) }),
     ...(examples.length > 0 && { examples }),
     ...(slowest.length > 0 && { slowest }),
   };
+}
+
+function encodePhases(phasesUs: StepDetails['phasesUs']): NonNullable<EncodedDetails['phases']> {
+  return Object.fromEntries(phasesUs.flatMap((us, phase) => (us ? [[phases[phase]!, us.encode()] as const] : [])));
 }
 
 function encodeAnswers({ lowestKind, extremes, others }: AnswerTimes): NonNullable<EncodedDetails['answers']> {
@@ -31,17 +41,41 @@ const encodeTimes = ({ responseUs, serviceUs }: Times): readonly string[] =>
   [responseUs, serviceUs].map(encodeHistogram);
 
 /** Decodes what `encodeDetails` returned, and throws INTERNAL for anything else. `all` are the times of the step. */
-export function decodeDetails(step: Unchecked<EncodedDetails>, all: Times, at: string): StepDetails {
-  const byPhase = step.phases === undefined ? null : record(step.phases, at);
+export function decodeDetails(
+  step: Unchecked<EncodedDetails>,
+  all: Times,
+  at: string,
+): Omit<StepDetails, 'stragglers'> {
   return {
     notBuilt: count(step.notBuilt ?? 0, at),
     answers: step.answers === undefined ? new AnswerTimes() : decodeAnswers(step.answers, all, at),
     unanswered: step.unanswered === undefined ? null : decodeTimes(step.unanswered, at),
     longWaitsUs: decodeSparse(step.longWaits, at) ?? null,
-    phasesUs: byPhase === null ? [] : phases.map((phase) => decodeSparse(byPhase[phase], at)),
+    broken: step.broken === undefined ? null : decodeTimes(step.broken, at),
+    givenUpUs: step.givenUp === undefined ? null : histogram(step.givenUp, at),
+    failedIterationsUs: step.failedIterations === undefined ? null : histogram(step.failedIterations, at),
+    overdue: decodeByNumber(step.overdue, at, (each) => count(each, at)),
+    phasesUs: decodePhases(step.phases, at),
+    failedPhasesUs: decodePhases(step.failedPhases, at),
     examples: decodeExamples(step.examples, maxExamples * errorCategories.length, at),
     slowest: decodeExamples(step.slowest, maxExamples, at),
   };
+}
+
+/** Decodes an object whose keys are whole numbers. Returns null if it was omitted. */
+export function decodeByNumber<Value>(
+  encoded: unknown,
+  at: string,
+  decode: (each: unknown) => Value,
+): Map<number, Value> | null {
+  if (encoded === undefined) return null;
+  return new Map(Object.entries(record(encoded, at)).map(([key, each]) => [count(Number(key), at), decode(each)]));
+}
+
+function decodePhases(encoded: unknown, at: string): StepDetails['phasesUs'] {
+  if (encoded === undefined) return [];
+  const byPhase = record(encoded, at);
+  return phases.map((phase) => decodeSparse(byPhase[phase], at));
 }
 
 function decodeAnswers(encoded: unknown, { responseUs, serviceUs }: Times, at: string): AnswerTimes {

@@ -1,4 +1,4 @@
-import { decodeDetails, encodeDetails } from './encode-details.ts';
+import { decodeByNumber, decodeDetails, encodeDetails } from './encode-details.ts';
 import { encodeHistogram } from './encode-histogram.ts';
 import {
   zeroCounts,
@@ -34,12 +34,13 @@ export function encodeMeasurements(measurements: Measurements): EncodedMeasureme
 
 function encodeStep(step: StepMeasurements): EncodedStep {
   const counters = stepCounters.filter(({ name, isAlwaysEncoded }) => isAlwaysEncoded ?? step[name] > 0);
+  const givenUp = step.givenUpUs?.count ?? 0;
   return {
-    n: step.requests + step.notBuilt,
-    failed: step.failed,
+    n: step.requests + step.notBuilt - givenUp,
+    failed: step.failed - givenUp,
     ...(step.waiting > 0 ? { waiting: step.waiting } : {}),
     statuses: Object.fromEntries([...step.statuses].sort(([one], [other]) => (String(one) < String(other) ? -1 : 1))),
-    errors: inOrder(step.errors),
+    errors: inOrder(withTimeouts(step.errors, -givenUp)),
     ...(step.errorReasons.size > 0 ? { errorReasons: inOrder(step.errorReasons) } : {}),
     assertions: [step.assertionsPassed, step.assertionsFailed],
     ...(step.failedAssertions.size > 0 ? { failedAssertions: encodeFailed(step.failedAssertions) } : {}),
@@ -49,7 +50,17 @@ function encodeStep(step: StepMeasurements): EncodedStep {
     service: encodeHistogram(step.serviceUs),
     lateness: encodeHistogram(step.latenessUs),
     ...encodeDetails(step),
+    ...(step.stragglers !== null && {
+      stragglers: Object.fromEntries([...step.stragglers].map(([second, each]) => [second, encodeStep(each)])),
+    }),
   };
+}
+
+function withTimeouts(errors: StepMeasurements['errors'], more: number): StepMeasurements['errors'] {
+  if (more === 0) return errors;
+  const changed = new Map(errors).set('timeout_error', (errors.get('timeout_error') ?? 0) + more);
+  if (changed.get('timeout_error') === 0) changed.delete('timeout_error');
+  return changed;
 }
 
 function inOrder<Value>(byError: ReadonlyMap<ErrorCategory, Value>): Partial<Record<ErrorCategory, Value>> {
@@ -94,12 +105,13 @@ function decodeStep(encoded: unknown, at: string, keepsDetails: boolean): StepMe
   if (known.length !== Object.keys(errors).length) throw unreadable(at, 'unknown error category');
   const times = { responseUs: histogram(step.response, at), serviceUs: histogram(step.service, at) };
   const details = decodeDetails(keepsDetails ? step : {}, times, at);
+  const givenUp = details.givenUpUs?.count ?? 0;
   return {
-    requests: count(count(step.n, at) - details.notBuilt, at),
-    failed: count(step.failed, at),
+    requests: count(count(step.n, at) - details.notBuilt, at) + givenUp,
+    failed: count(step.failed, at) + givenUp,
     waiting: count(step.waiting ?? 0, at),
     statuses: new Map(statuses.map(([status, times]) => [decodeStatus(status, at), count(times, at)])),
-    errors: new Map(known.map((error) => [error, count(errors[error], at)])),
+    errors: withTimeouts(new Map(known.map((error) => [error, count(errors[error], at)])), givenUp),
     errorReasons: decodeReasons(step.errorReasons ?? {}, at),
     assertionsPassed: count(passed, at),
     assertionsFailed: count(failed, at),
@@ -111,8 +123,14 @@ function decodeStep(encoded: unknown, at: string, keepsDetails: boolean): StepMe
     latenessUs: histogram(step.lateness, at),
     answers: details.answers,
     phasesUs: details.phasesUs,
+    failedPhasesUs: details.failedPhasesUs,
     notBuilt: details.notBuilt,
     unanswered: details.unanswered,
+    broken: details.broken,
+    givenUpUs: details.givenUpUs,
+    failedIterationsUs: details.failedIterationsUs,
+    overdue: details.overdue,
+    stragglers: keepsDetails ? decodeByNumber(step.stragglers, at, (each) => decodeStep(each, at, true)) : null,
     longWaitsUs: details.longWaitsUs,
     examples: details.examples,
     slowest: details.slowest,

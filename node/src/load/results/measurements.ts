@@ -39,10 +39,27 @@ export interface StepDetails {
   readonly answers: AnswerTimes;
   /** The waits of requests that timed out, or were still unanswered at the end. Null if there are none. */
   unanswered: Times | null;
+  /** The waits of requests that failed without a response, but neither at once nor by a timeout. Null if there are none. */
+  broken: Times | null;
+  /**
+   * For each request that stayed unanswered through the time to finish, how long its iteration had taken. `requests`,
+   * `failed` and `errors` include them as timeouts, but their iterations have not ended.
+   */
+  givenUpUs: Histogram | null;
+  /** The durations of the iterations that failed at this step. They are part of the scenario's `durationUs`. */
+  failedIterationsUs: Histogram | null;
+  /** By the limit of a threshold in microseconds, how many requests were seen waiting beyond it. */
+  overdue: Map<number, number> | null;
+  /**
+   * Counts once more the requests that hung beyond the time window in which they began, by the second of the last `from` or
+   * `to` before their start. Only thresholds need them.
+   */
+  stragglers: Map<number, StepMeasurements> | null;
   /** How long those of `waiting` had waited that had done so for over a second. Only the timeline needs it. */
   longWaitsUs: SparseHistogram | null;
-  /** In the order of `phases`, for the requests with an answer and those in `unanswered`. */
+  /** In the order of `phases`, for the requests that succeeded, and for the other ones that have a time. */
   readonly phasesUs: (SparseHistogram | undefined)[];
+  readonly failedPhasesUs: (SparseHistogram | undefined)[];
   examples: readonly RequestExample[];
   slowest: readonly RequestExample[];
 }
@@ -114,13 +131,19 @@ export interface EncodedDetails {
     others?: Readonly<Record<string, readonly string[]>>,
   ];
   readonly unanswered?: readonly string[];
+  readonly broken?: readonly string[];
+  readonly givenUp?: string;
+  readonly failedIterations?: string;
+  readonly overdue?: Readonly<Record<string, number>>;
+  readonly stragglers?: Readonly<Record<string, EncodedStep>>;
+  readonly failedPhases?: EncodedDetails['phases'];
   readonly longWaits?: readonly number[];
   readonly phases?: Readonly<Partial<Record<Phase, readonly number[]>>>;
   readonly examples?: readonly RequestExample[];
   readonly slowest?: readonly RequestExample[];
 }
 export interface EncodedStep extends Readonly<Partial<StepCounts>>, EncodedDetails {
-  /** Includes `notBuilt`, as older versions expect. */
+  /** Includes `notBuilt`, as older versions expect. Like `failed` and `errors`, it leaves out `givenUp`. */
   readonly n: number;
   readonly failed: number;
   /** Omitted if zero. Version 0.1.0 ignores it, and loses nothing that it would report. */

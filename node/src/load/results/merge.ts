@@ -53,8 +53,14 @@ export function createStep(): StepMeasurements {
     latenessUs: new Histogram(),
     answers: new AnswerTimes(),
     phasesUs: [],
+    failedPhasesUs: [],
     notBuilt: 0,
     unanswered: null,
+    broken: null,
+    givenUpUs: null,
+    failedIterationsUs: null,
+    overdue: null,
+    stragglers: null,
     longWaitsUs: null,
     examples: noExamples,
     slowest: noExamples,
@@ -73,8 +79,9 @@ export function clearMeasurements({ scenarios }: Measurements): void {
       for (const map of [step.statuses, step.errors, step.errorReasons, step.failedAssertions]) map.clear();
       for (const histogram of [step.responseUs, step.serviceUs, step.latenessUs]) histogram.reset();
       step.answers.reset();
-      step.phasesUs.length = 0;
-      step.unanswered = step.longWaitsUs = null;
+      step.phasesUs.length = step.failedPhasesUs.length = 0;
+      step.unanswered = step.broken = step.longWaitsUs = null;
+      step.givenUpUs = step.failedIterationsUs = step.overdue = step.stragglers = null;
       step.examples = step.slowest = noExamples;
     }
   }
@@ -126,9 +133,40 @@ export function addStep(into: StepMeasurements, from: StepMeasurements): void {
   into.latenessUs.add(from.latenessUs);
   if (from.unanswered !== null) addTimes((into.unanswered ??= createTimes()), from.unanswered);
   if (from.longWaitsUs !== null) (into.longWaitsUs ??= new SparseHistogram()).add(from.longWaitsUs);
-  from.phasesUs.forEach((us, phase) => us && (into.phasesUs[phase] ??= new SparseHistogram()).add(us));
+  if (from.broken !== null) addTimes((into.broken ??= createTimes()), from.broken);
+  if (from.givenUpUs !== null) (into.givenUpUs ??= new Histogram()).add(from.givenUpUs);
+  if (from.failedIterationsUs !== null) (into.failedIterationsUs ??= new Histogram()).add(from.failedIterationsUs);
+  from.overdue?.forEach((count, limitUs) => addOverdue(into, limitUs, count));
+  from.stragglers?.forEach((step, second) => addStep(stragglersOf(into, second), step));
+  addPhases(into.phasesUs, from.phasesUs);
+  addPhases(into.failedPhasesUs, from.failedPhasesUs);
   into.examples = failuresOf(into.examples, from.examples);
   into.slowest = slowestOf(into.slowest, from.slowest);
+}
+
+function addPhases(into: StepMeasurements['phasesUs'], from: StepMeasurements['phasesUs']): void {
+  from.forEach((us, phase) => us && (into[phase] ??= new SparseHistogram()).add(us));
+}
+
+/** Returns the phases of the requests of either outcome. */
+export function allPhasesOf({ phasesUs, failedPhasesUs }: StepMeasurements): Readonly<StepMeasurements['phasesUs']> {
+  if (failedPhasesUs.length === 0) return phasesUs;
+  const all: StepMeasurements['phasesUs'] = [];
+  addPhases(all, phasesUs);
+  addPhases(all, failedPhasesUs);
+  return all;
+}
+
+export function addOverdue(into: StepMeasurements, limitUs: number, count: number): void {
+  const overdue = (into.overdue ??= new Map<number, number>());
+  overdue.set(limitUs, (overdue.get(limitUs) ?? 0) + count);
+}
+
+/** Returns the stragglers of a second, and creates them if there are none yet. */
+export function stragglersOf(step: StepMeasurements, second: number): StepMeasurements {
+  const all = (step.stragglers ??= new Map<number, StepMeasurements>());
+  if (!all.has(second)) all.set(second, createStep());
+  return all.get(second)!;
 }
 
 /** Returns the measurements of all steps together. */

@@ -1,13 +1,27 @@
 import type { EncodedMeasurements, EncodedStep } from './measurements.ts';
 import { stepCounters } from './step-counters.ts';
 
+const detailFields = [
+  'notBuilt',
+  'answers',
+  'unanswered',
+  'broken',
+  'givenUp',
+  'failedIterations',
+  'overdue',
+  'stragglers',
+  'longWaits',
+  'phases',
+  'failedPhases',
+  'examples',
+  'slowest',
+] as const;
+
 /** The fields that older versions ignore, so that their replicas would lose them, with the format that keeps each. */
 export const newerFields: ReadonlyMap<string, number> = new Map<keyof EncodedStep, number>([
   ['failedAssertions', 13],
   ['errorReasons', 13],
-  ...(['notBuilt', 'answers', 'unanswered', 'longWaits', 'phases', 'examples', 'slowest'] as const).map(
-    (field) => [field, 18] as const,
-  ),
+  ...detailFields.map((field) => [field, 18] as const),
   ...stepCounters.flatMap(({ name, since }) => (since === null ? [] : [[name, since] as const])),
 ]);
 

@@ -231,7 +231,10 @@ export interface ThresholdReport {
   readonly limit: number;
   /** Null if nothing was measured. */
   readonly actual: number | null;
-  /** Present if `actual` falls among requests without an answer. It is then a lower bound, and fails every upper limit. */
+  /**
+   * Present if `actual` falls among requests without an answer. It is then a lower bound, and fails every upper limit.
+   * A mean is one if it includes any, and fails if they are more than 1 %.
+   */
   readonly atLeast?: true;
   /**
    * Present if the threshold passes only thanks to failed requests. It is the value of the successful ones alone, or null
@@ -258,6 +261,8 @@ export interface ThresholdReport {
 export interface Verdict {
   readonly kind: 'valid' | 'running' | 'generator-limited' | 'degraded' | 'aborted';
   readonly reasons: readonly string[];
+  /** Present if a run is generator-limited only because as many iterations as allowed were in flight. */
+  readonly limitedBy?: 'inFlight';
 }
 
 /**

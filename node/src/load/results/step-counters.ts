@@ -11,7 +11,7 @@ const counters = {
   extractionsFailed: {
     since: null,
     isAlwaysEncoded: true,
-    loss: { what: 'not extracted', meaning: 'the response did not contain the value' },
+    loss: { what: 'not extracted', meaning: 'the response had no such value, or several for a JSONPath' },
   },
   /** Requests that were sent again because the target had closed the kept-alive connection. They count as one. */
   resent: { since: null },

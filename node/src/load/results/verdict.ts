@@ -21,6 +21,9 @@ const maxLateShare = 0.01;
  */
 const maxMissingShare = 0.001;
 
+const inFlightCause =
+  'because the maximum number was already in flight (the target responds too slowly for this rate, or workers is too low)';
+
 /** A node that has had a share of the load of a run in progress, and whose measurements have stopped arriving. */
 export interface OutOfContact {
   readonly node: string;
@@ -57,7 +60,9 @@ export function verdictOf(judged: VerdictInput): Verdict {
   const missing = missingReasons(judged);
   const limited = limitedReasons(judged);
   if (missing.length > 0) return { kind: 'degraded', reasons: [...missing, ...limited] };
-  if (limited.length > 0) return { kind: 'generator-limited', reasons: limited };
+  const isInFlight = judged.run.rules !== undefined && limited.every((reason) => reason.endsWith(inFlightCause));
+  if (limited.length > 0)
+    return { kind: 'generator-limited', reasons: limited, ...(isInFlight && { limitedBy: 'inFlight' }) };
   return { kind: judged.run.ended === null ? 'running' : 'valid', reasons: [] };
 }
 
@@ -95,8 +100,7 @@ function limitedReasons(judged: VerdictInput): readonly string[] {
         'sockets, ports or memory (raise ulimit -n, or use more machines)',
     isCause(shed) && `${ofAll(shed, due)} planned iterations were dropped because the generators could not keep up`,
     isCause(books.dropped - shed) &&
-      `${ofAll(books.dropped - shed, due)} planned iterations were dropped because the maximum number was already ` +
-        'in flight (the target responds too slowly for this rate, or workers is too low)',
+      `${ofAll(books.dropped - shed, due)} planned iterations were dropped ${inFlightCause}`,
     lacksUsers && `${formatCounted(notStarted, 'user')} never started because the generators could not keep up`,
     ...held,
     (isLate || hasDropped) &&

@@ -8,7 +8,7 @@ import type { Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
 import { describeAssertion } from '../results/describe-assertion.ts';
 import type { ErrorCategory, StepMeasurements } from '../results/measurements.ts';
-import { createMeasurements } from '../results/merge.ts';
+import { allPhasesOf, createMeasurements } from '../results/merge.ts';
 import { phases, type Phase } from '../results/phases.ts';
 import { RecordingClient, type ReceivedResponse, type SentRequest } from './recording-client.ts';
 import { type ExtractedValue, RecordingExtractor } from './recording-extractor.ts';
@@ -109,8 +109,8 @@ export async function tryScenario(
   });
 }
 
-function phasesOf({ phasesUs }: StepMeasurements): Pick<TriedStep, 'phases'> {
-  const had = phasesUs.flatMap((us, at) => (us ? [[phases[at]!, us.sum / 1_000] as const] : []));
+function phasesOf(step: StepMeasurements): Pick<TriedStep, 'phases'> {
+  const had = allPhasesOf(step).flatMap((us, at) => (us ? [[phases[at]!, us.sum / 1_000] as const] : []));
   return had.length === 0 ? {} : { phases: Object.fromEntries(had) };
 }
 

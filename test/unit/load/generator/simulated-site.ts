@@ -4,9 +4,13 @@ import { createEngine } from '../../../../node/src/load/generator/create-engine.
 import type { EventLoop } from '../../../../node/src/load/generator/event-loop.ts';
 import type { Network } from '../../../../node/src/load/generator/http/network.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
-import type { IterationCounts, StepMeasurements } from '../../../../node/src/load/results/measurements.ts';
+import type {
+  EncodedMeasurements,
+  IterationCounts,
+  StepMeasurements,
+} from '../../../../node/src/load/results/measurements.ts';
 import { addMeasurements, createMeasurements, sumOfSteps } from '../../../../node/src/load/results/merge.ts';
-import { intervalToJson } from '../../../../node/src/load/results/encoding.ts';
+import { encodeMeasurements, intervalToJson } from '../../../../node/src/load/results/encoding.ts';
 import { buildReport } from '../../../../node/src/load/results/build-report.ts';
 import type { RunReport } from '../../../../node/src/load/results/report.ts';
 import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
@@ -19,6 +23,8 @@ export interface Site {
   readonly responseMs: (atMs: number, request: string) => number;
   /** By default 200, without a body. The body follows the head after `downloadMs`. */
   readonly answer?: (atMs: number, request: string) => { readonly status: number; readonly body?: string };
+  /** Whether the site resets the connection instead of sending the response. */
+  readonly resets?: (atMs: number) => boolean;
   readonly downloadMs?: number;
   readonly roundTripMs?: number;
   readonly handshakeCpuMs?: number;
@@ -65,7 +71,9 @@ class Machine implements EventLoop, Network {
         this.requestsPerSecond[second] = (this.requestsPerSecond[second] ?? 0) + 1;
         const request = bytes.toString();
         const { status = 200, body = '' } = answer?.(this.nowMs(), request) ?? {};
+        const resets = this.#site.resets?.(this.nowMs()) === true;
         after(responseMs(this.nowMs(), request), readCpuMs, () => {
+          if (resets) return void socket.emit('close');
           onread.callback(buffer.write(`HTTP/1.1 ${status} \r\nContent-Length: ${body.length}\r\n\r\n`), buffer);
           if (body !== '') after(downloadMs, readCpuMs, () => onread.callback(buffer.write(body), buffer));
         });
@@ -94,6 +102,9 @@ export interface SimulatedRun {
   /** What the generator reported. */
   readonly intervals: readonly (IterationCounts & Usage)[];
   readonly steps: StepMeasurements;
+  /** When a threshold would have stopped the run. */
+  readonly stopMs: number | null;
+  readonly encoded: EncodedMeasurements;
   total(field: keyof (IterationCounts & Usage)): number;
   report(): RunReport;
 }
@@ -105,6 +116,7 @@ export function runAgainst(site: Site, given: Plan): SimulatedRun {
   const intervals: SimulatedRun['intervals'][number][] = [];
   const measurements = createMeasurements(plan);
   const result = new StandaloneResult(plan, { id: 'run', planHash: '' });
+  let stopMs: number | null = null;
   const { engine } = createEngine(
     {
       plan,
@@ -115,6 +127,7 @@ export function runAgainst(site: Site, given: Plan): SimulatedRun {
         intervals.push({ ...interval.books, ...interval.usage! });
         addMeasurements(measurements, interval.measurements);
         result.add(intervalToJson(interval));
+        if (result.thresholdToStopAt() !== null) stopMs ??= (interval.number + 1) * 1_000;
       },
     },
     { loop: machine, network: machine, environment: {} },
@@ -128,6 +141,8 @@ export function runAgainst(site: Site, given: Plan): SimulatedRun {
     connections: machine.connections,
     requestsPerSecond: machine.requestsPerSecond,
     intervals,
+    stopMs,
+    encoded: encodeMeasurements(measurements),
     steps: sumOfSteps(measurements),
     report: () => buildReport(result.reportInput({ state: 'finished', ended: 'completed', endMs: plan.durationMs })),
     total: (field) => intervals.reduce((sum, interval) => sum + interval[field], 0),

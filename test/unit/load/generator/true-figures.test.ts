@@ -1,24 +1,30 @@
 import { describe, expect, it } from 'vitest';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
+import { decodeMeasurements } from '../../../../node/src/load/results/encoding.ts';
+import { sumOfSteps } from '../../../../node/src/load/results/merge.ts';
 import type { RunReport } from '../../../../node/src/load/results/report.ts';
 import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
-import { runAgainst, type Site } from './simulated-site.ts';
+import { runAgainst, type SimulatedRun, type Site } from './simulated-site.ts';
 
 const hang = 1e9;
 const get = (path: string, more = ''): string => `{ request: { method: GET, path: "${path}" }, ${more} }`;
 
-function reportOf(
+function runOf(
   site: Site,
   { config = '', load = 'model: rps, target: 50', duration = '10s', scenarios = [[get('/')]], thresholds = [''] },
-): RunReport {
+): SimulatedRun {
   const parsed = parsePlan(`version: "1.0"
 config: { baseUrl: "https://127.0.0.1", duration: ${duration}, ${config} }
 load: { ${load} }
 scenarios: [${scenarios.map((steps, at) => `{ name: s${at}, steps: [${steps.join()}] }`).join()}]
 thresholds: [${thresholds.map((each) => each && `{ metric: ${each} }`).join()}]`);
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
-  return runAgainst(site, parsed.plan).report();
+  return runAgainst(site, parsed.plan);
 }
+
+const reportOf = (...given: Parameters<typeof runOf>): RunReport => runOf(...given).report();
+const passedOf = ({ thresholds }: RunReport): unknown => thresholds!.map(({ passed }) => passed);
+const isOdd = (atMs: number): boolean => Math.round(atMs / 20) % 2 === 1;
 
 const near = (ms: number, share = 0.03): number =>
   expect.toSatisfy((value: number) => Math.abs(value - ms) <= ms * share + 1, `about ${ms}`) as number;
@@ -51,8 +57,112 @@ describe('a request without an answer', () => {
       { responseMs: () => hang },
       { config: 'timeout: 5m, workers: 3', load: 'model: concurrent', thresholds: ['responseTime, expect: p50 < 1m'] },
     );
-    expect(report.totals).toMatchObject({ requests: 0, response: { count: 3, unanswered: 3, p50: near(40_000) } });
+    expect(report.totals).toMatchObject({ requests: 3, response: { count: 3, unanswered: 3, p50: near(40_000) } });
     expect(report.thresholds).toMatchObject([{ passed: false, atLeast: true }]);
+  });
+
+  it('is a failed request if it had all the time to finish, except by the first rules', () => {
+    const thresholds = [
+      'failedRequests, expect: share < 1%',
+      'failedIterations, expect: share < 1%',
+      'iterationDuration, expect: p90 < 5m',
+    ];
+    const run = runOf({ responseMs: (atMs) => (atMs < 7_995 ? 20 : hang) }, { config: 'timeout: 5m', thresholds });
+    const report = run.report();
+    expect(report.totals).toMatchObject({ requests: 500, failedRequests: 100, errors: { timeout_error: 100 } });
+    expect(report.timeline!.reduce((sum, { requests }) => sum + requests, 0)).toBe(500);
+    expect(report.thresholds).toMatchObject([{ actual: 0.2 }, { actual: 0.2 }, { passed: false, atLeast: true }]);
+    const { requests, failed, errors } = sumOfSteps(decodeMeasurements(run.encoded, false));
+    expect([requests, failed, errors.size]).toEqual([400, 0, 0]);
+  });
+
+  it('has not failed if it was sent just before that time ran out', () => {
+    const scenarios = [[get('/', 'thinkTime: 30s'), get('/')]];
+    const { totals } = reportOf({ responseMs: () => 200 }, { scenarios, duration: '1s' });
+    expect([totals.failedRequests, totals.response.unanswered]).toEqual([0, undefined]);
+  });
+
+  it('makes lower bounds of the mean and of the duration of iterations', () => {
+    const thresholds = [
+      'responseTime, expect: mean < 800ms',
+      'iterationDuration, expect: p99 < 2s',
+      'iterationDuration, expect: p25 < 2s',
+    ];
+    const half = reportOf({ responseMs: (atMs) => (isOdd(atMs) ? hang : 10) }, { config: 'timeout: 1s', thresholds });
+    expect(half.thresholds).toMatchObject([
+      { passed: false, atLeast: true },
+      { passed: false, atLeast: true },
+      { passed: true },
+    ]);
+    const one = reportOf({ responseMs: (atMs) => (atMs < 15 ? hang : 10) }, { config: 'timeout: 1s', thresholds });
+    expect(one.thresholds![0]).toMatchObject({ passed: true, atLeast: true });
+  });
+
+  it.each([
+    ['times out', 'timeout: 6s', hang, 200 / 350],
+    ['is given up', 'timeout: 5m', hang, 200 / 350],
+    ['is answered', 'timeout: 1m', 9_000, 0],
+  ])('belongs to the time window in which it began if it %s after that', (_how, config, slowMs, share) => {
+    const report = reportOf(
+      { responseMs: (atMs) => (atMs > 2_995 && atMs < 6_995 ? slowMs : 5) },
+      {
+        config,
+        thresholds: [
+          'failedRequests, from: 1s, to: 8s, expect: share < 1%',
+          'responseTime, from: 1s, to: 8s, expect: p99 < 500ms',
+          'firstByte, from: 6s, to: 7s, expect: min > 5s',
+          'responseTime, to: 3s, expect: max < 500ms',
+          'responseTime, from: 7s, to: 8s, expect: max < 500ms',
+          'requests, from: 1s, to: 8s, expect: perSecond > 40',
+        ],
+      },
+    );
+    expect(report.thresholds![0]!.actual).toBeCloseTo(share, 3);
+    expect(passedOf(report)).toEqual([share === 0, false, true, true, true, false]);
+  });
+
+  it('stops the run before its timeout, unless there are too few to matter', () => {
+    const plan = {
+      config: 'timeout: 30s',
+      duration: '15s',
+      thresholds: ['responseTime, expect: p95 < 1s, abortOnFail: true'],
+    };
+    expect(runOf({ responseMs: (atMs) => (atMs < 6_000 ? 20 : hang) }, plan).stopMs).toBe(8_000);
+    expect(runOf({ responseMs: (atMs) => (atMs > 100 && atMs % 600 < 20 ? 5_000 : 20) }, plan).stopMs).toBeNull();
+  });
+
+  it('is not blamed on the generators if it fills the limit of iterations in flight', () => {
+    const { verdict } = reportOf({ responseMs: () => hang }, { config: 'timeout: 5s, workers: 20' });
+    expect(verdict).toMatchObject({ kind: 'generator-limited', limitedBy: 'inFlight' });
+  });
+});
+
+describe('a connection that is reset', () => {
+  const config = 'connections: perRequest';
+  const thresholds = [
+    'responseTime, expect: max < 300ms',
+    'serviceTime, expect: p75 < 300ms',
+    'responseTime, expect: mean < 500ms',
+    'responseTime, expect: p25 < 300ms',
+  ];
+
+  it('counts with the time that its request waited', () => {
+    const site = { resets: isOdd, responseMs: (atMs: number) => (isOdd(atMs) ? 1_500 : 10) };
+    const report = reportOf(site, { config, thresholds: [...thresholds, 'firstByte, expect: p99 < 300ms'] });
+    expect(passedOf(report)).toEqual([false, false, false, true, false]);
+    expect(report.totals.outcomes!.failed).toMatchObject({ count: 250, p50: near(1_500) });
+    expect(report.scenarios[0]!.steps[0]!.slowest![0]).toMatchObject({ error: 'reset_error', ms: near(1_500) });
+  });
+
+  it.each([1, 200])('after %d ms neither improves a value nor makes it a bound', (resetMs) => {
+    const resets = (atMs: number): boolean => atMs % 500 > 20;
+    const report = reportOf({ resets, responseMs: (atMs) => (resets(atMs) ? resetMs : 600) }, { config, thresholds });
+    expect(report.thresholds!.map(({ actual, atLeast }) => [actual, atLeast])).toEqual(
+      thresholds.map(() => [near(600), undefined]),
+    );
+    expect(passedOf(reportOf({ resets: () => true, responseMs: () => resetMs }, { config, thresholds }))).toEqual(
+      thresholds.map(() => false),
+    );
   });
 });
 
@@ -102,6 +212,8 @@ describe('quick errors', () => {
         thresholds: [
           'responseTime, expect: p95 < 300ms',
           'responseTime, from: 2s, expect: p95 < 300ms',
+          'firstByte, expect: p95 < 300ms',
+          'iterationDuration, expect: p95 < 300ms',
           'responseTime, expect: p95 < 700ms',
           'responseTime, status: 2xx, expect: p95 < 300ms',
           'serviceTime, outcome: failed, expect: p95 < 10ms',
@@ -116,6 +228,8 @@ describe('quick errors', () => {
       failed: { count: 480, p50: near(5, 0.3) },
     });
     expect(report.thresholds!.map(({ passed, withoutFailed }) => [passed, withoutFailed])).toEqual([
+      [true, near(600)],
+      [true, near(600)],
       [true, near(600)],
       [true, near(600)],
       ...[true, false, true, true, false, true].map((passed) => [passed, undefined]),
@@ -140,6 +254,14 @@ describe('a step that cannot be built', () => {
     expect(report.timeline![3]).toMatchObject({ requests: 50, notBuilt: 50, errors: { template_error: 50 } });
     expect(report.thresholds).toMatchObject([{ actual: 0.5, judgesFailures: true }, { actual: 50 }]);
     expect(report.verdict.kind).toBe('valid');
+  });
+
+  it('names the variable, and says if its JSONPath matched several values', () => {
+    const steps = [get('/', 'extract: [{ type: jsonPath, name: id, jsonPath: "$[*]" }]'), get('/${id}')];
+    const site = { responseMs: () => 5, answer: () => ({ status: 200, body: '[1, 2, 3, 4, 5]' }) };
+    expect(reportOf(site, { scenarios: [steps], duration: '1s' }).totals.errorReasons!.template_error).toMatch(
+      /^\$\{id\} is not set, because its extraction found 5 values instead of one/,
+    );
   });
 
   it('degrades the run if the iteration has sent nothing', () => {

@@ -21,7 +21,7 @@ it.each([
   [inRequest('body: 5'), 'found a number; put it in quotes'],
   [inRequest('bodySize: 5'), 'or "1MB", found a number'],
   [inStep('followRedirects: "false"'), 'remove the quotes'],
-  [`${minimal}thresholds: [{metric: responseTime, expect: p95 < 500}]`, 'has no unit; write 500s, 500ms or 500m'],
+  [`${minimal}thresholds: [{metric: responseTime, expect: p95 < 500}]`, 'has no unit; write 500ms or 500s'],
   [
     changed('path: /}', 'path: "/${id}"}').replace('look', 'look\n    dataFile: {content: "Users\\nid;name\\n1;ann"}'),
     'if the first row is a title, remove it, so that the names of the columns come first',

@@ -93,7 +93,7 @@ describe('a threshold', () => {
       /^outcome: cannot be combined with status/,
     ],
     ['{ metric: download, expect: count < 1 }', /^expect: download has no count; use mean/],
-    ['{ metric: responseTime, expect: p95 < 500 }', /^expect: "500" has no unit; write 500s, 500ms/],
+    ['{ metric: responseTime, expect: p95 < 500 }', /^expect: "500" has no unit; write 500ms or 500s/],
     ['{ metric: responseTime, expect: p95 }', /^expect: "p95" is not a condition; write .*p95 < 500ms/],
     ['{ metric: requests, expect: count == 0 }', /^expect: "count == 0" is not a condition; .*with <, <=, > or >=/],
     ['{ metric: responseTime, expect: avg < 1s }', /^expect: "avg" is not known; write p50.*mean/],

@@ -265,7 +265,7 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
   #finish(): void {
     this.#isOver = true;
     this.#disarm();
-    this.#runner.abandon();
+    this.#runner.abandon(this.#nowMs - (this.#nowRunMs - this.#limits.endMs));
     this.#loadModel!.settleRest(this.#limits.endMs);
     this.#recorder.closeUntil(this.#nowRunMs);
     this.#recorder.closeLast();

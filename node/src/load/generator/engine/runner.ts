@@ -28,8 +28,8 @@ export interface Runner {
   userLeft(user: number): void;
   /** Adds to the measurements how long requests have waited at this instant, which is the end of an interval. */
   noteLongWaits?(atMs: number): void;
-  /** Cancels all iterations without reporting their end. */
-  abandon(): void;
+  /** Cancels all iterations without reporting their end. Requests that have waited since `loadEndMs` count as failed. */
+  abandon(loadEndMs: number): void;
 }
 
 export interface RunnerHost {

@@ -40,6 +40,8 @@ export interface EndedRequest {
   readonly response: Response | null;
   readonly failure: ErrorCategory | null;
   readonly ms: number;
+  /** Whether it has a time in the percentiles. */
+  readonly isTimed: boolean;
 }
 
 /**
@@ -62,10 +64,8 @@ export class ExamplePicker {
   }
 
   offer(ended: EndedRequest): void {
-    const { context, response, failure, ms } = ended;
+    const { context, response, failure, ms, isTimed } = ended;
     const { measured, plannedMs } = context;
-    // Other failures have no time in the percentiles.
-    const isTimed = response !== null || failure === null || failure === 'timeout_error';
     if (isTimed && ms > this.#slowAboveMs) {
       const slow = [this.#exampleOf(ended)];
       measured.slowest = slowestOf(measured.slowest, slow);

@@ -1,12 +1,13 @@
 import type { Plan, Step } from '../../plan/plan.ts';
 import { createTimes, kindOf } from '../../results/answer-times.ts';
-import type { ErrorCategory } from '../../results/measurements.ts';
+import type { ErrorCategory, StepMeasurements } from '../../results/measurements.ts';
 import { SparseHistogram } from '../../results/sparse-histogram.ts';
 import type { HttpClient } from '../http/client.ts';
 import { Exchange, type ExchangeHandler } from '../http/exchange.ts';
 import { HeaderSelection } from '../http/header-selection.ts';
 import { hostOf, type HttpRequest } from '../http/request.ts';
 import type { Response } from '../response.ts';
+import { countFailure } from '../scenario/count-failure.ts';
 import type { Extractor } from '../scenario/extractor.ts';
 import type { Protocol, StartStep, StepContext } from '../scenario/protocol.ts';
 import type { ResponseChecker } from '../scenario/response-checker.ts';
@@ -15,22 +16,27 @@ import { ExamplePicker, type ExampleSource } from './example-picker.ts';
 import { followRedirect, maxRedirects, redirectStatuses } from './redirect.ts';
 import { withCookies } from './request-headers.ts';
 import { RequestTemplate } from './request-template.ts';
+import { ThresholdWatch } from './threshold-watch.ts';
 import { withTraceparent } from './traceparent.ts';
 
 /** Shorter waits at the end of a second are normal, and tell nothing. */
 const longWaitMs = 1_000;
+/** A connection that fails sooner was refused or reset at once, so that its time tells nothing about the target. */
+const minBrokenWaitMs = 100;
 
 /** Carries out the steps that send an HTTP request. */
 export class RequestProtocol implements Protocol {
   readonly #plan: Plan;
   readonly #client: HttpClient;
   readonly #examples: ExampleSource | null;
+  readonly #watch: ThresholdWatch | null;
   /** Calls that have ended, kept for reuse. */
   readonly #free: Call[] = [];
 
   constructor(plan: Plan, client: HttpClient, examples: ExampleSource | null) {
     this.#plan = plan;
     this.#examples = examples;
+    this.#watch = examples && new ThresholdWatch(plan.thresholds ?? [], examples.runMs);
     this.#client = client;
   }
 
@@ -61,8 +67,8 @@ export class RequestProtocol implements Protocol {
     const isTraced = this.#plan.traceparent === true && step.withoutHeaders?.includes('traceparent') !== true;
     return (context, nowMs) => {
       const request = template.render(context.variables, context.random);
-      if (request === null) return context.end('template_error', '', nowMs);
-      const call = this.#free.pop() ?? new Call(client, this.#free);
+      if (request === null) return context.end('template_error', template.whyNot(context.variables), nowMs);
+      const call = this.#free.pop() ?? new Call(client, this.#free, this.#watch);
       call.start(context, isTraced ? withTraceparent(request) : request, followsRedirects, picker);
     };
   }
@@ -76,8 +82,8 @@ export class RequestProtocol implements Protocol {
       if (handler instanceof Call) handler.noteWait(atMs);
   }
 
-  close(): void {
-    this.#client.giveUp(({ handler }, nowMs) => handler instanceof Call && handler.giveUp(nowMs));
+  close(loadEndMs: number): void {
+    this.#client.giveUp(({ handler }, nowMs) => handler instanceof Call && handler.giveUp(loadEndMs, nowMs));
     this.#client.close();
   }
 }
@@ -89,6 +95,7 @@ export class RequestProtocol implements Protocol {
 class Call implements ExchangeHandler, EarlierCookies {
   readonly #client: HttpClient;
   readonly #free: Call[];
+  readonly #watch: ThresholdWatch | null;
   readonly #exchange = new Exchange(this);
   #context!: StepContext;
   /** The latest request, without the cookies of the user. */
@@ -99,8 +106,12 @@ class Call implements ExchangeHandler, EarlierCookies {
   #redirects = 0;
   #redirectsMs = 0;
   #redirectCookies: string[] = [];
+  /** When `noteWait` was last called, possibly for an earlier step. */
+  #notedAtMs = -Infinity;
+  #notedUs = 0;
 
-  constructor(client: HttpClient, free: Call[]) {
+  constructor(client: HttpClient, free: Call[], watch: ThresholdWatch | null) {
+    this.#watch = watch;
     this.#client = client;
     this.#free = free;
   }
@@ -137,28 +148,45 @@ class Call implements ExchangeHandler, EarlierCookies {
     if (next !== null && typeof next !== 'string') return this.#redirect(next, cookies, nowMs);
     const responseMs = nowMs - context.plannedMs;
     const failure = next === null ? context.judge(response, responseMs, this, nowMs) : 'protocol_error';
-    measured.answers.record(measured, kindOf(status, failure !== null), responseMs * 1000, this.#serviceUs(nowMs));
-    measured.statuses.set(status, (measured.statuses.get(status) ?? 0) + 1);
-    this.#recordPhases();
+    this.#recordAnswer(measured, status, failure !== null, nowMs);
+    if (responseMs >= longWaitMs) {
+      const stragglers = this.#countStraggler(failure, nowMs);
+      if (stragglers !== null) this.#recordAnswer(stragglers, status, failure !== null, nowMs);
+    }
     this.#offer(response, failure, nowMs);
     this.#end(failure, next ?? '', nowMs);
   }
 
   onError(exchange: Exchange, category: ErrorCategory, nowMs: number): void {
-    if (category === 'timeout_error') this.#recordUnanswered(nowMs);
-    this.#offer(null, category, nowMs);
+    const hasWaited = category !== 'local_error' && this.#serviceUs(nowMs) >= minBrokenWaitMs * 1000;
+    const isTimed = category === 'timeout_error' || hasWaited;
+    if (isTimed) this.#recordWait(category, nowMs);
+    this.#offer(null, category, nowMs, isTimed);
     this.#end(category, exchange.failureReason, nowMs);
   }
 
-  /** Records the wait of a request that the end of the run has cut off. It has not ended, so nothing else counts it. */
-  giveUp(nowMs: number): void {
-    this.#recordUnanswered(nowMs);
-    this.#offer(null, null, nowMs);
+  /**
+   * Records a request that the end of the run has cut off. It has failed if it had all the time to finish. One that was
+   * sent later only counts with its wait, and one that has hardly waited is left out.
+   */
+  giveUp(loadEndMs: number, nowMs: number): void {
+    if (this.#serviceUs(nowMs) < longWaitMs * 1000) return;
+    const { measured, plannedMs, startedMs } = this.#context;
+    const failure = plannedMs <= loadEndMs ? 'timeout_error' : null;
+    this.#recordWait(failure, nowMs);
+    this.#offer(null, failure, nowMs);
+    if (failure === null) return;
+    measured.requests++;
+    countFailure(measured, failure, nowMs - startedMs, 'givenUpUs');
   }
 
   noteWait(atMs: number): void {
     const { measured, plannedMs } = this.#context;
     (measured.longWaitsUs ??= new SparseHistogram()).record((atMs - plannedMs) * 1000);
+    const earlierUs = this.#notedAtMs > plannedMs ? this.#notedUs : 0;
+    this.#notedAtMs = atMs;
+    this.#notedUs = Math.max(earlierUs, this.#serviceUs(atMs));
+    this.#watch?.noteWait(this.#context, earlierUs, this.#notedUs, atMs);
   }
 
   cookie(name: string): string | null {
@@ -173,30 +201,50 @@ class Call implements ExchangeHandler, EarlierCookies {
     return (nowMs - this.#exchange.sentAtMs + this.#redirectsMs) * 1000;
   }
 
-  #recordUnanswered(nowMs: number): void {
+  #recordAnswer(into: StepMeasurements, status: number, hasFailed: boolean, nowMs: number): void {
+    const responseUs = (nowMs - this.#context.plannedMs) * 1000;
+    into.answers.record(into, kindOf(status, hasFailed), responseUs, this.#serviceUs(nowMs));
+    into.statuses.set(status, (into.statuses.get(status) ?? 0) + 1);
+    this.#recordPhases(hasFailed ? into.failedPhasesUs : into.phasesUs);
+  }
+
+  /** Records the times of a request without a response. `failure` is null if it was only cut off. */
+  #recordWait(failure: ErrorCategory | null, nowMs: number): void {
     const { measured, plannedMs } = this.#context;
-    const { responseUs, serviceUs } = (measured.unanswered ??= createTimes());
-    responseUs.record((nowMs - plannedMs) * 1000);
-    serviceUs.record(this.#serviceUs(nowMs));
     const { phases } = this.#exchange;
     const unfinished = phases.current;
     phases.stop(nowMs);
-    this.#recordPhases();
-    if (unfinished >= 0) measured.phasesUs[unfinished]!.unanswered++;
+    const kind = failure === null || failure === 'timeout_error' ? 'unanswered' : 'broken';
+    for (const into of [measured, failure && this.#countStraggler(failure, nowMs)]) {
+      if (into === null) continue;
+      const { responseUs, serviceUs } = (into[kind] ??= createTimes());
+      responseUs.record((nowMs - plannedMs) * 1000);
+      serviceUs.record(this.#serviceUs(nowMs));
+      this.#recordPhases(into.failedPhasesUs);
+      if (kind === 'unanswered' && unfinished >= 0) into.failedPhasesUs[unfinished]!.unanswered++;
+    }
   }
 
-  #recordPhases(): void {
+  /** Counts the request among the stragglers if it is one, and returns where its times then belong. */
+  #countStraggler(failure: ErrorCategory | null, nowMs: number): StepMeasurements | null {
+    const stragglers = this.#watch?.stragglers(this.#context, nowMs) ?? null;
+    if (stragglers === null) return null;
+    stragglers.requests++;
+    if (failure !== null) countFailure(stragglers, failure, nowMs - this.#context.startedMs);
+    return stragglers;
+  }
+
+  #recordPhases(phasesUs: StepMeasurements['phasesUs']): void {
     const { ms } = this.#exchange.phases;
-    const { phasesUs } = this.#context.measured;
     for (let at = 0; at < ms.length; at++)
       if (ms[at]! >= 0) (phasesUs[at] ??= new SparseHistogram()).record(ms[at]! * 1000);
   }
 
-  #offer(response: Response | null, failure: ErrorCategory | null, nowMs: number): void {
+  #offer(response: Response | null, failure: ErrorCategory | null, nowMs: number, isTimed = true): void {
     const context = this.#context;
     const ms = nowMs - context.plannedMs;
     if (this.#picker?.wants(failure, ms))
-      this.#picker.offer({ context, request: this.#exchange.request ?? this.#request, response, failure, ms });
+      this.#picker.offer({ context, request: this.#exchange.request ?? this.#request, response, failure, ms, isTimed });
   }
 
   #send(request: HttpRequest): void {

@@ -37,6 +37,11 @@ export class RequestTemplate {
     return this.#fixed ?? this.#render(variables, random);
   }
 
+  /** Says which variable kept `render` from returning a request. Empty if all are set, but one has an unusable value. */
+  whyNot(variables: Variables): string {
+    return variables.whyUnset(() => this.#render(variables, () => 0));
+  }
+
   #render(variables: Variables | null, random: Random | null): HttpRequest | null {
     const target = this.#target.render(variables);
     if (target === null) return null;

@@ -12,7 +12,8 @@ interface Extracted {
   /** Whether the text is a number, true, false, null, a list or an object of a JSON document. */
   readonly isJson: boolean;
 }
-type Find = (view: ResponseView) => Extracted | string | null;
+/** Returns a number if that many values match instead of one. */
+type Find = (view: ResponseView) => Extracted | string | number | null;
 
 /** Takes values from the responses of a step, and sets them as variables for later steps. */
 export class Extractor {
@@ -43,7 +44,8 @@ export class Extractor {
     let failed = 0;
     for (const { name, find } of this.#extractions) {
       const found = find(view);
-      if (found === null) failed++;
+      if (typeof found === 'number') variables.noteProblem(name, describeMatches(found));
+      if (found === null || typeof found === 'number') failed++;
       else if (typeof found === 'string') variables.set(name, found);
       else variables.set(name, found.text, found.isJson);
     }
@@ -68,7 +70,8 @@ function compileExtraction(extraction: Extraction): Find {
       const find = compileJsonPath(extraction.jsonPath);
       return ({ json, variables }) => {
         const node = json === null ? 0 : find(json.value, variables);
-        if (json === null || typeof node === 'number') return null;
+        if (json === null || node === 0) return null;
+        if (typeof node === 'number') return node;
         return { text: json.textOf(node), isJson: typeof node.value !== 'string' };
       };
     }

@@ -2,6 +2,7 @@ import type { ErrorCategory, ScenarioMeasurements, StepMeasurements } from '../.
 import type { IterationStart } from '../engine/runner.ts';
 import type { Response } from '../response.ts';
 import type { CompiledScenario, CompiledStep } from './compile.ts';
+import { countFailure } from './count-failure.ts';
 import type { DataSource } from './data-source.ts';
 import type { StepContext } from './protocol.ts';
 import type { Random } from './random.ts';
@@ -39,11 +40,11 @@ export class Iteration implements StepContext {
   readonly random: Random;
   user = 0;
   plannedMs = 0;
+  startedMs = 0;
   scenario!: RunnableScenario;
   state!: UserState;
   readonly #owner: IterationOwner;
   #step = 0;
-  #startedMs = 0;
   /** Why the iteration has no data. Null if it has, or needs none. */
   #missing: string | null = null;
 
@@ -62,7 +63,7 @@ export class Iteration implements StepContext {
     this.scenario = scenario;
     this.state = state;
     this.#step = 0;
-    this.#startedMs = this.plannedMs = start.plannedMs;
+    this.startedMs = this.plannedMs = start.plannedMs;
     this.variables.begin(start.iteration, start.user);
     this.#missing = null;
     if (scenario.data !== null) {
@@ -100,8 +101,7 @@ export class Iteration implements StepContext {
     if (failure === 'template_error') measured.notBuilt++;
     else measured.requests++;
     if (failure === null) return this.#proceed(nowMs);
-    measured.failed++;
-    measured.errors.set(failure, (measured.errors.get(failure) ?? 0) + 1);
+    countFailure(measured, failure, nowMs - this.startedMs);
     if (reason !== '' && !measured.errorReasons.has(failure))
       measured.errorReasons.set(failure, this.variables.withoutSecrets(reason));
     this.#finish(false, nowMs);
@@ -139,7 +139,7 @@ export class Iteration implements StepContext {
     const { measured } = this.scenario;
     if (succeeded) measured.succeeded++;
     else measured.failed++;
-    measured.durationUs.record((nowMs - this.#startedMs) * 1000);
+    measured.durationUs.record((nowMs - this.startedMs) * 1000);
     this.#owner.finished(this, succeeded, nowMs, this.#skippedThinkMs());
   }
 }

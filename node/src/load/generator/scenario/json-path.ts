@@ -46,7 +46,7 @@ function compileFixed(text: string): (document: unknown) => JsonMatch {
 export const describeMatches = (count: number): string =>
   count === 0
     ? 'no such value'
-    : `${count} values, but the JSONPath must match exactly one; choose it with an index such as [0], or with a filter`;
+    : `${count} values instead of one (narrow the JSONPath with an index such as [0], or with a filter)`;
 
 /**
  * Puts values into a path: in quotes as text, whatever characters they contain, and elsewhere as numbers, true, false or

@@ -16,6 +16,8 @@ export interface StepContext {
   readonly random: Random;
   /** The planned start of the step on the monotonic clock. Its response time counts from here. */
   readonly plannedMs: number;
+  /** The planned start of the iteration. */
+  readonly startedMs: number;
   readonly measured: StepMeasurements;
   /** Applies the assertions of the step, and its extractions if they hold. Returns why the step failed, or null. */
   judge(response: Response, responseMs: number, cookies: EarlierCookies | null, nowMs: number): ErrorCategory | null;
@@ -40,8 +42,8 @@ export interface Protocol {
   readonly shortage: 'processor' | 'sockets' | null;
   /** Records how long the steps that have waited long for the target had done so at this instant. */
   noteLongWaits(atMs: number): void;
-  /** Cancels all steps without ending them, and records how long they have waited. */
-  close(): void;
+  /** Cancels all steps without ending them, and records how long they have waited. The load ended at `loadEndMs`. */
+  close(loadEndMs: number): void;
 }
 
 /** The protocol for each kind of step. */

@@ -99,9 +99,9 @@ export class ScenarioRunner implements Runner, IterationOwner {
     for (const protocol of this.#protocols) protocol.noteLongWaits(atMs);
   }
 
-  abandon(): void {
+  abandon(loadEndMs = -Infinity): void {
     this.#timers.clear();
-    for (const protocol of this.#protocols) protocol.close();
+    for (const protocol of this.#protocols) protocol.close(loadEndMs);
   }
 
   sleep(iteration: Iteration, untilMs: number): void {

@@ -22,6 +22,9 @@ export class Variables {
   readonly #extracted = new Map<string, string>();
   /** The variables whose value is JSON, such as a number, and not a text of its own. */
   readonly #fromJson = new Set<string>();
+  /** What was found instead of the values that could not be extracted, where that is known. */
+  readonly #problems = new Map<string, string>();
+  #lastUnset: string | null = null;
 
   constructor(sources: VariableSources) {
     this.#sources = sources;
@@ -32,6 +35,21 @@ export class Variables {
     this.user = user;
     if (this.#extracted.size > 0) this.#extracted.clear();
     if (this.#fromJson.size > 0) this.#fromJson.clear();
+    if (this.#problems.size > 0) this.#problems.clear();
+  }
+
+  noteProblem(name: string, found: string): void {
+    this.#problems.set(name, found);
+  }
+
+  /** Names the variable that `use` asks for in vain, and why it is not set if that is known. Empty if there is none. */
+  whyUnset(use: () => unknown): string {
+    this.#lastUnset = null;
+    use();
+    const name = this.#lastUnset as string | null;
+    if (name === null) return '';
+    const found = this.#problems.get(name);
+    return `\${${name}} is not set${found === undefined ? '' : `, because its extraction found ${found}`}`;
   }
 
   /** `isJson` means that the value is a number, true, false, null, a list or an object of a JSON document. */
@@ -57,7 +75,9 @@ export class Variables {
 
   /** Returns undefined if no step has set the variable. */
   get(name: string): string | undefined {
-    return this.#extracted.get(name) ?? this.#builtin(name);
+    const value = this.#extracted.get(name) ?? this.#builtin(name);
+    if (value === undefined) this.#lastUnset = name;
+    return value;
   }
 
   /** Renders a template. Returns null if one of its variables is not set. `write` changes the values on the way. */

@@ -53,7 +53,10 @@ const threshold = z
       })
       .optional(),
     from: duration('Only what ended at this run time or later, in whole seconds.', windowBounds).optional(),
-    to: duration('Only what ended before this run time, in whole seconds.', windowBounds).optional(),
+    to: duration(
+      'Only what ended before this run time or was hanging then, in whole seconds.',
+      windowBounds,
+    ).optional(),
     abortOnFail: z
       .boolean()
       .meta({ title: 'true or false', description: 'Stops the run as soon as the threshold fails.' })

@@ -3,16 +3,20 @@ import {
   describeThreshold,
   isCountStatistic,
   isKnownOnlyAtEnd,
+  isUpperLimit,
   type Threshold,
   type TimeStatistic,
 } from '../../plan/thresholds.ts';
 import { isLowerBound, type Histogram } from '../histogram.ts';
+import { meanWith, quantilesWith } from '../percentiles.ts';
 import type { ThresholdReport } from '../report.ts';
-import type { JudgedPlan, Sample } from './sample.ts';
+import { addSample, createSample, type JudgedPlan, type Sample } from './sample.ts';
 import { samplesOf, type MeasuredRegion } from './windows.ts';
 
 /** Percentiles of fewer seconds would mostly show the connections being opened. */
 const minMeasuredMs = 5_000;
+/** With more unanswered requests than this, the mean says nothing. With none allowed, one in a million would fail it. */
+const maxUnansweredInMean = 0.01;
 
 export interface JudgedRun {
   /** How much of the run has been measured, or all of it after the end. */
@@ -32,7 +36,7 @@ export function judgeThresholds(
   return thresholds.map((threshold, index): ThresholdReport => {
     const { fromMs = 0, toMs = Infinity, limit } = threshold;
     const lengthMs = Math.min(toMs, durationMs) - fromMs;
-    const sample = samples[index]!;
+    const sample = settled ? samples[index]! : withWaiting(threshold, samples[index]!);
     const actual = lengthMs > 0 ? valueOf(threshold, sample, lengthMs) : null;
     const hasStopped = index === stoppedBy;
     const isJudged = settled ? lengthMs > 0 : actual !== null && (durationMs >= toMs || !isKnownOnlyAtEnd(threshold));
@@ -71,11 +75,26 @@ export function thresholdToStopAt(
   const failed = plan.thresholds!.findIndex((threshold, index) => {
     if (!due[index]) return false;
     const { fromMs = 0, toMs = Infinity } = threshold;
-    const actual = valueOf(threshold, samples[index]!, Math.min(toMs, measuredMs) - fromMs);
+    const sample = withWaiting(threshold, samples[index]!);
+    const actual = valueOf(threshold, sample, Math.min(toMs, measuredMs) - fromMs);
     // Before the end of the window, the first measurements may still arrive.
-    return (actual !== null || measuredMs >= toMs) && !passes(threshold, samples[index]!, actual);
+    return (actual !== null || measuredMs >= toMs) && !passes(threshold, sample, actual);
   });
   return failed === -1 ? null : failed;
+}
+
+/** Adds the requests that still wait beyond the limit, as lower bounds. */
+function withWaiting({ limit }: Threshold, sample: Sample): Sample {
+  if (sample.overdue === 0) return sample;
+  // A little less, so that the bucket of the limit itself is included.
+  const belowUs = limit * 990;
+  const waiting = sample.overdue - sample.timesUs.countAbove(belowUs) - sample.brokenUs.countAbove(belowUs);
+  if (waiting <= 0) return sample;
+  const all = createSample();
+  addSample(all, sample);
+  all.timesUs.record(limit * 1_000, waiting);
+  all.unanswered += waiting;
+  return all;
 }
 
 function isDue(threshold: Threshold, measuredMs: number): boolean {
@@ -89,33 +108,39 @@ function unitOf({ statistic }: Threshold): ThresholdReport['unit'] {
 }
 
 /** Returns the value in the unit of the limit, or null if nothing was measured. */
-function valueOf({ statistic }: Threshold, { matching, all, timesUs }: Sample, lengthMs: number): number | null {
-  if (!isCountStatistic(statistic)) return timeOf(statistic, timesUs);
+function valueOf(
+  { statistic }: Threshold,
+  { matching, all, timesUs, brokenUs }: Sample,
+  lengthMs: number,
+): number | null {
+  if (!isCountStatistic(statistic)) return timeOf(statistic, timesUs, brokenUs);
   if (all === 0) return null;
   if (statistic === 'count') return matching;
   return statistic === 'share' ? matching / all : matching / (lengthMs / 1_000);
 }
 
-function timeOf(statistic: TimeStatistic, timesUs: Histogram): number | null {
-  if (timesUs.count === 0) return null;
-  return (statistic === 'mean' ? timesUs.mean : timesUs.quantile(quantileOf(statistic))) / 1_000;
+function timeOf(statistic: TimeStatistic, timesUs: Histogram, brokenUs?: Histogram): number | null {
+  if (timesUs.count + (brokenUs?.count ?? 0) === 0) return null;
+  if (statistic === 'mean') return meanWith(timesUs, brokenUs) / 1_000;
+  return quantilesWith(timesUs, brokenUs, [quantileOf(statistic)])[0]! / 1_000;
 }
 
 function quantileOf(statistic: Exclude<TimeStatistic, 'mean'>): number {
   return statistic === 'min' ? 0 : statistic === 'max' ? 1 : Number(statistic.slice(1)) / 100;
 }
 
-/** The mean counts the waits as they are, or else one timeout in a million would fail it. */
-function isAtLeast({ statistic }: Threshold, { timesUs, unanswered }: Sample): boolean {
-  if (isCountStatistic(statistic) || statistic === 'mean') return false;
+/** `toleratedShare` of the times in a mean may be lower bounds. */
+function isAtLeast({ statistic, outcome }: Threshold, { timesUs, unanswered }: Sample, toleratedShare = 0): boolean {
+  if (isCountStatistic(statistic)) return false;
+  // All connections broke, so nobody knows how long an answer takes.
+  if (timesUs.count === 0) return outcome !== 'failed';
+  if (statistic === 'mean') return unanswered > timesUs.count * toleratedShare;
   return isLowerBound(quantileOf(statistic), timesUs.count, unanswered);
 }
 
-const isUpperLimit = ({ operator }: Threshold): boolean => operator === '<' || operator === '<=';
-
 function passes(threshold: Threshold, sample: Sample, actual: number | null): boolean {
   if (actual === null) return sample.matching > 0 && mayHaveNoTimes(threshold);
-  return holds(threshold, actual) && !(isUpperLimit(threshold) && isAtLeast(threshold, sample));
+  return holds(threshold, actual) && !(isUpperLimit(threshold) && isAtLeast(threshold, sample, maxUnansweredInMean));
 }
 
 /** Returns whether a healthy run may have nothing that the threshold is about: no failure, or no new connection. */

@@ -1,11 +1,12 @@
 import { acceptsStatus } from '../../plan/statuses.ts';
-import type { Threshold } from '../../plan/thresholds.ts';
+import { isCountStatistic, isUpperLimit, overdueLimitUs, type Threshold } from '../../plan/thresholds.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { invariant } from '../../../lib/invariant.ts';
 import { isFailedKind, statusOfKind, type Times } from '../answer-times.ts';
 import { decodeHistogram, encodeHistogram } from '../encode-histogram.ts';
 import { Histogram } from '../histogram.ts';
 import type { Measurements, ScenarioMeasurements, StepMeasurements } from '../measurements.ts';
+import { addStep, createStep } from '../merge.ts';
 import { phases } from '../phases.ts';
 
 /**
@@ -23,15 +24,21 @@ export interface Sample {
   unanswered: number;
   /** The times that belong to failed requests, if the threshold is about those of all requests. */
   readonly failedUs: Histogram;
+  /** The waits of requests whose connection broke. They are not among the times, because they may only make a value worse. */
+  readonly brokenUs: Histogram;
+  /** How many requests were seen waiting beyond the limit. Those that have ended since are also among the times. */
+  overdue: number;
 }
 
-/** The JSON form of a sample. Equal samples have equal text. The last two are omitted if they are empty. */
+/** The JSON form of a sample. Equal samples have equal text. The last four are omitted if all are empty. */
 export type EncodedSample = readonly [
   matching: number,
   all: number,
   timesUs: string,
   unanswered?: number,
   failedUs?: string,
+  brokenUs?: string,
+  overdue?: number,
 ];
 
 /** The parts of a plan that thresholds refer to. A `Plan` has this shape. */
@@ -46,6 +53,8 @@ export const createSample = (): Sample => ({
   timesUs: new Histogram(),
   unanswered: 0,
   failedUs: new Histogram(),
+  brokenUs: new Histogram(),
+  overdue: 0,
 });
 
 /** Adds `from` to `into`, and leaves `from` unchanged. */
@@ -55,25 +64,48 @@ export function addSample(into: Sample, from: Sample): void {
   into.timesUs.add(from.timesUs);
   into.unanswered += from.unanswered;
   into.failedUs.add(from.failedUs);
+  into.brokenUs.add(from.brokenUs);
+  into.overdue += from.overdue;
 }
 
-export function encodeSample({ matching, all, timesUs, unanswered, failedUs }: Sample): EncodedSample {
+export function encodeSample({
+  matching,
+  all,
+  timesUs,
+  unanswered,
+  failedUs,
+  brokenUs,
+  overdue,
+}: Sample): EncodedSample {
   const common = [matching, all, encodeHistogram(timesUs)] as const;
-  return unanswered + failedUs.count === 0 ? common : [...common, unanswered, encodeHistogram(failedUs)];
+  if (unanswered + failedUs.count + brokenUs.count + overdue === 0) return common;
+  return [...common, unanswered, encodeHistogram(failedUs), encodeHistogram(brokenUs), overdue];
 }
 
 /** Decodes what `encodeSample` returned. The input may come from the network, so this throws INTERNAL for the rest. */
 export function decodeSample(encoded: unknown): Sample {
-  const [matching, all, timesUs, unanswered = 0, failedUs = ''] = Array.isArray(encoded) ? (encoded as unknown[]) : [];
+  const [matching, all, timesUs, unanswered = 0, failedUs = '', brokenUs = '', overdue = 0] = Array.isArray(encoded)
+    ? (encoded as unknown[])
+    : [];
   if (
     !isCount(matching) ||
     !isCount(all) ||
     typeof timesUs !== 'string' ||
     !isCount(unanswered) ||
-    typeof failedUs !== 'string'
+    typeof failedUs !== 'string' ||
+    typeof brokenUs !== 'string' ||
+    !isCount(overdue)
   )
     throw new TuttiError('INTERNAL', 'cannot read the encoded sample of a threshold');
-  return { matching, all, timesUs: decodeHistogram(timesUs), unanswered, failedUs: decodeHistogram(failedUs) };
+  return {
+    matching,
+    all,
+    timesUs: decodeHistogram(timesUs),
+    unanswered,
+    failedUs: decodeHistogram(failedUs),
+    brokenUs: decodeHistogram(brokenUs),
+    overdue,
+  };
 }
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
@@ -95,18 +127,61 @@ export function measure(
   });
 }
 
-/** Returns false if the threshold is about requests. */
-function addIterations(into: Sample, { metric }: Threshold, scenario: ScenarioMeasurements): boolean {
-  const { succeeded, failed, durationUs } = scenario;
+/** Adds the requests that began in the time window of the threshold and ended after it, and the iterations that they failed. */
+export function measureStragglers(
+  into: Sample,
+  threshold: Threshold,
+  plan: Pick<JudgedPlan, 'scenarios'>,
+  measurements: Measurements,
+): void {
+  const { metric, statistic, fromMs = 0, toMs = Infinity } = threshold;
+  // What ended too late must not help to reach a rate.
+  if (isCountStatistic(statistic) && statistic !== 'share' && !isUpperLimit(threshold)) return;
+  if (metric === 'lateness' || !measurements.scenarios.some(({ steps }) => steps.some((step) => step.stragglers)))
+    return;
+  const scenarios = measurements.scenarios.map((scenario): ScenarioMeasurements => {
+    const durationUs = new Histogram();
+    const steps = scenario.steps.map(({ stragglers }) => {
+      const sum = createStep();
+      stragglers?.forEach((step, second) => second * 1_000 >= fromMs && second * 1_000 < toMs && addStep(sum, step));
+      if (sum.failedIterationsUs !== null) durationUs.add(sum.failedIterationsUs);
+      return sum;
+    });
+    return { succeeded: 0, failed: durationUs.count, durationUs, steps };
+  });
+  measure(into, threshold, plan, { scenarios });
+}
+
+/** Returns false if the threshold is about requests. An iteration whose request was given up counts as failed. */
+function addIterations(into: Sample, threshold: Threshold, scenario: ScenarioMeasurements): boolean {
+  const { metric } = threshold;
+  const { succeeded, failed, durationUs, steps } = scenario;
   if (metric !== 'iterations' && metric !== 'failedIterations' && metric !== 'iterationDuration') return false;
-  into.all += succeeded + failed;
-  if (metric === 'iterationDuration') into.timesUs.add(durationUs);
-  else into.matching += metric === 'iterations' ? succeeded + failed : failed;
+  const givenUp = steps.reduce((sum, { givenUpUs }) => sum + (givenUpUs?.count ?? 0), 0);
+  into.all += succeeded + failed + givenUp;
+  if (metric !== 'iterationDuration') {
+    into.matching += metric === 'iterations' ? succeeded + failed : failed + givenUp;
+    return true;
+  }
+  into.timesUs.add(durationUs);
+  for (const step of steps) {
+    if (step.givenUpUs !== null) for (const us of [into.timesUs, into.failedUs]) us.add(step.givenUpUs);
+    if (step.failedIterationsUs !== null) into.failedUs.add(step.failedIterationsUs);
+    // By the first rules, a timeout makes no lower bound.
+    if (step.unanswered !== null) into.unanswered += step.errors.get('timeout_error') ?? 0;
+    addOverdue(into, threshold, step);
+  }
   return true;
+}
+
+function addOverdue(into: Sample, threshold: Threshold, { overdue }: StepMeasurements): void {
+  const limitUs = overdueLimitUs(threshold);
+  if (limitUs !== null) into.overdue += overdue?.get(limitUs) ?? 0;
 }
 
 function addRequests(into: Sample, threshold: Threshold, step: StepMeasurements): void {
   into.all += step.requests + step.notBuilt;
+  addOverdue(into, threshold, step);
   switch (threshold.metric) {
     case 'responseTime':
       return addChosenTimes(into, threshold, step, 'responseUs');
@@ -138,7 +213,7 @@ function addRequests(into: Sample, threshold: Threshold, step: StepMeasurements)
 
 /** Requests without an answer have no status, and count as failed. */
 function addChosenTimes(into: Sample, { status, outcome }: Threshold, step: StepMeasurements, time: keyof Times): void {
-  const { answers, unanswered } = step;
+  const { answers, unanswered, broken } = step;
   const choosesAll = status === undefined && outcome === undefined;
   if (choosesAll) {
     into.timesUs.add(step[time]);
@@ -149,18 +224,23 @@ function addChosenTimes(into: Sample, { status, outcome }: Threshold, step: Step
     into.matching += step[time].count;
     into.timesUs.add(answers.of(step, isChosen)[time]);
   }
-  if (unanswered === null || !(choosesAll || outcome === 'failed')) return;
+  if (!choosesAll && outcome !== 'failed') return;
+  if (broken !== null) into.brokenUs.add(broken[time]);
+  if (unanswered === null) return;
   into.timesUs.add(unanswered[time]);
   into.unanswered += unanswered[time].count;
   if (choosesAll) into.failedUs.add(unanswered[time]);
 }
 
 function addPhase(into: Sample, step: StepMeasurements, phase: number): void {
-  const us = step.phasesUs[phase];
+  const [succeeded, failed] = [step.phasesUs[phase], step.failedPhasesUs[phase]];
   into.matching += step.responseUs.count;
-  if (us === undefined) return;
-  into.timesUs.add(us.toHistogram());
-  into.unanswered += us.unanswered;
+  if (succeeded !== undefined) into.timesUs.add(succeeded.toHistogram());
+  if (failed === undefined) return;
+  const failedUs = failed.toHistogram();
+  into.timesUs.add(failedUs);
+  into.failedUs.add(failedUs);
+  into.unanswered += failed.unanswered;
 }
 
 function matchingRequests({ status, outcome, error }: Threshold, step: StepMeasurements): number {

@@ -1,6 +1,6 @@
 import type { Threshold } from '../../plan/thresholds.ts';
 import type { Measurements } from '../measurements.ts';
-import { addSample, createSample, measure, type JudgedPlan, type Sample } from './sample.ts';
+import { addSample, createSample, measure, measureStragglers, type JudgedPlan, type Sample } from './sample.ts';
 
 /** The measurements of a region, or of one batch of them. */
 export interface MeasuredRegion {
@@ -21,7 +21,7 @@ export function createWindows({ thresholds = [] }: Pick<JudgedPlan, 'thresholds'
   return windowed.length === 0 ? undefined : windowed.map(createSample);
 }
 
-/** Adds the measurements of one second of the run to the windows that are open then. */
+/** Adds the measurements of one second of the run to the windows that are open then, and its stragglers to earlier ones. */
 export function addToWindows(
   windows: readonly Sample[] | undefined,
   plan: JudgedPlan,
@@ -31,7 +31,8 @@ export function addToWindows(
   if (windows === undefined) return;
   plan.thresholds!.filter(hasWindow).forEach((threshold, index) => {
     const { fromMs = 0, toMs = Infinity } = threshold;
-    if (second * 1_000 >= fromMs && second * 1_000 < toMs) measure(windows[index]!, threshold, plan, measurements);
+    if (second * 1_000 >= toMs) measureStragglers(windows[index]!, threshold, plan, measurements);
+    else if (second * 1_000 >= fromMs) measure(windows[index]!, threshold, plan, measurements);
   });
 }
 

@@ -111,10 +111,7 @@ describe('a failed assertion has an example of what came instead', () => {
     [json('$.price'), '10.50'],
     [json('$.items'), '[1,2]'],
     [json('$.none'), 'no such value'],
-    [
-      json('$.items[*]'),
-      '2 values, but the JSONPath must match exactly one; choose it with an index such as [0], or with a filter',
-    ],
+    [json('$.items[*]'), '2 values instead of one (narrow the JSONPath with an index such as [0], or with a filter)'],
     [json('$.price', '${id}'), '10.50 instead of "i7"'],
     [json('$.price', '${unset}'), 'a variable of the assertion is not set'],
     [{ type: 'headerExists', header: 'a' }, 'no such header'],
