@@ -39,7 +39,11 @@ beforeAll(async () => {
     commitIndex: 2,
     appliedIndex: 2,
   };
-  const { text } = await renderMetrics(buildReport(input()), { ...cluster, members: 3, connectedPeers: 2 });
+  const { text } = await renderMetrics(buildReport(input({ run: { ...input().run, rules: 2 } })), {
+    ...cluster,
+    members: 3,
+    connectedPeers: 2,
+  });
   for (const [, name, labels = ''] of text.matchAll(/^# TYPE (\w+) \w+\n(?:\w+\{(.*)\} )?/gm))
     metrics.set(name!, new Set([...labels.matchAll(/(\w+)="/g)].map((match) => match[1]!)));
 });
@@ -48,6 +52,10 @@ describe('the queries of Prometheus and Grafana', () => {
   it('are found', () => {
     expect(queries.length).toBeGreaterThan(20);
     expect(metrics.size).toBeGreaterThan(10);
+  });
+
+  it.each(['tutti_stalled_seconds', 'tutti_response_is_lower_bound'])('tell when the times flatter: %s', (metric) => {
+    expect(queries).toContainEqual(expect.stringContaining(metric));
   });
 
   it.each(queries)('use existing metrics and labels: %s', (query) => {
