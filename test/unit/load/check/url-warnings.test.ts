@@ -49,7 +49,25 @@ describe('tutti validate warns of test data', () => {
     ]);
   });
 
+  const form = 'headers: {Content-Type: application/x-www-form-urlencoded}';
+
   it.each([
+    ['path: "/t/${v}/x"', '..', 'is "..", which leads to another path'],
+    ['path: "http://other.example/t/${v}"', '.', 'is ".", which leads to another path'],
+    [
+      `path: /, body: "q=\${v}", ${form}`,
+      'R&D',
+      'has a "&", which begins another parameter; write the fields under "form"',
+    ],
+  ])('in %s with %s', (request, value, warning) => {
+    expect(urlWarnings(planWith(request, value), Infinity)).toEqual([expect.stringContaining(warning)]);
+  });
+
+  it.each([
+    ['path: "/t/${v}.json"', '..'],
+    ['path: "/t/${v}"', '1..2'],
+    ['path: /, body: "q=${v}", headers: {Content-Type: text/plain}', 'R&D'],
+    [`path: /, body: "\${v}", ${form}`, 'a=1&b=2'],
     ['path: "/t/${v}"', 'AC%2FDC'],
     ['path: "${v}"', '/items?a=1&b=2'],
     ['path: "/s?${v}"', 'a=1&b=2'],

@@ -26,23 +26,26 @@ const harmful = {
   query: { relative: /[&+]|%(?![\da-f]{2})/i, complete: /[&+#]|%(?![\da-f]{2})/i },
 } as const;
 
-/** A variable in the path of a step. */
+/** Clients and servers resolve such a part of a path, even if it is percent-encoded. */
+const dotSegment = /^\.\.?$/;
+
+/** A variable in the path of a step, or in its form-encoded body. */
 interface Use {
   readonly step: string;
   readonly variable: string;
-  readonly place: keyof typeof harmful;
+  readonly place: keyof typeof harmful | 'segment' | 'body';
   readonly pattern: RegExp;
 }
 
 /**
- * Lists the paths whose meaning a value of the test data would change. It reads the first `maxRows` rows of each table,
+ * Lists the paths and form-encoded bodies whose meaning a value of the test data would change. It reads the first `maxRows` rows of each table,
  * and of a large file only if it is on this machine.
  */
 export function urlWarnings(plan: Plan, maxRows: number): readonly string[] {
   return (plan.tables ?? []).flatMap((table, position) => {
     const uses = plan.scenarios
       .filter(({ data }) => data?.table === position)
-      .flatMap(({ steps }) => usesOfColumns(steps, table.columns));
+      .flatMap(({ steps }) => usesOfColumns(steps, table.columns, plan));
     const rows = uses.length === 0 ? null : rowsOf(table, plan);
     if (rows === null) return [];
     const found = firstHarms(table, rows, uses, maxRows);
@@ -50,25 +53,41 @@ export function urlWarnings(plan: Plan, maxRows: number): readonly string[] {
   });
 }
 
-function usesOfColumns(steps: readonly Step[], columns: readonly string[]): readonly Use[] {
+function usesOfColumns(steps: readonly Step[], columns: readonly string[], plan: Plan): readonly Use[] {
   const fromData = new Set(columns);
   return steps.flatMap((step) => {
-    const uses = usesIn(step).filter(({ variable }) => fromData.has(variable));
+    const uses = [...usesInPath(step), ...usesInBody(step, plan)].filter(({ variable }) => fromData.has(variable));
     for (const { name } of step.extract) fromData.delete(name);
     return uses;
   });
 }
 
-function usesIn({ name, path }: Step): readonly Use[] {
+function usesInPath({ name, path }: Step): readonly Use[] {
   const kind = /^https?:\/\//i.test(path) ? 'complete' : 'relative';
   let before = '';
-  return scanTemplate(path).parts.flatMap((part): readonly Use[] => {
+  return scanTemplate(path).parts.flatMap((part, at, parts): readonly Use[] => {
     const place = before.includes('?') ? 'query' : 'path';
     // A variable at the start of the path, in the host or in place of a whole parameter is meant to be a part of a URL.
     const isValue = place === 'query' ? /=[^&]*$/.test(before) : !/^(?:https?:\/\/[^/]*)?$/i.test(before);
+    const next = parts[at + 1] ?? '/';
+    const isSegment = place === 'path' && before.endsWith('/') && typeof next === 'string' && /^[/?#]/.test(next);
     before += typeof part === 'string' ? part : '1';
     if (typeof part === 'string' || !isValue) return [];
-    return [{ step: name, variable: part.variable, place, pattern: harmful[place][kind] }];
+    const use = { step: name, variable: part.variable, place, pattern: harmful[place][kind] } as const;
+    return isSegment ? [use, { ...use, place: 'segment', pattern: dotSegment }] : [use];
+  });
+}
+
+function usesInBody({ name, body, headers, withoutHeaders = [] }: Step, plan: Plan): readonly Use[] {
+  const general = withoutHeaders.includes('content-type') ? [] : plan.headers;
+  const type = [...headers, ...general].find((header) => header.name.toLowerCase() === 'content-type');
+  if (body === null || !/^application\/x-www-form-urlencoded/i.test(type?.value ?? '')) return [];
+  let before = '';
+  return scanTemplate(body).parts.flatMap((part): readonly Use[] => {
+    const isValue = /=[^&]*$/.test(before);
+    before += typeof part === 'string' ? part : '1';
+    if (typeof part === 'string' || !isValue) return [];
+    return [{ step: name, variable: part.variable, place: 'body', pattern: harmful.query.relative }];
   });
 }
 
@@ -112,11 +131,17 @@ function firstHarms(
 function describeHarm({ step, variable, place }: Use, table: DataTable, harm: Harm | undefined): readonly string[] {
   if (harm === undefined) return [];
   const { row, character } = harm;
-  const remedy =
-    place === 'query'
-      ? 'move the parameter from "path" to "queryParams", which encodes its value'
-      : `unless that is meant, percent-encode the values in the data ("${character}" is ${encodeURIComponent(character)})`;
+  const remedy = {
+    path: `unless that is meant, percent-encode the values in the data ("${character}" is ${encodeURIComponent(character)})`,
+    segment: 'remove that row, or send the value in "queryParams"',
+    query: 'move the parameter from "path" to "queryParams", which encodes its value',
+    body: 'write the fields under "form" instead of "body", which encodes their values',
+  }[place];
+  const problem =
+    place === 'segment'
+      ? `is "${character}", which leads to another path`
+      : `has a "${character}", which ${effects[character]!}`;
   return [
-    `"${step}" puts \${${clip(variable)}} into its URL as it is, but row ${formatCount(row)} of ${clip(table.name, 200)} has a "${character}", which ${effects[character]!}; ${remedy}`,
+    `"${step}" puts \${${clip(variable)}} into its ${place === 'body' ? 'form-encoded body' : 'URL'} as it is, but row ${formatCount(row)} of ${clip(table.name, 200)} ${problem}; ${remedy}`,
   ];
 }
