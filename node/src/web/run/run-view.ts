@@ -107,7 +107,7 @@ function Heading(props: RunViewProps): ComponentChild {
     h(
       'div',
       null,
-      h('h1', null, progress.planName ?? 'Unnamed plan'),
+      h('h1', null, progress.planName ?? report.run.target ?? 'Unnamed plan'),
       h('span', { class: `state ${state}`, role: 'status' }, state),
       h('p', { class: 'muted' }, facts.filter(Boolean).join(' · ')),
     ),

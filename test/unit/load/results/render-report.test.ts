@@ -243,7 +243,9 @@ describe('the text report', () => {
     const thresholds = [failed!, ...Array.from({ length: 30 }, () => passed!)];
     const large = { ...report, scenarios: [buy!, { ...browse!, steps }], thresholds };
     const screen = renderReport(large, { width: 80, color: false }).split('\n').slice(-23).join('\n');
-    expect(screen).toMatch(/^response time .* p95 .*\nall steps [^]*FAILED .* p99 < 100ms[^]*in step buy \/ log in/m);
+    expect(screen).toMatch(
+      /^response time .* p95 .*\n {2}log in [^]*\nall steps [^]*FAILED .* p99 < 100ms[^]*in step buy \/ log in/m,
+    );
   });
 
   it('keeps the times of all steps on the last screen when much has gone wrong', () => {

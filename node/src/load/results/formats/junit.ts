@@ -14,7 +14,7 @@ import { attemptsOf, differingOutcomes, formatTime, timeNotes, type Times } from
 import { verdictText } from '../text/verdict-text.ts';
 import { isTotalFailure } from '../total-failure.ts';
 import { exitCodeOf } from '../verdict.ts';
-import { titleOf } from './summary.ts';
+import { planNameOf } from './summary.ts';
 import { problemsOf } from './tables.ts';
 
 /** How every such file begins. */
@@ -51,7 +51,7 @@ export function renderJunit(report: RunReport): string {
     })),
   ];
   const all = suites.flatMap(({ cases }) => cases);
-  const root = markup`<testsuites name="${titleOf(report)}" ${countsOf(all, run.durationMs)}>
+  const root = markup`<testsuites name="${planNameOf(report)}" ${countsOf(all, run.durationMs)}>
 ${suites.map((suite) => suiteOf(suite, report))}</testsuites>\n`;
   return junitStart + root.source;
 }
@@ -118,7 +118,7 @@ function suiteOf({ name, cases, timeMs = 0 }: Suite, report: RunReport): Markup 
   const skipped = cases.filter(({ outcome }) => outcome === 'skipped').length;
   const timestamp = startedAt === null ? null : markup` timestamp="${startedAt.slice(0, 19)}"`;
   // CI systems follow a case from run to run by its class and name, so neither contains a figure or the id of the run.
-  const classname = `${titleOf(report)}.${name}`;
+  const classname = `${planNameOf(report)}.${name}`;
   const elements = withUniqueNames(cases).map(
     (each) => markup`    <testcase classname="${classname}" name="${each.name}" time="${seconds(timeMs)}">
       ${outcomeElement(each)}

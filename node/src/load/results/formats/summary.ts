@@ -5,7 +5,11 @@ import { attemptsOf, formatTime } from '../text/times.ts';
 import { connectionsText } from '../text/usage-text.ts';
 import { runTimeText } from '../text/verdict-text.ts';
 
-export const titleOf = ({ run }: RunReport): string => shortName(run.planName) ?? 'Unnamed plan';
+export const planNameOf = ({ run }: RunReport): string => shortName(run.planName) ?? 'Unnamed plan';
+
+/** Returns the name of the plan, or its target if it has none. */
+export const titleOf = (report: RunReport): string =>
+  shortName(report.run.planName ?? report.run.target ?? null) ?? planNameOf(report);
 
 /** Lists what identifies the run, as labels and values. */
 export function factsOf({ run, nodes, totals }: RunReport): readonly (readonly [label: string, value: string])[] {

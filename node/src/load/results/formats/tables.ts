@@ -87,7 +87,10 @@ export function requestTable(
 /** Returns the times of successful and of failed requests, for each step and for the run, where they differ. */
 export function outcomeTable(report: RunReport): Table {
   const steps = stepsOf(report);
-  const entries = steps.length > 1 ? [...steps, { ...report.totals, title: 'All steps' }] : steps;
+  const entries =
+    steps.length > 1
+      ? [...steps, { ...report.totals, failed: report.totals.failedRequests, title: 'All steps' }]
+      : steps;
   return {
     columns: [...texts('Step'), ...figures('Requests'), ...timeColumns].map((column) => ({
       ...column,

@@ -8,11 +8,10 @@ import { lossCounters } from '../step-counters.ts';
 
 /** The sections of the text report that show the measurements: totals, steps and errors. */
 
-export function totals({ run, totals: sum }: RunReport, _colors: Colors, width: number): TextLines {
+export function totals({ totals: sum }: RunReport, _colors: Colors, width: number): TextLines {
   const failed = (count: number, of: number): string => `${formatCount(count)} failed (${formatShare(count, of)})`;
   const { notBuilt = 0 } = sum;
   return [
-    ...(run.target === undefined ? [] : [`target      ${run.target}`]),
     `requests    ${formatCount(sum.requests)} (${formatRate(sum.requestsPerSecond)} per second), ${failed(sum.failedRequests - notBuilt, sum.requests)}`,
     ...(notBuilt > 0
       ? [`not built   ${formatCounted(notBuilt, 'step')}, which sent no request and count as failed`]
@@ -34,14 +33,18 @@ type Requests = Pick<StepReport, 'requests' | 'failed' | 'response' | 'notBuilt'
 
 interface Row {
   readonly cells: readonly string[];
-  readonly hasFailed?: boolean;
+  /** Only in the main row of a step. */
+  readonly step?: Requests;
 }
 
-/** A terminal of 24 rows shows this much of the summary, besides its prompt and a message or two. */
-const lastScreenLines = 21;
+/** The headings, one step and the row of all steps. */
+export const minTableLines = 3;
 
-/** If the headings leave the last screen because of the `linesBelow`, they are repeated above the row of all steps. */
-export function steps(report: RunReport, colors: Colors, width: number, linesBelow: number): TextLines {
+/**
+ * The table of times. If it is longer than the `room` that the last screen has for it, its main rows follow once more:
+ * the steps that failed most often, or else the slowest one, and all steps.
+ */
+export function steps(report: RunReport, colors: Colors, width: number, room: number): TextLines {
   const seconds = report.run.durationMs / 1_000;
   const shown = ['p50', 'p90', 'p95', 'p99', 'max'] as const;
   const headings = ['response time', 'requests', 'failed', 'per s', ...shown];
@@ -56,7 +59,7 @@ export function steps(report: RunReport, colors: Colors, width: number, linesBel
         rate(step.requests),
         ...times(step.response),
       ],
-      hasFailed: step.failed > 0,
+      step,
     },
     ...differingOutcomes(step).map(([outcome, each]) => ({
       cells: [`${indent}  ${outcome}`, formatCount(each.count), '', rate(each.count), ...times(each)],
@@ -78,8 +81,14 @@ export function steps(report: RunReport, colors: Colors, width: number, linesBel
     width,
   );
   const [head, ...body] = table;
-  const lines = body.map((line, index) => (rows[index]?.hasFailed === true ? colors.red(line) : line));
-  if (table.length + linesBelow > lastScreenLines) lines.splice(rows.length, 0, colors.bold(head!));
+  const lines = body.map((line, index) => ((rows[index]?.step?.failed ?? 0) > 0 ? colors.red(line) : line));
+  if (table.length > room) {
+    const worst = rows
+      .flatMap(({ step }, index) => (step === undefined ? [] : [{ ...step, line: lines[index]! }]))
+      .sort((one, other) => other.failed - one.failed || other.response.p95 - one.response.p95)
+      .filter(({ failed }, rank) => rank === 0 || (failed > 0 && rank <= room - minTableLines));
+    lines.push('', colors.bold(head!), ...worst.map(({ line }) => line), lines[rows.length]!);
+  }
   // The notes come first, which leaves more of the last screen to the table.
   const notes = ['Response time = sent late by + service time.', ...timeNotes(report)];
   return [...notes.flatMap((each) => wrap(each, width, '')).map(colors.dim), colors.bold(head!), ...lines];

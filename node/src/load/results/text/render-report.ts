@@ -3,10 +3,10 @@ import { shortName } from '../../plan/units.ts';
 import type { RunReport } from '../report.ts';
 import { failuresByStep, slowest } from './failure-sections.ts';
 import { headlineOf, type Headline } from './headline.ts';
-import { errors, steps, totals } from './measurement-sections.ts';
+import { errors, minTableLines, steps, totals } from './measurement-sections.ts';
 import { events, iterationCounts, majorityGaps, nodes, timeline, usage } from './run-sections.ts';
 import { phaseSection } from './phase-text.ts';
-import { lastThresholds, manyThresholds } from './threshold-section.ts';
+import { thresholdSections } from './threshold-section.ts';
 import { colorsFor, wrap, type TextLines, type Colors } from './layout.ts';
 import { runTimeText, verdictText } from './verdict-text.ts';
 import { clip } from './width.ts';
@@ -18,6 +18,9 @@ export interface TextOptions {
   readonly width: number;
 }
 
+/** A terminal of 24 rows shows this much of the summary, besides its prompt and the names of four files. */
+const lastScreenLines = 19;
+
 /**
  * Renders the report as text that a first-time reader understands, without a final line break. The times, the
  * thresholds and the headline come last, where a terminal still shows them. Names in it cannot control the terminal or add lines.
@@ -26,8 +29,10 @@ export function renderReport(given: RunReport, options: TextOptions): string {
   const report = mapTexts(given, visibleText);
   const colors = colorsFor(options.color);
   const { width } = options;
-  const linesBelow = [lastThresholds, outcome].reduce((sum, part) => sum + part(report, colors, width).length + 1, 0);
-  const times = (): TextLines => steps(report, colors, width, linesBelow);
+  // An empty line stands between two sections.
+  const aboveOutcome = lastScreenLines - outcome(report, colors, width).length - 1;
+  const { all, last } = thresholdSections(report, colors, width, aboveOutcome - minTableLines - 1);
+  const times = (): TextLines => steps(report, colors, width, aboveOutcome - (last.length > 0 ? last.length + 1 : 0));
   // A run that never started has no measurements, and a page of empty tables would look like a result.
   const parts =
     report.verdict.kind === 'aborted'
@@ -40,14 +45,14 @@ export function renderReport(given: RunReport, options: TextOptions): string {
           nodes,
           usage,
           events,
-          manyThresholds,
+          () => all,
           slowest,
           phaseSection,
           failuresByStep,
           errors,
           totals,
           times,
-          lastThresholds,
+          () => last,
           outcome,
         ];
   const sections = parts.map((part) => part(report, colors, width));
@@ -59,7 +64,8 @@ function title({ run }: RunReport, colors: Colors, width: number): TextLines {
   const how = run.ended === null ? run.state : run.state === 'aborted' ? 'aborted' : run.ended;
   const load = run.load === undefined ? [] : [run.load];
   const parts = [shortName(run.planName) ?? 'unnamed plan', `run ${run.id}`, runTimeText(run), how, ...load];
-  return [colors.bold(clip(parts.join('  ·  '), width))];
+  const target = run.target === undefined ? [] : wrap(`target ${run.target}`, width, '  ');
+  return [colors.bold(clip(parts.join('  ·  '), width)), ...target];
 }
 
 /** The verdict begins its line, where scripts look for it. */

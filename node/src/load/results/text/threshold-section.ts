@@ -37,17 +37,25 @@ export function caveatOf({
 /** More thresholds than this would push the table of times off the last screen. */
 const maxOnLastScreen = 4;
 
-/** Lists all thresholds, if they are too many for the last screen. */
-export function manyThresholds({ thresholds = [] }: RunReport, colors: Colors, width: number): TextLines {
-  return thresholds.length > maxOnLastScreen ? listed('thresholds', thresholds, colors, width) : [];
-}
-
-/** Lists the thresholds on the last screen: all of a few, or the first ones that failed. */
-export function lastThresholds({ thresholds = [] }: RunReport, colors: Colors, width: number): TextLines {
-  if (thresholds.length <= maxOnLastScreen) return listed('thresholds', thresholds, colors, width);
+/**
+ * Lists the thresholds for the last screen, in `room` lines if possible: all of a few, or the first ones that failed.
+ * If that leaves some out, `all` lists them for an earlier place.
+ */
+export function thresholdSections(
+  { thresholds = [] }: RunReport,
+  colors: Colors,
+  width: number,
+  room: number,
+): { readonly all: TextLines; readonly last: TextLines } {
+  const all = listed('thresholds', thresholds, colors, width);
+  if (thresholds.length <= maxOnLastScreen && all.length <= room) return { all: [], last: all };
   const failed = thresholds.filter(({ passed }) => passed === false);
-  const title = failed.length > maxOnLastScreen ? 'the first failed thresholds' : 'failed thresholds';
-  return listed(title, failed.slice(0, maxOnLastScreen), colors, width);
+  const first = (count: number): TextLines => {
+    const title = failed.length > count ? 'the first failed thresholds' : 'failed thresholds';
+    const lines = listed(title, failed.slice(0, count), colors, width);
+    return lines.length <= room || count === 1 ? lines : first(count - 1);
+  };
+  return { all, last: first(maxOnLastScreen) };
 }
 
 function listed(title: string, all: readonly ThresholdReport[], colors: Colors, width: number): TextLines {

@@ -39,14 +39,23 @@ const minRatio = 1.25;
 const minDifferenceMs = 1;
 
 /** Returns the times of successful and of failed requests if they differ, and otherwise nothing. */
-export function differingOutcomes({ outcomes }: Breakdown): readonly (readonly [outcome: string, times: Times])[] {
+export function differingOutcomes({
+  outcomes,
+  failed: failures,
+  notBuilt = 0,
+}: Breakdown & { readonly failed: number }): readonly (readonly [outcome: string, times: Times])[] {
   if (outcomes === undefined || outcomes.succeeded.count === 0 || outcomes.failed.count === 0) return [];
   const { succeeded, failed } = outcomes;
   const differs = (name: 'p50' | 'p95'): boolean => {
     const [low, high] = [Math.min(succeeded[name], failed[name]), Math.max(succeeded[name], failed[name])];
     return high > low * minRatio && high - low > minDifferenceMs;
   };
-  return differs('p50') || differs('p95') ? Object.entries({ succeeded, failed }) : [];
+  if (!differs('p50') && !differs('p95')) return [];
+  // A refused request, for one, has no time, so this row may count fewer than have failed.
+  return [
+    ['succeeded', succeeded],
+    [failed.count < failures - notBuilt ? 'failed, with a time' : 'failed', failed],
+  ];
 }
 
 /** Says what the response times include as a lower bound, and what they leave out. These belong next to the percentiles. */

@@ -64,7 +64,7 @@ it('the bar of the terminal has the length of all its phases, however small they
 
 it('times of successful and failed requests that are alike appear only once', () => {
   const { succeeded } = explainedReport().totals.outcomes!;
-  expect(differingOutcomes({ outcomes: { succeeded, failed: { ...succeeded, p95: 650 } } })).toEqual([]);
+  expect(differingOutcomes({ failed: 0, outcomes: { succeeded, failed: { ...succeeded, p95: 650 } } })).toEqual([]);
 });
 
 it('the CSV has the new figures after the columns of earlier releases', () => {
