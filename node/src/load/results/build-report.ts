@@ -1,6 +1,6 @@
 import type { Assertion, DataTable, Scenario, Step } from '../plan/plan.ts';
 import type { Threshold } from '../plan/thresholds.ts';
-import { breakdownOf, responseTimesOf } from './breakdown.ts';
+import { breakdownOf, percentilesOfStep, responseTimesOf } from './breakdown.ts';
 import { withoutBodies } from './examples.ts';
 import {
   zeroCounts,
@@ -240,8 +240,8 @@ function withExamples(
 }
 
 function regionTotals(allSteps: StepMeasurements): NonNullable<RegionReport['totals']> {
-  const { requests, failed, responseUs, unanswered } = allSteps;
-  const response = percentiles(responseUs, unanswered?.responseUs);
+  const { requests, failed } = allSteps;
+  const response = percentilesOfStep(allSteps, 'responseUs');
   return { requests, failedRequests: failed, response, ...breakdownOf(allSteps) };
 }
 
@@ -260,8 +260,8 @@ function totalsOf(
     redirects: allSteps.redirects,
     bytesSent: allSteps.bytesSent,
     bytesReceived: allSteps.bytesReceived,
-    response: percentiles(allSteps.responseUs, allSteps.unanswered?.responseUs),
-    service: percentiles(allSteps.serviceUs, allSteps.unanswered?.serviceUs),
+    response: percentilesOfStep(allSteps, 'responseUs'),
+    service: percentilesOfStep(allSteps, 'serviceUs'),
     lateness: percentiles(allSteps.latenessUs),
     errors: errorsOf(allSteps),
     ...reasonsOf(allSteps),
@@ -298,8 +298,8 @@ function stepOf({ name, assertions = [] }: ReportedStep, step: StepMeasurements)
       ...(failures.length > 0 ? { failures: failures.map((each) => failureOf(assertions, each)) } : {}),
     },
     ...stepCounts((counter) => step[counter.name]),
-    response: percentiles(step.responseUs, step.unanswered?.responseUs),
-    service: percentiles(step.serviceUs, step.unanswered?.serviceUs),
+    response: percentilesOfStep(step, 'responseUs'),
+    service: percentilesOfStep(step, 'serviceUs'),
     lateness: percentiles(step.latenessUs),
     ...breakdownOf(step),
   };

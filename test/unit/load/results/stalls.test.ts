@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import type { RunReport } from '../../../../node/src/load/results/report.ts';
 import { headlineOf } from '../../../../node/src/load/results/text/headline.ts';
+import { verdictText } from '../../../../node/src/load/results/text/verdict-text.ts';
 import { runAgainst, type Site } from '../generator/simulated-site.ts';
 
 const hang = 1e9;
@@ -100,4 +101,9 @@ describe('a stall', () => {
     let requests = 0;
     expect(reportOf(() => (requests++ === 20 ? 2_500 : 20), { load: 'model: rps, target: 5' }).stalls).toBeUndefined();
   });
+});
+
+it('a run that too many iterations in flight have limited does not blame the generators', () => {
+  const report = reportOf(() => 3_000, { config: 'workers: 5', duration: '5s' });
+  expect(verdictText(report).sentence).toMatch(/^GENERATOR-LIMITED: the target answers too slowly/);
 });

@@ -70,15 +70,6 @@ export function timeNotes(report: RunReport): readonly string[] {
   ];
 }
 
-const causesWithoutTime = [
-  'dns_error',
-  'connect_error',
-  'tls_error',
-  'reset_error',
-  'protocol_error',
-  'local_error',
-] as const;
-
 function missingTimes({ run, totals, books, nodes }: RunReport): readonly string[] {
   const { requests, response, errors } = totals;
   const notBuilt = errors.template_error ?? 0;
@@ -88,9 +79,7 @@ function missingTimes({ run, totals, books, nodes }: RunReport): readonly string
     .reduce((sum, node) => sum + node.books.fired - node.books.answered - node.books.failed, 0);
   // By the first rules, no request without a response has a time, and a step that was not built is a request.
   const hasFirstRules = run.rules === undefined;
-  const failed = hasFirstRules
-    ? requests - response.count - notBuilt
-    : causesWithoutTime.reduce((sum, cause) => sum + (errors[cause] ?? 0), 0);
+  const failed = Math.max(0, requests - response.count - (hasFirstRules ? notBuilt : 0));
   // While the run is in progress, these are simply in flight.
   const atEnd = hasFirstRules && run.ended !== null ? books.unanswered - whenLost : 0;
   const parts = [

@@ -27,15 +27,17 @@ export function runTimeText({ durationMs, plannedDurationMs }: RunReport['run'])
   return durationMs >= plannedDurationMs ? reached : `${reached} of ${formatRunTime(plannedDurationMs)}`;
 }
 
-function wordsOf({ run, verdict: { kind } }: RunReport): readonly [title: string, meaning: string] {
+function wordsOf({ run, verdict: { kind, limitedBy } }: RunReport): readonly [title: string, meaning: string] {
   if (kind === 'aborted') return ['ABORTED before the start', meanings.aborted];
   const word = kind === 'running' ? 'VALID' : kind.toUpperCase();
+  const meaning =
+    limitedBy === 'inFlight' ? 'the target answers too slowly for this rate, or workers is too low' : meanings[kind];
   // While the run is in progress, the verdict can still change.
-  if (run.ended === null) return [`${word} SO FAR`, meanings[kind]];
-  if (run.ended !== 'stopped' || run.durationMs >= run.plannedDurationMs) return [word, meanings[kind]];
+  if (run.ended === null) return [`${word} SO FAR`, meaning];
+  if (run.ended !== 'stopped' || run.durationMs >= run.plannedDurationMs) return [word, meaning];
   // If a run was stopped early, the verdict covers only the time up to the stop.
   if (kind === 'valid') return [`VALID UNTIL IT WAS STOPPED at ${runTimeText(run)}`, `until then, ${meanings.valid}`];
-  return [`${word}, AND STOPPED at ${runTimeText(run)}`, meanings[kind]];
+  return [`${word}, AND STOPPED at ${runTimeText(run)}`, meaning];
 }
 
 const meanings = {
