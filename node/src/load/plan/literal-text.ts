@@ -48,7 +48,9 @@ export function keepOnlyLikelyVariables(text: string, syntax: LenientSyntax, nam
   });
 }
 
-/** Built-in names are one letter away from ordinary words (`users`, `guid`), so for them only the case may differ. */
+/** Words of their own that are one letter away from a built-in name. */
+const ordinaryWords = /^(?:use[ds]?|users|g?uid|uuids|iterations|timestamps)$/;
+
 function isNearMiss(word: string, names: readonly string[]): boolean {
   const isWithin = (edits: number, written: string, name: string): boolean =>
     Math.abs(written.length - name.length) <= edits && editDistance(written.toLowerCase(), name.toLowerCase()) <= edits;
@@ -56,7 +58,7 @@ function isNearMiss(word: string, names: readonly string[]): boolean {
   const editsOfEnv = key === key?.toUpperCase() ? 1 : 0;
   if (source !== undefined && (isWithin(editsOfEnv, source, 'env') || isWithin(1, source, 'secret'))) return true;
   const builtins: readonly string[] = builtinVariables;
-  return names.some((name) => isWithin(builtins.includes(name) ? 0 : 1, word, name));
+  return names.some((name) => isWithin(1, word, name) && !(builtins.includes(name) && ordinaryWords.test(word)));
 }
 
 /** Escapes each `${` of a regular expression that is not followed by a name and a brace. */
