@@ -6,6 +6,7 @@ import { percentiles } from './percentiles.ts';
 import { phases } from './phases.ts';
 import type { RunProgress } from './progress.ts';
 import type { Breakdown, Percentiles, PhaseReport } from './report.ts';
+import { SparseHistogram } from './sparse-histogram.ts';
 import { percentilesOf } from './timeline/log-histogram.ts';
 
 /** Returns the response times, with the waits of the requests that got no answer. Do not change the result. */
@@ -38,10 +39,12 @@ export function breakdownOf(step: StepMeasurements): Breakdown {
   const { notBuilt, answers, unanswered, broken, responseUs } = step;
   const failedUs = answers.of(step, isFailedKind).responseUs;
   const timed = responseUs.count + (unanswered?.responseUs.count ?? 0) + (broken?.responseUs.count ?? 0);
-  const byPhase = allPhasesOf(step).flatMap((us, phase): [string, PhaseReport][] => {
-    if (us === undefined) return [];
-    const perRequest = Math.round(us.sum / timed) / 1_000;
-    return [[phases[phase]!, { ...percentilesOf(us.toLogHistogram(), us.unanswered), perRequest }]];
+  const phasesUs = allPhasesOf(step);
+  const byPhase = phases.flatMap((name, at): [string, PhaseReport][] => {
+    const [us, brokenUs] = [phasesUs[at], step.brokenPhasesUs[at]];
+    if (us === undefined && brokenUs === undefined) return [];
+    const perRequest = Math.round(((us?.sum ?? 0) + (brokenUs?.sum ?? 0)) / timed) / 1_000;
+    return [[name, { ...percentilesOfPhase(us ?? new SparseHistogram(), brokenUs), perRequest }]];
   });
   return {
     ...(notBuilt > 0 && { notBuilt }),
@@ -53,4 +56,14 @@ export function breakdownOf(step: StepMeasurements): Breakdown {
     }),
     ...(byPhase.length > 0 && { phases: Object.fromEntries(byPhase) }),
   };
+}
+
+function percentilesOfPhase(
+  us: SparseHistogram,
+  brokenUs: SparseHistogram | undefined,
+): Omit<PhaseReport, 'perRequest'> {
+  const own = percentilesOf(us.toLogHistogram(), us.unanswered);
+  if (brokenUs === undefined) return own;
+  const { p999: _p999, ...all } = percentiles(us.toHistogram(), undefined, brokenUs.toHistogram());
+  return { ...own, ...all };
 }

@@ -10,7 +10,7 @@ import { count, histogram, list, record, unreadable, type Unchecked } from './un
 /** Leaves `stragglers`, which are whole steps, to the caller. So does `decodeDetails`. */
 export function encodeDetails(step: StepDetails): EncodedDetails {
   const { notBuilt, answers, unanswered, longWaitsUs, phasesUs, examples, slowest } = step;
-  const { broken, givenUpUs, failedIterationsUs, overdue, failedPhasesUs } = step;
+  const { broken, givenUpUs, failedIterationsUs, overdue, failedPhasesUs, brokenPhasesUs } = step;
   return {
     ...(notBuilt > 0 && { notBuilt }),
     ...(answers.lowestKind < Infinity && { answers: encodeAnswers(answers) }),
@@ -22,6 +22,7 @@ export function encodeDetails(step: StepDetails): EncodedDetails {
     ...(overdue !== null && { overdue: Object.fromEntries([...overdue].sort(([one], [other]) => one - other)) }),
     ...(phasesUs.some(Boolean) && { phases: encodePhases(phasesUs) }),
     ...(failedPhasesUs.some(Boolean) && { failedPhases: encodePhases(failedPhasesUs) }),
+    ...(brokenPhasesUs.some(Boolean) && { brokenPhases: encodePhases(brokenPhasesUs) }),
     ...(examples.length > 0 && { examples }),
     ...(slowest.length > 0 && { slowest }),
   };
@@ -57,6 +58,7 @@ export function decodeDetails(
     overdue: decodeByNumber(step.overdue, at, (each) => count(each, at)),
     phasesUs: decodePhases(step.phases, at),
     failedPhasesUs: decodePhases(step.failedPhases, at),
+    brokenPhasesUs: decodePhases(step.brokenPhases, at),
     examples: decodeExamples(step.examples, maxExamples * errorCategories.length, at),
     slowest: decodeExamples(step.slowest, maxExamples, at),
   };

@@ -124,6 +124,7 @@ function decodeStep(encoded: unknown, at: string, keepsDetails: boolean): StepMe
     answers: details.answers,
     phasesUs: details.phasesUs,
     failedPhasesUs: details.failedPhasesUs,
+    brokenPhasesUs: details.brokenPhasesUs,
     notBuilt: details.notBuilt,
     unanswered: details.unanswered,
     broken: details.broken,

@@ -60,6 +60,8 @@ export interface StepDetails {
   /** In the order of `phases`, for the requests that succeeded, and for the other ones that have a time. */
   readonly phasesUs: (SparseHistogram | undefined)[];
   readonly failedPhasesUs: (SparseHistogram | undefined)[];
+  /** The phase in which each of `broken` ended. `failedPhasesUs` has only those that it completed. */
+  readonly brokenPhasesUs: (SparseHistogram | undefined)[];
   examples: readonly RequestExample[];
   slowest: readonly RequestExample[];
 }
@@ -137,6 +139,7 @@ export interface EncodedDetails {
   readonly overdue?: Readonly<Record<string, number>>;
   readonly stragglers?: Readonly<Record<string, EncodedStep>>;
   readonly failedPhases?: EncodedDetails['phases'];
+  readonly brokenPhases?: EncodedDetails['phases'];
   readonly longWaits?: readonly number[];
   readonly phases?: Readonly<Partial<Record<Phase, readonly number[]>>>;
   readonly examples?: readonly RequestExample[];

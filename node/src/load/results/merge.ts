@@ -54,6 +54,7 @@ export function createStep(): StepMeasurements {
     answers: new AnswerTimes(),
     phasesUs: [],
     failedPhasesUs: [],
+    brokenPhasesUs: [],
     notBuilt: 0,
     unanswered: null,
     broken: null,
@@ -79,7 +80,7 @@ export function clearMeasurements({ scenarios }: Measurements): void {
       for (const map of [step.statuses, step.errors, step.errorReasons, step.failedAssertions]) map.clear();
       for (const histogram of [step.responseUs, step.serviceUs, step.latenessUs]) histogram.reset();
       step.answers.reset();
-      step.phasesUs.length = step.failedPhasesUs.length = 0;
+      step.phasesUs.length = step.failedPhasesUs.length = step.brokenPhasesUs.length = 0;
       step.unanswered = step.broken = step.longWaitsUs = null;
       step.givenUpUs = step.failedIterationsUs = step.overdue = step.stragglers = null;
       step.examples = step.slowest = noExamples;
@@ -140,6 +141,7 @@ export function addStep(into: StepMeasurements, from: StepMeasurements): void {
   from.stragglers?.forEach((step, second) => addStep(stragglersOf(into, second), step));
   addPhases(into.phasesUs, from.phasesUs);
   addPhases(into.failedPhasesUs, from.failedPhasesUs);
+  addPhases(into.brokenPhasesUs, from.brokenPhasesUs);
   into.examples = failuresOf(into.examples, from.examples);
   into.slowest = slowestOf(into.slowest, from.slowest);
 }
@@ -148,7 +150,7 @@ function addPhases(into: StepMeasurements['phasesUs'], from: StepMeasurements['p
   from.forEach((us, phase) => us && (into[phase] ??= new SparseHistogram()).add(us));
 }
 
-/** Returns the phases of the requests of either outcome. */
+/** Returns the phases of the requests of either outcome, without `brokenPhasesUs`. */
 export function allPhasesOf({ phasesUs, failedPhasesUs }: StepMeasurements): Readonly<StepMeasurements['phasesUs']> {
   if (failedPhasesUs.length === 0) return phasesUs;
   const all: StepMeasurements['phasesUs'] = [];

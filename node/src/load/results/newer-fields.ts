@@ -13,6 +13,7 @@ const detailFields = [
   'longWaits',
   'phases',
   'failedPhases',
+  'brokenPhases',
   'examples',
   'slowest',
 ] as const;

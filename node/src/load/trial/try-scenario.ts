@@ -110,7 +110,11 @@ export async function tryScenario(
 }
 
 function phasesOf(step: StepMeasurements): Pick<TriedStep, 'phases'> {
-  const had = allPhasesOf(step).flatMap((us, at) => (us ? [[phases[at]!, us.sum / 1_000] as const] : []));
+  const phasesUs = allPhasesOf(step);
+  const had = phases.flatMap((name, at) => {
+    const us = phasesUs[at] ?? step.brokenPhasesUs[at];
+    return us ? [[name, us.sum / 1_000] as const] : [];
+  });
   return had.length === 0 ? {} : { phases: Object.fromEntries(had) };
 }
 

@@ -144,13 +144,15 @@ describe('a connection that is reset', () => {
     'serviceTime, expect: p75 < 300ms',
     'responseTime, expect: mean < 500ms',
     'responseTime, expect: p25 < 300ms',
+    'firstByte, expect: p75 < 300ms',
   ];
 
   it('counts with the time that its request waited', () => {
     const site = { resets: isOdd, responseMs: (atMs: number) => (isOdd(atMs) ? 1_500 : 10) };
-    const report = reportOf(site, { config, thresholds: [...thresholds, 'firstByte, expect: p99 < 300ms'] });
+    const report = reportOf(site, { config, thresholds });
     expect(passedOf(report)).toEqual([false, false, false, true, false]);
     expect(report.totals.outcomes!.failed).toMatchObject({ count: 250, p50: near(1_500) });
+    expect(report.totals.phases!.firstByte).toMatchObject({ count: 500, p90: near(1_500), perRequest: near(755) });
     expect(report.scenarios[0]!.steps[0]!.slowest![0]).toMatchObject({ error: 'reset_error', ms: near(1_500) });
   });
 

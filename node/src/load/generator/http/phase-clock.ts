@@ -25,6 +25,13 @@ export class PhaseClock {
     this.#sinceMs = nowMs;
   }
 
+  /** Returns the time of a phase, which then counts as one that the request did not have. */
+  take(which: number): number {
+    const ms = this.ms[which]!;
+    this.ms[which] = none;
+    return ms;
+  }
+
   stop(nowMs: number): void {
     this.enter(none, nowMs);
   }

@@ -215,12 +215,14 @@ class Call implements ExchangeHandler, EarlierCookies {
     const unfinished = phases.current;
     phases.stop(nowMs);
     const kind = failure === null || failure === 'timeout_error' ? 'unanswered' : 'broken';
+    const brokenMs = kind === 'broken' && unfinished >= 0 ? phases.take(unfinished) : null;
     for (const into of [measured, failure && this.#countStraggler(failure, nowMs)]) {
       if (into === null) continue;
       const { responseUs, serviceUs } = (into[kind] ??= createTimes());
       responseUs.record((nowMs - plannedMs) * 1000);
       serviceUs.record(this.#serviceUs(nowMs));
       this.#recordPhases(into.failedPhasesUs);
+      if (brokenMs !== null) (into.brokenPhasesUs[unfinished] ??= new SparseHistogram()).record(brokenMs * 1000);
       if (kind === 'unanswered' && unfinished >= 0) into.failedPhasesUs[unfinished]!.unanswered++;
     }
   }

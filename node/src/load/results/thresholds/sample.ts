@@ -233,9 +233,10 @@ function addChosenTimes(into: Sample, { status, outcome }: Threshold, step: Step
 }
 
 function addPhase(into: Sample, step: StepMeasurements, phase: number): void {
-  const [succeeded, failed] = [step.phasesUs[phase], step.failedPhasesUs[phase]];
+  const [succeeded, failed, broken] = [step.phasesUs[phase], step.failedPhasesUs[phase], step.brokenPhasesUs[phase]];
   into.matching += step.responseUs.count;
   if (succeeded !== undefined) into.timesUs.add(succeeded.toHistogram());
+  if (broken !== undefined) into.brokenUs.add(broken.toHistogram());
   if (failed === undefined) return;
   const failedUs = failed.toHistogram();
   into.timesUs.add(failedUs);
