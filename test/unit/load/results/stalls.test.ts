@@ -10,7 +10,7 @@ const get = (path: string, more = ''): string => `{ request: { method: GET, path
 const users = 'model: concurrent';
 
 function reportOf(
-  responseMs: Site['responseMs'],
+  site: Site | Site['responseMs'],
   { config = '', load = 'model: rps, target: 10', duration = '20s', scenarios = [[get('/')]] } = {},
 ): RunReport {
   const parsed = parsePlan(`version: "1.0"
@@ -18,7 +18,7 @@ config: { baseUrl: "https://127.0.0.1", duration: ${duration}, ${config} }
 load: { ${load} }
 scenarios: [${scenarios.map((steps, at) => `{ name: s${at}, steps: [${steps.join()}] }`).join()}]`);
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
-  return runAgainst({ responseMs }, parsed.plan).report();
+  return runAgainst(typeof site === 'function' ? { responseMs: site } : site, parsed.plan).report();
 }
 
 /** In whole seconds. */
@@ -106,4 +106,9 @@ describe('a stall', () => {
 it('a run that too many iterations in flight have limited does not blame the generators', () => {
   const report = reportOf(() => 3_000, { config: 'workers: 5', duration: '5s' });
   expect(verdictText(report).sentence).toMatch(/^GENERATOR-LIMITED: the target answers too slowly/);
+});
+
+it('requests that waited before a reset count in the times of their step and of the run', () => {
+  const { totals, scenarios } = reportOf({ responseMs: () => 500, resets: () => true }, { duration: '2s' });
+  expect([totals.response.count, scenarios[0]!.steps[0]!.service.count]).toEqual([20, 20]);
 });
