@@ -26,11 +26,11 @@ export function encodeHistogram(histogram: Histogram): string {
   put(histogram.min);
   put(histogram.max);
   let previous = -1;
-  for (const { bucket, count } of histogram.buckets()) {
+  histogram.forEachBucket((bucket, count) => {
     put(bucket - previous);
     put(count);
     previous = bucket;
-  }
+  });
   return Buffer.from(scratch.buffer, 0, at).toString('base64');
 }
 

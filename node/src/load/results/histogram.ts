@@ -193,13 +193,20 @@ export class Histogram {
 
   /** Restores a histogram from its `buckets` and exact values (results/encode-histogram.ts). */
   static of(
-    buckets: Iterable<BucketCount>,
+    buckets: readonly BucketCount[],
     exact: { readonly sum: number; readonly min: number; readonly max: number },
   ): Histogram {
     const histogram = new Histogram();
+    let used = 0;
+    for (const { bucket } of buckets) {
+      invariant(bucket >= 0 && bucket < bucketCount, 'a bucket lies outside the layout');
+      used |= 1 << (bucket >>> mantissaBits);
+    }
+    // One allocation for all octaves, because a leader decodes thousands of histograms in a second.
+    const all = new Float64Array(subBuckets * used.toString(2).replaceAll('0', '').length);
+    let taken = 0;
     for (const { bucket, count } of buckets) {
-      invariant(bucket >= 0 && bucket < bucketCount, `bucket ${bucket} lies outside the layout`);
-      const octave = (histogram.#octaves[bucket >>> mantissaBits] ??= new Float64Array(subBuckets));
+      const octave = (histogram.#octaves[bucket >>> mantissaBits] ??= all.subarray(taken, (taken += subBuckets)));
       octave[bucket & subBucketMask]! += count;
       histogram.count += count;
     }
