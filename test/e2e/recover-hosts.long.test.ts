@@ -73,7 +73,7 @@ it.for(byDepth({ all: ['postgres'], soak: ['postgres', 'wal'] }))(
       const isTold = now.health.every((one) => JSON.stringify(one?.problems).includes('`tutti recover`'));
       return refused?.length === 2 && isTold && whatIsMissing(now)?.includes('`tutti recover`') === true && now;
     });
-    expect(JSON.stringify(stuck.health)).not.toMatch(/remove the member|addNode/);
+    expect(JSON.stringify(stuck.health)).not.toMatch(/remove the member|(?<!if they have a leader, call `)addNode/);
     await stop();
 
     const recover = ['recover', '--data-dir', dataOf('node-3'), '--yes'];

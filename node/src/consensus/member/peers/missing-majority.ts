@@ -76,7 +76,7 @@ function missingFounders(
   const isReplaced = away.some(({ problem }) => problem?.includes(replacedDisk));
   const remedy =
     joins && !isReplaced
-      ? 'call `addNode` for this node on their leader'
+      ? 'if they have a leader, call `addNode` for this node there; if not, their own problems say what to do'
       : 'see the problem at its address, or the reason in the list of members';
   const sentences = [
     `no cluster is known yet: ${joins ? 'this node is waiting to be added to one' : `${needed} of ${listedSize} founders must connect`}; connected so far: ${quoted(there)}`,
