@@ -127,9 +127,8 @@ describe.concurrent.each(networkTransports)('%s transport: a refused peer is rep
   });
 
   // Only some attempts get far enough on both sides, and each takes two seconds.
-  it.runIf(depth === 'soak')(
-    'with one connected and one lost message, if it is refused each time it is up',
-    async (context) => {
+  if (depth === 'soak') {
+    it('with one connected and one lost message, if it is refused each time it is up', async (context) => {
       const { cluster, start } = createCluster(context, create, ['a', 'b']);
       const logged: Record<string, string[]> = { a: [], b: [] };
       const logOf = (id: string): NodeChanges => ({
@@ -148,8 +147,8 @@ describe.concurrent.each(networkTransports)('%s transport: a refused peer is rep
       await Promise.all([seen, b.seen].map((each) => each.until(() => each.down.length === 2)));
       const lost = expect.stringMatching(/^lost: refused: .*its disk was replaced/) as string;
       expect(logged).toEqual({ a: ['connected', lost], b: ['connected', lost] });
-    },
-  );
+    });
+  }
 
   it('until it is corrected, without a restart of the others', async (context) => {
     const { start } = createCluster(context, create, ['a', 'b']);
