@@ -97,7 +97,9 @@ describe('a missing majority', () => {
     });
     const refusing = peer('b', 'refused');
     expect(missingMajority(status, [refusing, c])?.reason).toMatch(/; "b" answers .*: see the problem/);
-    expect(missingMajority(status, [refusing, c], true)?.reason).toMatch(/; "b" answers .*: call `addNode`/);
+    expect(missingMajority(status, [refusing, c], true)?.reason).toMatch(
+      /; "b" answers .*: if they have a leader, call `addNode`/,
+    );
     expect(missingMajority(status, [b, c], true)?.reason).toMatch(/^no cluster is known yet: this node is waiting/);
     for (const joins of [false, true]) expect(missingMajority(status, [peer('b', 'connected'), c], joins)).toBeNull();
   });
