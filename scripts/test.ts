@@ -46,7 +46,7 @@ await checked;
 if (tally.skipped > 0) console.log(`NOT CHECKED: ${tally.skipped} tests were skipped; each says why above`);
 if (!all) {
   const { length } = globSync('test/**/*.{long,soak}.test.ts');
-  console.log(`Not run: ${length} test files that take longer or need more than Node.js (scripts/test --all, and CI)`);
+  console.log(`Not run: ${length} test files that take longer or need more than Node.js (--all and --soak run them)`);
 }
 console.log(`Slowest: ${slowest.join(', ')}`);
 for (const failure of failures) console.log(`FAILED ${failure}`);
