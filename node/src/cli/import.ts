@@ -110,6 +110,10 @@ function summary(imported: Imported, plan: string): readonly string[] {
     ...section('Left out:', omissions.describeLeftOut()),
     ...section('Not translated:', omissions.describeUntranslated()),
     ...section(
+      'These look like ids, but are the same in every iteration:',
+      [...omissions.fixed].map((value) => `  ${value}`),
+    ),
+    ...section(
       'Besides its base URL, the plan sends requests to:',
       otherBases.map((base) => `  ${base}`),
     ),
@@ -130,9 +134,9 @@ const namesOf = ({ needs }: Imported, prefix: 'secret.' | 'env.'): readonly stri
 
 function secretCommands(imported: Imported): readonly string[] {
   const commands = namesOf(imported, 'secret.').map((name) => {
-    // These lines get pasted into a shell, so the name of the step loses its special characters.
-    const step = imported.firstUses.get(`secret.${name}`)?.replace(/[^\p{L}\d /:._-]/gu, '');
-    return `  printf %s '${step === undefined ? '...' : `the value for ${step}`}' > secrets/${name}`;
+    // These lines get pasted into a shell, so a hint loses its special characters.
+    const hint = imported.hints.get(`secret.${name}`)?.replace(/[^\p{L}\d /:._,-]/gu, '');
+    return `  printf %s '${hint ?? '...'}' > secrets/${name}`;
   });
   return commands.length === 0 ? [] : ['  mkdir -p secrets', ...commands];
 }

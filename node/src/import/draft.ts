@@ -7,6 +7,8 @@ export interface Draft {
   readonly name: string;
   readonly scenarios: readonly DraftScenario[];
   readonly variables?: ReadonlyMap<string, Commented<string>>;
+  /** By the name of a secret or a variable of the machine, such as `secret.user`: what the user has to put there. */
+  readonly hints?: ReadonlyMap<string, string>;
   /** Remarks at the top of the plan. */
   readonly comments?: readonly string[];
   /** Further keys of `config`. */
@@ -37,6 +39,8 @@ export interface DraftStep {
   readonly setBefore: Map<string, string>;
   readonly setAfter: Map<string, string>;
   expectedStatus?: number | string | readonly number[];
+  /** The statuses of success that a description of the API names. A replay expects one of them. */
+  documentedStatuses?: readonly number[];
   /** Further keys of the step. */
   readonly keys: Record<string, unknown>;
 }

@@ -1,24 +1,20 @@
-import { parse as parseYaml } from 'yaml';
 import { TuttiError } from '../lib/errors.ts';
 import { parsePlan } from '../load/plan/parse.ts';
 import { secretsIn } from '../load/plan/secrets.ts';
 import { type Draft, type DraftStep, type ImportOptions, type Reader, stepsOf, withoutSteps } from './draft.ts';
 import { withOrigin, withPlanHeaders } from './headers.ts';
 import { Omissions, tooLarge } from './omissions.ts';
+import { type Format, recognize } from './recognize.ts';
 import { hasStandIn } from './request.ts';
 import { Secrets } from './secrets.ts';
-import { recordOf } from './texts.ts';
 import { baseOf, writePlan, type WrittenPlan } from './write-plan.ts';
 
 export const importLimits = {
-  /** A file is parsed as a whole, which takes several times its size in memory. YAML takes a hundred times. */
+  /** A file is parsed as a whole, which takes several times its size in memory. */
   fileBytes: 300 * 1024 * 1024,
-  yamlBytes: 10 * 1024 * 1024,
   /** Leaves room for groups, which count as steps of a plan too. */
   steps: 450,
 } as const;
-
-export type Format = 'HAR' | 'curl' | 'OpenAPI' | 'Postman';
 
 export interface Imported {
   readonly format: Format;
@@ -29,8 +25,8 @@ export interface Imported {
   readonly extractions: number;
   /** What the plan reads from the machine, such as `secret.password`. */
   readonly needs: readonly string[];
-  /** For each of them that a step reads, the name of the first such step. */
-  readonly firstUses: ReadonlyMap<string, string>;
+  /** For each of them, what the user has to supply. */
+  readonly hints: ReadonlyMap<string, string>;
   /** The addresses that get requests besides the base URL. */
   readonly otherBases: readonly string[];
   readonly omissions: Omissions;
@@ -51,7 +47,7 @@ const formatOfOption = {
  * with PLAN_INVALID if the text is none of these or yields no step, and with SETTINGS_INVALID for another format's option.
  */
 export async function importPlan(text: string, options: ImportOptions = {}): Promise<Imported> {
-  const { format, content } = recognize(text.replace(/^\ufeff/, ''));
+  const { format, content } = recognize(text);
   for (const [option, owner] of Object.entries(formatOfOption))
     if (option in options && owner !== format)
       throw new TuttiError('SETTINGS_INVALID', `--${option} is for ${owner}, but this is ${format}; leave it out`);
@@ -76,39 +72,6 @@ const readers: Readonly<Record<Format, () => Promise<Reader>>> = {
 };
 
 const refuse = (message: string): TuttiError => new TuttiError('PLAN_INVALID', message);
-
-function recognize(text: string): { readonly format: Format; readonly content: unknown } {
-  if (text.trim() === '') throw refuse('it is empty');
-  const isDocument = /^\s*[[{]/.test(text) || /^["']?(?:openapi|swagger)["']? *:/m.test(text);
-  if (!isDocument && /^[ \t]*(?:\$ )?curl(?:\.exe)?\s/im.test(text)) return { format: 'curl', content: text };
-  const content = recordOf(isDocument ? parseDocument(text) : null);
-  if (Array.isArray(recordOf(content.log).entries)) return { format: 'HAR', content };
-  if ('openapi' in content || 'swagger' in content) return { format: 'OpenAPI', content };
-  // Postman's API wraps what its app exports.
-  const collection = recordOf(content.collection ?? content);
-  if (Array.isArray(collection.item)) return { format: 'Postman', content: collection };
-  if (Array.isArray(content.values))
-    throw refuse('it is a Postman environment; import the collection, with this file as --environment');
-  if (Array.isArray(content.requests))
-    throw refuse('it is a Postman collection of version 1; export it as version 2.1');
-  throw refuse('it is not a HAR file, a curl command, an OpenAPI document or a Postman collection');
-}
-
-function parseDocument(text: string): unknown {
-  const isJson = /^\s*[[{]/.test(text);
-  if (!isJson && text.length > importLimits.yamlBytes)
-    throw refuse(`it has more than ${importLimits.yamlBytes / 1024 ** 2} MiB, the limit for YAML; convert it to JSON`);
-  try {
-    return isJson
-      ? JSON.parse(text)
-      : parseYaml(text, { uniqueKeys: false, merge: true, logLevel: 'error', maxAliasCount: 10_000 });
-  } catch (error) {
-    // The rest of the message quotes the file, which may have a password there.
-    const [place = ''] =
-      / at (?:position|line) \d+(?:, column \d+| \(line \d+ column \d+\))?/.exec((error as Error).message) ?? [];
-    throw refuse(`it is not valid ${isJson ? 'JSON' : 'YAML'}${place}; is it complete?`);
-  }
-}
 
 /** Writes the plan, and leaves out steps until it is valid. */
 function validPlan(
@@ -137,7 +100,7 @@ function validPlan(
         taken: steps.filter(({ source }) => source !== '').length,
         extractions: steps.reduce((sum, { extract }) => sum + extract.length, 0),
         needs,
-        firstUses: firstUses(needs, steps),
+        hints: new Map([...hintsOf(needs, steps), ...(draft.hints ?? [])]),
         otherBases: written.otherBases,
       };
     }
@@ -173,10 +136,11 @@ function stepsWithProblems(
   return [...refusals.values()];
 }
 
-function firstUses(needs: readonly string[], steps: readonly DraftStep[]): ReadonlyMap<string, string> {
+function hintsOf(needs: readonly string[], steps: readonly DraftStep[]): ReadonlyMap<string, string> {
   const uses = new Map<string, string>();
   for (const { name, request, auth } of steps)
     for (const [need] of JSON.stringify([request, auth]).matchAll(/\bsecret\.\w+/g))
-      if (needs.includes(need) && !uses.has(need)) uses.set(need, name);
+      if (needs.includes(need) && !uses.has(need))
+        uses.set(need, `the ${need.slice('secret.'.length).replaceAll('_', ' ')} for ${name}`);
   return uses;
 }

@@ -9,6 +9,8 @@ export class Omissions {
   readonly leftOut = new Map<string, string[]>();
   /** What is missing from the steps, by kind. */
   readonly untranslated = new Map<string, string[]>();
+  /** The values that look like ids but are the same in every iteration, each with its place. */
+  readonly fixed = new Set<string>();
 
   leaveOut(reason: string, source: string): void {
     add(this.leftOut, reason, source);

@@ -29,8 +29,8 @@ it.each<[string, string | object]>([
   ['a variable with a whole body', postman({ body: { mode: 'raw', raw: '{{v}}' } }, '{"password":"tiger"}')],
   ['a key as the user', postman({ auth: { type: 'basic', basic: { username: long } } }, '')],
 ])('shows no secret from %s', async (_, file) => {
-  const { plan, leftOut, untranslated, firstUses } = await imported(file);
-  expect([plan, ...leftOut, ...untranslated, ...firstUses.values()].join('\n')).not.toContain('tiger');
+  const { plan, leftOut, untranslated, hints } = await imported(file);
+  expect([plan, ...leftOut, ...untranslated, ...hints.values()].join('\n')).not.toContain('tiger');
 });
 
 it('keeps what only looks like a secret', async () => {
