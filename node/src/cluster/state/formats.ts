@@ -2,7 +2,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { formatOfPlan } from '../../load/plan/plan-shape.ts';
 import { hasNewerTemplates } from '../../load/plan/literal-text.ts';
 import { secretsIn } from '../../load/plan/secrets.ts';
-import { templateExpressions, variablesIn } from '../../load/plan/used-variables.ts';
+import { hasNewerExpressions, templateExpressions, variablesIn } from '../../load/plan/used-variables.ts';
 import { formatOfMeasurements } from '../../load/results/newer-fields.ts';
 import type { CommandBody } from './commands.ts';
 
@@ -101,6 +101,11 @@ export const laterFormats: readonly Format[] = [
     isUsedBy: ({ kind }) => kind === 'beginOnce' || kind === 'endOnce' || kind === 'dealIterations',
   },
   { number: 22, feature: 'HTTP/2, proxies, streams, WebSocket or gRPC' },
+  {
+    number: 23,
+    feature: 'config.cookies, base64Url, or the path, url or cookies of a response',
+    isUsedBy: (command) => command.kind === 'submitRun' && hasNewerExpressions(command.plan),
+  },
 ];
 
 /** With more, older nodes would give several iterations the same number. */

@@ -65,6 +65,7 @@ export class Language {
       'urlDecode(string): string': urlDecode,
       'urlEncode(dyn): string': (value: unknown) => encodeURIComponent(plainValue(value).text.toWellFormed()),
       'base64(dyn): string': (value: unknown) => bytesOf(value).toString('base64'),
+      'base64Url(dyn): string': (value: unknown) => bytesOf(value).toString('base64url'),
       'hex(dyn): string': (value: unknown) => bytesOf(value).toString('hex'),
       'sha256(dyn): bytes': (value: unknown) => new Uint8Array(createHash('sha256').update(bytesOf(value)).digest()),
       'hmacSha256(dyn, dyn): bytes': (key: unknown, value: unknown) =>

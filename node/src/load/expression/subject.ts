@@ -8,6 +8,10 @@ export interface Subject {
   readonly json: { readonly exactValue: unknown } | null;
   readonly response?: { readonly status: number; headers(name: string): readonly string[] };
   readonly responseMs?: number;
+  /** Where the redirects of a request ended, and the cookies that its responses set. */
+  readonly path?: string;
+  readonly url?: string;
+  readonly cookies?: ReadonlyMap<string, string>;
   /** Those of a server-sent event. */
   readonly type?: string;
   readonly id?: string;
@@ -15,7 +19,16 @@ export interface Subject {
 
 /** The fields that conditions see, with their types in CEL. */
 export const fieldTypes: Readonly<Record<Binding, Readonly<Record<string, string>>>> = {
-  response: { status: 'int', headers: 'map<string, string>', body: 'string', json: 'dyn', timeMs: 'double' },
+  response: {
+    status: 'int',
+    headers: 'map<string, string>',
+    body: 'string',
+    json: 'dyn',
+    timeMs: 'double',
+    path: 'string',
+    url: 'string',
+    cookies: 'map<string, string>',
+  },
   event: { data: 'string', json: 'dyn', type: 'string', id: 'string' },
   message: { text: 'string', json: 'dyn' },
 };
@@ -29,6 +42,10 @@ export function fieldReader(field: string, paths: readonly (readonly string[])[]
       return ({ response }) => BigInt(response!.status);
     case 'timeMs':
       return ({ responseMs }) => responseMs;
+    case 'cookies':
+      return ({ cookies }) => cookies;
+    case 'path':
+    case 'url':
     case 'type':
     case 'id':
       return (subject) => subject[field] ?? '';

@@ -53,6 +53,7 @@ export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanDa
     scenarios: input.scenarios.map((scenario, index) => ({
       ...buildScenario(scenario, ['scenarios', index], document, data),
       ...dataOf(tables, index, scenario.dataFile?.strategy),
+      ...((scenario.config?.cookies ?? config.cookies) === 'perIteration' && { cookies: 'perIteration' }),
     })),
     ...(tables.tables.length > 0 && { tables: tables.tables }),
     ...(bodies.files.length > 0 && { files: bodies.files }),

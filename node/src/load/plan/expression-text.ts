@@ -9,12 +9,16 @@ export const celString =
 /** Matches the start of a loop such as `.map(item,`, and captures its variable. */
 export const celLoop = /\.\s*(?:all|exists|exists_one|filter|map)\s*\(\s*([A-Za-z_]\w*)\s*,/;
 
+/** The functions that came after version 0.3.0. They need format 23, and stay text in lenient fields (literal-text.ts). */
+export const newerFunctionNames: readonly string[] = ['base64Url'];
+
 /** The functions of tutti and of CEL that are called without a receiver. */
 export const functionNames: readonly string[] = [
   ...'randomInt randomString randomElement fake now formatDate urlEncode urlDecode base64 hex sha256 hmacSha256 toJson'.split(
     ' ',
   ),
   ...'has size int uint double string bool bytes timestamp duration type dyn'.split(' '),
+  ...newerFunctionNames,
 ];
 
 const bracesAndStrings = new RegExp(`${celString.source}|[{}]`, 'g');
@@ -57,12 +61,34 @@ export function namesIn(expression: string): {
   return { variables, calls };
 }
 
+const responseFields = new RegExp(
+  String.raw`${celString.source}|\.\s*${name}|\bresponse[\s)]*(?:\.\s*(${name})|\[[\s(]*(${celString.source}))`,
+  'g',
+);
+
+/** Lists the fields of `response` that a condition reads, such as `status`. */
+export const responseFieldsIn = (condition: string): readonly string[] =>
+  [...condition.matchAll(responseFields)].flatMap(
+    ([, field, key]) => field ?? key?.replace(/^\w*["']+|["']+$/g, '') ?? [],
+  );
+
 const mentionsCredential = /hmac|base64|auth|token|passw|secret|key|cookie|session|credential/i;
-/** A string, unless it stands in brackets as a key. */
-const keysAndStrings = new RegExp(String.raw`\[\s*${quotedName}\s*\]|(${celString.source})`, 'g');
+const quotedCookie = String.raw`["'][\w.-]+["']`;
+/** A longer segment may be a token. */
+const plainPath = String.raw`(?:/[\w.%~-]{0,19})+`;
+/** Captures a string, unless it is a key in brackets, the name of a cookie, or the path that a response should have. */
+const keysAndStrings = new RegExp(
+  [
+    String.raw`\[\s*${quotedName}\s*\]`,
+    String.raw`${quotedCookie}\s+in\s+response\.cookies\b|\bresponse\.cookies\[${quotedCookie}\]`,
+    String.raw`\bresponse\.path\s*(?:[=!]=|\.\w+\()\s*(?:"${plainPath}"|'${plainPath}')`,
+    `(${celString.source})`,
+  ].join('|'),
+  'g',
+);
 
 /** Returns an expression as it can be shown. Its strings are hidden if one of them may be a credential. */
 export function withoutCredentials(expression: string): string {
   if (!mentionsCredential.test(expression)) return expression;
-  return expression.replace(keysAndStrings, (all, key?: string) => (key === undefined ? '"***"' : all));
+  return expression.replace(keysAndStrings, (all, _key, text?: string) => (text === undefined ? all : '"***"'));
 }

@@ -1,5 +1,5 @@
 import { editDistance } from '../../lib/nearest.ts';
-import { closingBrace, functionNames, namesIn } from './expression-text.ts';
+import { closingBrace, functionNames, namesIn, newerFunctionNames } from './expression-text.ts';
 import { sequencesOf, sharedVariables, variablesSetIn } from './flow.ts';
 import { planLimits } from './limits.ts';
 import type { Assertion, Extraction, Plan, Scenario, Step } from './plan.ts';
@@ -10,7 +10,8 @@ import { clip } from './units.ts';
  * Version 0.1.0 had no variables in `customHeaders`, `bodyContains`, `bodyMatches` and JSONPaths. In these lenient
  * fields, a `${` that begins no variable is therefore text. The parser escapes it, so that all templates of a `Plan`
  * follow the same rules. Pages are full of texts such as `${user.name}`, so an expression counts as one here only if
- * it calls a function, and all its functions and variables exist.
+ * it calls a function, and all its functions and variables exist. A function that came after version 0.3.0 does not
+ * count, because that version sent and compared such text as it is.
  */
 export type LenientSyntax = 'text' | 'regex' | 'jsonPath';
 
@@ -22,12 +23,14 @@ interface Opening {
   readonly isCall: (isVariable: (name: string) => boolean) => boolean;
 }
 
+const isLenientFunction = (name: string): boolean => functionNames.includes(name) && !newerFunctionNames.includes(name);
+
 function openingAt(text: string, open: number, following: string, brace: string | undefined): Opening {
   const isCall: Opening['isCall'] = (isVariable) => {
     if (!following.includes('(')) return false;
     const close = closingBrace(text, open, planLimits.expressionLength);
     const { calls, variables } = namesIn(close === -1 ? '' : text.slice(open + 2, close));
-    return calls.length > 0 && calls.every((name) => functionNames.includes(name)) && variables.every(isVariable);
+    return calls.length > 0 && calls.every(isLenientFunction) && variables.every(isVariable);
   };
   return { name: brace === '' ? null : following, following, isCall };
 }
@@ -98,6 +101,9 @@ export function withLiteralText(plan: Plan): Plan {
 }
 
 function literalWarning(where: string, name: string | null): string {
+  const newer = newerFunctionNames.find((each) => name?.includes(`${each}(`));
+  if (newer !== undefined)
+    return `${where} calls ${newer}, which is not available there, so it stays text; compute the value in a step with "set" and use its variable, or write $\${ for the text`;
   // Anything but a name may be part of a secret.
   if (name === null || !isVariableName(name))
     return `${where} has a "\${" that begins no variable, so it stays text; if that is meant, write $\${ (here, an expression must call a function, as in \${string(n + 1)})`;

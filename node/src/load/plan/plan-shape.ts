@@ -218,6 +218,8 @@ const scenario = z.strictObject({
   retry: since(20, z.strictObject({ count: z.number(), delayMs: z.number() })),
   /** Takes precedence over that of the plan. */
   auth: since(20, auth),
+  /** From the `config` of the scenario, or else of the plan. Absent if a virtual user keeps its cookies. */
+  cookies: since(23, z.literal('perIteration')),
 });
 
 const threshold = z.strictObject({

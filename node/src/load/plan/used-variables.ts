@@ -1,5 +1,5 @@
-import { namesIn } from './expression-text.ts';
-import { nodesOf, sequencesOf } from './flow.ts';
+import { namesIn, newerFunctionNames, responseFieldsIn } from './expression-text.ts';
+import { isRepeatedStep, nodesOf, sequencesOf } from './flow.ts';
 import { withLiteralText } from './literal-text.ts';
 import type { Assertion, Auth, Extraction, FlowNode, Plan, RequestContent, Step } from './plan.ts';
 import { scanRegexTemplate } from './regex-template.ts';
@@ -24,13 +24,29 @@ export function templateExpressions(plan: Plan): readonly string[] {
   return listed(plan).length === 0 ? [] : listed(withLiteralText(plan));
 }
 
+const firstResponseFields: readonly string[] = ['status', 'headers', 'body', 'json', 'timeMs'];
+
+/** Returns whether an expression of the plan uses a function or a field of `response` that version 0.3.0 lacks. */
+export function hasNewerExpressions(plan: Plan): boolean {
+  const calls = [...bareExpressions(plan), ...templateExpressions(plan)].flatMap((text) => namesIn(text).calls);
+  // Anywhere else, `response` is a variable like any other.
+  const conditions = sequencesOf(plan).flatMap(({ steps, flow = [] }) => [
+    ...steps.filter((step) => bindingOf(step) === 'response').flatMap(expectationsOf),
+    ...nodesOf(flow).flatMap((node) => (node.type === 'repeat' && isRepeatedStep(node) ? (node.until ?? []) : [])),
+  ]);
+  return (
+    calls.some((name) => newerFunctionNames.includes(name)) ||
+    conditions.flatMap(responseFieldsIn).some((field) => !firstResponseFields.includes(field))
+  );
+}
+
+const expectationsOf = ({ assertions }: Step): readonly string[] =>
+  assertions.flatMap((each) => (each.type === 'expression' ? [each.expect] : []));
+
 /** Lists the expressions that need no `${}`. */
 function bareExpressions(plan: Plan): readonly string[] {
   return sequencesOf(plan).flatMap(({ steps, flow = [] }) => [
-    ...steps.flatMap(({ until, assertions }) => [
-      until ?? '',
-      ...assertions.flatMap((each) => (each.type === 'expression' ? [each.expect] : [])),
-    ]),
+    ...steps.flatMap((step) => [step.until ?? '', ...expectationsOf(step)]),
     ...nodesOf(flow).map(expressionOf),
   ]);
 }

@@ -29,12 +29,12 @@ export async function openServer(
 }
 
 /**
- * Runs iterations of the first scenario of a plan, one group after the other and those of a group at the same time. Each is
- * given by the number of its user. Returns the measurements of the scenario.
+ * Runs iterations of a plan, one group after the other and those of a group at the same time. Each is given by the number
+ * of its user, and runs the first scenario unless it names another. Returns the measurements of the first scenario.
  */
 export async function runIterations(
   planText: string,
-  groups: readonly (readonly number[])[],
+  groups: readonly (readonly (number | { readonly user: number; readonly scenario: number })[])[],
   nowMs = (): number => performance.now(),
 ): Promise<ScenarioMeasurements> {
   const parsed = parsePlan(planText);
@@ -65,7 +65,10 @@ export async function runIterations(
   for (const users of groups) {
     const ended = new Promise<void>((resolve) => (finish = resolve));
     left = users.length;
-    for (const user of users) runner.start({ scenario: 0, plannedMs: nowMs(), iteration: iteration++, user });
+    for (const each of users) {
+      const who = typeof each === 'number' ? { user: each, scenario: 0 } : each;
+      runner.start({ ...who, plannedMs: nowMs(), iteration: iteration++ });
+    }
     await ended;
   }
   runner.abandon();

@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { maskFailure } from '../../../../node/src/load/results/secrets/mask-assertion.ts';
 import { openServer, runIterations } from './run-iterations.ts';
 
 let opened: Awaited<ReturnType<typeof openServer>>[] = [];
@@ -135,6 +136,142 @@ describe('a user', () => {
 - request: { method: GET, path: / }`;
     await runIterations(planOf(baseUrl, steps, closed), [[0], [0], [0], [0], [0]], () => nowMs);
     expect(seen).toEqual(['/login', '/login', '/', '/', '/login', '/', '/']);
+  });
+});
+
+describe('with cookies: perIteration', () => {
+  const perIteration = (plan: string): string => plan.replace('duration: 1s', 'duration: 1s, cookies: perIteration');
+
+  /** Answers each request with a cookie that is named after its path, and notes the cookies that it came with. */
+  async function stamping(seen: string[], attributes = ''): Promise<string> {
+    return target((request, response) => {
+      seen.push(`${request.url} ${request.headers.cookie ?? '-'}`);
+      response.setHeader('set-cookie', `${request.url!.slice(1)}=${seen.length}; Path=/${attributes}`);
+      if (request.url === '/login') response.writeHead(302, { location: '/home' });
+      response.end();
+    });
+  }
+
+  it('an iteration is a new visitor, who neither sees nor changes the cookies that its user has in other scenarios', async () => {
+    const seen: string[] = [];
+    const steps = '- request: { method: GET, path: /a }\n- request: { method: GET, path: /b }';
+    const plan = `${perIteration(planOf(await stamping(seen), steps, closed))}
+  - { name: regular, config: { cookies: perUser }, steps: [{ request: { method: GET, path: /c } }] }`;
+    const regular = { user: 0, scenario: 1 };
+    await runIterations(plan, [[regular], [0], [0], [regular]]);
+    expect(seen).toEqual(['/c -', '/a -', '/b a=2', '/a -', '/b a=4', '/c c=1']);
+  });
+
+  const cached = `- request: { method: GET, path: /a }
+- { request: { method: GET, path: /login }, cache: { ttl: 1h } }
+- request: { method: GET, path: /b }`;
+
+  it('a cached step restores only the cookies that it and its redirects set, until they expire', async () => {
+    vi.useFakeTimers({ toFake: ['Date'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const seen: string[] = [];
+    const baseUrl = await stamping(seen, '; Max-Age=60');
+    const nowMs = (): number => {
+      if (seen.length === 6) vi.setSystemTime(startMs + 61_000);
+      return performance.now();
+    };
+    const startMs = Date.now();
+    await runIterations(perIteration(planOf(baseUrl, cached, closed)), [[0], [0], [0]], nowMs);
+    expect(seen.slice(4)).toEqual(['/a -', '/b a=5; login=2; home=3', '/a -', '/b a=7']);
+  });
+
+  it('a cached step without cookies restores none of another step or user', async () => {
+    const { seen, respond } = shop();
+    const steps = `- { request: { method: GET, path: /login }, cache: { ttl: 1h } }\n${visit}`;
+    await runIterations(perIteration(planOf(await target(respond), steps, closed)), [[0], [0]]);
+    expect(seen.filter((line) => line.startsWith('POST /login'))).toEqual(['POST /login -', 'POST /login -']);
+  });
+
+  it('a rate has the same cookies as without the key', async () => {
+    const [withKey, without]: [string[], string[]] = [[], []];
+    await runIterations(perIteration(planOf(await stamping(withKey), cached)), [[0], [1]]);
+    await runIterations(planOf(await stamping(without), cached), [[0], [1]]);
+    expect(withKey).toEqual(without);
+  });
+});
+
+describe('an expression on the response', () => {
+  const login = (request: IncomingMessage, response: ServerResponse): void => {
+    if (request.url === '/before') response.setHeader('set-cookie', 'earlier=1');
+    if (request.url === '/login')
+      response.writeHead(302, {
+        location: '/auth/caf%C3%A9;jsessionid=s3cret-value?code=s3cret-code#top',
+        'set-cookie': ['connect.sid=s3cret-value; Path=/app', 'flash=1', 'twice=1', 'foreign=1; Domain=shop.example'],
+      });
+    if (request.url!.startsWith('/auth'))
+      response.setHeader('set-cookie', [
+        'flash=1; Path=/; Max-Age=0',
+        'twice=2; Path=/',
+        'connect.sid=; Path=/elsewhere; Max-Age=0',
+        'empty=',
+        'old=deleted; Expires=Thu, 01 Jan 1970 00:00:01 GMT',
+      ]);
+    response.end('{}');
+  };
+
+  /** Returns the lines of the report for the expressions that fail. */
+  async function failuresOf(baseUrl: string, path: string, expressions: readonly string[]): Promise<readonly string[]> {
+    const assertions = expressions.map((each) => ({ type: 'expression', expect: each }) as const);
+    const steps = `- request: { method: GET, path: /before }
+- ${JSON.stringify({ request: { method: 'GET', path }, assertions })}`;
+    const measured = await runIterations(planOf(baseUrl, steps), [[0]]);
+    expect(measured.steps[1]!.requests).toBe(1);
+    return [...measured.steps[1]!.failedAssertions].map(([position, { example }]) => {
+      expect(example).not.toContain('s3cret');
+      const shown = maskFailure(assertions[position]!, example);
+      return `${shown.expected}; found ${shown.example}`;
+    });
+  }
+
+  it('sees where the redirects ended, and the cookies that the step has set and not deleted', async () => {
+    const baseUrl = await target(login);
+    const redirected = [
+      'response.path == "/auth/caf%C3%A9;jsessionid=s3cret-value"',
+      `response.url == "${baseUrl}" + response.path + "?code=s3cret-code"`,
+      'size(response.cookies) == 2',
+      'response.cookies["connect.sid"] == "s3cret-value" && response.cookies.twice == "2"',
+      '"connect.sid" in response.cookies && !("earlier" in response.cookies) && !has(response.cookies.flash)',
+    ];
+    expect(await failuresOf(baseUrl, '/login', redirected)).toEqual([]);
+    const direct = [
+      'response.path == "/%C3%A9"',
+      `response.url == "${baseUrl}/%C3%A9?c=d"`,
+      'size(response.cookies) == 0',
+    ];
+    expect(await failuresOf(baseUrl, '/é?c=d', direct)).toEqual([]);
+  });
+
+  it('that fails names the path and the cookies, but neither the query nor a value', async () => {
+    const baseUrl = await target(login);
+    const path = 'the path /auth/caf%C3%A9;jsessionid=***';
+    const expressions = [
+      'response.path == "/auth/home"',
+      'response.path == "/token/s3cret0a1b2c3d4e5f6a7b8c"',
+      'response.status == 201 && response.url.endsWith("/home")',
+      '"sessionid" in response.cookies',
+      'response.cookies["connect.sid"] == "s3cret"',
+      'response.cookies.sessionid != ""',
+      'response.json[response.cookies["connect.sid"]] == 1',
+      'response.json[response.url] == 1',
+    ];
+    expect(await failuresOf(baseUrl, '/login', expressions)).toEqual([
+      `response.path == "/auth/home"; found ${path}`,
+      `response.path == "***"; found ${path}`,
+      `response.status == 201 && response.url.endsWith("/home"); found false, with ${path}`,
+      '"sessionid" in response.cookies; found the new cookies connect.sid, twice',
+      'response.cookies["connect.sid"] == "***"; found the new cookies connect.sid, twice',
+      expect.stringMatching(/evaluated: there is no response.cookies.sessionid$/),
+      expect.stringMatching(/evaluated: the reason is hidden/),
+      expect.stringMatching(/evaluated: the reason is hidden/),
+    ]);
+    expect(await failuresOf(baseUrl, '/', ['response.path == "/a" || "a" in response.cookies'])).toEqual([
+      expect.stringMatching(/found the path \/ and no new cookie$/),
+    ]);
   });
 });
 

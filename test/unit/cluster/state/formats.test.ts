@@ -108,6 +108,22 @@ describe('the steps of a plan', () => {
     expect(formatOf(submission(text))?.number).toBe(10);
   });
 
+  const expecting = (expression: string): string => `assertions: [{ type: expression, expect: '${expression}' }]`;
+  const extracting = 'extract: [{ type: jsonPath, name: response, jsonPath: $.a }]';
+
+  it.each([
+    [expecting('response.path == "/"'), 23],
+    [expecting('(response) [ "url" ] != ""'), 23],
+    [expecting('base64Url(response.body) != ""'), 23],
+    ['repeat: { until: \'"a" in response.cookies\', max: 2 }', 23],
+    ['if: base64Url(user) != ""', 23],
+    ['thinkTime: 1s\n      - set: { a: ["${base64Url(user)}"] }', 23],
+    [expecting('response.json.response.path == "response.url + base64Url(1)" && response["status"] > 0'), 20],
+    [`${extracting}\n      - { if: response.path == "/", set: { a: "\${response.url}" } }`, 20],
+  ])('need the format of what their expressions use: %s', (step, format) => {
+    expect(formatWith(step)).toBe(format);
+  });
+
   it('can be read by every version if they use only what version 0.1.0 knows', () => {
     const assertions = `
           - { type: statusCode, expected: 200 }
@@ -125,6 +141,18 @@ it.each([
 ] as const)('a plan with %j needs format %d', (keys, format) => {
   const given = { ...submission(planText), plan: { ...planOf(planText), ...keys } };
   expect(formatOf(given)?.number).toBe(format);
+});
+
+it.each([
+  ['perIteration', '{}', 23],
+  ['perUser', '{ cookies: perIteration }', 23],
+  ['perIteration', '{ cookies: perUser }', undefined],
+  ['perUser', '{}', undefined],
+])('a plan with cookies: %s and a scenario with the config %s needs format %s', (cookies, config, format) => {
+  const text = planText
+    .replace('config:', `config:\n  cookies: ${cookies}`)
+    .replace('steps:', `config: ${config}\n    steps:`);
+  expect(formatOf(submission(text))?.number).toBe(format);
 });
 
 describe('a load that changes over time', () => {

@@ -42,6 +42,11 @@ describe('a template', () => {
     ['${odd.constructor}', '1'],
     ['${urlEncode(tag)} ${base64("ann:" + page)} ${hex("é")}', 'a%20b%2F%C3%A9 YW5uOjc= c3a9'],
     ['${sha256("abc")}', 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad'],
+    // The example of RFC 7636, appendix B.
+    [
+      '${base64Url(sha256("dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"))}',
+      'E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM',
+    ],
     ['${base64(hmacSha256(env.KEY, tag))}', createHmac('sha256', 'sample-key').update('a b/é').digest('base64')],
     ['${size(secret["a-b"])} ${toJson(tag)}', '11 "a b/é"'],
     ['${now()} ${formatDate(timestamp, "unix")}', '2023-11-14T22:13:20.123Z 1700000000'],

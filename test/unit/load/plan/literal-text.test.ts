@@ -54,6 +54,13 @@ describe('in the fields that version 0.1.0 took literally', () => {
     ]);
   });
 
+  it('a function that version 0.3.0 lacked stays text, and the warning says how to use it', () => {
+    const plan = planOf(afterLogin('{type: bodyContains, text: "${hex(base64Url(token))}"}'));
+    expect(holds(lastAssertion(plan), '${hex(base64Url(token))}')).toBe(true);
+    expect(plan.warnings).toEqual([expect.stringMatching(/calls base64Url, .*stays text.*"set"/)]);
+    expect(formatOf(submission(plan))?.number).toBe(10);
+  });
+
   it.each(['duration', 'guid', 'users', 'en.title', 'tokenized'])('an ordinary word is no near miss: %s', (word) => {
     expect(planOf(withHeaders(`"A: \${${word}}"`)).warnings).toHaveLength(1);
   });

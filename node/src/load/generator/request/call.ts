@@ -5,8 +5,9 @@ import { Exchange, type BodyReader, type ExchangeHandler } from '../http/exchang
 import type { PhaseClock } from '../http/phase-clock.ts';
 import { hostOf, type HttpRequest } from '../http/request.ts';
 import type { Response } from '../response.ts';
+import type { ReceivedCookies } from '../scenario/cookie-jar.ts';
 import type { StepContext } from '../scenario/protocol.ts';
-import { cookieIn, type EarlierCookies } from '../scenario/response-view.ts';
+import { cookieIn, type RequestChain } from '../scenario/response-view.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import { followRedirect, maxRedirects, redirectStatuses } from './redirect.ts';
 import { withCookies } from './request-headers.ts';
@@ -45,7 +46,8 @@ export interface CallOptions {
 }
 
 /** The request of one step with its redirects. One object serves many steps in turn. */
-export class Call extends TimedStep implements ExchangeHandler, EarlierCookies {
+export class Call extends TimedStep implements ExchangeHandler, RequestChain {
+  receivedCookies: ReceivedCookies[] = [];
   readonly #client: HttpClient;
   readonly #free: Call[];
   readonly #exchange = new Exchange(this);
@@ -53,10 +55,9 @@ export class Call extends TimedStep implements ExchangeHandler, EarlierCookies {
   #request!: HttpRequest;
   #options!: CallOptions;
   #reader: ResponseReader | null = null;
-  /** The redirects that were followed, their service time, and the Set-Cookie headers of their responses. */
+  /** The redirects that were followed, and their service time. */
   #redirects = 0;
   #redirectsMs = 0;
-  #redirectCookies: string[] = [];
 
   /** The call adds itself to `free` each time it has ended. */
   constructor(client: HttpClient, free: Call[], watch: ThresholdWatch | null) {
@@ -77,6 +78,10 @@ export class Call extends TimedStep implements ExchangeHandler, EarlierCookies {
     return this.#exchange.request ?? this.#request;
   }
 
+  get lastRequest(): HttpRequest {
+    return this.#request;
+  }
+
   start(context: StepContext, request: HttpRequest, options: CallOptions, reader: ResponseReader | null): void {
     this.begin(context, options.picker, context.plannedMs);
     this.#exchange.phases.reset();
@@ -86,7 +91,7 @@ export class Call extends TimedStep implements ExchangeHandler, EarlierCookies {
     this.#reader = reader;
     this.#redirects = 0;
     this.#redirectsMs = 0;
-    if (this.#redirectCookies.length > 0) this.#redirectCookies = [];
+    if (this.receivedCookies.length > 0) this.receivedCookies = [];
     this.#exchange.turn = context.user;
     if (this.#client.isPerUser) this.#exchange.userConnections = context.state.connections ??= [];
     this.#send(request);
@@ -99,12 +104,14 @@ export class Call extends TimedStep implements ExchangeHandler, EarlierCookies {
     const cookies = response.headers('set-cookie');
     if (cookies.length > 0) {
       const { origin, path } = this.#request;
-      measured.cookiesRefused += state.setCookies(cookies, origin, path, hostOf(this.#request));
+      const received = { headers: cookies, origin, path, host: hostOf(this.#request), unixMs: Date.now() };
+      this.receivedCookies.push(received);
+      measured.cookiesRefused += state.setCookies(received);
     }
     if (status >= 300 && this.#options.followsRedirects && redirectStatuses.includes(status)) {
       const next = this.#afterRedirect(response);
       if (typeof next === 'string') this.#answer(response, 'protocol_error', next, nowMs);
-      else this.#redirect(next, cookies, nowMs);
+      else this.#redirect(next, nowMs);
     } else if (this.#reader === null) this.#answer(response, undefined, '', nowMs);
     else {
       const read = this.#reader.finish(response, nowMs, exchange);
@@ -131,7 +138,8 @@ export class Call extends TimedStep implements ExchangeHandler, EarlierCookies {
   cookie(name: string): string | null {
     const { origin, path } = this.#request;
     const known = this.context.state.cookies?.find(origin, path, hostOf(this.#request)).find(({ key }) => key === name);
-    return cookieIn(this.#redirectCookies, name) ?? known?.value ?? null;
+    const received = this.receivedCookies.flatMap(({ headers }) => headers);
+    return cookieIn(received, name) ?? known?.value ?? null;
   }
 
   #send(request: HttpRequest): void {
@@ -155,10 +163,9 @@ export class Call extends TimedStep implements ExchangeHandler, EarlierCookies {
     return followRedirect(this.#request, response.status, location, (url) => this.#client.origin(url, true, use));
   }
 
-  #redirect(next: HttpRequest, cookies: readonly string[], nowMs: number): void {
+  #redirect(next: HttpRequest, nowMs: number): void {
     this.#redirects++;
     this.#redirectsMs += nowMs - this.#exchange.sentAtMs;
-    this.#redirectCookies.push(...cookies);
     this.context.measured.redirects++;
     this.#countTransfer();
     this.#send(next);

@@ -1,3 +1,4 @@
+import { responseFieldsIn } from '../../plan/expression-text.ts';
 import { isSameNumber } from '../../plan/numbers.ts';
 import type { Assertion } from '../../plan/plan.ts';
 import { acceptsStatus, describeStatus } from '../../plan/statuses.ts';
@@ -71,13 +72,31 @@ function compileCheck(assertion: Assertion, binding: Binding): Check {
     case 'expression': {
       const condition = compileCondition(assertion.expect, binding);
       const holds = (view: ResponseView): boolean | null => condition.test(view.variables, view);
-      return {
-        ...condition,
-        holds,
-        found: (view) => holds(view)?.toString() ?? `that it cannot be evaluated: ${view.variables.expressionProblem}`,
+      const fields = binding === 'response' ? responseFieldsIn(assertion.expect) : [];
+      const found = (view: ResponseView): string => {
+        const value = holds(view);
+        if (value === null) return `that it cannot be evaluated: ${view.variables.expressionProblem}`;
+        return describeCondition(value, fields, view);
       };
+      return { ...condition, holds, found };
     }
   }
+}
+
+/** Says what a condition found in the `fields` of a response: the path and the names of cookies, or else only its value. */
+function describeCondition(value: boolean, fields: readonly string[], view: ResponseView): string {
+  const facts: string[] = [];
+  // Java servers put the value of the session cookie into the path, as in /home;jsessionid=1A2B.
+  if (fields.includes('path') || fields.includes('url'))
+    facts.push(`the path ${clip(view.path.replace(/(;[^;/=]*=)[^;/]*/g, '$1***'), longestQuote)}`);
+  if (fields.includes('cookies')) {
+    const names = [...view.cookies.keys()];
+    const noun = names.length === 1 ? 'cookie' : 'cookies';
+    facts.push(names.length === 0 ? 'no new cookie' : `the new ${noun} ${clip(names.join(', '), longestQuote)}`);
+  }
+  if (facts.length === 0) return String(value);
+  const isComplete = fields.every((field) => ['path', 'url', 'cookies'].includes(field));
+  return `${isComplete ? '' : `${value}, with `}${facts.join(' and ')}`;
 }
 
 function compileHeaderCheck(name: string, expected: string | null): Check {

@@ -95,6 +95,7 @@ export type Action =
 export interface CompiledScenario {
   readonly flow: readonly Action[];
   readonly hasCache: boolean;
+  readonly hasCookiesPerIteration: boolean;
 }
 
 export interface CompileOptions {
@@ -115,6 +116,7 @@ export function compileScenarios(
   return (options.scenarios ?? plan.scenarios).map((scenario) => ({
     flow: new FlowCompiler(plan, scenario, protocols, options).compile(flowOf(scenario)),
     hasCache: scenario.steps.some(({ cacheMs }) => cacheMs !== undefined),
+    hasCookiesPerIteration: scenario.cookies === 'perIteration',
   }));
 }
 

@@ -8,6 +8,16 @@ export interface Origin {
   readonly authority: string;
 }
 
+/** The Set-Cookie headers of one response, with what a jar needs to know about its request. */
+export interface ReceivedCookies {
+  readonly headers: readonly string[];
+  readonly origin: Origin;
+  readonly path: string;
+  readonly host: string;
+  /** Max-Age counts from here, also if the cookies are restored later. */
+  readonly unixMs: number;
+}
+
 /** Browsers keep about as many for a site. Without a limit, a target that names every cookie anew would fill the memory. */
 const maxCookies = 180;
 
@@ -30,26 +40,31 @@ export class CookieJar {
   #isForAllPaths = true;
   #found: Found | null = null;
 
+  /** Takes the cookies of a response. Returns how many it refused. */
+  receive({ headers, origin, path, host, unixMs }: ReceivedCookies): number {
+    return headers.filter((header) => !this.set(header, origin, path, host, unixMs)).length;
+  }
+
   /**
    * Takes the value of a Set-Cookie header in the response to a request for `path`. `host` is the request's Host header,
    * by which the server knows its domain. Returns false if the cookie is not kept, because a browser would refuse it.
    */
-  set(header: string, origin: Origin, path: string, host = origin.authority): boolean {
-    if (this.#set(header, origin, path)) return true;
+  set(header: string, origin: Origin, path: string, host = origin.authority, unixMs = Date.now()): boolean {
+    if (this.#set(header, origin, path, unixMs)) return true;
     const named = namedOrigin(origin, host);
-    if (named !== null && this.#set(header, named, path)) return true;
+    if (named !== null && this.#set(header, named, path, unixMs)) return true;
     // Sites often delete cookies that they cannot have set.
     return (Cookie.parse(header)?.expiryTime() ?? Infinity) <= Date.now();
   }
 
-  #set(header: string, origin: Origin, path: string): boolean {
+  #set(header: string, origin: Origin, path: string, unixMs: number): boolean {
     const cookie = Cookie.parse(header);
     if (cookie === undefined) return false;
     // The library takes a name without dots, such as `localhost` or that of a container, for a public suffix.
     if (cookie.domain === origin.host && !origin.host.includes('.')) cookie.domain = null;
     // The library counts Max-Age from the last use of the cookie, so one that is in use would never expire.
     if (typeof cookie.maxAge === 'number') {
-      cookie.expires = new Date(cookie.maxAge > 0 ? Date.now() + cookie.maxAge * 1000 : 0);
+      cookie.expires = new Date(cookie.maxAge > 0 ? unixMs + cookie.maxAge * 1000 : 0);
       cookie.maxAge = null;
     }
     if (cookie.path !== null) cookie.path = asInRequests(cookie.path);
@@ -77,6 +92,15 @@ export class CookieJar {
     const untilMs = Math.min(...cookies.map((cookie) => cookie.expiryTime() ?? Infinity));
     this.#found = { origin, host, path, cookies, untilMs };
     return cookies;
+  }
+
+  /** Returns the values of the cookies for all sites by their names, without those that are empty or have expired. */
+  values(): ReadonlyMap<string, string> {
+    let all: readonly Cookie[] = [];
+    // A store in memory calls back at once.
+    this.#store.store.getAllCookies((_, cookies = []) => void (all = cookies));
+    const live = all.filter((cookie) => cookie.value !== '' && (cookie.expiryTime() ?? Infinity) > Date.now());
+    return new Map(live.map(({ key, value }) => [key, value]));
   }
 
   /** Removes the oldest cookies beyond the limit. */

@@ -40,6 +40,7 @@ export class Iteration implements IterationState {
     this.state = state;
     this.startedMs = start.plannedMs;
     this.actionsInARow = 0;
+    state.beginIteration(scenario.hasNewVisitors);
     this.variables.begin(start.iteration, start.user);
     if (scenario.data !== null) {
       // A user of an open model who returns is logged in with the account of an earlier row.

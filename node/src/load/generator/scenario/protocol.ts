@@ -4,7 +4,7 @@ import type { Response } from '../response.ts';
 import type { Extractor } from './extractor.ts';
 import type { Random } from './random.ts';
 import type { ResponseChecker } from './response-checker.ts';
-import type { EarlierCookies } from './response-view.ts';
+import type { RequestChain } from './response-view.ts';
 import type { UserState } from './user-state.ts';
 import type { Variables } from './variables.ts';
 
@@ -37,7 +37,7 @@ export interface StepContext {
    * Applies the assertions of the step, and its extractions if they hold. Returns why the step failed, or null. The status
    * and the Retry-After header also decide whether a failed step is tried again.
    */
-  judge(response: Response, responseMs: number, cookies: EarlierCookies | null, nowMs: number): ErrorCategory | null;
+  judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null;
   /** Counts the step and continues the iteration. `reason` explains a failure, unless its category says it all. */
   end(failure: ErrorCategory | null, reason: string, nowMs: number): void;
 }

@@ -1,11 +1,16 @@
 import type { Response } from '../response.ts';
+import { CookieJar, type ReceivedCookies } from './cookie-jar.ts';
 import { HtmlDocument } from './html-document.ts';
 import { JsonDocument } from './json-document.ts';
 import type { Variables } from './variables.ts';
 
-/** Knows the cookies that a response itself does not set. */
-export interface EarlierCookies {
-  /** Returns the value of a cookie, or null. */
+/** The requests that led to a response: that of the step, and its redirects. */
+export interface RequestChain {
+  /** The origin of the last request, and its path with the query. */
+  readonly lastRequest: { readonly origin: { readonly id: string }; readonly path: string };
+  /** Of all responses, in order. */
+  readonly receivedCookies: readonly ReceivedCookies[];
+  /** Returns the value of a cookie that a redirect has set or the user already has, or null. */
   cookie(name: string): string | null;
 }
 
@@ -14,13 +19,14 @@ export class ResponseView {
   readonly response: Response;
   readonly responseMs: number;
   readonly variables: Variables;
-  readonly #earlier: EarlierCookies | null;
+  readonly #chain: RequestChain | null;
+  #cookies: ReadonlyMap<string, string> | null = null;
   #body: string | null = null;
   #html: HtmlDocument | null = null;
   #json: JsonDocument | null | undefined = undefined;
 
-  constructor(response: Response, responseMs: number, variables: Variables, earlier: EarlierCookies | null = null) {
-    this.#earlier = earlier;
+  constructor(response: Response, responseMs: number, variables: Variables, chain: RequestChain | null = null) {
+    this.#chain = chain;
     this.response = response;
     this.responseMs = responseMs;
     this.variables = variables;
@@ -40,7 +46,29 @@ export class ResponseView {
    * none.
    */
   cookie(name: string): string | null {
-    return cookieIn(this.response.headers('set-cookie'), name) ?? this.#earlier?.cookie(name) ?? null;
+    return cookieIn(this.response.headers('set-cookie'), name) ?? this.#chain?.cookie(name) ?? null;
+  }
+
+  /** The path where the redirects ended, without the query. */
+  get path(): string {
+    return this.#chain?.lastRequest.path.split('?', 1)[0] ?? '';
+  }
+
+  /** Reading it counts as reading a secret, so that no failure of an expression quotes the query. */
+  get url(): string {
+    this.variables.secretReads++;
+    const request = this.#chain?.lastRequest;
+    return request === undefined ? '' : request.origin.id + request.path;
+  }
+
+  /** The cookies that the responses have set and not deleted again. Reading them counts as reading a secret too. */
+  get cookies(): ReadonlyMap<string, string> {
+    this.variables.secretReads++;
+    if (this.#cookies !== null) return this.#cookies;
+    // An empty jar refuses, replaces and deletes by the same rules as that of the user.
+    const jar = new CookieJar();
+    for (const received of this.#chain?.receivedCookies ?? []) jar.receive(received);
+    return (this.#cookies = jar.values());
   }
 
   /** The body as JSON, or null if it is not JSON or was cut. */

@@ -56,8 +56,9 @@ export class ScenarioRunner implements Runner, IterationOwner {
     this.observer = parts.observer ?? null;
     this.nowMs = parts.nowMs;
     this.#onFinished = parts.onFinished;
-    this.#scenarios = parts.scenarios.map(({ flow }, index) => ({
+    this.#scenarios = parts.scenarios.map(({ flow, hasCookiesPerIteration }, index) => ({
       flow,
+      hasNewVisitors: hasCookiesPerIteration && parts.isClosedModel,
       data: parts.data?.[index] ?? null,
       measured: parts.measurements.scenarios[index]!,
     }));

@@ -1,4 +1,4 @@
-import { CookieJar, type Origin } from './cookie-jar.ts';
+import { CookieJar, type ReceivedCookies } from './cookie-jar.ts';
 import type { Variables } from './variables.ts';
 
 /** How long the result of a step is reused, and the variables that it sets. */
@@ -10,6 +10,8 @@ export interface StepCache {
 interface CachedStep {
   readonly untilMs: number;
   readonly values: ReturnType<Variables['extractedBy']>;
+  /** Empty if the user keeps its cookies anyway. */
+  readonly cookies: readonly ReceivedCookies[];
 }
 
 /** What a user keeps from one request to the next: cookies, connections, and the values of steps with a cache. */
@@ -21,24 +23,36 @@ export class UserState {
   /** In open models, the row of the scenario's data. It stays the same if the user returns. */
   row: number | null = null;
   #cached: Map<StepCache, CachedStep> | null = null;
+  /** Whether the current iteration has cookies of its own. Those of the user are set aside until one has not. */
+  #isNewVisitor = false;
+  #setAside: CookieJar | null = null;
 
-  /** Returns the number of cookies that were refused. */
-  setCookies(headers: readonly string[], origin: Origin, path: string, host?: string): number {
-    const jar = (this.cookies ??= new CookieJar());
-    return headers.filter((header) => !jar.set(header, origin, path, host)).length;
+  /** Begins an iteration. A new visitor neither sees nor changes the cookies that the user has in other scenarios. */
+  beginIteration(isNewVisitor: boolean): void {
+    if (!isNewVisitor && !this.#isNewVisitor) return;
+    if (!this.#isNewVisitor) this.#setAside = this.cookies;
+    this.cookies = isNewVisitor ? null : this.#setAside;
+    this.#isNewVisitor = isNewVisitor;
   }
 
-  /** Keeps the values that the step has just extracted. */
-  remember(step: StepCache, variables: Variables, nowMs: number): void {
-    const cached = { untilMs: nowMs + step.ttlMs, values: variables.extractedBy(step.names) };
+  /** Returns the number of cookies that were refused. */
+  setCookies(received: ReceivedCookies): number {
+    return (this.cookies ??= new CookieJar()).receive(received);
+  }
+
+  /** Keeps the values that the step has just extracted, and the cookies that it has received. */
+  remember(step: StepCache, variables: Variables, received: readonly ReceivedCookies[], nowMs: number): void {
+    const cookies = this.#isNewVisitor ? [...received] : [];
+    const cached = { untilMs: nowMs + step.ttlMs, values: variables.extractedBy(step.names), cookies };
     (this.#cached ??= new Map()).set(step, cached);
   }
 
-  /** Sets the variables of a step as it left them. Returns false if the step has to be sent. */
+  /** Sets the variables and cookies of a step as it left them. Returns false if the step has to be sent. */
   recall(step: StepCache, variables: Variables, nowMs: number): boolean {
     const cached = this.#cached?.get(step);
     if (cached === undefined || cached.untilMs <= nowMs) return false;
     for (const { name, value, isJson } of cached.values) variables.set(name, value, isJson);
+    for (const received of cached.cookies) this.setCookies(received);
     return true;
   }
 

@@ -21,6 +21,10 @@ const pool = z
   })
   .meta({ title: 'a mapping', description: 'Connections kept for reuse.', mask: 'prose' });
 
+/** The key `cookies`, which the plan and each scenario can have. */
+export const cookieLifetime = (description: string): z.ZodEnum<{ perUser: 'perUser'; perIteration: 'perIteration' }> =>
+  z.enum(['perUser', 'perIteration']).meta({ title: 'perUser or perIteration', description, mask: 'prose' });
+
 export const configSchema = z
   .strictObject({
     baseUrl: checkedText(
@@ -75,6 +79,9 @@ export const configSchema = z
         mask: 'prose',
       })
       .default('shared'),
+    cookies: cookieLifetime(
+      'Whether a virtual user keeps its cookies (`perUser`), or starts each iteration as a new visitor (`perIteration`). No effect with `rps`.',
+    ).default('perUser'),
     httpVersion: z
       .union([z.literal('1.1'), z.literal('2'), z.literal('auto'), z.literal(1.1), z.literal(2)])
       .meta({

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { planLimits } from '../limits.ts';
 import { authSchema } from './auth.ts';
+import { cookieLifetime } from './config.ts';
 import { dataFileSchema } from './data.ts';
 import { duration, wholeNumber } from './fields.ts';
 import { stepList } from './step.ts';
@@ -8,6 +9,7 @@ import { stepList } from './step.ts';
 const config = z
   .strictObject({
     timeout: duration('Instead of the `timeout` of the plan.', { minMs: 1, maxMs: planLimits.timeoutMs }).optional(),
+    cookies: cookieLifetime('Instead of `cookies` of the plan.').optional(),
     retryCount: wholeNumber(
       'How often a request is sent again after a timeout, a failed connection, 429, or 502 to 504. Every attempt counts as a request.',
       { min: 0, max: planLimits.retries },

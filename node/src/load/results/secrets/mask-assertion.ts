@@ -14,6 +14,9 @@ export const jsonWebToken = /\beyJ[\w-]{7,}[\w.-]*/g;
 export function maskFailure(assertion: Assertion, found: string): Pick<AssertionFailure, 'expected' | 'example'> {
   const mask = new ValueMask();
   const prose = (text: string): string => mask.prose(withoutQuotedCredentials(text)).replace(jsonWebToken, hidden);
+  // A header such as Location may hold a path, and an expression may find one. A path is not recognizable as a URL.
+  const withPaths = (text: string): string =>
+    prose(text.replace(/(?<=^"?|"|the path )\/[^\s"]*/g, (path) => mask.url(path)));
   switch (assertion.type) {
     case 'statusCode':
     case 'responseTime':
@@ -25,15 +28,13 @@ export function maskFailure(assertion: Assertion, found: string): Pick<Assertion
     case 'expression':
       return {
         expected: describeAssertion({ ...assertion, expect: prose(withoutCredentials(assertion.expect)) }),
-        example: prose(found),
+        example: withPaths(found),
       };
     case 'jsonPath':
     case 'headerExists': {
       const wanted = assertion.expected ?? null;
       const subject = assertion.type === 'jsonPath' ? assertion.path : assertion.header;
       const isCredential = [subject, ...(wanted?.match(/\$\{[\w.-]+\}/g) ?? [])].some(namesCredential);
-      // A header such as Location may hold a path, which is not recognizable as a URL.
-      const withPaths = (text: string): string => prose(text.replace(/(?<=^"?|")\/[^\s"]*/g, (path) => mask.url(path)));
       const shown = (text: string): string => (isCredential ? mask.value('', text) : withPaths(text));
       const masked =
         assertion.type === 'jsonPath' ? { ...assertion, path: withoutQuotedCredentials(assertion.path) } : assertion;

@@ -24,6 +24,8 @@ export interface FlowHost {
 /** A scenario with its data, and where its results are recorded. */
 export interface RunnableScenario {
   readonly flow: readonly Action[];
+  /** Whether each iteration of a virtual user starts without cookies. */
+  readonly hasNewVisitors: boolean;
   readonly data: DataSource | null;
   readonly measured: ScenarioMeasurements;
 }

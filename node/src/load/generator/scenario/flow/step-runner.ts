@@ -4,7 +4,7 @@ import type { Response } from '../../response.ts';
 import type { CompiledStep, Condition, Credentials } from '../compile.ts';
 import type { Scope, StepContext } from '../protocol.ts';
 import type { Random } from '../random.ts';
-import { ResponseView, type EarlierCookies } from '../response-view.ts';
+import { ResponseView, type RequestChain } from '../response-view.ts';
 import type { UserState } from '../user-state.ts';
 import type { Variables } from '../variables.ts';
 import type { IterationState } from './iteration-state.ts';
@@ -73,7 +73,7 @@ export abstract class StepRunner implements StepContext {
     this.#opened = scope;
   }
 
-  judge(response: Response, responseMs: number, cookies: EarlierCookies | null, nowMs: number): ErrorCategory | null {
+  judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null {
     const { authorizer, cache, checker, extractor, repeat, retry } = this.step!;
     const byStatus = checker.failureOf(response.status, 0);
     if (byStatus !== null && unauthenticated.includes(response.status))
@@ -83,7 +83,7 @@ export abstract class StepRunner implements StepContext {
       if (this.#retryAfterMs !== null) return byStatus;
     }
     if (checker.isEmpty && extractor.isEmpty && cache === null && repeat === null) return byStatus;
-    const view = new ResponseView(response, responseMs, this.variables, cookies);
+    const view = new ResponseView(response, responseMs, this.variables, chain);
     let missing: number | null = null;
     if (repeat !== null && repeat.until !== null) {
       // The condition and the next round may need the values, such as the cursor of a page.
@@ -101,7 +101,8 @@ export abstract class StepRunner implements StepContext {
     if (failure !== null) return failure;
     missing ??= extractor.extract(view, this.variables);
     this.measured.extractionsFailed += missing;
-    if (cache !== null && missing === 0) this.state.remember(cache, this.variables, nowMs);
+    if (cache !== null && missing === 0)
+      this.state.remember(cache, this.variables, chain?.receivedCookies ?? [], nowMs);
     return null;
   }
 
