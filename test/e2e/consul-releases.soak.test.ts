@@ -8,7 +8,7 @@ import { startConsul } from './support/consul.ts';
 
 const timeout = buildTimeoutMs + 600_000;
 
-it('nodes of both releases and of today share their keys in Consul', { timeout }, async (context) => {
+it('nodes of the first two releases and of today share their keys in Consul', { timeout }, async (context) => {
   const [first, second] = [await releaseOrSkip(context, 'first'), await releaseOrSkip(context, 'second')];
   const consul = await startConsul(context);
   onTestFinished(() => consul.stop());

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { ErrorBody } from '../../node/src/server/api/errors.ts';
 import type { RunReport } from '../../node/src/load/results/report.ts';
+import { depth } from '../support/depth.ts';
 import { releaseOrSkip } from '../support/releases.ts';
 import { TestCluster } from './support/cluster.ts';
 import { type Recorder, startRecorder } from './support/recorder.ts';
@@ -33,9 +34,9 @@ scenarios:
 type Answer = { readonly status: number } & Partial<ErrorBody>;
 
 /** Submits a plan that needs the newer format to this node only, and returns its answer. */
-async function submitNewer(id: string): Promise<Answer> {
+async function submitNewer(id: string, body = plan('1s', '${newUuid}')): Promise<Answer> {
   const headers = { 'content-type': 'application/yaml', 'idempotency-key': 'newer' };
-  const { status, text } = await cluster.postTo(id, '/config', { headers, body: plan('1s', '${newUuid}') });
+  const { status, text } = await cluster.postTo(id, '/config', { headers, body });
   return { ...(JSON.parse(text) as Partial<ErrorBody>), status };
 }
 
@@ -164,4 +165,87 @@ thresholds: [{ metric: requests, expect: count > 0, from: 1s }]`;
   expect([run.rules, totals.outcomes?.failed.count]).toEqual([2, totals.requests]);
   expect(nodes.filter(({ usage }) => usage !== undefined && usage.cpuMs > 0)).toHaveLength(3);
   expect(totals.connections?.opened).toBeGreaterThanOrEqual(3);
+});
+
+/** Needs the formats 16 to 22, which came with the third release. That release sends the header X-Text as it is. */
+const planOfThird = (duration: string): string => `
+version: "1.0"
+config:
+  baseUrl: "${recorder.baseUrl}"
+  duration: ${duration}
+  connections: perUser
+  httpVersion: auto
+  customHeaders: { X-Text: "\${base64Url(user)}" }
+load: { model: rps, target: ${ratePerSecond} }
+setup: [{ set: { prefix: hit } }]
+scenarios:
+  - name: hit
+    steps:
+      - name: group
+        steps:
+          - request: { method: GET, path: "/\${prefix}/\${iteration + 0}" }
+            assertions: [{ type: expression, expect: response.status == 200 }]
+`;
+
+it('a cluster of the third release keeps its result and its history, is upgraded during a run, and then accepts the keys of format 23', async (context) => {
+  const released = await releaseOrSkip(context, 'third');
+  const flags = { ...snapshotsOften, 'election-priority': '0' };
+  const first = { ...flags, 'election-priority': '9' };
+  const get = async (path: string): Promise<unknown> => {
+    const response = await fetch(`http://${cluster.member('a').api}${path}`);
+    if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
+    return response.json();
+  };
+  const storedBy = (runId: string): Promise<readonly unknown[]> =>
+    cluster.until('a to have kept the run', async () => [
+      await get(`/runs/${runId}`),
+      await get('/runs'),
+      await get('/result'),
+    ]);
+  const withCookies = (text: string): string => text.replace('duration:', 'cookies: perIteration, duration:');
+  const withPath = (text: string): string =>
+    text.replace(
+      '} } }]',
+      `} }, assertions: [{ type: expression, expect: 'response.path == "/hit/" + string(iteration)' }] }]`,
+    );
+  const withFunction = plan('1s', '${base64Url(user)}');
+
+  cluster.startNode('a', first, {}, released);
+  cluster.startNode('b', flags, {}, released);
+  cluster.startNode('c', flags);
+  await cluster.formed();
+  await led('a');
+  expect(await submitNewer('c', withCookies(plan('1s')))).toMatchObject(refusal('ab'));
+  const { run_id: runId } = await cluster.submit(planOfThird('2s'), 'one');
+  await cluster.runReaches('finished');
+  const stored = await storedBy(runId);
+  expect(stored[0]).toMatchObject({ books: { balanced: true }, totals: { failedRequests: 0 } });
+
+  await cluster.processes.kill('a', 'SIGTERM');
+  cluster.startNode('a', first);
+  await cluster.formed();
+  await led('a');
+  expect(await storedBy(runId)).toMatchObject(stored);
+  for (const text of [withCookies(plan('1s')), withPath(plan('1s')), withFunction])
+    expect(await submitNewer('a', text)).toMatchObject(refusal('b'));
+
+  await cluster.submit(planOfThird('10m'), 'two');
+  await cluster.runReaches('running', 1_000);
+  await cluster.processes.kill('b', 'SIGTERM');
+  cluster.startNode('b', flags);
+  await cluster.formed();
+  await cluster.until('all to send load', async () => (await cluster.firing()) === 'abc');
+  const { books, run, totals } = await cluster.stopRun();
+  expect(books).toMatchObject({ planned: Math.ceil((ratePerSecond * run.durationMs) / 1000), balanced: true });
+  expect(totals.failedRequests).toBe(0);
+
+  expect(await submitNewer('a', withCookies(withPath(withFunction)))).toMatchObject(accepted);
+  const newer = await cluster.reportAfter(run.id);
+  expect(newer).toMatchObject({ books: { balanced: true }, totals: { failedRequests: 0 } });
+  expect(newer.scenarios[0]!.steps[0]!.assertions.passed).toBe(newer.totals.requests);
+
+  if (depth !== 'soak') return;
+  await cluster.processes.kill('b', 'SIGTERM');
+  cluster.startNode('b', flags, {}, released);
+  expect(await cluster.endOfNode()).toContain('format 23; this one reads up to 22');
 });

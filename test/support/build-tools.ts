@@ -23,6 +23,7 @@ const finders: readonly (() => Promise<unknown>)[] = [
   findSocketSite,
   () => findRelease('first'),
   () => findRelease('second'),
+  () => findRelease('third'),
   () => goTool('strict-manifests', 'test/integration/deploy/strict'),
 ];
 

@@ -39,7 +39,7 @@ function useRelease({ directory, workspace }: PulumiSandbox): () => void {
 }
 
 it(
-  '`pulumi up` on a stack of the last release deletes only its bundle, and that last',
+  '`pulumi up` on a stack of the second release deletes only its bundle, and that last',
   { timeout },
   async (context) => {
     const events: string[] = [];

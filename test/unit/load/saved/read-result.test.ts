@@ -27,7 +27,7 @@ describe('a saved result', () => {
   });
 
   // `tutti run --json` of these releases wrote the files.
-  it.each(['0.1.0', '0.2.0'])('of release %s is shown in every format, and compared', async (release) => {
+  it.each(['0.1.0', '0.2.0', '0.3.0'])('of release %s is shown in every format, and compared', async (release) => {
     const old = await read(readFileSync(new URL(`result-${release}.txt`, import.meta.url)));
     const texts = [
       renderReport(old, { color: false, width: 100 }),
