@@ -7,8 +7,9 @@ import { findDebianProgram } from './find-program.ts';
 export const browserTimeoutMs = 120_000;
 
 /** Starts the Chromium of this machine without a window. @throws Unavailable */
-export async function startBrowser(): Promise<Browser> {
+export async function startBrowser(flags: readonly string[] = []): Promise<Browser> {
   return chromium.launch({
+    args: [...flags],
     executablePath: await findDebianProgram('chromium', 'chromium'),
     timeout: browserTimeoutMs,
   });

@@ -1,0 +1,9 @@
+from django.db import models
+
+
+class Book(models.Model):
+    title = models.CharField(max_length=200)
+    borrower = models.CharField(max_length=200, blank=True)
+
+    def __str__(self):
+        return self.title
