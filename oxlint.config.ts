@@ -96,7 +96,8 @@ export default defineConfig({
   plugins: ['typescript'],
   categories: { correctness: 'off' },
   options: { typeAware: true },
-  ignorePatterns: ['**/node_modules/**', 'coverage/**'],
+  // PocketBase runs its migration in an engine of its own, whose globals have no types here.
+  ignorePatterns: ['**/node_modules/**', 'coverage/**', 'test/apps/pocketbase/**'],
   rules: {
     ...all('error', [...plain, ...typescript([...ofSyntax, ...ofTypes])]),
     'typescript/restrict-plus-operands': [
