@@ -1,5 +1,5 @@
+import { unescape } from 'node:querystring';
 import { upgrade } from '@scalar/openapi-upgrader';
-import { sample } from 'openapi-sampler';
 import { TuttiError } from '../../lib/errors.ts';
 import { listOf, recordOf, textOf } from '../texts.ts';
 
@@ -8,87 +8,162 @@ export type Fields = Readonly<Record<string, unknown>>;
 export interface Operation {
   readonly method: string;
   readonly path: string;
+  /** Such as `GET /orders/{id}`. */
+  readonly source: string;
   /** The operation, with the parameters and servers of its path. */
   readonly fields: Fields;
 }
 
 const methods = ['get', 'put', 'post', 'delete', 'options', 'head', 'patch', 'trace'];
 
-/** An OpenAPI document of version 2.0 to 3.1, read as 3.1. References to other files are never followed. */
+/** An OpenAPI document of version 2.0 to 3.1, read as version 3. References to other files are never followed. */
 export class ApiDocument {
   readonly root: Fields;
+  readonly operations: readonly Operation[];
 
   /** Throws PLAN_INVALID for another version. */
   constructor(content: Fields) {
     // YAML reads 2.0 and 3.1 as numbers.
-    const [, major, minor = '0'] = /^(\d+)(?:\.(\d+))?/.exec(textOf(content.openapi ?? content.swagger)) ?? [];
+    const [major] = /^\d+/.exec(textOf(content.openapi ?? content.swagger)) ?? [];
     if (major !== '2' && major !== '3') throw new TuttiError('PLAN_INVALID', 'it is not OpenAPI 2.0, 3.0 or 3.1');
-    const version =
-      major === '2' ? { swagger: '2.0', schemes: preferringHttps(content.schemes) } : { openapi: `3.${minor}.0` };
+    this.root = content;
     try {
-      this.root = upgrade({ ...content, ...version }, '3.1');
+      if (major === '2') this.root = this.#upgraded();
     } catch (error) {
       throw new TuttiError('PLAN_INVALID', `it is not a valid OpenAPI document: ${(error as Error).message}`);
     }
-  }
-
-  get operations(): readonly Operation[] {
-    return Object.entries(recordOf(this.root.paths)).flatMap(([path, raw]) => {
-      const item = this.resolve(raw, true);
-      // An item that lies in another file may hold any operations.
-      if (item.$ref !== undefined) return [{ method: 'GET', path, fields: item }];
-      return Object.entries(item).flatMap(([method, operation]) => {
-        if (!methods.includes(method)) return [];
-        const own = recordOf(operation);
-        const parameters = [...listOf(item.parameters), ...listOf(own.parameters)];
-        return [{ method: method.toUpperCase(), path, fields: { servers: item.servers, ...own, parameters } }];
-      });
-    });
+    this.operations = this.#readOperations();
   }
 
   /** Follows `$ref`. If it leads out of the document or nowhere, this throws, or with `isLenient` returns the reference. */
   resolve(value: unknown, isLenient = false): Fields {
     let node = recordOf(value);
     for (let hops = 0; typeof node.$ref === 'string'; hops++) {
-      const keys = node.$ref.split('/').slice(1);
-      const found =
-        node.$ref.startsWith('#/') && hops < 20
-          ? keys.reduce<unknown>((parent, key) => (parent as Fields | undefined)?.[decodeKey(key)], this.root)
-          : undefined;
+      const found = hops < 20 ? this.lookUp(node.$ref) : undefined;
       if (found === undefined && isLenient) return node;
-      if (found === undefined) throw new Error(`${node.$ref} is not in this file; bundle the document into one file`);
+      if (found === undefined) throw missingReference(node.$ref);
       node = recordOf(found);
     }
     return node;
   }
 
-  /** Returns the example of a parameter or a media type, or else a sample of its schema. Throws if that cannot be read. */
-  exampleOf(
-    holder: Fields,
-    use: 'request' | 'response' = 'request',
-  ): { readonly value: unknown; readonly isMadeUp: boolean } {
-    const [first] = Object.values(recordOf(holder.examples));
-    const schema = this.resolve(holder.schema);
-    const given =
-      holder.example ??
-      this.resolve(first, true).value ??
-      schema.example ??
-      listOf(schema.examples)[0] ??
-      schema.default;
-    if (given !== undefined) return { value: given, isMadeUp: false };
-    const options = {
-      quiet: true,
-      maxSampleDepth: 8,
-      skipReadOnly: use === 'request',
-      skipWriteOnly: use === 'response',
+  /** Returns what a reference such as `#/components/schemas/Order` points to, or undefined. */
+  lookUp(reference: string): unknown {
+    if (!reference.startsWith('#/')) return undefined;
+    return keysOf(reference).reduce<unknown>((parent, key) => (parent as Fields | undefined)?.[key], this.root);
+  }
+
+  /** A parameter of the operation replaces the one of its path that has the same name. Throws like `resolve`. */
+  parametersOf({ fields }: Operation): readonly Fields[] {
+    const all = listOf(fields.parameters).map((each) => this.resolve(each));
+    return [...new Map(all.map((each) => [`${textOf(each.in)} ${textOf(each.name)}`, each])).values()];
+  }
+
+  /** Returns the media type that the operation is best sent as, or null if it has no body. Throws like `resolve`. */
+  bodyOf({ fields }: Operation): { readonly type: string; readonly media: Fields } | null {
+    const types = Object.entries(recordOf(this.resolve(fields.requestBody).content));
+    const [type, media] =
+      [/^application\/(?:merge-patch\+)?json\b(?!-)/, /json/, /form/, /./]
+        .map((pattern) => types.find(([name]) => pattern.test(name)))
+        .find(Boolean) ?? [];
+    return type === undefined ? null : { type: type.includes('*') ? 'application/json' : type, media: recordOf(media) };
+  }
+
+  /** Returns the successful response that says most, and its JSON if it has any. */
+  responseOf({ fields }: Operation): { readonly response: Fields; readonly media: Fields | undefined } {
+    const all = Object.entries(recordOf(fields.responses));
+    const successes = all.filter(([status]) => /^2|^303$/.test(status));
+    const responses = (successes.length > 0 ? successes : all.filter(([status]) => status === 'default')).map(
+      ([, raw]) => {
+        const response = this.resolve(raw, true);
+        const [, media] = Object.entries(recordOf(response.content)).find(([type]) => /json|\*/.test(type)) ?? [];
+        return { response, media: media === undefined ? undefined : recordOf(media) };
+      },
+    );
+    return responses.find(({ media }) => media !== undefined) ?? responses[0] ?? { response: {}, media: undefined };
+  }
+
+  /** Returns the example of a parameter or a media type, or undefined. */
+  exampleOf(holder: Fields): unknown {
+    return holder.example ?? this.resolve(Object.values(recordOf(holder.examples))[0], true).value ?? undefined;
+  }
+
+  /** Returns the address of the server without a slash at its end. It may be only a path, or empty. */
+  serverOf({ fields }: Operation): string {
+    const { url, variables } = recordOf(listOf(fields.servers)[0] ?? listOf(this.root.servers)[0]);
+    const filled = textOf(url).replace(/\{([^{}]+)\}/g, (_, name: string) =>
+      textOf(recordOf(recordOf(variables)[name]).default),
+    );
+    const address = filled.replace(/^\/\//, 'https://').replace(/\/+$/, '');
+    return address.startsWith('/') || (/^https?:\/\//i.test(address) && URL.canParse(address)) ? address : '';
+  }
+
+  #readOperations(): readonly Operation[] {
+    return Object.entries(recordOf(this.root.paths)).flatMap(([path, raw]) => {
+      const item = this.resolve(raw, true);
+      // An item that lies in another file may hold any operations.
+      if (item.$ref !== undefined) return [{ method: 'GET', path, source: `GET ${path}`, fields: item }];
+      return Object.entries(item).flatMap(([key, operation]) => {
+        if (!methods.includes(key)) return [];
+        const [method, own] = [key.toUpperCase(), recordOf(operation)];
+        const parameters = [...listOf(item.parameters), ...listOf(own.parameters)];
+        return [{ method, path, source: `${method} ${path}`, fields: { servers: item.servers, ...own, parameters } }];
+      });
+    });
+  }
+
+  #upgraded(): Fields {
+    const { schemes } = this.root;
+    const isPlain = listOf(schemes).includes('http') && !listOf(schemes).includes('https');
+    const paths: Record<string, Fields> = {};
+    for (const [path, item] of Object.entries(recordOf(this.root.paths)))
+      paths[path] = { ...recordOf(item), parameters: [] };
+    for (const operation of this.#readOperations())
+      if (operation.fields.$ref === undefined)
+        paths[operation.path] = {
+          ...paths[operation.path],
+          [operation.method.toLowerCase()]: this.#withForm(operation),
+        };
+    return upgrade({ ...this.root, paths, swagger: '2.0', schemes: [isPlain ? 'http' : 'https'] }, '3.0');
+  }
+
+  /** Turns the fields of a form into a body, because the upgrader would drop their patterns, bounds and enums. */
+  #withForm({ fields }: Operation): Fields {
+    // The upgrader changes parameters in place, so operations must not share them.
+    const all = listOf(fields.parameters).map((each) => ({ ...this.resolve(each, true) }));
+    const form = all.filter((each) => each.in === 'formData');
+    if (form.length === 0) return { ...fields, parameters: all };
+    const consumes = listOf(fields.consumes ?? this.root.consumes);
+    const isMultipart =
+      form.some(({ type }) => type === 'file') ||
+      (consumes.includes('multipart/form-data') && !consumes.includes(urlEncoded));
+    const schema = {
+      type: 'object',
+      required: form.filter(({ required }) => required === true).map(({ name }) => name),
+      properties: Object.fromEntries(form.map((each) => [textOf(each.name), each])),
     };
-    const skipNonRequired = use === 'request' && listOf(schema.required).length > 0;
-    return { value: sample(schema, { ...options, skipNonRequired }, this.root), isMadeUp: true };
+    const content = { [isMultipart ? 'multipart/form-data' : urlEncoded]: { schema } };
+    return { ...fields, parameters: all.filter((each) => !form.includes(each)), requestBody: { content } };
   }
 }
 
-const decodeKey = (key: string): string =>
-  key.replace(/%7B/gi, '{').replace(/%7D/gi, '}').replaceAll('~1', '/').replaceAll('~0', '~');
+const urlEncoded = 'application/x-www-form-urlencoded';
 
-const preferringHttps = (schemes: unknown): readonly string[] =>
-  listOf(schemes).includes('http') && !listOf(schemes).includes('https') ? ['http'] : ['https'];
+export const missingReference = (reference: string): Error =>
+  new Error(`${reference} is not in this file; bundle the document into one file`);
+
+/** Splits a JSON pointer such as `#/paths/~1orders` into its keys. */
+export const keysOf = (pointer: string): readonly string[] =>
+  pointer
+    .split('/')
+    .slice(1)
+    .map((key) => unescape(key).replaceAll('~1', '/').replaceAll('~0', '~'));
+
+/** For what only looks at an operation. The step of the operation reports why it cannot be read. */
+export function unlessUnreadable<Result>(read: () => Result): Result | null {
+  try {
+    return read();
+  } catch {
+    return null;
+  }
+}

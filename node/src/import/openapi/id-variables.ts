@@ -1,0 +1,77 @@
+import type { Commented, DraftStep } from '../draft.ts';
+import type { Omissions } from '../omissions.ts';
+import { mapValues } from '../request.ts';
+import { Names, placeholder } from '../texts.ts';
+import type { Operation } from './document.ts';
+import type { IdSource } from './id-sources.ts';
+import { tokenVariable } from './security.ts';
+
+/** A parameter of a path that no step gives a value. */
+interface Guess {
+  readonly name: string;
+  readonly hint: string;
+  readonly example: string;
+  readonly operation: Operation;
+  /** The operation that would give the value if it were chosen. */
+  readonly creator: Operation | undefined;
+}
+
+/** Names the variables for ids, and makes steps set them. */
+export class IdVariables {
+  /** The variables that the plan declares, because no step sets them. */
+  readonly guessed = new Map<string, Commented<string>>();
+  readonly #names = new Names();
+  readonly #byKey = new Map<string, string>();
+  readonly #omissions: Omissions;
+
+  constructor(omissions: Omissions) {
+    this.#omissions = omissions;
+    this.#names.variable(tokenVariable);
+  }
+
+  /** Makes the step of a source set a variable, and returns its name. Returns null if the step lacks the value. */
+  take(source: IdSource, step: DraftStep, hint: string, comment: string): string | null {
+    const key = `${source.giver.source} ${source.in} ${source.in === 'response' ? source.jsonPath : source.key}`;
+    const name = this.#nameFor(key, hint);
+    const extract = (value: Readonly<Record<string, string>>): void => {
+      if (!step.extract.some((each) => each.value.name === value.name)) step.extract.push({ value, comment });
+    };
+    if (source.in === 'response') extract({ type: 'jsonPath', name, jsonPath: source.jsonPath });
+    else if (source.in === 'header') extract({ type: 'header', name, header: source.key });
+    else if (source.in === 'end of header') {
+      const [address, segments] = [
+        this.#nameFor(`${key} url`, `${hint} url`),
+        this.#nameFor(`${key} segments`, `${hint} segments`),
+      ];
+      extract({ type: 'header', name: address, header: source.key });
+      step.setAfter.set(segments, placeholder(`${address}.split("?")[0].split("/").filter(part, part != "")`));
+      step.setAfter.set(name, placeholder(`${segments}[size(${segments}) - 1]`));
+    } else if (!step.setBefore.has(name)) {
+      step.request = mapValues(step.request, (value, place) => {
+        if (place.name !== source.key || place.in === 'path' || step.setBefore.has(name)) return value;
+        step.setBefore.set(name, value);
+        return placeholder(name);
+      });
+      if (!step.setBefore.has(name)) return null;
+    }
+    return name;
+  }
+
+  /** Declares a variable with a made-up value, lists it for the user, and returns its name. */
+  guess({ name, hint, example, operation, creator }: Guess): string {
+    const variable = this.#nameFor(`${hint} = ${example}`, hint);
+    if (this.guessed.has(variable)) return variable;
+    this.guessed.set(variable, {
+      value: encodeURIComponent(example.toWellFormed()),
+      comment: `a guess, for ${operation.path}`,
+    });
+    const remedy = creator === undefined ? '' : ` (--path ${creator.path} takes the operation that creates it)`;
+    this.#omissions.fixed.add(`{${name}} = ${example} in ${operation.source}${remedy}`);
+    return variable;
+  }
+
+  #nameFor(key: string, hint: string): string {
+    if (!this.#byKey.has(key)) this.#byKey.set(key, this.#names.variable(hint));
+    return this.#byKey.get(key)!;
+  }
+}

@@ -1,0 +1,196 @@
+import { credentialHeader } from '../../load/results/secrets/secret-mask.ts';
+import { createStep, type DraftScenario, type DraftStep, type ReaderParts } from '../draft.ts';
+import { type Place, toTemplates, Unquoted } from '../request.ts';
+import { isSecret } from '../secrets.ts';
+import { literal, placeholder, recordOf, singular, substitute, textOf } from '../texts.ts';
+import { type ApiDocument, type Operation, unlessUnreadable } from './document.ts';
+import type { IdSource, IdSources } from './id-sources.ts';
+import type { IdVariables } from './id-variables.ts';
+import { type Login, passwordField } from './login.ts';
+import { spaced } from './members.ts';
+import { sampleRequest } from './operation-request.ts';
+import { isIdName, type Sampler } from './sampler.ts';
+import { changingSamples } from './scalars.ts';
+import { type Security, tokenVariable } from './security.ts';
+
+/** What the scenarios of a document share. */
+export interface BuilderParts extends ReaderParts {
+  readonly document: ApiDocument;
+  readonly sampler: Sampler;
+  readonly security: Security;
+  readonly sources: IdSources;
+  /** Also knows the operations that were not chosen. */
+  readonly allSources: IdSources;
+  readonly variables: IdVariables;
+}
+
+/** Makes the steps of one scenario, each after those that give its token and its ids. */
+export class ScenarioBuilder {
+  readonly #own: readonly Operation[];
+  readonly #parts: BuilderParts;
+  /** In the order in which they run. Null for an operation that cannot be read. */
+  readonly #steps = new Map<Operation, DraftStep | null>();
+  /** The operations whose steps are being made. They cannot give ids to the steps that they need themselves. */
+  readonly #open = new Set<Operation>();
+
+  constructor(operations: readonly Operation[], parts: BuilderParts) {
+    this.#own = operations;
+    this.#parts = parts;
+  }
+
+  /** Operations that delete come last, the innermost first. */
+  build(name: string): DraftScenario {
+    const depth = ({ method, path }: Operation): number => (method === 'DELETE' ? 1000 - path.split('/').length : 0);
+    for (const operation of this.#own.toSorted((a, b) => depth(a) - depth(b))) this.#stepOf(operation);
+    return { name, steps: [...this.#steps.values()].filter((step) => step !== null) };
+  }
+
+  #stepOf(operation: Operation): DraftStep | null {
+    if (this.#open.has(operation)) return null;
+    if (!this.#steps.has(operation)) {
+      this.#open.add(operation);
+
+      const read = (): DraftStep => this.#read(operation);
+      const isOwn = this.#own.includes(operation);
+      const step = isOwn ? this.#parts.omissions.attempt(operation.source, read) : unlessUnreadable(read);
+      this.#steps.set(operation, step && (isOwn ? step : { ...step, source: '' }));
+      this.#open.delete(operation);
+    }
+    return this.#steps.get(operation)!;
+  }
+
+  #read(operation: Operation): DraftStep {
+    const { document, sampler, security, sources, omissions } = this.#parts;
+    const { source, fields } = operation;
+    const login = security.logins.find((each) => each.operation === operation);
+    const { request, inPath, cookies, madeUp, problems } = sampleRequest(document, sampler, operation, {
+      hasId: (name) => sources.ofField(operation, name, false).some(({ giver }) => giver !== operation),
+      isWanted: (name) => [login?.user, login?.password].includes(spaced(name)) || sources.isLinked(operation, name),
+    });
+    const before = security.loginBefore(operation);
+    if (before !== undefined) this.#stepOf(before.operation);
+    const ids = new Map<string, string>();
+    const path = substitute(
+      operation.path.replace(/#.*/, '').replaceAll(' ', '%20'),
+      /\{([^{}]+)\}/g,
+      ([, name = '']) => {
+        ids.set(
+          spaced(name),
+          this.#pathVariable(operation, name, inPath.find((each) => each.name === name)?.value ?? '1'),
+        );
+        return placeholder(ids.get(spaced(name))!);
+      },
+    );
+    const find = (value: string, place: Place): string | null => this.#templateFor(operation, login, ids, value, place);
+    const { body } = request;
+    const filled =
+      body?.kind === 'json'
+        ? {
+            ...toTemplates({ ...request, path: '', body: null }, find),
+            body: { ...body, value: jsonTemplates(body.value, '', find) },
+          }
+        : toTemplates({ ...request, path: '' }, find);
+    const inCookies = cookies.map(({ name, value }) => ({
+      name: 'Cookie',
+      value: `${literal(name)}=${find(value, { in: 'field', name }) ?? literal(value)}`,
+    }));
+    const step = createStep(textOf(fields.operationId) || source, source, {
+      ...filled,
+      path,
+      headers: [...filled.headers, ...inCookies],
+    });
+    const statuses = Object.keys(recordOf(fields.responses)).filter((status) => /^[23]\d\d$/.test(status));
+    if (statuses.length > 0) step.documentedStatuses = statuses.map(Number);
+    if (madeUp.length > 0 && login === undefined) step.comments.push(`Made up from the schema: ${madeUp.join(', ')}.`);
+    // One circle of schemas causes the same problem in many fields.
+    for (const problem of problems.slice(0, 5)) {
+      step.comments.push(`Correct ${problem}.`);
+      omissions.note('values that do not satisfy their schema', `${source}: ${problem}`);
+    }
+    security.addTo(step, operation);
+    if (login !== undefined && security.isNeeded(login)) {
+      if (login.token !== null)
+        step.extract.push({ value: { type: login.token.type!, name: tokenVariable, ...login.token } });
+      step.comments.push('Each user logs in once, and again when `ttl` has passed.');
+      step.keys.cache = { ttl: '5m' };
+    } else step.keys.onFailure = 'continue';
+    return step;
+  }
+
+  /** Returns the template for a value that is a credential, an id or a date, or null. `ids` are those of the path. */
+  #templateFor(
+    operation: Operation,
+    login: Login | undefined,
+    ids: ReadonlyMap<string, string>,
+    value: string,
+    { in: where, name }: Place,
+  ): string | null {
+    const { security, sources, omissions } = this.#parts;
+    const words = spaced(name);
+    if (where === 'path' || words === '') return null;
+    if (words === login?.user) return security.user();
+    if (
+      passwordField.test(words) ||
+      isSecret(name, value) ||
+      (where === 'header' && credentialHeader.test(name.toLowerCase()) && !/idempotency/i.test(name))
+    )
+      return security.secretFor(name, operation);
+    if (where === 'header' && /^(?:idempotency key|(?:x )?(?:request|correlation) id)$/.test(words))
+      return placeholder('uuid');
+    const isOwnId = words === 'id' && operation.method !== 'POST' && /\}\/?$/.test(operation.path);
+    const inPath = isOwnId ? [...ids.values()].at(-1) : words === 'id' || words === 'name' ? undefined : ids.get(words);
+    const variable =
+      inPath ?? this.#firstVariable(operation, sources.ofField(operation, name, where === 'number'), name, name);
+    if (variable !== undefined) return placeholder(variable);
+    if (isIdName(name)) omissions.fixed.add(`${name} = ${value} in ${operation.source}`);
+    return changingSamples.get(value) ?? null;
+  }
+
+  #pathVariable(operation: Operation, name: string, example: string): string {
+    const { document, sources, allSources, variables } = this.#parts;
+    const { path } = operation;
+    const parameter = document.parametersOf(operation).find((each) => each.in === 'path' && each.name === name) ?? {
+      name,
+    };
+    const collection = path
+      .slice(0, path.indexOf(`{${name}}`))
+      .replace(/\/$/, '')
+      .split('/')
+      .at(-1)!;
+    const hint = /^(?:id|name|key|slug|uuid|pk)$/i.test(name) ? `${singular(collection)} ${name}` : name;
+    const variable = this.#firstVariable(operation, sources.ofParameter(operation, parameter), `{${name}}`, hint);
+    if (variable !== undefined) return variable;
+    const creator = allSources
+      .ofParameter(operation, parameter)
+      .find(({ giver }) => giver.method === 'POST' && !sources.has(giver));
+    return variables.guess({ name, hint, example, operation, creator: creator?.giver });
+  }
+
+  /** Returns the variable of the first source whose step can run before the operation. */
+  #firstVariable(operation: Operation, sources: readonly IdSource[], name: string, hint: string): string | undefined {
+    for (const source of sources) {
+      const step = this.#stepOf(source.giver);
+      if (step === null) continue;
+      const variable = this.#parts.variables.take(source, step, hint, `Taken to be the ${name} of ${operation.path}.`);
+      if (variable === null) continue;
+      // The steps that need the id cannot go on without it.
+      delete step.keys.onFailure;
+      return variable;
+    }
+    return undefined;
+  }
+}
+
+/** Unlike `toTemplates`, this calls the `id` within `category` a `category.id`, because it is not the request's own. */
+function jsonTemplates(value: unknown, name: string, find: (value: string, place: Place) => string | null): unknown {
+  if (typeof value === 'string') return find(value, { in: 'json', name }) ?? literal(value);
+  if (value instanceof Unquoted) return new Unquoted(find(value.text, { in: 'number', name }) ?? value.text);
+  if (Array.isArray(value)) return value.map((each) => jsonTemplates(each, name, find));
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, each]) => [
+      literal(key),
+      jsonTemplates(each, key === 'id' && name !== '' ? `${name}.id` : key, find),
+    ]),
+  );
+}
