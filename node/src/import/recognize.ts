@@ -1,5 +1,6 @@
-import { parse as parseYaml } from 'yaml';
 import { TuttiError } from '../lib/errors.ts';
+import { parseJsonAsMeant, parseYamlAsMeant } from './pasted/documents.ts';
+import { withoutWrapping } from './pasted/wrapping.ts';
 import { recordOf } from './texts.ts';
 
 export type Format = 'HAR' | 'curl' | 'OpenAPI' | 'Postman';
@@ -9,12 +10,21 @@ const maxYamlBytes = 10 * 1024 * 1024;
 
 const refuse = (message: string): TuttiError => new TuttiError('PLAN_INVALID', message);
 
-/** Tells the format of a file and parses it. Throws PLAN_INVALID, with the cause, if it is none of the formats. */
+const isJson = (text: string): boolean => /^\s*(?:\{|\[\s*[[\]{"])/.test(text);
+const isYaml = (text: string): boolean => /(?:^|(?<![^])\s+)["'“‘]?(?:openapi|swagger)["'”’]?[^\S\n]*:/m.test(text);
+/** A command may follow a prompt or another command, or supply a variable. */
+const isCurl = (text: string): boolean =>
+  /(?:^|[$>%❯;&|(`]|\b(?:do|then|sudo|time))[^\S\n]*curl(?:\.exe)?\s/im.test(text);
+
+/**
+ * Tells the format of a file and parses it, also if it was pasted from a web page or a word processor. Throws
+ * PLAN_INVALID, with the cause, if it is none of the formats.
+ */
 export function recognize(file: string): { readonly format: Format; readonly content: unknown } {
-  const text = file.replace(/^\ufeff/, '');
-  if (text.trim() === '') throw refuse('it is empty');
-  const isDocument = /^\s*[[{]/.test(text) || /^["']?(?:openapi|swagger)["']? *:/m.test(text);
-  if (!isDocument && /^[ \t]*(?:\$ )?curl(?:\.exe)?\s/im.test(text)) return { format: 'curl', content: text };
+  const text = withoutWrapping(file, { isCommand: isCurl, isDocument: (part) => isJson(part) || isYaml(part) });
+  if (text.trim() === '') throw refuse(file.trim() === '' ? 'it is empty' : 'it has nothing but comments');
+  const isDocument = isJson(text) || isYaml(text);
+  if (!isDocument && isCurl(text)) return { format: 'curl', content: text };
   const content = recordOf(isDocument ? parseDocument(text) : null);
   if (Array.isArray(recordOf(content.log).entries)) return { format: 'HAR', content };
   if ('openapi' in content || 'swagger' in content) return { format: 'OpenAPI', content };
@@ -25,21 +35,15 @@ export function recognize(file: string): { readonly format: Format; readonly con
     throw refuse('it is a Postman environment; import the collection, with this file as --environment');
   if (Array.isArray(content.requests))
     throw refuse('it is a Postman collection of version 1; export it as version 2.1');
+  const [before] = /^\s*[^\s{][^{]*\n(?=\s*\{\s*")/.exec(text.slice(0, 2000)) ?? [];
+  if (before !== undefined)
+    throw refuse(`it has other text before the JSON in line ${before.split('\n').length}; remove that text`);
   throw refuse('it is not a HAR file, a curl command, an OpenAPI document or a Postman collection');
 }
 
 function parseDocument(text: string): unknown {
-  const isJson = /^\s*[[{]/.test(text);
-  if (!isJson && text.length > maxYamlBytes)
+  if (isJson(text)) return parseJsonAsMeant(text);
+  if (text.length > maxYamlBytes)
     throw refuse(`it has more than ${maxYamlBytes / 1024 ** 2} MiB, the limit for YAML; convert it to JSON`);
-  try {
-    return isJson
-      ? JSON.parse(text)
-      : parseYaml(text, { uniqueKeys: false, merge: true, logLevel: 'error', maxAliasCount: 10_000 });
-  } catch (error) {
-    // The rest of the message quotes the file, which may have a password there.
-    const [place = ''] =
-      / at (?:position|line) \d+(?:, column \d+| \(line \d+ column \d+\))?/.exec((error as Error).message) ?? [];
-    throw refuse(`it is not valid ${isJson ? 'JSON' : 'YAML'}${place}; is it complete?`);
-  }
+  return parseYamlAsMeant(text);
 }

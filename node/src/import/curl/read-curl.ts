@@ -1,47 +1,24 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { type Auth, createStep, type DraftStep, type Reader, type ReaderParts } from '../draft.ts';
+import { parseBodyWithVariables } from '../body-with-variables.ts';
+import { createStep, type DraftStep, type Reader, type ReaderParts } from '../draft.ts';
 import type { Omissions } from '../omissions.ts';
 import {
   type Body,
   type Field,
   headerOf,
+  mapValues,
   nameOf,
   outline,
-  parseBody,
   parseUrl,
+  type Request,
   standInContent,
-  toTemplates,
 } from '../request.ts';
-import type { Secrets } from '../secrets.ts';
-import { literal } from '../texts.ts';
-import { commandsIn } from './shell-words.ts';
+import { basicHeader, type Secrets } from '../secrets.ts';
+import { expressionOf, jsonPathOf, placeholder } from '../texts.ts';
+import { has, lastValue, matching, type Option, optionsOf } from './options.ts';
+import { ShellVariables } from './shell-variables.ts';
+import { type Command, commandsIn } from './shell-words.ts';
 
-const longNames: Readonly<Record<string, string>> = {
-  A: 'user-agent',
-  b: 'cookie',
-  d: 'data',
-  e: 'referer',
-  F: 'form',
-  G: 'get',
-  H: 'header',
-  I: 'head',
-  k: 'insecure',
-  T: 'upload-file',
-  u: 'user',
-  X: 'request',
-  g: 'globoff',
-  L: 'location',
-  x: 'proxy',
-  m: 'max-time',
-  E: 'cert',
-};
-/** The options that take a value, which must not be mistaken for the address. */
-const takesValue = new RegExp(
-  '^(?:[cCDKoPQrtUwyYz]|user(?:-agent)?|cookie(?:-jar)?|data(?:-.*)?|json|referer|form(?:-string)?|header|upload-file|request(?:-target)?|' +
-    'url(?:-query)?|oauth2-bearer|proxy(?:-user|-header)?|noproxy|max-(?:time|redirs|filesize)|connect-(?:timeout|to)|cert(?:-type)?|' +
-    'key(?:-type)?|ca(?:cert|path)|output(?:-dir)?|write-out|dump-header|retry(?:-delay|-max-time)?|resolve|range|config|interface|' +
-    'limit-rate|ciphers|unix-socket|aws-sigv4|pass|trace(?:-ascii)?|tls-max)$',
-);
 const dataOption = /^(?:data(?:-.*)?|json)$/;
 const translated =
   /^(?:url.*|data.*|json|form.*|header|get|head|request|upload-file|user.*|referer|cookie|oauth2-bearer|insecure|http2.*)$/;
@@ -54,71 +31,77 @@ const headerOptions: Readonly<Record<string, string>> = {
   cookie: 'Cookie',
 };
 
-type Option = readonly [name: string, value: string];
+interface Parts extends ReaderParts {
+  readonly variables: ShellVariables;
+  readonly config: Record<string, string | boolean>;
+}
 
 /** Makes one scenario of curl commands. They have no responses, so every credential becomes a secret. */
-export const readCurl: Reader = (content, parts) => {
-  const config: Record<string, string | boolean> = {};
-  const steps = commandsOf(content as string).flatMap(([program = '', ...words], at) => {
-    if (/^curl(?:\.exe)?$/i.test(program))
-      return parts.omissions.attempt(`command ${at + 1}`, () => readCommand(optionsOf(words), config, parts)) ?? [];
-    parts.omissions.note('commands other than curl', `command ${at + 1}`);
+export const readCurl: Reader = (content, given) => {
+  const { omissions, options } = given;
+  const variables = new ShellVariables(content as string, given);
+  const parts: Parts = { ...given, variables, config: {} };
+  const steps = commandsOf(content as string, variables).flatMap((command, at) => {
+    if (/^curl(?:\.exe)?$/i.test(command.words[0] ?? ''))
+      return omissions.attempt(`command ${at + 1}`, () => readCommand(command, parts)) ?? [];
+    omissions.note('commands other than curl', `command ${at + 1}`);
     return [];
   });
-  const name = URL.parse(steps[0]?.request.base ?? '')?.host ?? 'curl';
-  return { name, config, scenarios: [{ name: 'requests', steps }] };
+  const [first] = steps;
+  // A plan needs a base URL even if variables hold its whole addresses.
+  if (
+    first !== undefined &&
+    options.baseUrl === undefined &&
+    steps.every(({ request }) => request.base === '' && request.path.startsWith('${env.'))
+  )
+    parts.config.baseUrl = first.request.path;
+  const name = URL.parse(first?.request.base ?? '')?.host ?? '';
+  return {
+    name: /^$|\$/.test(name) ? 'curl' : name,
+    config: parts.config,
+    hints: variables.hints,
+    scenarios: [{ name: 'requests', steps }],
+  };
 };
 
-function commandsOf(text: string): readonly (readonly string[])[] {
+function commandsOf(text: string, variables: ShellVariables): readonly Command[] {
   try {
-    return commandsIn(text.replace(/^[ \t]*\$ (?=curl)/gm, ''));
+    return commandsIn(text, variables);
   } catch (error) {
-    throw new TuttiError('PLAN_INVALID', `${(error as Error).message}; copy the whole command`);
+    throw new TuttiError('PLAN_INVALID', (error as Error).message);
   }
 }
 
-function optionsOf(words: readonly string[]): readonly Option[] {
-  const options: Option[] = [];
-  const rest = [...words];
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (!/^-./.test(word)) {
-      options.push(['url', word]);
-      continue;
-    }
-    const isLong = word.startsWith('--');
-    const name = isLong ? word.slice(2) : (longNames[word[1]!] ?? word[1]!);
-    const attached = isLong ? '' : word.slice(2);
-    if (takesValue.test(name)) options.push([name, attached || (rest.shift() ?? '')]);
-    else {
-      options.push([name, '']);
-      if (attached !== '') rest.unshift(`-${attached}`);
-    }
-  }
-  return options;
-}
-
-const matching = (options: readonly Option[], pattern: RegExp): readonly Option[] =>
-  options.filter(([name]) => pattern.test(name));
-const lastValue = (options: readonly Option[], wanted: string): string | undefined =>
-  options.findLast(([name]) => name === wanted)?.[1];
-const has = (options: readonly Option[], name: string): boolean => lastValue(options, name) !== undefined;
-
-function readCommand(
-  options: readonly Option[],
-  config: Record<string, string | boolean>,
-  { omissions, secrets }: ReaderParts,
-): DraftStep {
-  const url = addressOf(options);
+function readCommand({ words, input, gives }: Command, parts: Parts): DraftStep {
+  const { variables, config, omissions } = parts;
+  const options = optionsOf(words.slice(1)).map(([name, value]): Option =>
+    value === '@-' && input !== undefined ? [name, input] : [name, value],
+  );
+  const { target, host, login } = targetOf(addressOf(options, variables), variables);
   const data = has(options, 'get') ? [] : matching(options, dataOption);
   const headers = options.flatMap(headersOf);
   for (const header of impliedHeaders(options, data))
     if (headerOf(headers, header.name.toLowerCase()) === undefined) headers.push(header);
-  const body = bodyOf(data, matching(options, /^form/), lastValue(options, 'upload-file'), headers);
-  const request = toTemplates({ method: methodOf(options, body), ...parseUrl(url), headers, body });
-  const address = new URL(url);
-  const step = createStep(nameOf(request), `${request.method} ${address.host}${outline(address.pathname)}`, request);
-  const auth = authOf(options, address, secrets);
-  if (auth !== null) step.auth = auth;
+  const body = bodyOf(data, matching(options, /^form/), lastValue(options, 'upload-file'), headers, variables.marker);
+  const method = methodOf(options, body);
+  if (variables.isIn(method.toLowerCase())) throw new Error('its method is a variable');
+  const shown = variables.shown(target.path);
+  const source = `${method} ${variables.shown(host)}${outline(shown)}`;
+  const sendable = (fields: readonly Field[]): readonly Field[] => fields.filter(({ name }) => !variables.isIn(name));
+  const marked = { method, ...target, query: sendable(target.query), headers: sendable(headers), body };
+  const template = (text: string): string => variables.template(text);
+  const step = createStep(nameOf({ ...marked, path: shown }), source, mapValues(marked, template, template));
+  const wholeHeaders = matching(options, /^header$/).map(([, text]) => text.replace(/:.*/s, ''));
+  for (const name of [...target.query.map((field) => field.name), ...wholeHeaders])
+    if (variables.isIn(name))
+      omissions.note('headers and parameters whose name is a variable', `${variables.shown(name)} in ${source}`);
+  addAuth(step, options, login, parts);
+  if (gives !== undefined)
+    step.extract.push({ value: { type: 'jsonPath', name: gives.variable, jsonPath: jsonPathOf(gives.path) } });
+  if (body?.kind === 'text' && /^\s*[[{].*[“”„\u00a0]/s.test(body.text))
+    omissions.note('bodies that are no JSON because of typographic quotes or no-break spaces', source);
+  if (headers.some(({ value }) => /[“”„\u00a0]/.test(value)))
+    omissions.note('headers with typographic quotes or no-break spaces', source);
   if (has(options, 'insecure')) config.skipTlsVerify = true;
   if (has(options, 'http2')) config.httpVersion = 'auto';
   else if (has(options, 'http2-prior-knowledge')) config.httpVersion = '2';
@@ -127,13 +110,40 @@ function readCommand(
 }
 
 /** Returns the first address, with what options add to its query. Throws if there is none. */
-function addressOf(options: readonly Option[]): string {
-  const [, written = ''] = matching(options, /^url$/)[0] ?? [];
+function addressOf(options: readonly Option[], variables: ShellVariables): string {
+  const all = matching(options, /^url$/).map(([, word]) => word);
+  // A variable by itself may as well hold options.
+  const written = all.find((word) => !variables.isWhole(word)) ?? all[0] ?? '';
   if (written === '') throw new Error('it has no address');
-  const unescaped = has(options, 'globoff') ? written : written.replace(/\\([[\]{}])/g, '$1');
-  const url = unescaped.includes('://') ? unescaped : `http://${unescaped}`;
+  const url = has(options, 'globoff') ? written : written.replace(/\\([[\]{}])/g, '$1');
+
   const added = [...matching(options, /^url-query$/), ...(has(options, 'get') ? matching(options, dataOption) : [])];
   return added.length === 0 ? url : url + (url.includes('?') ? '&' : '?') + added.map(dataOf).join('&');
+}
+
+interface Address {
+  /** Only its base is a template. */
+  readonly target: Pick<Request, 'base' | 'path' | 'query'>;
+  readonly host: string;
+  /** `user:password`, or empty. */
+  readonly login: string;
+}
+
+/** `new URL` cannot take an address apart if its scheme or its port is a variable. */
+function targetOf(url: string, variables: ShellVariables): Address {
+  const [, scheme = '', user = '', host = '', rest = ''] = /^(\w+:\/\/)?(?:([^/?#]*)@)?([^/?#]*)(.*)$/s.exec(url)!;
+  const login = user === '' ? '' : decodeURIComponent(user.includes(':') ? user : `${user}:`);
+  if (!variables.isIn(scheme + host)) {
+    const target = parseUrl(`${scheme || 'http://'}${host}${rest}`);
+    return { target, host: new URL(target.base).host, login };
+  }
+  const { path, query } = parseUrl(`http://host${rest}`);
+  const hasScheme = scheme === '' && variables.startsAddress(host);
+  const base = variables.template(hasScheme ? host : `${scheme || 'http://'}${host}`);
+  const isWhole = hasScheme && !rest.startsWith('/');
+  // Appended to a base URL, even an empty path would add a slash.
+  if (isWhole) return { target: { base: '', path: host, query }, host: '', login };
+  return { target: { base, path, query }, host, login };
 }
 
 function methodOf(options: readonly Option[], body: Body | null): string {
@@ -149,16 +159,36 @@ function impliedHeaders(options: readonly Option[], data: readonly Option[]): re
   return data.length > 0 ? [{ name: 'Content-Type', value: 'application/x-www-form-urlencoded' }] : [];
 }
 
-function authOf(options: readonly Option[], { username, password }: URL, secrets: Secrets): Auth | null {
+function addAuth(step: DraftStep, options: readonly Option[], inAddress: string, { secrets, variables }: Parts): void {
   const token = lastValue(options, 'oauth2-bearer');
-  if (token !== undefined) return { type: 'bearer', token: secrets.named('token', token) };
-  const inAddress = username + password === '' ? '' : decodeURIComponent(`${username}:${password}`);
-  const given = lastValue(options, 'user') ?? inAddress;
-  if (given === '') return null;
-  const colon = given.indexOf(':');
+  const login = lastValue(options, 'user') ?? inAddress;
+  const inHeader = (value: string): void => {
+    step.request = { ...step.request, headers: [...step.request.headers, { name: 'Authorization', value }] };
+  };
+  if (token !== undefined) {
+    if (variables.isIn(token)) inHeader(`Bearer ${variables.template(token)}`);
+    else step.auth = { type: 'bearer', token: secrets.named('token', token) };
+  } else if (variables.isWhole(login) && !/(?:user|name|login|mail)$/i.test(variables.shown(login)))
+    inHeader(`Basic ${placeholder(`base64(${expressionOf(variables.template(login))})`)}`);
+  else if (login !== '') {
+    const basic = basicAuth(login, secrets, variables);
+    // `auth` covers only the base URL, and cannot use what a step has extracted.
+    if (step.request.base === '' || /\$\{(?!env\.|secret\.)/.test(basic.user + basic.password))
+      inHeader(basicHeader(basic));
+    else step.auth = { type: 'basic', ...basic };
+  }
+}
+
+function basicAuth(login: string, secrets: Secrets, variables: ShellVariables): { user: string; password: string } {
+  const [, user = '', password] = /^([^:]*)(?::(.*))?$/s.exec(login)!;
   // Without a colon, curl asks for the password.
-  if (colon === -1) return { type: 'basic', user: literal(given), password: secrets.named('password') };
-  return { type: 'basic', ...secrets.login(given.slice(0, colon), given.slice(colon + 1)) };
+  if (password === undefined) return { user: variables.template(user), password: secrets.named('password') };
+  if (!variables.isIn(login)) return secrets.login(user, password);
+  const isOpen = password === '' || variables.isIn(password);
+  return {
+    user: variables.template(user),
+    password: isOpen ? variables.template(password) : secrets.named('password', password),
+  };
 }
 
 function noteUntranslated(options: readonly Option[], source: string, omissions: Omissions): void {
@@ -190,10 +220,12 @@ function bodyOf(
   form: readonly Option[],
   upload: string | undefined,
   headers: readonly Field[],
+  variable: RegExp,
 ): Body | null {
   if (upload !== undefined || data.some(([option, value]) => option !== 'data-raw' && value.startsWith('@')))
     return { kind: 'size', bytes: 1024 };
-  if (form.length === 0) return parseBody(data.map(dataOf).join('&'), headerOf(headers, 'content-type'));
+  if (form.length === 0)
+    return parseBodyWithVariables(data.map(dataOf).join('&'), headerOf(headers, 'content-type') ?? '', variable);
   const fields = form.map(([option, text]): Field => {
     const [, name = '', value = ''] = /^([^=]*)=?(.*)$/s.exec(text)!;
     if (option === 'form-string') return { name, value };

@@ -1,5 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { createStep, type DraftNode, type DraftStep, type Reader, type ReaderParts } from '../draft.ts';
+import { createStep, type DraftNode, type DraftStep, type Reader, type ReaderParts, stepsOf } from '../draft.ts';
 import { nameOf } from '../request.ts';
 import { isCredentialName, isSecret } from '../secrets.ts';
 import { listOf, recordOf, textOf } from '../texts.ts';
@@ -26,7 +26,15 @@ export const readPostman: Reader = (content, readerParts) => {
   const variables = new PostmanVariables([...variableLists(collection), values], readerParts);
   const steps = readItems([collection], { ...readerParts, variables });
   const name = textOf(recordOf(collection.info).name ?? collection.name) || 'collection';
-  return { name, variables: variables.declared, scenarios: [{ name, steps }] };
+  const hints = new Map(
+    stepsOf(steps).flatMap(({ request }) =>
+      [...request.base.matchAll(/env\.(\w+)/g)].map(([need, variable]): [string, string] => [
+        need,
+        `the part of the address that the collection calls ${variable!.toLowerCase()}`,
+      ]),
+    ),
+  );
+  return { name, hints, variables: variables.declared, scenarios: [{ name, steps }] };
 };
 
 const variableLists = (item: Item): readonly unknown[] => [

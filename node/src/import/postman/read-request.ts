@@ -1,3 +1,4 @@
+import { parseBodyWithVariables } from '../body-with-variables.ts';
 import type { ReaderParts } from '../draft.ts';
 import {
   type Body,
@@ -5,11 +6,9 @@ import {
   headerOf,
   mapValues,
   nameOf,
-  parseBody,
   parseFields,
   type Request,
   standInContent,
-  Unquoted,
 } from '../request.ts';
 import { listOf, literal, placeholder, recordOf, textOf, wordsOf } from '../texts.ts';
 import type { PostmanVariables } from './variables.ts';
@@ -128,18 +127,5 @@ function bodyOf(body: Readonly<Record<string, unknown>>, contentType: string): B
   return fields.length === 0 ? null : { kind, fields };
 }
 
-/** A variable without quotes, as in `{"n": {{count}}}`, is no JSON yet, so it is parsed as a marked text. */
-function rawBody(text: string, contentType: string): Body | null {
-  const marked = text.replace(/"(?:[^"\\]|\\.)*"|\{\{[^{}]+\}\}/g, (token) =>
-    token.startsWith('"') ? token : JSON.stringify(`\0${token}`),
-  );
-  const unmarked = (value: unknown): unknown => {
-    if (typeof value === 'string') return value.startsWith('\0{{') ? new Unquoted(value.slice(1)) : value;
-    if (typeof value !== 'object' || value === null || value instanceof Unquoted) return value;
-    return Array.isArray(value)
-      ? value.map(unmarked)
-      : Object.fromEntries(Object.entries(value).map(([key, each]) => [key, unmarked(each)]));
-  };
-  const body = parseBody(marked);
-  return body?.kind === 'json' ? { kind: 'json', value: unmarked(body.value) } : parseBody(text, contentType);
-}
+const rawBody = (text: string, contentType: string): Body | null =>
+  parseBodyWithVariables(text, contentType, /\{\{[^{}]+\}\}/);

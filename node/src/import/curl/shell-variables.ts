@@ -1,0 +1,123 @@
+import type { ReaderParts } from '../draft.ts';
+import { isCredentialName, isSecret } from '../secrets.ts';
+import { Names, placeholder, substitute } from '../texts.ts';
+
+/** Variables that are assigned to each other can double their length with each line. */
+const maxValueLength = 1024 * 1024;
+
+interface Unknown {
+  /** How names and messages show it. */
+  readonly name: string;
+  /** Is called only for what a request uses, so that nothing else is listed. */
+  readonly template: () => string;
+}
+
+/**
+ * Expands the variables of a shell. Where the text gives no value, a marker of letters and digits takes its place,
+ * which survives the parsing of addresses, forms and JSON, and becomes a variable of the plan afterwards.
+ */
+export class ShellVariables {
+  /** By a name such as `env.ID`, what the user has to supply. */
+  readonly hints = new Map<string, string>();
+  readonly marker: RegExp;
+  readonly #prefix: string;
+  readonly #parts: ReaderParts;
+  readonly #values = new Map<string, string>();
+  readonly #unknown: Unknown[] = [];
+  readonly #names = new Names();
+  readonly #outputs = new Map<string, string>();
+
+  constructor(text: string, parts: ReaderParts) {
+    let number = 0;
+    while (text.includes(`shellvar${number}n`)) number++;
+    this.#prefix = `shellvar${number}n`;
+    this.marker = new RegExp(String.raw`${this.#prefix}(\d+)x`, 'g');
+    this.#parts = parts;
+  }
+
+  assign(name: string, value: string): void {
+    const { secrets } = this.#parts;
+    if (value.length > maxValueLength) throw new Error(`the value of ${name} is longer than 1 MiB`);
+    // Options, headers and addresses have to stay readable; their secrets are found where they are used.
+    const isHidden = isSecret(name, value) && !this.isIn(value) && !/^[-/]|^[\w-]+: |:\/\//.test(value);
+    this.#values.set(name, isHidden ? this.#mark(name, () => secrets.named(name, value)) : value);
+  }
+
+  /** Notes that a step extracts the variable, and returns its name in the plan. */
+  extract(name: string): string {
+    const variable = this.#names.variable(name);
+    this.#values.set(
+      name,
+      this.#mark(name, () => placeholder(variable)),
+    );
+    return variable;
+  }
+
+  /** `modifier` is what follows the name in `${NAME:-default}` or `${NAME%/}`. */
+  valueOf(name: string, modifier = ''): string {
+    const [, fallback] = /^:?[-=](.*)/s.exec(modifier) ?? [];
+    const value = this.#values.get(name);
+    if (fallback === undefined && !/^(?:$|:?\?)/.test(modifier))
+      this.#parts.omissions.note('changes to the value of a shell variable', `\${${name}${modifier[0]!}...}`);
+    if (value !== undefined) return value || (fallback ?? '');
+    if (name === 'RANDOM') return this.#mark(name, () => placeholder('randomInt(0, 32767)'));
+    const usual =
+      !fallback || isCredentialName(name) || fallback.includes('@') ? '' : `, which is ${fallback} by default`;
+    return this.#fromEnvironment(
+      /^\d/.test(name) ? `ARG${name}` : name,
+      `the value of the shell variable ${name}${usual}`,
+    );
+  }
+
+  /** Stands in for `$(command)`, which is never run. Its arguments may be passwords, so only the program is named. */
+  outputOf(command: string, variable?: string): string {
+    const [program = 'command'] = /[A-Za-z][\w.-]*(?=\s|$)/.exec(command) ?? [];
+    if (program === 'uuidgen' && variable === undefined) return this.#mark(program, () => placeholder('uuid'));
+    const name =
+      variable ??
+      this.#outputs.get(command) ??
+      this.#names.unique(`${program.toUpperCase().replace(/\W/g, '_')}_OUTPUT`, '_');
+    this.#outputs.set(command, name);
+    const shown = `$(${program}${command.trim() === program ? '' : ' ...'})`;
+    return this.#fromEnvironment(name, `the output of ${program}`, () => {
+      this.#parts.omissions.note('commands whose output a request uses', `${shown} is read from \${env.${name}}`);
+    });
+  }
+
+  isIn(text: string): boolean {
+    return text.includes(this.#prefix);
+  }
+
+  isWhole(text: string): boolean {
+    return text.match(this.marker)?.[0] === text;
+  }
+
+  /** Returns whether a host without a scheme begins with a variable that holds one, and says so in its hint. */
+  startsAddress(host: string): boolean {
+    if (!host.startsWith(this.#prefix) || /[.:]/.test(host)) return false;
+    const name = `env.${this.shown(host.match(this.marker)![0]).slice(1)}`;
+    this.hints.set(name, `${this.hints.get(name) ?? 'an address'}; it has to begin with http:// or https://`);
+    return true;
+  }
+
+  /** Returns a text with `$NAME` in place of its markers. */
+  shown(text: string): string {
+    return text.replace(this.marker, (_, at: string) => `$${this.#unknown[Number(at)]!.name}`);
+  }
+
+  template(text: string): string {
+    return substitute(text, this.marker, ([, at]) => this.#unknown[Number(at)]!.template());
+  }
+
+  #fromEnvironment(name: string, hint: string, onUse?: () => void): string {
+    if (!this.hints.has(`env.${name}`)) this.hints.set(`env.${name}`, hint);
+    return this.#mark(name, () => {
+      onUse?.();
+      return placeholder(`env.${name}`);
+    });
+  }
+
+  #mark(name: string, template: () => string): string {
+    return `${this.#prefix}${this.#unknown.push({ name, template }) - 1}x`;
+  }
+}

@@ -1,0 +1,88 @@
+import { CST, Lexer, parse as parseYaml, YAMLParseError } from 'yaml';
+import { TuttiError } from '../../lib/errors.ts';
+import { withoutLookAlikes } from '../../load/plan/yaml/look-alikes.ts';
+
+/** A text in plain quotes, a text in typographic ones, a comment, a space that JSON does not know, a minus, and a last comma. */
+const jsonToken =
+  /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|[“”„″](.*?)(?:(?<!\\)[“”″"](?=\s*(?:[:}\]]|,\s*[-–\d“”„"{[tfn]|$))|$)|\/\/.*|[^\S \t\r\n]|\u200b|[–−](?=\d)|,(?=\s*[}\]])/gm;
+
+/** Writes the syntax of JSON as it was typed before a word processor changed it. Texts in plain quotes stay as they are. */
+export const repairJson = (text: string): string =>
+  text.replace(jsonToken, (token, quoted?: string) => {
+    if (quoted !== undefined)
+      return `"${quoted.replace(/\\[“”„″]|\\.|"/g, (each) => (/["“”„″]/.test(each) ? '\\"' : each))}"`.replaceAll(
+        '\t',
+        '\\t',
+      );
+    if (token.startsWith('"')) return token.replaceAll('\t', '\\t');
+    return /^[–−]/.test(token) ? '-' : ' '.repeat(token.length);
+  });
+
+/** Parses JSON, and repairs it only if that fails. Throws PLAN_INVALID with the place and the likely cause. */
+export function parseJsonAsMeant(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    let repaired = text;
+    try {
+      repaired = repairJson(text);
+      return JSON.parse(repaired);
+    } catch (error) {
+      const [, position] = / at position (\d+)/.exec((error as Error).message) ?? [];
+      // Where V8 names no position, it names the character.
+      const [, token] = /^Unexpected token '(.)'/u.exec((error as Error).message) ?? [];
+      const at = position === undefined ? (token && suspectIn(token) ? repaired.indexOf(token) : -1) : Number(position);
+      throw notValid('JSON', repaired, at);
+    }
+  }
+}
+
+/** Parses YAML with the look-alikes that plans may have too. Throws PLAN_INVALID with the place and the likely cause. */
+export function parseYamlAsMeant(text: string): unknown {
+  const typed = withoutLookAlikes(text).replace(/(?<=^ *)[–—−](?=\s)|(?<=: +)[–−](?=\d)/gm, '-');
+  const meant = typed === text ? text : withValuesOf(text, typed);
+  try {
+    return parseYaml(meant, { uniqueKeys: false, merge: true, logLevel: 'error', maxAliasCount: 10_000 });
+  } catch (error) {
+    throw notValid('YAML', meant, error instanceof YAMLParseError ? error.pos[0] : -1);
+  }
+}
+
+/** Restores the values that are in plain quotes or in blocks. Both texts have the same positions. */
+function withValuesOf(original: string, typed: string): string {
+  let [text, at, isBlock] = ['', 0, false];
+  for (const token of new Lexer().lex(original)) {
+    const type = CST.tokenType(token);
+    if (type === 'scalar' || type === 'doc-mode' || type === 'flow-error-end') continue;
+    const isValue = /^(["']).*\1$/s.test(token) || (isBlock && /^ +\S/.test(token) && type !== 'comment');
+    text += (isValue ? original : typed).slice(at, at + token.length);
+    at += token.length;
+    isBlock = type === 'block-scalar-header' || (isBlock && !isValue && /^(?:\s*|#.*)$/.test(token));
+  }
+  return text + typed.slice(at);
+}
+
+const suspects = [
+  [/^ *\t/, 'is indented with a tab; indent with spaces'],
+  [/[“”„″‘’]/, 'has a typographic quote; write " instead'],
+  [/[\u2010-\u2015\u2212]/, 'has a typographic dash; write - instead'],
+  [/[^\S \t\r\n]|\u200b/, 'has a no-break or invisible space; write a plain one'],
+  [/^\s*(?:```|~~~)/, 'is a fence of Markdown; remove it'],
+] as const;
+
+const suspectIn = (text: string): string | undefined => suspects.find(([pattern]) => pattern.test(text))?.[1];
+
+/** The message of the parser quotes the file, which may have a password there. `at` is -1 if it is not known. */
+function notValid(format: 'JSON' | 'YAML', text: string, at: number): TuttiError {
+  if (at === -1) return new TuttiError('PLAN_INVALID', `it is not valid ${format}; is it complete?`);
+  const lines = text.slice(0, at).split('\n');
+  const [start] = lines.slice(-1) as [string];
+  const near = start.slice(-40) + text.slice(at, at + 40).replace(/\n.*/s, '');
+  // JSON allows tabs.
+  const suspect = suspectIn(format === 'JSON' ? near.trimStart() : near);
+  const place = `it is not valid ${format} at line ${lines.length} column ${start.length + 1}`;
+  return new TuttiError(
+    'PLAN_INVALID',
+    suspect === undefined ? `${place}; is it complete?` : `${place}: the line ${suspect}`,
+  );
+}

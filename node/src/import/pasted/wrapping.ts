@@ -1,0 +1,46 @@
+export interface Tests {
+  readonly isCommand: (text: string) => boolean;
+  readonly isDocument: (text: string) => boolean;
+}
+
+/** Keeps the line breaks, so that messages name the lines of the file. */
+const blank = (text: string): string => text.replace(/[^\n]+/g, '');
+
+const fenced = /^[^\S\n]*(`{3,}|~{3,})[^`\n]*\n([^]*?)(?:^[^\S\n]*\1[`~]*[^\S\n]*$|(?![^]))/gm;
+const leadingComment = /\s*(?:(?:#|\/\/|::|rem\s).*|\/\*[^]*?\*\/|<!--[^]*?-->)/iy;
+
+/** Removes what surrounds pasted code: the fences of Markdown with the prose between them, and comments at the start. */
+export function withoutWrapping(file: string, tests: Tests): string {
+  const text = file.replace(/^[\ufeff\u200b]+/, '');
+  const lines = withoutLeadingComments(text.includes('\n') ? text : text.replaceAll('\r', '\n'));
+  // A recording can be too large to search, and no line within JSON begins with a fence.
+  if (/^\s*\{/.test(lines)) return lines.replace(/\n```\s*$/, '');
+  return withoutLeadingComments(codeIn(lines, tests)).replace(/^[^\S\n]*`(curl [^`\n]+)`[^\S\n]*$/gm, '$1');
+}
+
+function withoutLeadingComments(text: string): string {
+  let end = 0;
+  for (leadingComment.lastIndex = 0; leadingComment.test(text);) end = leadingComment.lastIndex;
+  return blank(text.slice(0, end)) + text.slice(end);
+}
+
+/** Returns the blocks with commands, or else the first with a document. */
+function codeIn(text: string, { isCommand, isDocument }: Tests): string {
+  const blocks = [...text.matchAll(fenced)];
+  const outside = text.replace(fenced, '');
+  // The description in a document and the body of a command can have fences of their own.
+  if (blocks.length === 0 || isDocument(outside) || /^\s*(?:\$ )?curl\s.*['"\\]/m.test(outside)) return text;
+  const codeOf = (block: RegExpExecArray): string => withoutLeadingComments(block[2]!);
+  const commands = blocks.filter((block) => isCommand(codeOf(block)) && !isDocument(codeOf(block)));
+  const kept =
+    commands.length > 0
+      ? blocks.filter((block) => commands.includes(block) || /^\s*(?:export |set )?\w+=/.test(codeOf(block)))
+      : blocks.filter((block) => isDocument(codeOf(block))).slice(0, 1);
+  let [code, at] = ['', 0];
+  for (const block of kept) {
+    const start = text.indexOf('\n', block.index) + 1;
+    code += blank(text.slice(at, start)) + block[2]!;
+    at = start + block[2]!.length;
+  }
+  return kept.length === 0 ? text : code;
+}
