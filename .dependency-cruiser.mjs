@@ -69,7 +69,12 @@ export default {
     only('cluster', 'consensus/', 'load/', 'lib/'),
     only('integrations', 'lib/'),
     only('settings', 'lib/'),
-    only('import', 'load/plan/', 'load/results/secrets/', 'lib/'),
+    // Only a replay's play sends anything. The rest reads a page with the generators' parser, so that it finds what they do.
+    {
+      ...only('import', 'load/plan/', 'load/results/secrets/', 'load/generator/scenario/html-document', 'lib/'),
+      from: { path: `${ours}import/`, pathNot: `${ours}import/replay/play.ts` },
+    },
+    only('import/replay', 'import/', 'load/', 'settings/', 'lib/'),
     only('web', 'load/results/', 'load/plan/', 'lib/'),
     only('server', 'cluster/', 'consensus/', 'integrations/', 'load/', 'settings/', 'lib/'),
     {

@@ -6,7 +6,7 @@ import { addClusterAdminCommand } from './cluster-admin.ts';
 import { addClusterCommands } from './cluster.ts';
 import { addCompletionCommands } from './completion.ts';
 import { addCredentialsCommand } from './credentials.ts';
-import { addImportCommand } from './import.ts';
+import { addImportCommand } from './import/command.ts';
 import { addNodeCommand } from './node.ts';
 import { addPrecompileCommand } from './precompile.ts';
 import { addRecoverCommand } from './recover.ts';

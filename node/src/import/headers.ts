@@ -1,6 +1,6 @@
 import { headerProblem } from '../load/plan/headers.ts';
 import type { Omissions } from './omissions.ts';
-import type { Field, Request } from './request.ts';
+import { type Field, mapValues, type Request } from './request.ts';
 
 /** Headers that the client writes itself, or that belong to one connection. */
 const ofClient =
@@ -27,15 +27,14 @@ export function withPlanHeaders(request: Request, omissions: Omissions): Request
   return { ...request, headers: [...kept.values()] };
 }
 
-/** Points `Origin` and `Referer` to another address, because sites refuse forms that come from elsewhere. */
+/**
+ * Points the addresses in a request's values to another origin. Sites refuse forms whose `Origin` is elsewhere, and
+ * would send a user back to the recorded site after a login.
+ */
 export function withOrigin(request: Request, recorded: string, wanted: string): Request {
   const [from, to] = [URL.parse(recorded)?.origin, URL.parse(wanted)?.origin];
   if (from === undefined || to === undefined) return request;
-  const headers = request.headers.map(({ name, value }) => {
-    const isOld = /^(?:origin|referer)$/i.test(name) && `${value}/`.startsWith(`${from}/`);
-    return { name, value: isOld ? to + value.slice(from.length) : value };
-  });
-  return { ...request, headers };
+  return mapValues(request, (value) => (`${value}/`.startsWith(`${from}/`) ? to + value.slice(from.length) : value));
 }
 
 /** Returns whether tutti sends the same without being told. */

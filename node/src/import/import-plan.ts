@@ -1,12 +1,26 @@
 import { TuttiError } from '../lib/errors.ts';
 import { parsePlan } from '../load/plan/parse.ts';
-import { secretsIn } from '../load/plan/secrets.ts';
-import { type Draft, type DraftStep, type ImportOptions, type Reader, stepsOf, withoutSteps } from './draft.ts';
+import type { Plan } from '../load/plan/plan.ts';
+import { secretsIn, type SecretValues } from '../load/plan/secrets.ts';
+import {
+  type Draft,
+  type DraftScenario,
+  type DraftStep,
+  type ImportOptions,
+  type Lessons,
+  noLessons,
+  type Reader,
+  type ReaderParts,
+  stepsOf,
+  withoutSteps,
+} from './draft.ts';
 import { withOrigin, withPlanHeaders } from './headers.ts';
+import { fixedIdsIn } from './id-names.ts';
 import { Omissions, tooLarge } from './omissions.ts';
 import { type Format, recognize } from './recognize.ts';
 import { hasStandIn } from './request.ts';
 import { Secrets } from './secrets.ts';
+import { UniqueTexts } from './unique-texts.ts';
 import { baseOf, writePlan, type WrittenPlan } from './write-plan.ts';
 
 export const importLimits = {
@@ -20,6 +34,9 @@ export interface Imported {
   readonly format: Format;
   /** The text of a valid plan. */
   readonly plan: string;
+  /** The same as data, and the scenarios that it was written from. */
+  readonly parsed: Plan;
+  readonly scenarios: readonly DraftScenario[];
   /** The requests or operations of the file that the plan sends. */
   readonly taken: number;
   readonly extractions: number;
@@ -27,6 +44,8 @@ export interface Imported {
   readonly needs: readonly string[];
   /** For each of them, what the user has to supply. */
   readonly hints: ReadonlyMap<string, string>;
+  /** The values that the file has for them. They must not be shown or stored. */
+  readonly secrets: SecretValues;
   /** The addresses that get requests besides the base URL. */
   readonly otherBases: readonly string[];
   readonly omissions: Omissions;
@@ -42,26 +61,67 @@ const formatOfOption = {
   environment: 'Postman',
 } as const;
 
+/** Writes the plan of a file with what a replay has learned. Throws PLAN_INVALID if the file yields no step. */
+export type Importer = (lessons?: Lessons) => Imported;
+
 /**
- * Turns a HAR file, curl commands, an OpenAPI document or a Postman collection into a plan, without any effect. Rejects
- * with PLAN_INVALID if the text is none of these or yields no step, and with SETTINGS_INVALID for another format's option.
+ * Reads a HAR file, curl commands, an OpenAPI document or a Postman collection, without any effect. Rejects with
+ * PLAN_INVALID if the text is none of these, and with SETTINGS_INVALID for another format's option.
  */
-export async function importPlan(text: string, options: ImportOptions = {}): Promise<Imported> {
+export async function openImport(text: string, options: ImportOptions = {}): Promise<Importer> {
   const { format, content } = recognize(text);
   for (const [option, owner] of Object.entries(formatOfOption))
     if (option in options && owner !== format)
       throw new TuttiError('SETTINGS_INVALID', `--${option} is for ${owner}, but this is ${format}; leave it out`);
-  const [omissions, secrets] = [new Omissions(), new Secrets()];
-  const draft = (await readers[format]())(content, { options, omissions, secrets });
+  const read = await readers[format]();
+  return (lessons = noLessons) => {
+    const parts = {
+      options,
+      lessons,
+      omissions: new Omissions(),
+      secrets: new Secrets(),
+      uniqueTexts: new UniqueTexts(),
+    };
+    const draft = finished(read(content, parts), parts);
+    const { omissions, secrets } = parts;
+    const valid = validPlan(draft, options, omissions);
+    noteFixedIds(
+      valid.scenarios.flatMap(({ steps }) => stepsOf(steps)),
+      omissions,
+    );
+    return { format, omissions, secrets: secrets.values, ...valid };
+  };
+}
+
+/** Does what all formats need: hides secrets, makes texts unique, and moves addresses to `--base-url`. */
+function finished(draft: Draft, { options, lessons, omissions, secrets, uniqueTexts }: ReaderParts): Draft {
   const steps = stepsOf(draft.scenarios);
   for (const step of steps) step.request = secrets.hideNamed(withPlanHeaders(step.request, omissions));
   secrets.hideKnown(steps.map(({ request }) => request)).forEach((request, at) => (steps[at]!.request = request));
-  const base = baseOf(steps);
-  if (options.baseUrl !== undefined)
-    for (const step of steps) step.request = withOrigin(step.request, base, options.baseUrl);
-  for (const { request, source } of steps)
-    if (hasStandIn(request)) omissions.note('uploads with a stand-in for their content', source);
-  return { format, omissions, ...validPlan(draft, options, omissions) };
+  for (const [text, field] of lessons.uniqueTexts) uniqueTexts.add(text, field, 'the site takes each text only once');
+  const base = baseOf(draft);
+  for (const step of steps) {
+    step.request = uniqueTexts.applyTo(step.request);
+    if (options.baseUrl !== undefined) step.request = withOrigin(step.request, base, options.baseUrl);
+    if (hasStandIn(step.request) && step.source !== '')
+      omissions.note('uploads with a stand-in for their content', step.source);
+  }
+  const scenarios = draft.scenarios.map((scenario) => {
+    const templates = JSON.stringify(stepsOf(scenario.steps).map(({ request, extract }) => [request, extract]));
+    const isUsed = ([name]: readonly [string, unknown]): boolean => new RegExp(`[{(]${name}[)}]`).test(templates);
+    return { ...scenario, set: new Map([...(scenario.set ?? []), ...[...uniqueTexts.variables].filter(isUsed)]) };
+  });
+  return { ...draft, scenarios };
+}
+
+/** A plan whose users all work on the thing of the recording passes, so the user has to hear of each such value. */
+function noteFixedIds(steps: readonly DraftStep[], omissions: Omissions): void {
+  const seen = new Set<string>();
+  for (const step of steps)
+    for (const id of fixedIdsIn(step.request)) {
+      if (!seen.has(id)) omissions.fixed.add(`${id} in ${step.name}`);
+      seen.add(id);
+    }
 }
 
 const readers: Readonly<Record<Format, () => Promise<Reader>>> = {
@@ -78,14 +138,16 @@ function validPlan(
   whole: Draft,
   { baseUrl }: ImportOptions,
   omissions: Omissions,
-): Omit<Imported, 'format' | 'omissions'> {
+): Omit<Imported, 'format' | 'omissions' | 'secrets'> {
   const without = (draft: Draft, refusals: readonly Refusal[]): Draft => {
     for (const { step, problem } of refusals) {
       if (step.source === '') continue;
       if (problem === undefined) omissions.leaveOut(tooLarge, step.source);
       else omissions.leaveOut('not possible in a plan', `${step.source}: ${problem}`);
     }
-    return { ...draft, scenarios: withoutSteps(draft.scenarios, new Set(refusals.map(({ step }) => step))) };
+    const removed = new Set(refusals.map(({ step }) => step));
+    const scenarios = draft.scenarios.map((each) => ({ ...each, steps: withoutSteps(each.steps, removed) }));
+    return { ...draft, scenarios: scenarios.filter(({ steps }) => stepsOf(steps).length > 0) };
   };
   let draft = without(whole, stepsAfter(whole, importLimits.steps));
   for (;;) {
@@ -97,6 +159,8 @@ function validPlan(
       const needs = secretsIn(parsed.plan);
       return {
         plan: written.text,
+        parsed: parsed.plan,
+        scenarios: draft.scenarios,
         taken: steps.filter(({ source }) => source !== '').length,
         extractions: steps.reduce((sum, { extract }) => sum + extract.length, 0),
         needs,

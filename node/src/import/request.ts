@@ -29,12 +29,10 @@ export type Body =
   | { readonly kind: 'text'; readonly text: string }
   /** Stands in for a body that a plan cannot hold. */
   | { readonly kind: 'size'; readonly bytes: number }
-  /** What a client sends over a WebSocket. Null stands for a message of the server. */
-  | {
-      readonly kind: 'messages';
-      readonly subprotocols: readonly string[];
-      readonly messages: readonly (Body | null)[];
-    };
+  /** A binary message of a WebSocket. */
+  | { readonly kind: 'binary'; readonly base64: string }
+  /** Opens a WebSocket. */
+  | { readonly kind: 'socket'; readonly subprotocols: readonly string[] };
 
 /** A number in JSON as the file spells it, or a variable in its place. */
 export class Unquoted {
@@ -49,10 +47,12 @@ export class Unquoted {
 export interface Place {
   readonly in: 'path' | 'query' | 'header' | 'field' | 'json' | 'number' | 'text';
   readonly name: string;
+  /** In JSON, the keys of the objects around it, from the outside in. */
+  readonly parents?: readonly string[];
 }
 
 /** Longer bodies would drown the plan. */
-const maxBodyLength = 32 * 1024;
+export const maxBodyLength = 32 * 1024;
 const isText = (text: string): boolean => text.length <= maxBodyLength && !/[\0-\b\x0e-\x1f\ufffd]|\p{Cs}/u.test(text);
 
 /** What a plan has in place of a file that is not at hand. */
@@ -137,34 +137,41 @@ export function mapValues(
   changeName = (name: string): string => name,
 ): Request {
   const fields = (list: readonly Field[], where: Place['in']): Field[] =>
-    list.map((field) => ({
-      ...field,
-      name: where === 'field' ? changeName(field.name) : field.name,
-      value: change(field.value, { in: where, name: field.name }),
-      ...(field.filename !== undefined && { filename: changeName(field.filename) }),
-    }));
-  const json = (value: unknown, name: string): unknown => {
-    if (typeof value === 'string') return change(value, { in: 'json', name });
-    if (value instanceof Unquoted) return new Unquoted(change(value.text, { in: 'number', name }));
-    if (Array.isArray(value)) return value.map((each) => json(each, name));
+    list.map((field) =>
+      // A flag may be a value, such as the time in `?1700000000000`.
+      field.isFlag
+        ? { ...field, name: change(field.name, { in: where, name: '' }) }
+        : {
+            ...field,
+            name: where === 'field' ? changeName(field.name) : field.name,
+            value: change(field.value, { in: where, name: field.name }),
+            ...(field.filename !== undefined && { filename: changeName(field.filename) }),
+          },
+    );
+  const json = (value: unknown, name: string, parents: readonly string[]): unknown => {
+    if (typeof value === 'string') return change(value, { in: 'json', name, parents });
+    if (value instanceof Unquoted) return new Unquoted(change(value.text, { in: 'number', name, parents }));
+    if (Array.isArray(value)) return value.map((each) => json(each, name, parents));
     if (typeof value !== 'object' || value === null) return value;
     // In `{"name": "password", "value": "..."}`, another member says what the value is.
     const members = recordOf(value);
     const label = textOf(members.name ?? members.key ?? members.type) || name;
     return Object.fromEntries(
-      Object.entries(members).map(([key, each]) => [changeName(key), json(each, key === 'value' ? label : key)]),
+      Object.entries(members).map(([key, each]) => [
+        changeName(key),
+        json(each, key === 'value' ? label : key, [...parents, name]),
+      ]),
     );
   };
   const text = (value: string): string => change(value, { in: 'text', name: '' });
   const body = (old: Body): Body => {
-    if (old.kind === 'size') return old;
-    if (old.kind === 'json') return { kind: 'json', value: json(old.value, '') };
+    if (old.kind === 'size' || old.kind === 'binary') return old;
+    if (old.kind === 'json') return { kind: 'json', value: json(old.value, '', []) };
     if (old.kind === 'text') return { kind: 'text', text: text(old.text) };
-    if (old.kind === 'messages')
+    if (old.kind === 'socket')
       return {
-        kind: 'messages',
+        kind: 'socket',
         subprotocols: old.subprotocols.map((name) => change(name, { in: 'header', name: 'subprotocol' })),
-        messages: old.messages.map((message) => message && body(message)),
       };
     return { kind: old.kind, fields: fields(old.fields, 'field') };
   };
@@ -179,6 +186,38 @@ export function mapValues(
   };
 }
 
+/** Lists the values of a request in the order in which they are sent. */
+export function valuesOf(request: Request): readonly (readonly [value: string, place: Place])[] {
+  const values: [string, Place][] = [];
+  mapValues(request, (value, place) => {
+    values.push([value, place]);
+    return value;
+  });
+  return values;
+}
+
+/** Returns the kind and the name of each GraphQL operation that a request sends. The name may be empty. */
+export function graphqlOperations({ body, query }: Request): readonly { kind: string; name: string }[] {
+  const ofQuery = Object.fromEntries(query.map(({ name, value }) => [name, value]));
+  return [body?.kind === 'json' ? body.value : ofQuery].flat().flatMap((each) => {
+    const { query: text, operationName, extensions } = recordOf(each);
+    const [start, kind = 'query', name] = graphqlStart.exec(textOf(text)) ?? [];
+    const [, field = ''] = /\{\s*(?:\w+\s*:\s*)?(\w+)/.exec(textOf(text)) ?? [];
+    if (start !== undefined) return [{ kind, name: textOf(operationName) || (name ?? field) }];
+    // Only the server knows what a persisted query does.
+    return operationName !== undefined && extensions !== undefined ? [{ kind: '', name: textOf(operationName) }] : [];
+  });
+}
+
+const graphqlStart = /^\s*\{\s*\w|(?:^|[\n}])[ \t]*(query|mutation|subscription)\b\s*(\w+)?\s*[({@]/;
+
+/** Returns whether a request may change something on the site. */
+export function changesSomething(request: Request): boolean {
+  const operations = graphqlOperations(request);
+  if (operations.length > 0 && operations.every(({ kind }) => kind === 'query')) return false;
+  return !['GET', 'HEAD', 'OPTIONS'].includes(request.method);
+}
+
 /** Turns the texts of a request into templates. `find` returns the template for a value, or null to keep it as text. */
 export const toTemplates = (request: Request, find?: (value: string, place: Place) => string | null): Request =>
   mapValues(request, (value, place) => find?.(value, place) ?? literal(value), literal);
@@ -189,7 +228,7 @@ export const outline = (path: string): string =>
 
 /** Such as `app.3f2a91.js` and `contact-form-7`. */
 const fileOrWords = /^[a-z][\w.-]*\.[a-z]{2,5}\d?$|^[a-z_-]+\d{1,2}$/i;
-const isId = (segment: string): boolean =>
+export const isId = (segment: string): boolean =>
   /^\d+$/.test(segment) || (looksRandom(segment) && !fileOrWords.test(segment));
 
 /** Returns a name such as `POST /orders/:id`. */

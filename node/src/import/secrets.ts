@@ -39,6 +39,8 @@ const namedValues = [
 const spaced = (name: string): string => wordsOf(name).join(' ');
 const isLongAndRandom = (value: string): boolean => value.length >= 16 && looksRandom(value);
 
+export const isPasswordName = (name: string): boolean => !aboutSecret.test(name) && passwordName.test(spaced(name));
+
 export const isCredentialName = (name: string): boolean =>
   !aboutSecret.test(name) &&
   (passwordName.test(spaced(name)) || tokenName.test(spaced(name)) || credentialField.test(name));
@@ -63,6 +65,12 @@ export class Secrets {
     const name = this.#byValue.get(key) ?? this.#names.unique(/^[a-z]/.test(words) ? words : 'token', '_');
     this.#byValue.set(key, name);
     return placeholder(`secret.${name}`);
+  }
+
+  /** The values that the file has, by names such as `secret.password`. Only a replay reads them. */
+  get values(): Readonly<Record<string, string>> {
+    const known = [...this.#byValue].filter(([value]) => !value.startsWith('\0'));
+    return Object.fromEntries(known.map(([value, name]) => [`secret.${name}`, value]));
   }
 
   /** Returns the templates for Basic authentication. A user without a password is an API key. */
@@ -144,3 +152,6 @@ export class Secrets {
 /** Returns the template of the header `Authorization`, given those of a user and a password. */
 export const basicHeader = ({ user, password }: { readonly user: string; readonly password: string }): string =>
   `Basic ${placeholder(`base64(${expressionOf(joined([user, ':', password]))})`)}`;
+
+/** Returns whether a name or a shape marks a part of a text as a secret. */
+export const holdsSecret = (text: string): boolean => new Secrets().hideWithin(literal(text)) !== literal(text);

@@ -39,6 +39,18 @@ export const mapLiterals = (template: string, change: (text: string) => string):
 
 export const escapeRegex = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
+/** Returns a text in the quotes of an expression. */
+export const celText = (text: string): string => `'${JSON.stringify(text).slice(1, -1).replaceAll("'", "\\'")}'`;
+
+/** Returns the text as it is if it is not percent-encoded UTF-8. */
+export function percentDecoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
+
 /** Returns the expression whose value is the text of a template. */
 export const expressionOf = (template: string): string =>
   scanTemplate(template)
@@ -55,6 +67,9 @@ export const wordsOf = (name: string): readonly string[] =>
       .replace(/\p{M}/gu, '')
       .match(/[A-Z]+(?![a-z])\d*|[A-Z]?[a-z]+\d*|\d+/g) ?? []
   ).map((word) => word.toLowerCase());
+
+/** Returns what a text has in common with the slug that a site makes of it. */
+export const lettersOf = (text: string): string => wordsOf(text).join('');
 
 export const singular = (word: string): string => word.replace(/ies$/, 'y').replace(/(?<![su])s$/, '');
 

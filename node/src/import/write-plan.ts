@@ -2,7 +2,18 @@ import { Document, isMap, isScalar, isSeq, type Node, Scalar, type ScalarTag, YA
 import { visibleText } from '../lib/escape/terminal.ts';
 import { planLimits } from '../load/plan/limits.ts';
 import { scanTemplate } from '../load/plan/template.ts';
-import { type Auth, type Draft, type DraftNode, type DraftStep, mostFrequent, stepsOf } from './draft.ts';
+import {
+  type Auth,
+  type Commented,
+  type Draft,
+  type DraftGroup,
+  type DraftNode,
+  type DraftScenario,
+  type DraftStep,
+  isMessage,
+  mostFrequent,
+  stepsOf,
+} from './draft.ts';
 import { type Body, type Field, hasStandIn, type Request, standInComment, Unquoted } from './request.ts';
 import { basicHeader } from './secrets.ts';
 import { joined, Names, placeholder } from './texts.ts';
@@ -28,50 +39,66 @@ export interface WrittenPlan {
   readonly text: string;
   /** The addresses that the steps name besides the base URL. */
   readonly otherBases: readonly string[];
-  /** By the field that holds it, such as `scenarios[0].steps[1]`. */
+  /** By the field that holds it, such as `scenarios[0].steps[1]`. A WebSocket comes after its inner steps. */
   readonly steps: ReadonlyMap<string, DraftStep>;
 }
 
 /** Writes a draft as a person would, with a modest load. */
 export function writePlan(draft: Draft, baseUrl: string | undefined): WrittenPlan {
   const document = new Document(null, { customTags: [unquoted], aliasDuplicateObjects: false });
-  const steps = stepsOf(draft.scenarios);
-  const base = baseOf(steps);
+  const steps = requestsOf(draft.scenarios);
+  const base = baseOf(draft);
   const headers = sharedHeaders(steps, base);
   const auth = sharedAuth(steps, base);
   const writer = new StepWriter(document);
   const scenarioNames = new Names();
   const scenarios = draft.scenarios.map((scenario, index) => {
-    const own = sharedAuth(stepsOf(scenario.steps), base);
+    const own = sharedAuth(requestsOf(scenario.steps), base);
     const shared = { base, headers, auth: own, names: new Names() };
-    const list = writer.list(scenario.steps, `scenarios[${index}]`, shared);
+    const list = writer.list(scenario.steps, `scenarios[${index}].steps`, shared, scenario.set);
     const name = scenarioNames.unique(shortName(scenario.name));
     return Object.assign(document.createNode({ name, auth: auth ? undefined : own, steps: list }), {
       spaceBefore: index > 0,
     });
   });
-  const variables = new YAMLMap();
-  for (const [name, { value, comment }] of draft.variables ?? [])
-    variables.set(name, commented(new Scalar(value), comment, 'comment'));
   document.contents = document.createNode({
     version: '1.0',
     metadata: { name: shortName(draft.name) },
     config: { baseUrl: baseUrl ?? base, duration: '30s', ...draft.config, customHeaders: mappingOf(headers), auth },
     load: { model: 'rps', target: commented(new Scalar(1), 'iterations per second, to begin with', 'comment') },
-    variables: variables.items.length > 0 ? variables : undefined,
+    variables: variablesOf(draft.variables),
     scenarios,
   });
   if (isMap(document.contents))
     for (const { key } of document.contents.items.slice(1)) if (isScalar(key)) key.spaceBefore = true;
   document.commentBefore = commentOf(draft.comments ?? []);
-  const bases = new Set(steps.flatMap(({ request, auth }) => [request.base, URL.parse(auth?.tokenUrl ?? '')?.origin]));
+  const bases = new Set([
+    ...steps.flatMap(({ request, auth }) => [request.base, URL.parse(auth?.tokenUrl ?? '')?.origin]),
+    ...(draft.redirectOrigins ?? []),
+  ]);
   const otherBases = [...bases].flatMap((each) => (each && each !== base && each !== baseUrl ? [each] : []));
   return { text: document.toString({ lineWidth: 0, singleQuote: true }), otherBases, steps: writer.steps };
 }
 
-/** Returns the address that most steps have. */
-export const baseOf = (steps: readonly DraftStep[]): string =>
-  mostFrequent(steps.map(({ request }) => request.base).filter(Boolean)) ?? placeholder('env.BASE_URL');
+const requestsOf = (nodes: readonly DraftNode[]): readonly DraftStep[] =>
+  stepsOf(nodes).filter((step) => !isMessage(step));
+
+function variablesOf(variables: ReadonlyMap<string, Commented<string>> = new Map()): YAMLMap | undefined {
+  const mapping = new YAMLMap();
+  for (const [name, { value, comment }] of variables)
+    mapping.set(name, commented(new Scalar(value), comment, 'comment'));
+  return variables.size > 0 ? mapping : undefined;
+}
+
+/** Returns the address that the steps do not repeat. */
+export const baseOf = ({ base, scenarios }: Draft): string =>
+  base ??
+  mostFrequent(
+    stepsOf(scenarios)
+      .map(({ request }) => request.base)
+      .filter(Boolean),
+  ) ??
+  placeholder('env.BASE_URL');
 
 class StepWriter {
   readonly steps = new Map<string, DraftStep>();
@@ -81,60 +108,81 @@ class StepWriter {
     this.#document = document;
   }
 
-  list(nodes: readonly DraftNode[], field: string, shared: Shared): YAMLSeq {
+  /** `field` is that of the list. `set` comes before its steps. */
+  list(nodes: readonly DraftNode[], field: string, shared: Shared, set?: DraftScenario['set']): YAMLSeq {
     const list = new YAMLSeq();
     const add = (item: Node): void => {
       item.spaceBefore = list.items.length > 0;
       list.add(item);
     };
+    const nextField = (): string => `${field}[${list.items.length}]`;
+    if (set !== undefined && set.size > 0) add(this.#node({ set: variablesOf(set) }));
     for (const node of inParts(nodes)) {
-      const name = shared.names.unique(shortName(node.name));
-      const nextField = (): string => `${field}.steps[${list.items.length}]`;
-      if ('steps' in node) add(this.#node({ name, steps: this.list(node.steps, nextField(), shared) }));
-      else
-        for (const item of [
-          ...this.#set(node.setBefore),
-          this.#step(name, node, shared),
-          ...this.#set(node.setAfter),
-        ]) {
-          this.steps.set(nextField(), node);
-          add(item);
-        }
+      if ('steps' in node) {
+        add(this.#group(node, nextField(), shared));
+        continue;
+      }
+      const items = [
+        () => this.#set(node.setBefore),
+        () => this.#step(node, nextField(), shared),
+        () => this.#set(node.setAfter),
+      ];
+      for (const write of items) {
+        const item = write();
+        if (item === null) continue;
+        this.steps.set(nextField(), node);
+        add(item);
+      }
     }
     return list;
   }
 
-  #set(values: DraftStep['setAfter']): readonly Node[] {
-    return values.size === 0 ? [] : [this.#node({ set: values })];
+  #group({ name: wanted, steps, isParallel, thinkTime: pause }: DraftGroup, field: string, shared: Shared): Node {
+    const thinkTime = pause && this.#inLine(pause);
+    if (steps.length === 0) return commented(this.#node({ set: {}, thinkTime }), 'This step only waits.');
+    const name = wanted && shared.names.unique(shortName(wanted));
+    if (!isParallel) return this.#node({ name, steps: this.list(steps, `${field}.steps`, shared), thinkTime });
+    // A `set` stays in the branch of its step.
+    const branches = steps.map((node) => ('steps' in node || !hasSets(node) ? node : { steps: [node] }));
+    return this.#node({ name, parallel: this.list(branches, `${field}.parallel`, shared), thinkTime });
   }
 
-  #step(name: string, step: DraftStep, shared: Shared): Node {
-    const { request, expectedStatus } = step;
-    const { method, body } = request;
-    const target = { ...targetOf(request, shared.base), headers: ownHeaders(step, shared) };
-    const extract = step.extract.map(({ value, comment }) => commented(this.#inLine(value), comment));
+  #set(values: DraftStep['setAfter']): Node | null {
+    return values.size === 0 ? null : this.#node({ set: values });
+  }
+
+  #step(step: DraftStep, field: string, shared: Shared): Node {
+    const { request, expectedStatus, inner = [] } = step;
+    const status = expectedStatus === undefined ? [] : [{ type: 'statusCode', expected: expectedStatus }];
     const node = this.#node({
-      name,
-      ...(body?.kind === 'messages'
-        ? this.#socket(target, body)
-        : { request: { method, ...target, ...(body && this.#body(body)) } }),
-      extract: unlessEmpty(extract),
-      assertions: expectedStatus && [this.#inLine({ type: 'statusCode', expected: expectedStatus })],
+      name: shared.names.unique(shortName(step.name)),
+      ...this.#action(step, shared),
+      extract: unlessEmpty(step.extract.map(({ value, comment }) => commented(this.#inLine(value), comment))),
+      assertions: unlessEmpty([...status, ...(step.assertions ?? [])].map((each) => this.#inLine(each))),
       ...step.keys,
+      steps: inner.length === 0 ? undefined : this.list(inner, `${field}.steps`, shared),
+      thinkTime: step.thinkTime && this.#inLine(step.thinkTime),
     });
     node.commentBefore = commentOf([...step.comments, ...(hasStandIn(request) ? [standInComment] : [])]);
     return node;
   }
 
-  #socket(target: object, { subprotocols, messages }: Extract<Body, { kind: 'messages' }>): object {
-    const steps = messages.map((message) => {
-      if (message?.kind === 'json') return { send: this.#body(message) };
-      return message?.kind === 'text' ? { send: { text: message.text } } : { receive: {} };
-    });
-    return { websocket: { ...target, subprotocols: unlessEmpty(subprotocols) }, steps: unlessEmpty(steps) };
+  #action(step: DraftStep, shared: Shared): object {
+    const { kind, request } = step;
+    const { method, body } = request;
+    if (kind === 'receive') return { receive: {} };
+    if (kind === 'send') return { send: body?.kind === 'text' ? { text: body.text } : this.#body(body!) };
+    const target = {
+      ...targetOf(request, shared.base),
+      headers: ownHeaders(step, shared),
+      ...(body && this.#body(body)),
+    };
+    return kind === 'websocket' ? { websocket: target } : { request: { method, ...target } };
   }
 
-  #body(body: Exclude<Body, { kind: 'messages' }>): object {
+  #body(body: Body): object {
+    if (body.kind === 'socket') return { subprotocols: unlessEmpty(body.subprotocols) };
+    if (body.kind === 'binary') return { base64: body.base64 };
     if (body.kind === 'text') return { body: body.text };
     if (body.kind === 'size') return { bodySize: `${Math.min(body.bytes, planLimits.bodyBytes)}B` };
     if (body.kind === 'json') return { json: withQuotes(this.#node(body.value)) };
@@ -153,6 +201,8 @@ class StepWriter {
   }
 }
 
+const hasSets = ({ setBefore, setAfter }: DraftStep): boolean => setBefore.size + setAfter.size > 0;
+
 const unlessEmpty = <Item>(list: readonly Item[]): readonly Item[] | undefined => (list.length > 0 ? list : undefined);
 
 /** Without quotes, a variable whose text is `5` would be sent as a number. */
@@ -168,7 +218,8 @@ function inParts(nodes: readonly DraftNode[]): readonly DraftNode[] {
   const sets = nodes
     .flatMap((node) => ('steps' in node ? [] : [node.setBefore, node.setAfter]))
     .filter(({ size }) => size > 0);
-  if (nodes.length + sets.length <= planLimits.stepsPerScenario) return nodes;
+  // The start of a scenario may add a step.
+  if (nodes.length + sets.length < planLimits.stepsPerScenario) return nodes;
   const size = sets.length === 0 ? planLimits.stepsPerScenario : Math.floor(planLimits.stepsPerScenario / 3);
   return Array.from({ length: Math.ceil(nodes.length / size) }, (_, part) => ({
     name: `part ${part + 1}`,
@@ -188,8 +239,8 @@ function targetOf({ base, path, query }: Request, sharedBase: string): object {
         typeof part === 'string' ? encodeURIComponent(part.toWellFormed()) : placeholder(`urlEncode(${part.variable})`),
       )
       .join('');
-  const pairs = query.map(
-    ({ name, value, isFlag }) => encodeURIComponent(name.toWellFormed()) + (isFlag ? '' : `=${encoded(value)}`),
+  const pairs = query.map(({ name, value, isFlag }) =>
+    isFlag ? encoded(name) : `${encodeURIComponent(name.toWellFormed())}=${encoded(value)}`,
   );
   return { path: `${whole}?${pairs.join('&')}` };
 }

@@ -1,6 +1,6 @@
 import { parse } from 'yaml';
 import type { ImportOptions } from '../../../node/src/import/draft.ts';
-import { type Imported, importPlan } from '../../../node/src/import/import-plan.ts';
+import { type Imported, openImport } from '../../../node/src/import/import-plan.ts';
 
 type Mapping = Record<string, unknown>;
 
@@ -14,12 +14,13 @@ interface Result extends Imported {
 
 /** Imports a text, or a value as JSON, and also returns the plan as data. */
 export async function imported(file: string | object, options?: ImportOptions): Promise<Result> {
-  const result = await importPlan(typeof file === 'string' ? file : JSON.stringify(file), options);
+  const result = (await openImport(typeof file === 'string' ? file : JSON.stringify(file), options))();
   const data = parse(result.plan) as { config: Mapping; scenarios: { steps: Mapping[] }[] };
   const { leftOut, untranslated } = result.omissions;
   return {
     ...result,
     ...data,
+    scenarios: result.scenarios,
     steps: data.scenarios.flatMap(({ steps }) => steps),
     leftOut: [...leftOut.values()].flat(),
     untranslated: [...untranslated.values()].flat(),

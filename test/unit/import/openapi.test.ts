@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { stepsOf } from '../../../node/src/import/draft.ts';
+import { noLessons } from '../../../node/src/import/draft.ts';
+import { UniqueTexts } from '../../../node/src/import/unique-texts.ts';
 import { Omissions } from '../../../node/src/import/omissions.ts';
 import { readOpenApi } from '../../../node/src/import/openapi/read-openapi.ts';
 import { Secrets } from '../../../node/src/import/secrets.ts';
@@ -146,6 +148,8 @@ describe('an id', () => {
       options: { path: ['/labels'] },
       omissions: new Omissions(),
       secrets: new Secrets(),
+      uniqueTexts: new UniqueTexts(),
+      lessons: noLessons,
     });
     expect(stepsOf(scenarios).map((step) => step.documentedStatuses)).toEqual([[201, 302], undefined]);
   });

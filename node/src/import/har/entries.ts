@@ -1,59 +1,75 @@
 import { getPublicSuffix } from 'tough-cookie';
-import { mostFrequent, type ReaderParts } from '../draft.ts';
+import { mostFrequent, type ReaderParts, type RecordedResponse } from '../draft.ts';
+import type { Omissions } from '../omissions.ts';
 import {
   type Body,
   type Field,
   headerOf,
   outline,
-  mapValues,
   parseBody,
-  parseJson,
   parseUrl,
   type Request,
   standInContent,
+  valuesOf,
 } from '../request.ts';
-import { isSecret } from '../secrets.ts';
+import { isPasswordName, isSecret } from '../secrets.ts';
 import { listOf, looksRandom, recordOf, textOf } from '../texts.ts';
 
-/** A recorded request with its response. */
+/** A recorded request with its response, or a message of a WebSocket. */
 export interface Entry {
   readonly source: string;
-  readonly url: URL;
   readonly request: Request;
-  readonly status: number;
-  readonly responseHeaders: readonly Field[];
-  readonly mimeType: string;
-  /** Decodes the body, which is only worth it for the entries that become steps. */
-  readonly responseText: () => string;
-  /** NaN if the recorder does not say. */
+  readonly response: RecordedResponse;
+  /** Whether the browser went to another page with it. */
+  readonly isNavigation: boolean;
+  readonly isHttp2: boolean;
+  /** Whether the recorder has left out the content of the response. */
+  readonly lacksContent: boolean;
+  /** NaN if the recorder does not say. A page can act on a response before its body has ended. */
   readonly startedMs: number;
+  readonly answeredMs: number;
   readonly endedMs: number;
+  /** Those of a WebSocket. */
+  readonly messages: readonly Message[];
+}
+
+export interface Message {
+  readonly isSent: boolean;
+  /** In base64 if the message is binary. */
+  readonly data: string;
+  readonly isBinary: boolean;
+  /** NaN if the recorder does not say. */
+  readonly atMs: number;
 }
 
 const staticPath = /\.(?:css|m?js|map|png|jpe?g|gif|svg|ico|webp|avif|bmp|woff2?|[ot]tf|eot|mp[34]|webm)$/i;
 const staticType = /^(?:image|font|audio|video)\/|^text\/css|(?:java|ecma)script|font-/i;
-/** A conversation can have thousands of messages, and each is a row of the report. */
-export const maxMessages = 20;
 
-/** Returns the entries that are worth a step, in the order in which they began. */
-export function chooseEntries(
-  log: Readonly<Record<string, unknown>>,
-  { options, omissions }: ReaderParts,
-): readonly Entry[] {
+/** Returns the entries that can be read, in the order in which they began. */
+export function readEntries(log: Readonly<Record<string, unknown>>, omissions: Omissions): readonly Entry[] {
   const all = listOf(log.entries).flatMap(
-    (raw, at) => omissions.attempt(`entry ${at + 1}`, () => readEntry(raw)) ?? [],
+    (raw, at) => omissions.attempt(`entry ${at + 1}`, () => readEntry(raw, at)) ?? [],
   );
-  if (all.every(({ startedMs }) => Number.isFinite(startedMs))) all.sort((a, b) => a.startedMs - b.startedMs);
+  return all.every(({ startedMs }) => Number.isFinite(startedMs)) ? all.sort((a, b) => a.startedMs - b.startedMs) : all;
+}
+
+/** Returns the entries that are worth a step. */
+export function chooseEntries(all: readonly Entry[], { options, omissions }: ReaderParts): readonly Entry[] {
   const site = siteOfRecording(all);
   const hosts = (options.host ?? []).map((host) => host.toLowerCase());
   const isElsewhere = (url: URL): boolean =>
     siteOf(url) !== site && !hosts.some((host) => `.${url.hostname}`.endsWith(`.${host}`) || url.host === host);
+  const sockets = all.filter(({ response }) => response.status === 101);
   const reasonAgainst = (entry: Entry): string | null => {
-    const { url, request, status } = entry;
+    const { request, response } = entry;
+    const { url, status } = response;
     if (options.static !== true && isStatic(entry)) return 'images, scripts, styles and fonts (--static takes them)';
     if (isElsewhere(url)) return 'to other sites (--host NAME takes one)';
     if (request.method === 'OPTIONS' && headerOf(request.headers, 'access-control-request-method') !== undefined)
       return 'preflight requests of the browser';
+    if (isReplacedBySocket(entry, sockets)) return 'polls that a WebSocket has replaced';
+    const isSilentStream = isStream(entry) && !/^data:/m.test(response.text());
+    if (isSilentStream) return 'streams without an event in the recording';
     return status > 0 ? null : 'without a response';
   };
   const chosen = all.filter((entry) => {
@@ -61,34 +77,52 @@ export function chooseEntries(
     if (reason !== null) omissions.leaveOut(reason, entry.source);
     return reason === null;
   });
-  const others = all.filter((entry) => isElsewhere(entry.url) && !isStatic(entry));
-  for (const { url } of givingTokens(others, chosen))
-    omissions.note('the login at another site, which gave a token that will expire', `add --host ${url.host}`);
+  const others = all.filter((entry) => isElsewhere(entry.response.url) && !isStatic(entry));
+  const logins = [
+    ...givingTokens(others, chosen),
+    ...others.filter((entry) => entry.isNavigation && sendsPassword(entry)),
+  ];
+  for (const { response } of logins)
+    omissions.note(
+      'the login at another site, without which the plan cannot work for long; that site would then get the load too',
+      `add --host ${response.url.host}`,
+    );
   return chosen;
+}
+
+const sendsPassword = ({ request }: Entry): boolean =>
+  valuesOf(request).some(([value, { name }]) => value !== '' && isPasswordName(name));
+
+export const isStream = ({ response }: Entry): boolean => response.mimeType.startsWith('text/event-stream');
+
+/** A session that moves to a WebSocket ends its last poll, and refuses any later one. */
+function isReplacedBySocket({ request, response, endedMs }: Entry, sockets: readonly Entry[]): boolean {
+  const isOfSession = (socket: Entry): boolean =>
+    socket.request.path === request.path &&
+    socket.request.query.some(({ value }) => looksRandom(value) && request.query.some((own) => own.value === value));
+  const isPoll = request.method === 'GET' && response.status !== 101;
+  return isPoll && sockets.some((socket) => endedMs > socket.startedMs && isOfSession(socket));
 }
 
 /** Returns the entries whose responses contain a token that one of `users` first sent afterwards. */
 function givingTokens(entries: readonly Entry[], users: readonly Entry[]): readonly Entry[] {
   const firstSentMs = new Map<string, number>();
   for (const { request, startedMs } of users)
-    mapValues(request, (value, { name }) => {
+    for (const [value, { name }] of valuesOf(request)) {
       const token = value.replace(/^Bearer /i, '');
       if (looksRandom(token) && isSecret(name, token) && !firstSentMs.has(token)) firstSentMs.set(token, startedMs);
-      return value;
-    });
+    }
   // A login comes early, and searching all responses for thousands of tokens would take minutes.
   const tokens = [...firstSentMs].slice(0, 20);
-  return entries.filter(({ startedMs, responseHeaders, responseText }) => {
+  return entries.filter(({ startedMs, response }) => {
     const later = tokens.filter(([, sentMs]) => sentMs >= startedMs);
-    const response = later.length === 0 ? '' : `${headerOf(responseHeaders, 'location')} ${responseText()}`;
-    return later.some(
-      ([token]) => response.includes(token) || response.includes(encodeURIComponent(token.toWellFormed())),
-    );
+    const text = later.length === 0 ? '' : `${headerOf(response.headers, 'location')} ${response.text()}`;
+    return later.some(([token]) => text.includes(token) || text.includes(encodeURIComponent(token.toWellFormed())));
   });
 }
 
-const isStatic = ({ request, url, mimeType }: Entry): boolean =>
-  request.method === 'GET' && (staticPath.test(url.pathname) || staticType.test(mimeType));
+const isStatic = ({ request, response }: Entry): boolean =>
+  request.method === 'GET' && (staticPath.test(response.url.pathname) || staticType.test(response.mimeType));
 
 /** Hosts such as www.shop.example and api.shop.example are one site. */
 const siteOf = ({ hostname }: URL): string =>
@@ -98,14 +132,14 @@ const siteOf = ({ hostname }: URL): string =>
 
 /** The first page says whose site it is. Trackers may get more requests than the site itself. */
 function siteOfRecording(entries: readonly Entry[]): string | undefined {
-  const answered = entries.filter((entry) => entry.status > 0 && !isStatic(entry));
+  const answered = entries.filter((entry) => entry.response.status > 0 && !isStatic(entry));
   const page = answered.find(({ request }) => headerOf(request.headers, 'accept')?.startsWith('text/html'));
   return page === undefined
-    ? mostFrequent((answered.length > 0 ? answered : entries).map(({ url }) => siteOf(url)))
-    : siteOf(page.url);
+    ? mostFrequent((answered.length > 0 ? answered : entries).map(({ response }) => siteOf(response.url)))
+    : siteOf(page.response.url);
 }
 
-function readEntry(raw: unknown): Entry {
+function readEntry(raw: unknown, number: number): Entry {
   const entry = recordOf(raw);
   const [request, response] = [recordOf(entry.request), recordOf(entry.response)];
   const content = recordOf(response.content);
@@ -115,21 +149,45 @@ function readEntry(raw: unknown): Entry {
   const status = Number(response.status);
   const startedMs = Date.parse(textOf(entry.startedDateTime));
   const url = new URL(textOf(request.url).replace(/^ws/i, 'http'));
-  const source = `${method} ${url.host}${outline(url.pathname)}`;
-  const body =
-    status === 101 ? conversationOf(entry._webSocketMessages, headers) : bodyOf(recordOf(request.postData), headers);
-  const text = textOf(content.text);
+  const subprotocols = headerOf(headers, 'sec-websocket-protocol')?.match(/[^,\s]+/g) ?? [];
+  const body: Body | null =
+    status === 101 ? { kind: 'socket', subprotocols } : bodyOf(recordOf(request.postData), headers);
+  const [text, mimeType] = [textOf(content.text), textOf(content.mimeType)];
+  const responseHeaders = fieldsOf(response.headers);
+  if (headerOf(responseHeaders, 'location') === undefined)
+    responseHeaders.push({ name: 'location', value: textOf(response.redirectURL) });
+  const endedMs = startedMs + Math.max(0, Number(entry.time) || 0);
+  const destination = headerOf(headers, 'sec-fetch-dest') ?? textOf(entry._resourceType);
+  const asksForPage =
+    headerOf(headers, 'accept')?.startsWith('text/html') === true &&
+    headerOf(headers, 'x-requested-with') === undefined;
   return {
-    source,
-    url,
+    source: `${method} ${url.host}${outline(url.pathname)}`,
     request: { method, ...target, headers: headers.filter(({ name }) => !/^sec-websocket-/i.test(name)), body },
-    status,
-    responseHeaders: [...fieldsOf(response.headers), { name: 'location', value: textOf(response.redirectURL) }],
-    mimeType: textOf(content.mimeType),
-    responseText: () => (content.encoding === 'base64' ? Buffer.from(text, 'base64').toString() : text),
+    response: {
+      number,
+      url,
+      status,
+      headers: responseHeaders,
+      mimeType,
+      text: () => (content.encoding === 'base64' ? Buffer.from(text, 'base64').toString() : text),
+    },
+    isNavigation: destination === '' ? asksForPage : destination === 'document',
+    isHttp2: [request, response].some(({ httpVersion }) => /^(?:h|http\/)[23]/i.test(textOf(httpVersion))),
+    lacksContent: text === '' && Number(content.size) > 0 && /html|json|script|xml/.test(mimeType) && status === 200,
     startedMs,
-    endedMs: startedMs + Math.max(0, Number(entry.time) || 0),
+    answeredMs: Math.max(startedMs, endedMs - Math.max(0, Number(recordOf(entry.timings).receive) || 0)),
+    endedMs,
+    messages: listOf(entry._webSocketMessages).map(recordOf).flatMap(messageOf),
   };
+}
+
+function messageOf({ type, opcode, data, time }: Readonly<Record<string, unknown>>): Message[] {
+  // Chrome writes seconds, and Playwright milliseconds.
+  const atMs = Number(time) < 1e11 ? Number(time) * 1000 : Number(time);
+  return opcode === 1 || opcode === 2
+    ? [{ isSent: type === 'send', data: textOf(data), isBinary: opcode === 2, atMs }]
+    : [];
 }
 
 const fieldsOf = (list: unknown): Field[] =>
@@ -148,21 +206,4 @@ function bodyOf(postData: Readonly<Record<string, unknown>>, headers: readonly F
     return { name: textOf(name), value: textOf(value), ...file };
   });
   return { kind: /^multipart/i.test(contentType) ? 'multipart' : 'form', fields };
-}
-
-/** Keeps the text messages of the client, and the first answer to each. */
-function conversationOf(list: unknown, headers: readonly Field[]): Body {
-  const messages: (Body | null)[] = [];
-  for (const { type, opcode, data } of listOf(list).map(recordOf)) {
-    const text = textOf(data);
-    if (type !== 'send') {
-      if (messages.at(-1) !== null) messages.push(null);
-    } else if (opcode === 1) {
-      const value = parseJson(text);
-      messages.push(value === undefined ? { kind: 'text', text } : { kind: 'json', value });
-    }
-    if (messages.length === maxMessages) break;
-  }
-  const subprotocols = headerOf(headers, 'sec-websocket-protocol')?.match(/[^,\s]+/g) ?? [];
-  return { kind: 'messages', subprotocols, messages };
 }

@@ -1,194 +1,219 @@
 import { planLimits } from '../../load/plan/limits.ts';
-import { createStep, type DraftStep, mostFrequent, type Reader } from '../draft.ts';
-import { type Omissions, tooLarge } from '../omissions.ts';
-import { headerOf, nameOf, type Request } from '../request.ts';
-import { literal, placeholder, recordOf } from '../texts.ts';
-import { Correlator } from './correlator.ts';
-import { chooseEntries, type Entry, maxMessages } from './entries.ts';
+import {
+  createStep,
+  type DraftStep,
+  mostFrequent,
+  type Reader,
+  type ReaderParts,
+  type RecordedResponse,
+} from '../draft.ts';
+import { tooLarge } from '../omissions.ts';
+import { type Outcome, outcomeOf, ownTitleOf } from '../outcome.ts';
+import { changesSomething, outline, type Request } from '../request.ts';
+import { namesOf } from '../step-names.ts';
+import { recordOf } from '../texts.ts';
+import { addChecks } from './checks.ts';
+import { noteCookies, withoutFixedCookies, withScriptCookies } from './cookies.ts';
+import { chooseEntries, type Entry, isStream, readEntries } from './entries.ts';
+import { type MessageHop, messagesOf } from './messages.ts';
+import { chainsOf, type Hop, leavesSite, stepsOfChain } from './redirects.ts';
+import { arrange, type Item } from './timeline.ts';
+import { Correlator, type Findings } from './values/correlator.ts';
+import { startsSignOn } from './values/made-values.ts';
 
-/** Shorter gaps are the work of the browser, and longer ones are breaks of the person who recorded. */
-const [minPauseMs, maxPauseMs] = [500, 30_000];
 /** Enough to fill a plan, although redirects become no steps. */
 const maxEntries = 2 * planLimits.stepsInAll;
-const redirectStatuses = [301, 302, 303, 307, 308];
+/** A request that waits for longer while others begin is a long poll. */
+const minPollMs = 5_000;
 
-interface Recorded {
-  readonly entry: Entry;
-  readonly step: DraftStep;
-  /** The request that its redirect led to. */
-  next?: Recorded;
-  isRedirected?: true;
-}
+type Chain = readonly (Hop | MessageHop)[];
 
-/** Makes one scenario of a recording, with its pauses and the values that pass from responses to requests. */
+/** Makes one scenario of a recording: its actions and pauses, the values that pass between them, and its checks. */
 export const readHar: Reader = (content, parts) => {
   const { omissions } = parts;
-  const entries = chooseEntries(recordOf(recordOf(content).log), parts);
-  for (const { source } of entries.slice(maxEntries)) omissions.leaveOut(tooLarge, source);
-  const recorded = entries.slice(0, maxEntries).map((entry): Recorded => {
-    const request = withoutBrowserState(entry.request);
-    return { entry, step: createStep(nameOf(request), entry.source, request) };
+  const all = readEntries(recordOf(recordOf(content).log), omissions);
+  const chosen = chooseEntries(all, parts);
+  for (const { source } of chosen.slice(maxEntries)) omissions.leaveOut(tooLarge, source);
+  const entries = chosen.slice(0, maxEntries);
+  const requests = withScriptCookies(entries).map(withPlainReferer);
+  const names = namesOf(requests);
+  const hops = entries.map((entry, at): Hop => {
+    const step = createStep(names[at]!, entry.source, requests[at]!);
+    return { entry, step: entry.response.status === 101 ? { ...step, kind: 'websocket' } : step };
   });
-  linkRedirects(recorded);
-  const correlator = new Correlator(recorded.map(({ step }) => step.request));
-  for (const { entry, step, isRedirected } of recorded) {
-    step.request = isRedirected ? step.request : correlator.correlate(step.request, step.name);
+  const causesMs = entries.filter(({ request }) => changesSomething(request)).map(({ startedMs }) => startedMs);
+  const messages = new Map(hops.map((hop) => [hop, messagesOf(hop, causesMs, omissions)]));
+  const chains = inOrder(
+    chainsOf(hops).flatMap((chain) => [chain, ...messages.get(chain.at(-1)!)!.map((hop) => [hop])]),
+    ([hop]) => hop!,
+  );
+
+  const everyHop = inOrder(
+    hops.flatMap((hop) => [hop, ...messages.get(hop)!]),
+    (hop) => hop,
+  );
+  const correlator = new Correlator(
+    everyHop.map(({ step }) => step.request),
+    (value, entry) => wasGiven(all, value, entry),
+    parts,
+  );
+  const firsts = new Set(chains.map(([first]) => first));
+  const findings = new Map<DraftStep, Findings>();
+  const keptCookies = new Set<string>();
+  for (const hop of everyHop) {
+    const { entry, step } = hop;
+    if (firsts.has(hop)) findings.set(step, correlator.correlate(entry, step));
+    step.request = withoutFixedCookies(step.request, keptCookies);
     correlator.received(entry, step);
   }
-  const base = mostFrequent(entries.map(({ request }) => request.base));
-  const chains = recorded
-    .filter(({ isRedirected }) => !isRedirected)
-    .map((first) => followChain(first, correlator, base, omissions));
-  addPauses(chains);
-  noteCookies(entries, omissions);
-  const name = URL.parse(base ?? '')?.host ?? 'recording';
-  return { name, scenarios: [{ name: 'visit', steps: chains.flatMap(({ steps }) => steps) }] };
+  noteCookies(entries, keptCookies, omissions);
+
+  const base = baseOf(entries);
+  const builder = new ItemBuilder(correlator, findings, base, entries, parts);
+  const items = chains.flatMap((chain) => builder.itemOf(chain) ?? []);
+  const busy = all
+    .filter(({ messages: own, response }) => own.length === 0 && response.status > 0)
+    .map(({ startedMs, endedMs }) => [startedMs, endedMs] as const);
+  return {
+    name: URL.parse(base ?? '')?.host ?? 'recording',
+    // The recording began without cookies, and a user who is still logged in would get no login form.
+    config: { cookies: 'perIteration', ...(entries.some(({ isHttp2 }) => isHttp2) && { httpVersion: 'auto' }) },
+    base,
+    redirectOrigins: entries.map(({ request }) => request.base),
+    scenarios: [{ name: 'visit', set: correlator.madeVariables, steps: arrange(items, busy, omissions) }],
+  };
 };
 
-/** Cookies are left to the user's jar. A Referer matters where forms are checked, and its query may be a token. */
-function withoutBrowserState(request: Request): Request {
+/** The provider of a single sign-on may get more requests than the site itself. */
+function baseOf(entries: readonly Entry[]): string | undefined {
+  const providers = entries.filter(({ request }) => startsSignOn(request)).map(({ request }) => request.base);
+  const bases = entries.map(({ request }) => request.base);
+  return mostFrequent(bases.filter((base) => base === bases[0] || !providers.includes(base)));
+}
+
+function inOrder<Value>(values: readonly Value[], hopOf: (value: Value) => Hop): readonly Value[] {
+  const timeOf = (value: Value): number => hopOf(value).entry.startedMs;
+  return values.every((value) => Number.isFinite(timeOf(value)))
+    ? values.toSorted((a, b) => timeOf(a) - timeOf(b))
+    : values;
+}
+
+/** A Referer matters where forms are checked, and its query may be a token. */
+function withPlainReferer(request: Request): Request {
   const headers = request.headers.flatMap(({ name, value }) => {
-    if (/^referer$/i.test(name)) return request.method === 'GET' ? [] : [{ name, value: value.replace(/[?#].*/, '') }];
-    return /^cookie$/i.test(name) ? [] : [{ name, value }];
+    if (!/^referer$/i.test(name)) return [{ name, value }];
+    return request.method === 'GET' ? [] : [{ name, value: value.replace(/[?#].*/, '') }];
   });
   return { ...request, headers };
 }
 
-const locationOf = ({ status, responseHeaders }: Entry): string =>
-  redirectStatuses.includes(status) ? (headerOf(responseHeaders, 'location') ?? '') : '';
-
-const leavesSite = (entry: Entry): boolean =>
-  locationOf(entry) !== '' && URL.parse(locationOf(entry), entry.url.href)?.host !== entry.url.host;
-
-function linkRedirects(recorded: readonly Recorded[]): void {
-  const address = (url: URL | null): string | undefined => url?.href.replace(/#.*/, '');
-  recorded.forEach((each, at) => {
-    if (locationOf(each.entry) === '') return;
-    const target = address(URL.parse(locationOf(each.entry), each.entry.url.href));
-    const next = recorded
-      .slice(at + 1)
-      .find(({ entry, isRedirected }) => !isRedirected && address(entry.url) === target);
-    if (next === undefined) return;
-    each.next = next;
-    next.isRedirected = true;
-  });
+function wasGiven(all: readonly Entry[], value: string, { response: own, startedMs }: Entry): boolean | null {
+  const earlier = all.filter(
+    ({ response, startedMs: otherMs }) =>
+      response.number !== own.number &&
+      !(otherMs > startedMs) &&
+      !/^(?:image|font|audio|video)/.test(response.mimeType),
+  );
+  if (earlier.some(({ response }) => response.text().includes(value))) return true;
+  return earlier.some(({ lacksContent }) => lacksContent) ? null : false;
 }
 
-interface Chain {
-  readonly steps: readonly DraftStep[];
-  readonly startedMs: number;
-  readonly endedMs: number;
-}
+/** Turns chains into finished steps, in the order of the recording. */
+class ItemBuilder {
+  readonly #correlator: Correlator;
+  readonly #findings: ReadonlyMap<DraftStep, Findings>;
+  readonly #base: string | undefined;
+  readonly #entries: readonly Entry[];
+  readonly #parts: ReaderParts;
+  readonly #itemOf = new Map<DraftStep, Item>();
+  #page: Outcome | null = null;
 
-/**
- * Makes one step of a request and its redirects, as tutti follows them. A step sees only its last response and all
- * cookies, so each request up to a redirect that supplies another value, or leaves the site, is a step of its own.
- */
-function followChain(first: Recorded, correlator: Correlator, base: string | undefined, omissions: Omissions): Chain {
-  const hops = [first];
-  for (let { next } = first; next !== undefined; { next } = next) hops.push(next);
-  const { entry } = hops.at(-1)!;
-  const suppliesValue = ({ step, next }: Recorded): boolean =>
-    next !== undefined && step.extract.some(({ value }) => value.type !== 'cookie');
-  const stepCount = leavesSite(entry) ? hops.length : hops.findLastIndex(suppliesValue) + 2;
-  const steps = hops.slice(0, stepCount).map(({ step }) => step);
-  const reason = leavesSite(entry) ? 'A later redirect leaves the site' : 'A later step needs a value from a redirect';
-  for (const hop of hops.slice(0, stepCount - 1)) {
-    const location = correlator.extracted(hop.step, { type: 'header', header: 'Location' }, 'location');
-    hop.next!.step.request = redirected(hop.step.request, hop.entry, hop.next!.entry, location, base);
-    hop.step.comments.push(`${reason}, so the next step follows this one.`);
+  constructor(
+    correlator: Correlator,
+    findings: ReadonlyMap<DraftStep, Findings>,
+    base: string | undefined,
+    entries: readonly Entry[],
+    parts: ReaderParts,
+  ) {
+    this.#correlator = correlator;
+    this.#findings = findings;
+    this.#base = base;
+    this.#entries = entries;
+    this.#parts = parts;
   }
-  const step = steps.at(-1)!;
-  for (const hop of hops.slice(steps.length)) {
-    step.extract.push(...hop.step.extract);
-    for (const [name, value] of hop.step.setAfter) step.setAfter.set(name, value);
-    omissions.leaveOut('reached by a redirect, which tutti follows automatically', hop.entry.source);
+
+  /** Returns null for a message that the plan can do without. */
+  itemOf(chain: Chain): Item | null {
+    const [first, last] = [chain[0]!, chain.at(-1)!];
+    if ('socket' in first && !first.isWanted && first.step.extract.length === 0) return null;
+    const findings = this.#findings.get(first.step)!;
+    const steps =
+      'socket' in first
+        ? [first.step]
+        : stepsOfChain(chain, this.#correlator, this.#base).map((hops) =>
+            this.#finish(hops, first.entry.request, findings),
+          );
+    const outcome =
+      first.entry.isNavigation || last.entry.response.mimeType.includes('html') ? outcomeOf(last.entry.response) : null;
+    if (outcome?.title) this.#page = outcome;
+    const closedMs = this.#closedMs(last.entry);
+    const item: Item = {
+      steps,
+      needs: [...findings.needs].flatMap((step) => this.#itemOf.get(step) ?? []),
+      changesSomething: changesSomething(first.entry.request),
+      page: first.entry.isNavigation && !('socket' in first) ? (ownTitleOf(outcome!) ?? outline(outcome!.path)) : null,
+      startedMs: first.entry.startedMs,
+      endedMs: last.entry.answeredMs,
+      ...('socket' in first ? { socket: first.socket } : closedMs !== null && { closedMs }),
+    };
+    for (const { step } of chain) this.#itemOf.set(step, item);
+    return item;
   }
-  describeResponse(step, entry, omissions);
-  return { steps, startedMs: first.entry.startedMs, endedMs: entry.endedMs };
-}
 
-/** Returns the request that follows the redirect in the variable `location`. */
-function redirected(request: Request, from: Entry, to: Entry, location: string, base: string | undefined): Request {
-  const written = locationOf(from);
-  const hasHost = /^(?:https?:|\/\/)/i.test(written);
-  // A variable directly after a host would be taken for a part of it.
-  const followsHost = !hasHost && written.startsWith('/') && to.request.base !== base;
-  const names = new Set(to.request.headers.map(({ name }) => name.toLowerCase()));
-  return {
-    method: to.request.method,
-    // Nothing is written before the path of a step that has the plan's own base.
-    base: hasHost ? (base ?? '') : to.request.base,
-    path: followsHost
-      ? `/${placeholder(`${location}.substring(1)`)}`
-      : literal(missingStart(written, from.url)) + placeholder(location),
-    query: [],
-    headers: request.headers.filter(({ name }) => names.has(name.toLowerCase()) && !/^(?:host|referer)$/i.test(name)),
-    body: to.request.body === null ? null : request.body,
-  };
-}
-
-/** Returns what a relative `Location` takes from the address that was requested. */
-function missingStart(location: string, { protocol, pathname }: URL): string {
-  if (location.startsWith('//')) return protocol;
-  if (/^(?:https?:|\/)/i.test(location)) return '';
-  return location.startsWith('?') ? pathname : pathname.replace(/[^/]*$/, '');
-}
-
-function describeResponse(step: DraftStep, entry: Entry, omissions: Omissions): void {
-  const { status, mimeType, request } = entry;
-  if (status >= 400) {
-    step.expectedStatus = status;
-    step.comments.push(`The recording has status ${status} here. Remove the step if that was an accident.`);
-  } else if (leavesSite(entry)) {
-    step.keys.followRedirects = false;
-    step.comments.push('The redirect leads to another site, which gets no load.');
-  } else if (mimeType.startsWith('text/event-stream')) {
-    step.keys.stream = { format: 'sse', until: 'true' };
-    step.comments.push('The stream is left after its first event.');
-  } else if (request.body?.kind === 'messages' && request.body.messages.length > 0) {
-    step.comments.push(
-      'Each `receive` takes the next message. Add `until` to choose one, and `extract` to use its values.',
-    );
-    omissions.note(
-      `of WebSockets: pauses, values that the server sent, binary messages and those after the first ${maxMessages}`,
-      entry.source,
-    );
-  }
-}
-
-function addPauses(chains: readonly Chain[]): void {
-  let endedMs = -Infinity;
-  chains.forEach(({ steps, startedMs, endedMs: ownEndMs }, at) => {
-    const step = steps.at(-1)!;
-    // A stream or a WebSocket stays open while the person goes on.
-    const isOpen = step.keys.stream !== undefined || step.request.body?.kind === 'messages';
-    endedMs = Math.max(endedMs, isOpen ? startedMs : ownEndMs);
-    const pauseMs = (chains[at + 1]?.startedMs ?? NaN) - endedMs;
-    if (pauseMs >= minPauseMs) step.keys.thinkTime = `${Math.round(Math.min(pauseMs, maxPauseMs) / 500) / 2}s`;
-    if (pauseMs > maxPauseMs) step.comments.push(`The pause after it was ${Math.round(pauseMs / 1000)} s.`);
-  });
-}
-
-function noteCookies(entries: readonly Entry[], omissions: Omissions): void {
-  const namesIn = (text: string, pattern: RegExp): readonly string[] =>
-    [...text.matchAll(pattern)].map(([, name]) => name!);
-  const set = new Set<string>();
-  let hasCredentials = false;
-  for (const { request, responseHeaders } of entries) {
-    for (const { name, value } of request.headers) {
-      hasCredentials ||= /^(?:cookie|authorization)$/i.test(name);
-      for (const cookie of /^cookie$/i.test(name) ? namesIn(value, /(?:^|;)\s*([^=;\s]+)=/g) : [])
-        if (!set.has(cookie))
-          omissions.note('cookies from before the recording (if one was a login, record the login too)', cookie);
+  /** Returns until when an entry stays open beside later ones, or null if the person waited for it. */
+  #closedMs(entry: Entry): number | null {
+    const { request, response, startedMs, endedMs, messages, isNavigation } = entry;
+    if (response.status === 101) {
+      const nextPageMs = this.#entries.find((each) => each.isNavigation && each.startedMs > startedMs)?.startedMs;
+      // Some recorders know only when the first and the last message came.
+      const isUnknown = messages.length === 0 && !(endedMs - startedMs > 1_000);
+      return isUnknown
+        ? (nextPageMs ?? this.#entries.at(-1)!.endedMs)
+        : messages.reduce((latest, { atMs }) => (atMs > latest ? atMs : latest), endedMs);
     }
-    for (const { name, value } of responseHeaders)
-      for (const cookie of /^set-cookie$/i.test(name) ? namesIn(value, /^\s*([^=;\s]+)=/gm) : []) set.add(cookie);
+    const isOvertaken = this.#entries.some((each) => each.startedMs > startedMs + minPollMs && each.endedMs < endedMs);
+    return isStream(entry) || (isOvertaken && request.method === 'GET' && !isNavigation) ? endedMs : null;
   }
-  const isOfChrome = entries.some(({ request }) => headerOf(request.headers, 'user-agent')?.includes('Chrome/'));
-  if (isOfChrome && !hasCredentials && set.size === 0)
-    omissions.note(
-      'perhaps missing from the recording',
-      'cookies and Authorization headers: Chrome exports them only "with sensitive data"',
-    );
+
+  /** Completes the step of the first hop, which follows the redirects to the others. `request` began their chain. */
+  #finish(hops: readonly Hop[], request: Request, { offered, guesses, isLogin }: Findings): DraftStep {
+    const { omissions, lessons, options } = this.#parts;
+    const [{ step }, { entry }] = [hops[0]!, hops.at(-1)!];
+    const responses = hops.map((hop) => hop.entry.response);
+    const recorded: RecordedResponse = { ...entry.response, redirects: responses.slice(0, -1) };
+    step.recorded = { responses: [...responses.slice(0, -1), recorded], offered, guesses, isLogin };
+    for (const hop of hops.slice(1))
+      omissions.leaveOut('reached by a redirect, which tutti follows automatically', hop.entry.source);
+    if (step.kind === 'websocket') return step;
+    if (recorded.status >= 400)
+      step.comments.push(`The recording has status ${recorded.status} here. Remove the step if that was an accident.`);
+    else if (leavesSite(entry) && !step.extract.some(({ value }) => value.header === 'Location')) {
+      step.keys.followRedirects = false;
+      step.comments.push('The redirect leads to another site, which gets no load.');
+    } else if (isStream(entry)) {
+      step.keys.stream = { format: 'sse', until: 'true' };
+      step.comments.push('The stream is left after its first event.');
+    }
+    const prefix = entry.request.base === this.#base ? URL.parse(options.baseUrl ?? '')?.pathname : undefined;
+    addChecks(step, {
+      request,
+      recorded,
+      played: lessons.responses.get(recorded.number) ?? [],
+      isLogin,
+      before: this.#page,
+      varies: (text) => this.#correlator.varies(text),
+      pathPrefix: prefix?.replace(/\/$/, '') ?? '',
+    });
+    return step;
+  }
 }

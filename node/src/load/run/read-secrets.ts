@@ -19,18 +19,21 @@ interface SecretSources {
 }
 
 export function secretReader(sources: SecretSources): ReadSecrets {
-  return async (plan) => {
-    const values: Record<string, string> = {};
-    const problems: string[] = [];
-    for (const name of secretsIn(plan)) {
-      const key = name.slice(name.indexOf('.') + 1);
-      const found = await (name.startsWith('env.') ? variable(key, sources) : secret(key, sources));
-      if ('value' in found) values[name] = found.value;
-      else problems.push(`the plan uses \${${name}}, but ${found.problem}`);
-    }
-    if (problems.length > 0) throw new TuttiError('NOT_SET_UP', `${sources.machine()}: ${problems.join('; ')}`);
-    return values;
-  };
+  return (plan) => readSecretValues(secretsIn(plan), sources);
+}
+
+/** Reads values by names such as `secret.password`. Rejects like `ReadSecrets`. */
+export async function readSecretValues(names: readonly string[], sources: SecretSources): Promise<SecretValues> {
+  const values: Record<string, string> = {};
+  const problems: string[] = [];
+  for (const name of names) {
+    const key = name.slice(name.indexOf('.') + 1);
+    const found = await (name.startsWith('env.') ? variable(key, sources) : secret(key, sources));
+    if ('value' in found) values[name] = found.value;
+    else problems.push(`the plan uses \${${name}}, but ${found.problem}`);
+  }
+  if (problems.length > 0) throw new TuttiError('NOT_SET_UP', `${sources.machine()}: ${problems.join('; ')}`);
+  return values;
 }
 
 /**

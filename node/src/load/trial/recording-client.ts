@@ -31,6 +31,8 @@ export interface ReceivedResponse {
 export interface ClientObserver {
   onRequest(request: SentRequest, exchange: Exchange): void;
   onResponse(response: ReceivedResponse, exchange: Exchange): void;
+  /** Returns why a request must not be sent, or null. */
+  refusalOf(request: SentRequest): string | null;
 }
 
 /** The HTTP client of the generators, which also reports every request and every whole response. */
@@ -43,7 +45,14 @@ export class RecordingClient extends HttpClient {
   }
 
   override send(exchange: Exchange, request: HttpRequest): void {
-    this.#observer.onRequest(readRequest(request), exchange);
+    const sent = readRequest(request);
+    this.#observer.onRequest(sent, exchange);
+    const refusal = this.#observer.refusalOf(sent);
+    if (refusal !== null) {
+      exchange.failureReason = refusal;
+      exchange.sentAtMs = monotonicMs();
+      return exchange.handler.onError(exchange, 'connect_error', exchange.sentAtMs);
+    }
     const parseOptions = { ...request.parseOptions, keepBody: true, keepHeaders: HeaderSelection.all };
     super.send(exchange, { ...request, parseOptions });
   }

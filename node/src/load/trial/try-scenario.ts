@@ -39,6 +39,8 @@ export interface TriedStep {
 export interface TrialListener {
   onStep(step: TriedStep, variables: Variables): void;
   onDecision(decision: Decision, variables: Variables): void;
+  /** Returns why a request must not be sent, which fails its step, or null. */
+  refusalOf?(request: SentRequest): string | null;
 }
 
 type Attempt = Pick<TriedStep, 'exchanges' | 'transcript' | 'extracted'>;
@@ -66,6 +68,7 @@ export async function tryScenario(
       attempts.get(exchange)!.exchanges.push({ request, response: null });
     },
     onResponse: (response, exchange) => void (attempts.get(exchange)!.exchanges.at(-1)!.response = response),
+    refusalOf: (request) => listener.refusalOf?.(request) ?? null,
   });
   const ended = await iterateOnce({
     ...inputs,

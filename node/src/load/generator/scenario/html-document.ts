@@ -37,20 +37,24 @@ export class HtmlDocument {
     this.#root = handler.root;
   }
 
+  /** Returns the elements that match, in the order of the page. */
+  elements(selector: string): readonly HtmlElement[] {
+    return libraries().select.selectAll<HtmlNode, HtmlElement>(selector, this.#root.children);
+  }
+
   /** Returns an attribute, or else the text, of the first element that matches, or of all that have it. */
   find(selector: string, attribute: string | null, takesAll = false): readonly string[] {
     const { select, parser } = libraries();
-    const { children } = this.#root;
     const elements = takesAll
-      ? select.selectAll<HtmlNode, HtmlElement>(selector, children)
-      : [select.selectOne<HtmlNode, HtmlElement>(selector, children) ?? []].flat();
+      ? this.elements(selector)
+      : [select.selectOne<HtmlNode, HtmlElement>(selector, this.#root.children) ?? []].flat();
     if (attribute === null) return elements.map((element) => parser.DomUtils.textContent(element).trim());
     return elements.flatMap((element) => parser.DomUtils.getAttributeValue(element, attribute) ?? []);
   }
 }
 
 type HtmlNode = ReturnType<typeof htmlparser2.parseDocument>['children'][number];
-type HtmlElement = Extract<HtmlNode, { readonly attribs: unknown }>;
+export type HtmlElement = Extract<HtmlNode, { readonly attribs: unknown }>;
 
 interface Libraries {
   readonly select: typeof cssSelect;

@@ -1,0 +1,130 @@
+import { accessSync, constants, statSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { type Command, InvalidArgumentError } from 'commander';
+import type { ImportOptions } from '../../import/draft.ts';
+import { decodeUnicode } from '../../lib/decode-unicode.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import { visibleText } from '../../lib/escape/terminal.ts';
+import { exitCodes } from '../../lib/exit-codes.ts';
+import { readBinaryFile, readBytes } from '../../lib/read-text.ts';
+import { baseUrlProblem } from '../../load/plan/addresses.ts';
+import { printNote } from '../output.ts';
+import { summaryOf } from './summary.ts';
+
+interface Options extends ImportOptions {
+  readonly out?: string;
+  readonly force?: true;
+  readonly environment?: string;
+  readonly replay?: true;
+  readonly yes?: true;
+}
+
+const repeated = (value: string, earlier?: string[]): string[] => [...(earlier ?? []), value];
+
+/** Adds `import`, which writes a plan from a recording or the description of an API. */
+export function addImportCommand(program: Command): void {
+  program
+    .command('import <file>')
+    .description(
+      'Write a plan from a HAR file, curl commands, an OpenAPI document or a Postman collection; - is standard input. Sends nothing, except with --replay.',
+    )
+    .option('--out <file>', 'write the plan to this file instead of standard output')
+    .option('--force', 'replace that file if it exists')
+    .option('--base-url <url>', 'send the requests here instead', (url) => {
+      const problem = baseUrlProblem(url);
+      if (problem !== null) throw new InvalidArgumentError(problem);
+      return url;
+    })
+    .option('--replay', 'play the plan against the site and mend it, up to 6 times; this logs in and creates things')
+    .option('--yes', 'replay without asking')
+    .option('--host <name>', 'HAR: also take the requests to this other site; may be repeated', repeated)
+    .option('--static', 'HAR: also take images, scripts, styles and fonts')
+    .option('--tag <name>', 'OpenAPI: take the operations with this tag; may be repeated', repeated)
+    .option('--path <path>', 'OpenAPI: take the operations at and below this path; may be repeated', repeated)
+    .option('--deletes', 'OpenAPI: also take the operations that delete')
+    .option('--environment <file>', 'Postman: take the values of variables from this environment')
+    .addHelpText('after', '\nExample:\n  tutti import shop.har --out plan.yaml --replay\n')
+    .action(importFile);
+}
+
+async function importFile(
+  file: string,
+  { out = '-', force, environment, replay, yes, ...options }: Options,
+): Promise<void> {
+  if (yes && !replay)
+    throw new TuttiError('SETTINGS_INVALID', '--yes answers the question of --replay; add that, or leave it out');
+  const { importLimits, openImport } = await import('../../import/import-plan.ts');
+  const isInTheWay = out !== '-' && force !== true && statSync(out, { throwIfNoEntry: false })?.isFile() === true;
+  if (isInTheWay) throw new TuttiError('SETTINGS_INVALID', `${visibleText(out)} exists; add --force to replace it`);
+  // A replay changes the site, so its plan must not be lost to a mistyped folder.
+  if (replay && out !== '-') writing(out, () => accessSync(dirname(out), constants.W_OK));
+  const read = (path: string): Promise<string> => readInput(path, importLimits.fileBytes);
+  const given =
+    environment === undefined
+      ? {}
+      : { environment: await naming(environment, read(environment).then(parseEnvironment)) };
+  const importer = await naming(
+    file,
+    read(file).then((text) => openImport(text, { ...options, ...given })),
+  );
+  const first = await naming(
+    file,
+    Promise.resolve().then(() => importer()),
+  );
+  const replayed =
+    replay &&
+    (await (await import('./replay.ts')).replayImport(importer, first, { yes: yes === true, canAsk: file !== '-' }));
+  const imported = replayed?.imported ?? first;
+  writing(out, () => (out === '-' ? process.stdout.write(imported.plan) : writeFileSync(out, imported.plan)));
+  for (const line of [
+    ...summaryOf(imported, out === '-' ? 'PLAN' : out, replayed?.works),
+    ...(replayed?.verdict ?? []),
+  ])
+    printNote(line);
+  if (replayed?.works === false) process.exitCode = exitCodes.unexpected;
+}
+
+function writing(out: string, write: () => unknown): void {
+  try {
+    write();
+  } catch (error) {
+    throw new TuttiError('OUTPUT_FAILED', `cannot write ${visibleText(out)}: ${(error as Error).message}`);
+  }
+}
+
+async function readInput(path: string, maxBytes: number): Promise<string> {
+  const tooLarge = new TuttiError(
+    'PLAN_INVALID',
+    `it has more than ${maxBytes / 1024 ** 2} MiB; record less, or export it without content`,
+  );
+  if (path !== '-' && (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > maxBytes) throw tooLarge;
+  const reading = path === '-' ? readBytes(process.stdin, maxBytes, null) : readBinaryFile(path, maxBytes);
+  const bytes = await reading.catch((error: unknown) => {
+    throw new TuttiError('PLAN_INVALID', (error as Error).message);
+  });
+  if (bytes.length > maxBytes) throw tooLarge;
+  try {
+    return decodeUnicode(bytes);
+  } catch (error) {
+    // Some recorders copy binary bodies into the file as they are, which spoils only those entries.
+    if (/^\s*\{\s*"log"/.test(bytes.toString('utf8', 0, 100))) return bytes.toString();
+    throw new TuttiError('PLAN_INVALID', (error as Error).message);
+  }
+}
+
+async function parseEnvironment(text: string): Promise<unknown> {
+  const { parseJsonAsMeant } = await import('../../import/pasted/documents.ts');
+  try {
+    return parseJsonAsMeant(text.replace(/^\ufeff/, ''));
+  } catch {
+    throw new TuttiError('PLAN_INVALID', 'it is not valid JSON; export the environment from Postman again');
+  }
+}
+
+/** Adds the name of the file to a problem with it. */
+function naming<Result>(file: string, result: Promise<Result>): Promise<Result> {
+  return result.catch((error: unknown) => {
+    if (!(error instanceof TuttiError) || error.code !== 'PLAN_INVALID') throw error;
+    throw new TuttiError(error.code, `${file === '-' ? 'standard input' : visibleText(file)}: ${error.message}`);
+  });
+}

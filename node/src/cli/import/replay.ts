@@ -1,0 +1,146 @@
+import { createInterface } from 'node:readline';
+import { type DraftStep, isMessage, stepsOf } from '../../import/draft.ts';
+import type { Imported, Importer } from '../../import/import-plan.ts';
+import { createPlay, locatedPlan } from '../../import/replay/play.ts';
+import { maxPlays, type PlayResult, replay } from '../../import/replay/replay.ts';
+import { changesSomething } from '../../import/request.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import { hideSecrets, type SecretValues } from '../../load/plan/secrets.ts';
+import { scanTemplate } from '../../load/plan/template.ts';
+import { SecretMask } from '../../load/results/secrets/secret-mask.ts';
+import { readSecretValues } from '../../load/run/read-secrets.ts';
+import { readSettings } from '../../settings/read.ts';
+import type { Settings } from '../../settings/schema.ts';
+import { printNote } from '../output.ts';
+import { secretCommands, section } from './summary.ts';
+
+export interface ReplayOutcome {
+  readonly imported: Imported;
+  /** Whether every step answered as it should, and the lines that say so. */
+  readonly works: boolean;
+  readonly verdict: readonly string[];
+}
+
+/**
+ * Says what a replay will do, asks unless `yes` is set, and replays. Before it sends anything, it rejects with NOT_SET_UP
+ * if a secret is missing, and with SETTINGS_INVALID if it cannot ask or the answer is no.
+ */
+export async function replayImport(
+  importer: Importer,
+  first: Imported,
+  { yes, canAsk }: { readonly yes: boolean; readonly canAsk: boolean },
+): Promise<ReplayOutcome> {
+  const settings = readSettings(process.env, {});
+  const ofMachine = await machineValues(first, settings);
+  const secretsOf = (imported: Imported): SecretValues => ({ ...imported.secrets, ...ofMachine });
+  const secrets = secretsOf(first);
+  const originOf = originFinder(first, secrets);
+  const origins = [...new Set([locatedPlan(first, secrets).baseUrl, ...first.otherBases].map(originOf))].filter(
+    (origin) => origin !== '',
+  );
+  for (const line of announcement(first, origins, originOf)) printNote(line);
+  if (!yes) await confirm(canAsk);
+  const asExpected = `answer as ${first.format === 'HAR' ? 'recorded' : first.format === 'OpenAPI' ? 'documented' : 'expected'}`;
+  const count = ({ same, total }: PlayResult): string => `${same} of ${total} steps ${asExpected}`;
+  let plays = 0;
+  const { imported, ...result } = await replay(importer, createPlay(origins, secretsOf, settings), (played, next) => {
+    const differs = played.differing === null ? '' : `; "${played.differing.step.name}" does not`;
+    printNote(`Play ${++plays}: ${count(played)}${differs}.${next === null ? '' : ` The next play ${next}.`}`);
+  });
+  printNote('');
+  if (result.differing === null) return { imported, works: true, verdict: ['', `${count(result)}.`] };
+  const { step, difference } = result.differing;
+  const mask = new SecretMask();
+  const details = difference.details.map((detail) => `  ${mask.text(hideSecrets(detail, secretsOf(imported)))}`);
+  const verdict = [
+    '',
+    `${count(result)}. The first that does not is "${step.name}":`,
+    ...details,
+    `Likely cause: ${difference.cause}.`,
+  ];
+  return { imported, works: false, verdict };
+}
+
+/** A recording has its secrets. The examples of a description are none, and other files may have stale ones. */
+async function machineValues(imported: Imported, settings: Settings): Promise<SecretValues> {
+  const { format, needs, secrets } = imported;
+  const usesFile = format === 'HAR' || (format !== 'OpenAPI' && settings.planSecretsDir === null);
+  const names = needs.filter((name) => !usesFile || secrets[name] === undefined);
+  try {
+    return await readSecretValues(names, { settings, environment: process.env, machine: () => 'nothing was sent' });
+  } catch (error) {
+    for (const line of section(
+      'The replay reads passwords and tokens from files. Create them, and set PLAN_SECRETS_DIR=secrets:',
+      secretCommands(imported),
+    ).slice(1))
+      printNote(line);
+    throw error;
+  }
+}
+
+/** Returns a function that gives the origin of a step's base, which may be relative or have variables of the machine. */
+function originFinder(imported: Imported, secrets: SecretValues): (base: string) => string {
+  const { baseUrl } = locatedPlan(imported, secrets);
+  return (base) => {
+    const isOther = imported.otherBases.includes(base) || imported.otherBases.includes(URL.parse(base)?.origin ?? '');
+    const filled = scanTemplate(base).parts.map((part) =>
+      typeof part === 'string' ? part : (secrets[part.variable] ?? ''),
+    );
+    return URL.parse(isOther ? filled.join('') : baseUrl)?.origin ?? '';
+  };
+}
+
+/** A long list would push the hosts off the screen. */
+const maxChanges = 30;
+
+function announcement(
+  { scenarios }: Imported,
+  origins: readonly string[],
+  originOf: (base: string) => string,
+): readonly string[] {
+  const steps = stepsOf(scenarios);
+  const hasSecret = (value: unknown): boolean => /\bsecret\.\w/.test(JSON.stringify(value) ?? '');
+  let socket = '';
+  const withSecrets = steps.flatMap((step) => {
+    if (step.kind === 'websocket') socket = step.request.base;
+    const own = originOf(isMessage(step) ? socket : step.request.base);
+    return [
+      ...(hasSecret(step.request) ? [own] : []),
+      ...(hasSecret(step.auth) ? [originOf(step.auth!.tokenUrl ?? step.request.base)] : []),
+    ];
+  });
+  const describe = ({ name, source, request }: DraftStep): string =>
+    name.startsWith(request.method) || source === '' ? name : `${source} (${name})`;
+  const changes = [...new Set(steps.filter(({ request }) => changesSomething(request)).map(describe))];
+  const more = changes.length > maxChanges ? [`and ${changes.length - maxChanges} more`] : [];
+  return [
+    `A replay plays the plan up to ${maxPlays} times. Each time it logs in, creates and changes what the plan does.`,
+    ...section(
+      'It sends requests to:',
+      origins.map((origin) => `  ${origin}${withSecrets.includes(origin) ? ', with a password or a token' : ''}`),
+    ),
+    ...section(
+      'These requests change something:',
+      [...changes.slice(0, maxChanges), ...more].map((change) => `  ${change}`),
+    ),
+    '',
+  ];
+}
+
+/** The terminal keeps its normal mode, so that Ctrl-C stays a signal. The end of the input means no. */
+async function confirm(canAsk: boolean): Promise<void> {
+  if (!canAsk || !process.stdin.isTTY || !process.stderr.isTTY)
+    throw new TuttiError(
+      'SETTINGS_INVALID',
+      'Nothing was sent, because there is no terminal to ask on. Add --yes to replay.',
+    );
+  process.stderr.write('Replay? [y/N] ');
+  const lines = createInterface({ input: process.stdin, terminal: false });
+  const { value = '' } = (await lines[Symbol.asyncIterator]().next()) as IteratorResult<string, undefined>;
+  lines.close();
+  if (!/^y(?:es)?$/i.test(value.trim()))
+    throw new TuttiError(
+      'SETTINGS_INVALID',
+      'Nothing was sent or written. Without --replay, the command only writes the plan.',
+    );
+}

@@ -1,0 +1,76 @@
+import type { Imported } from '../../import/import-plan.ts';
+import { formatCounted } from '../../load/results/text/format.ts';
+
+/** A recording of a large application can have hundreds. */
+const maxFixed = 40;
+
+export const section = (title: string, lines: readonly string[]): readonly string[] =>
+  lines.length === 0 ? [] : ['', title, ...lines];
+
+/** Returns the lines that say what an import did, and what to do next. `works` is what a replay has found. */
+export function summaryOf(imported: Imported, plan: string, works?: boolean): readonly string[] {
+  const { omissions, otherBases } = imported;
+  const fixed = [...omissions.fixed];
+  const next =
+    works === true
+      ? 'Read the comments in the plan, then run it:'
+      : 'Read the comments in the plan, then send it once:';
+  return [
+    headline(imported),
+    ...section('Left out:', omissions.describeLeftOut()),
+    ...section('Not translated:', omissions.describeUntranslated()),
+    ...section(
+      'These look like ids, but are the same in every iteration:',
+      [...fixed.slice(0, maxFixed), ...(fixed.length > maxFixed ? [`and ${fixed.length - maxFixed} more`] : [])].map(
+        (value) => `  ${value}`,
+      ),
+    ),
+    ...section(
+      "Besides its base URL, these get the plan's load too:",
+      otherBases.map((base) => `  ${base}`),
+    ),
+    ...section('The plan reads passwords and tokens from files. Create them:', secretCommands(imported)),
+    ...section('The plan reads these from the environment:', environmentHints(imported)),
+    ...section(next, [`  ${settingsOf(imported)}tutti ${works === true ? 'run' : 'try'} ${plan}`]),
+    ...(works === undefined && imported.format === 'HAR'
+      ? ['', 'With --replay, the command checks the plan against the site, and mends what it guessed wrong.']
+      : []),
+  ];
+}
+
+function headline({ format, taken, extractions, omissions }: Imported): string {
+  const total = taken + [...omissions.leftOut.values()].flat().length;
+  const passed =
+    extractions === 0 ? '' : `, and passes ${formatCounted(extractions, 'value')} from responses to later requests`;
+  return `${format}: the plan has ${taken} of ${formatCounted(total, format === 'OpenAPI' ? 'operation' : 'request')}${passed}.`;
+}
+
+const namesOf = ({ needs }: Imported, prefix: 'secret.' | 'env.'): readonly string[] =>
+  needs.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
+
+const environmentHints = (imported: Imported): readonly string[] =>
+  namesOf(imported, 'env.').flatMap((name) => {
+    const hint = imported.hints.get(`env.${name}`);
+    return hint === undefined ? [] : [`  ${name}: ${hint}`];
+  });
+
+/** Returns the commands that create the files of the plan's secrets. */
+export function secretCommands(imported: Imported): readonly string[] {
+  const commands = namesOf(imported, 'secret.').map((name) => {
+    // These lines get pasted into a shell, so a hint loses its special characters.
+    const hint = imported.hints.get(`secret.${name}`)?.replace(/[^\p{L}\d /:._,-]/gu, '');
+    return `  printf %s '${hint ?? '...'}' > secrets/${name}`;
+  });
+  return commands.length === 0 ? [] : ['  mkdir -p secrets', ...commands];
+}
+
+function settingsOf(imported: Imported): string {
+  const variables = namesOf(imported, 'env.');
+  return [
+    ...variables.map((name) => `${name}=...`),
+    ...(variables.length > 0 ? [`PLAN_ENV=${variables.join(',')}`] : []),
+    ...(namesOf(imported, 'secret.').length > 0 ? ['PLAN_SECRETS_DIR=secrets'] : []),
+  ]
+    .map((setting) => `${setting} `)
+    .join('');
+}

@@ -1,0 +1,114 @@
+import type { DraftStep } from '../draft.ts';
+import { looksLikeId } from '../id-names.ts';
+import { cookieStem, type Outcome, outcomeOf, ownTitleOf, sessionCookieOf } from '../outcome.ts';
+import { changesSomething, graphqlOperations, type Request } from '../request.ts';
+import { locationOf, type Response } from '../response.ts';
+import { escapeRegex, jsonPathOf, literal, percentDecoded } from '../texts.ts';
+
+/** What the assertions of a step are made from. */
+export interface Evidence {
+  /** As it was recorded. */
+  readonly request: Request;
+  readonly recorded: Response;
+  /** What the plays of a replay got. Only what they all have too is asserted. */
+  readonly played: readonly Response[];
+  readonly isLogin: boolean;
+  /** The page that the person was on before. */
+  readonly before: Outcome | null;
+  /** Returns whether a text has something that differs from one iteration to the next, such as an id or a typed name. */
+  readonly varies: (text: string) => boolean;
+  /** What `--base-url` puts before the path. */
+  readonly pathPrefix: string;
+}
+
+/** Gives a step the assertions that tell its success from a refusal, even from one with status 200. */
+export function addChecks(step: DraftStep, evidence: Evidence): void {
+  const all = [evidence.recorded, ...evidence.played].map(outcomeOf);
+  // The plan sends no conditional headers, so it gets the content.
+  const statuses = [...new Set(all.map(({ status }) => (status === 304 ? 200 : status)))];
+  step.expectedStatus = statuses.length === 1 ? statuses[0]! : statuses.sort((a, b) => a - b);
+  if (all.some(({ status }) => status >= 400) || step.keys.stream !== undefined) return;
+  const ofJson = jsonChecks(step, all, evidence);
+  const isRedirect = locationOf(evidence.recorded) !== '';
+  // A redirect to a login page fails any check of JSON, and the step after a redirect checks where it led.
+  const ofPath = ofJson.length > 0 || isRedirect ? [] : [expression(pathCheck(all, evidence))];
+  step.assertions = [...ofPath, ...ofJson, ...(evidence.isLogin ? loginChecks(all) : []), ...pageChecks(all, evidence)];
+}
+
+const expression = (expect: string): object => ({ type: 'expression', expect });
+
+function pathCheck(all: readonly Outcome[], { varies, pathPrefix }: Evidence): string {
+  const [recorded, ...played] = all.map(({ path }, at) => (at === 0 ? pathPrefix + path : path).split('/'));
+  const segments = recorded!.map((segment, at) => {
+    const isFixed = !looksLikeId(segment) && !/\d{3}|;/.test(segment) && !varies(percentDecoded(segment));
+    return isFixed && played.every((each) => each[at] === segment) ? segment : null;
+  });
+  if (!segments.includes(null)) return `response.path == ${JSON.stringify(recorded!.join('/'))}`;
+  // A number stays a number, which tells `/issues/7` from `/issues/new`.
+  const anyAt = (at: number): string =>
+    [recorded!, ...played].every((each) => /^\d+$/.test(each[at] ?? '')) ? '[0-9]+' : '[^/]+';
+  const regex = segments.map((segment, at) => (segment === null ? anyAt(at) : escapeRegex(segment))).join('/');
+  return `response.path.matches(${JSON.stringify(`^${regex}$`)})`;
+}
+
+function jsonChecks({ extract }: DraftStep, all: readonly Outcome[], { request }: Evidence): readonly object[] {
+  const [recorded] = all as [Outcome];
+  if (all.some(({ keys }) => keys === null)) return [];
+  const isGraphql = graphqlOperations(request).length > 0 && all.every(({ errors }) => errors.length === 0);
+  const ofGraphql = isGraphql ? [recorded.keys!.length === 0 ? '$[*].errors' : '$.errors'] : [];
+  const empty = recorded.emptyErrors.filter((path) => all.every(({ emptyErrors }) => emptyErrors.includes(path)));
+  const flags = [...recorded.flags].filter(([path, value]) => all.every((each) => each.flags.get(path) === value));
+  const checks = [
+    ...[...new Set([...ofGraphql, ...empty])].map((path) => ({ type: 'jsonPath', path: `${path}[0]`, not: true })),
+    ...flags.map(([path, value]) => ({ type: 'jsonPath', path, expected: value })),
+  ];
+  if (!changesSomething(request)) return checks;
+  // A refusal lacks what the request was sent for.
+  const extracted = extract
+    .map(({ value }) => value.jsonPath)
+    .find((path) => path !== undefined && !path.includes('[?'));
+  const keys = recorded.keys!.filter((key) => /^[a-z_]+$/i.test(key) && all.every((each) => each.keys!.includes(key)));
+  const key =
+    keys.find((each) => /^_?(?:uu?)?id$/i.test(each)) ??
+    keys.find((each) => !/message|msg|status|code|error|time/i.test(each));
+  const path = extracted ?? (checks.length === 0 && key !== undefined ? jsonPathOf([key]) : undefined);
+  return path === undefined ? checks : [...checks, { type: 'jsonPath', path }];
+}
+
+function loginChecks(all: readonly Outcome[]): readonly object[] {
+  const cookie = sessionCookieOf(all[0]!);
+  const stem = cookieStem(cookie ?? '');
+  if (cookie === undefined || !all.every(({ cookies }) => cookies.some(({ name }) => name.startsWith(stem)))) return [];
+  const name = JSON.stringify(stem);
+  return [
+    expression(
+      stem === cookie ? `${name} in response.cookies` : `response.cookies.exists(name, name.startsWith(${name}))`,
+    ),
+  ];
+}
+
+/** A form that is refused comes back, often at the same path as the answer to one that is accepted. */
+function pageChecks(
+  all: readonly Outcome[],
+  { request, recorded, isLogin, before, varies }: Evidence,
+): readonly object[] {
+  const [outcome] = all as [Outcome];
+  if (!changesSomething(request) || !recorded.mimeType.includes('html') || locationOf(recorded) !== '') return [];
+  if (isLogin) {
+    const passwordInput = { type: 'bodyMatches', regex: `<input[^>]*type=["']?password`, not: true };
+    return all.some(({ asksForPassword }) => asksForPassword) || new RegExp(passwordInput.regex).test(recorded.text())
+      ? []
+      : [passwordInput];
+  }
+  const isSafe = (text: string): boolean =>
+    text.length >= 6 && !/\d/.test(text) && !varies(text) && recorded.text().includes(text);
+  const success = outcome.successes
+    .map((text) => text.replace(/^[^\p{L}]+/u, ''))
+    .filter((text) => isSafe(text) && !before?.successes.some((each) => each.includes(text)))
+    .filter((text) => all.every(({ successes }) => successes.some((each) => each.includes(text))))
+    .sort((a, b) => b.length - a.length)[0];
+  const isOnlySign = !outcome.wasRedirected && all.every(({ title }) => title === outcome.title);
+  const title = ownTitleOf(outcome) ?? '';
+  const text = success ?? (isOnlySign && isSafe(title) && title !== (before && ownTitleOf(before)) ? title : undefined);
+  return text === undefined ? [] : [{ type: 'bodyContains', text: literal(text) }];
+}

@@ -1,0 +1,97 @@
+import type { DraftStep } from '../draft.ts';
+import { changesSomething, type Request } from '../request.ts';
+import { locationOf } from '../response.ts';
+import { literal, placeholder } from '../texts.ts';
+import type { Entry } from './entries.ts';
+import type { Correlator } from './values/correlator.ts';
+
+/** An entry of the recording with the step that is made of it. */
+export interface Hop {
+  readonly entry: Entry;
+  readonly step: DraftStep;
+}
+
+/** Returns each request that the person or a page made, followed by those that its redirects led to. */
+export function chainsOf(hops: readonly Hop[]): readonly (readonly Hop[])[] {
+  const address = (url: URL | null): string | undefined => url?.href.replace(/#.*/, '');
+  const chainOf = new Map<Hop, Hop[]>();
+  hops.forEach((hop, at) => {
+    const chain = chainOf.get(hop) ?? [hop];
+    chainOf.set(hop, chain);
+    const { response } = hop.entry;
+    if (locationOf(response) === '') return;
+    const target = address(URL.parse(locationOf(response), response.url.href));
+    const next = hops.slice(at + 1).find((each) => !chainOf.has(each) && address(each.entry.response.url) === target);
+    if (next !== undefined) chainOf.set(next, (chain.push(next), chain));
+  });
+  return hops.flatMap((hop) => (chainOf.get(hop)![0] === hop ? [chainOf.get(hop)!] : []));
+}
+
+export const leavesSite = ({ response }: Entry): boolean =>
+  locationOf(response) !== '' && URL.parse(locationOf(response), response.url.href)?.host !== response.url.host;
+
+/**
+ * Divides a chain into steps, and returns the hops of each. tutti follows redirects within a step, which sees only its
+ * last response and all cookies. So each request up to a redirect that matters for itself is a step of its own.
+ */
+export function stepsOfChain(
+  hops: readonly Hop[],
+  correlator: Correlator,
+  base: string | undefined,
+): readonly (readonly Hop[])[] {
+  const [first, last] = [hops[0]!, hops.at(-1)!];
+  const suppliesValue = (hop: Hop): boolean =>
+    hop !== last && hop.step.extract.some(({ value }) => value.type !== 'cookie');
+  // A form that is refused comes back at the same path, so only the redirect shows that it was accepted.
+  const returnsToForm =
+    hops.length > 1 &&
+    changesSomething(first.entry.request) &&
+    first.entry.response.url.pathname === last.entry.response.url.pathname;
+  const [count, reason] =
+    locationOf(last.entry.response) !== '' && hops.length > 1
+      ? [hops.length, leavesSite(last.entry) ? 'A later redirect leaves the site' : 'A later redirect is not followed']
+      : hops.some(suppliesValue)
+        ? [hops.findLastIndex(suppliesValue) + 2, 'A later step needs a value from a redirect']
+        : [returnsToForm ? 2 : 1, 'Only the redirect shows that the form was accepted'];
+  hops.slice(0, count - 1).forEach((hop, at) => {
+    const next = hops[at + 1]!;
+    const location = correlator.extracted(hop.step, { type: 'header', header: 'Location' }, 'location');
+    next.step.request = redirected(hop.step.request, hop.entry, next.entry, location, base);
+    hop.step.comments.push(`${reason}, so the next step follows this one.`);
+  });
+  const { step } = hops[count - 1]!;
+  for (const hop of hops.slice(count)) {
+    step.extract.push(...hop.step.extract);
+    for (const [name, value] of hop.step.setAfter) step.setAfter.set(name, value);
+  }
+  return [...hops.slice(0, count - 1).map((hop) => [hop]), hops.slice(count - 1)];
+}
+
+/** Returns the request that follows the redirect in a variable. */
+function redirected(request: Request, from: Entry, to: Entry, variable: string, base: string | undefined): Request {
+  const written = locationOf(from.response);
+  // A browser keeps the fragment to itself.
+  const location = written.includes('#') ? `${variable}.split('#')[0]` : variable;
+  const hasHost = /^(?:https?:|\/\/)/i.test(written);
+  // A variable directly after a host would be taken for a part of it.
+  const followsHost = !hasHost && written.startsWith('/') && to.request.base !== base;
+  const names = new Set(to.request.headers.map(({ name }) => name.toLowerCase()));
+  return {
+    method: to.request.method,
+    // Nothing is written before the path of a step that has the plan's own base.
+    base: hasHost ? (base ?? '') : to.request.base,
+    path: followsHost
+      ? `/${placeholder(`${location}.substring(1)`)}`
+      : literal(missingStart(written, from.response.url)) + placeholder(location),
+    query: [],
+    headers: request.headers.filter(({ name }) => names.has(name.toLowerCase()) && !/^(?:host|referer)$/i.test(name)),
+    body: to.request.body === null ? null : request.body,
+  };
+}
+
+/** Returns what a relative `Location` takes from the address that was requested. */
+function missingStart(location: string, { protocol, pathname }: URL): string {
+  if (location.startsWith('//')) return protocol;
+  if (/^(?:https?:|\/)/i.test(location)) return '';
+  return location.startsWith('?') ? pathname : pathname.replace(/[^/]*$/, '');
+}

@@ -1,0 +1,219 @@
+import { planLimits } from '../../load/plan/limits.ts';
+import { type DraftGroup, type DraftNode, type DraftStep, isMessage, stepsOf, type ThinkTime } from '../draft.ts';
+import type { Omissions } from '../omissions.ts';
+
+/** A request with its redirects, or a message, and when it happened. Times are NaN if the recorder does not say. */
+export interface Item {
+  readonly steps: readonly DraftStep[];
+  /** The items that it takes values from. */
+  readonly needs: readonly Item[];
+  readonly changesSomething: boolean;
+  /** The title of the page that it goes to, or else its path. Null if the browser stays on its page. */
+  readonly page: string | null;
+  readonly startedMs: number;
+  readonly endedMs: number;
+  /** A WebSocket or a stream stays open until then, while the person goes on. */
+  readonly closedMs?: number;
+  /** For a message, the step that opens its WebSocket. */
+  readonly socket?: DraftStep;
+}
+
+/** Shorter gaps are the work of the browser, and longer ones are breaks of the person who recorded. */
+const [minPauseMs, maxPauseMs] = [500, 30_000];
+/** No person clicks again so soon after a form was answered, so a script has changed the page. */
+const maxScriptedMs = 200;
+/** Recorders round their times. */
+const minOverlapMs = 2;
+/** Each thing that stays open beside others takes two of the levels that a plan has, and an action takes three. */
+const maxOpenDepth = planLimits.flowDepth - 6;
+
+/**
+ * Arranges items as the browser made them: a group for each action of the person with the pause after it, `parallel` for
+ * requests that overlapped, and WebSockets around what happened while they were open. `busy` has the start and the end
+ * of every request, even of those that the plan leaves out.
+ */
+export function arrange(
+  items: readonly Item[],
+  busy: readonly (readonly [number, number])[],
+  omissions: Omissions,
+): readonly DraftNode[] {
+  const requests = items.flatMap(({ steps }) => steps).length;
+  // Groups count as steps of a plan, and the requests matter more.
+  for (const detail of ['groups', 'parallel'] as const) {
+    const nodes = new Timeline(items, busy, detail, omissions).arrange(items, 0);
+    if (requests + groupsIn(nodes) <= planLimits.stepsInAll) return nodes;
+    omissions.note('because the plan would have too many steps', detail === 'groups' ? 'groups' : 'parallel');
+  }
+  return new Timeline(items, busy, 'none', omissions).arrange(items, 0);
+}
+
+const groupsIn = (nodes: readonly DraftNode[]): number =>
+  nodes.reduce((sum, node) => {
+    if (!('steps' in node)) return sum + groupsIn(node.inner ?? []);
+    return sum + groupsIn(node.steps) + (node.name !== undefined || node.isParallel ? 1 : 0);
+  }, 0);
+
+class Timeline {
+  readonly #detail: 'groups' | 'parallel' | 'none';
+  readonly #omissions: Omissions;
+  /** For the last item of each action, the time until the next action. */
+  readonly #pausesMs = new Map<Item, number>();
+
+  constructor(
+    items: readonly Item[],
+    busy: readonly (readonly [number, number])[],
+    detail: 'groups' | 'parallel' | 'none',
+    omissions: Omissions,
+  ) {
+    this.#detail = detail;
+    this.#omissions = omissions;
+    let endedMs = -Infinity;
+    items.forEach((item, at) => {
+      endedMs = Math.max(endedMs, item.closedMs === undefined ? item.endedMs : item.startedMs);
+      const next = items[at + 1];
+      if (next === undefined) return;
+      // While images and scripts load, the page is still at work on the same action.
+      const loading = busy.filter(([startedMs, ownEndMs]) => startedMs < next.startedMs && ownEndMs <= next.startedMs);
+      const idleMs = next.startedMs - loading.reduce((latest, [, ownEndMs]) => Math.max(latest, ownEndMs), endedMs);
+      const isScripted = item.changesSomething && next.startedMs - endedMs < maxScriptedMs;
+      const isCaused = next.steps[0]!.kind === 'receive';
+      if (!isCaused && (idleMs >= minPauseMs || (next.page !== null && !isScripted)))
+        this.#pausesMs.set(item, next.startedMs - endedMs);
+    });
+  }
+
+  /** `depth` counts the levels that open things take around the items. */
+  arrange(items: readonly Item[], depth: number): DraftNode[] {
+    const nodes: DraftNode[] = [];
+    let action: Item[] = [];
+    for (let at = 0; at < items.length; at++) {
+      const item = items[at]!;
+      if (item.closedMs === undefined) action.push(item);
+      if (item.closedMs !== undefined || this.#pausesMs.has(item) || at === items.length - 1) {
+        nodes.push(...this.#action(action));
+        action = [];
+      }
+      if (item.closedMs === undefined) continue;
+      const beside = whileOpen(item, items.slice(at + 1));
+      nodes.push(...this.#open(item, beside, depth));
+      at += beside.length;
+    }
+    return nodes;
+  }
+
+  /** Returns a WebSocket or a stream with the items that happened while it was open. */
+  #open(item: Item, beside: readonly Item[], depth: number): readonly DraftNode[] {
+    const step = item.steps.at(-1)!;
+    const first = this.#paused([], item);
+    // A plan cannot open a WebSocket within another, but beside it.
+    if (step.kind === 'websocket' && beside.every(({ steps }) => steps[0]!.kind !== 'websocket')) {
+      step.inner = [...first, ...this.arrange(beside, depth + 1)];
+      return item.steps;
+    }
+    const own = beside.filter(({ socket }) => socket === step);
+    const others = beside.filter(({ socket }) => socket !== step);
+    const isLinked =
+      others.some(({ needs }) => needs.some((need) => need === item || own.includes(need))) ||
+      own.some(({ needs }) => needs.some((need) => others.includes(need)));
+    const isBeside = others.length > 0 && !isLinked && depth <= maxOpenDepth && this.#detail !== 'none';
+    if (step.kind === 'websocket') step.inner = alone(item, own, isBeside);
+    if (others.length > 0 && !isBeside && step.kind === 'websocket')
+      this.#omissions.note('WebSockets that close before the steps that they overlapped', step.name);
+    const rest = [...first, ...this.arrange(others, isBeside ? depth + 2 : depth)];
+    if (!isBeside) return [...item.steps, ...rest];
+    return [{ name: `${step.name}, and meanwhile`, isParallel: true, steps: [inOrder(item.steps), { steps: rest }] }];
+  }
+
+  #action(items: readonly Item[]): readonly DraftNode[] {
+    if (items.length === 0) return [];
+    const stages = this.#detail === 'none' ? items.map((item) => [[item]]) : stagesOf(items);
+    const name = nameOfAction(items);
+    const nodes = stages.flatMap((lanes): readonly DraftNode[] => {
+      const branches = lanes.map((lane) => lane.flatMap(({ steps }) => steps));
+      if (branches.length === 1) return branches[0]!;
+      const own =
+        stages.length === 1 ? name : `${stepsOf(branches.flat())[0]!.name} and ${branches.flat().length - 1} more`;
+      return [{ name: own, isParallel: true, steps: branches.map(inOrder) }];
+    });
+    const isGroup = nodes.length > 1 && this.#detail === 'groups';
+    return this.#paused(isGroup ? [{ name, steps: nodes }] : nodes, items.at(-1)!);
+  }
+
+  /** Adds the pause after an item to the last of the nodes. */
+  #paused(nodes: readonly DraftNode[], item: Item): readonly DraftNode[] {
+    const pauseMs = this.#pausesMs.get(item) ?? 0;
+    const all = nodes.length === 0 && pauseMs >= minPauseMs ? [{ steps: [] }] : nodes;
+    const last: DraftNode | undefined = all.at(-1);
+    if (last !== undefined && pauseMs >= minPauseMs) last.thinkTime = thinkTimeOf(Math.min(pauseMs, maxPauseMs));
+    const comment = `The pause after it was ${Math.round(pauseMs / 1000)} s.`;
+    const { comments } = item.steps.at(-1)!;
+    if (pauseMs > maxPauseMs && !comments.includes(comment)) comments.push(comment);
+    return all;
+  }
+}
+
+/** Returns the later items that began while one was open. If they open something themselves, that ends with them. */
+function whileOpen({ closedMs, steps }: Item, later: readonly Item[]): readonly Item[] {
+  const opened = new Set(steps);
+  let count = 0;
+  later.forEach((item, at) => {
+    if (!(item.startedMs < closedMs!) && !opened.has(item.socket!)) return;
+    for (const each of later.slice(count, at + 1)) opened.add(each.steps.at(-1)!);
+    count = at + 1;
+  });
+  return later.slice(0, count);
+}
+
+/** Returns the messages of a WebSocket that runs apart from the other steps. Without those, only answers to its own are certain. */
+function alone(socket: Item, messages: readonly Item[], keepsPace: boolean): readonly DraftNode[] {
+  let previousMs = socket.startedMs;
+  const waitUntil = (atMs: number): readonly DraftGroup[] =>
+    keepsPace && atMs - previousMs >= minPauseMs ? [{ steps: [], thinkTime: thinkTimeOf(atMs - previousMs) }] : [];
+  const nodes = messages.flatMap(({ steps, startedMs }, at): readonly DraftNode[] => {
+    const [step] = steps as [DraftStep];
+    if (step.kind === 'receive' && step.extract.length === 0 && messages[at - 1]?.steps[0]!.kind !== 'send') return [];
+    const wait = step.kind === 'send' ? waitUntil(startedMs) : [];
+    previousMs = startedMs;
+    return [...wait, step];
+  });
+  return [...nodes, ...waitUntil(socket.closedMs!)];
+}
+
+const inOrder = (steps: readonly DraftStep[]): DraftNode => (steps.length === 1 ? steps[0]! : { steps });
+
+/** Users who all wait for the same time would march in step. */
+function thinkTimeOf(ms: number): ThinkTime {
+  const seconds = (share: number): string => `${Math.round((ms * share) / 100) / 10}s`;
+  return { min: seconds(0.7), max: seconds(1.3) };
+}
+
+/** Divides items into stages that follow each other. A stage has lanes that run at the same time. */
+function stagesOf(items: readonly Item[]): readonly (readonly (readonly Item[])[])[] {
+  const stages: Item[][][] = [];
+  for (const item of items) {
+    const lanes = stages.at(-1) ?? [];
+    const overlaps = (other: Item): boolean =>
+      other.endedMs - item.startedMs >= minOverlapMs && !isMessage(item.steps[0]!);
+    // What was answered before it began may have caused it, and a change has to keep its place among the other requests.
+    const mustFollow = (other: Item): boolean =>
+      item.needs.includes(other) || (!overlaps(other) && (other.changesSomething || item.changesSomething));
+    const bound = lanes.filter((lane) => lane.some(mustFollow));
+    const free = lanes.filter((lane) => !overlaps(lane.at(-1)!)).sort((a, b) => b.at(-1)!.endedMs - a.at(-1)!.endedMs);
+    const lane = bound[0] ?? free[0];
+    const isBeside = lanes.some((each) => each !== lane && overlaps(each.at(-1)!));
+    if (!isBeside || bound.length > 1 || lanes.length === planLimits.stepsPerScenario - 1) stages.push([[item]]);
+    else if (lane === undefined) lanes.push([item]);
+    else lane.push(item);
+  }
+  return stages;
+}
+
+/** Names an action after the form that it sends, or else after the page that it opens. */
+function nameOfAction(items: readonly Item[]): string {
+  const first = items[0]!;
+  const routeOf = ({ steps }: Item): string => steps[0]!.name.replace(/^\S+ /, '');
+  if (isMessage(first.steps[0]!)) return `Exchange ${routeOf(first)}`;
+  if (first.changesSomething) return `Submit ${routeOf(first)}`;
+  const page = items.find((item) => item.page !== null)?.page;
+  return page ? `Open ${page}` : `Load ${routeOf(first)}`;
+}

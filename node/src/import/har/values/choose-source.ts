@@ -1,0 +1,180 @@
+import type { DraftStep } from '../../draft.ts';
+import { isSameSubject, looksLikeId, type Meaning } from '../../id-names.ts';
+import type { Place } from '../../request.ts';
+import type { Response } from '../../response.ts';
+import { lettersOf, looksRandom, wordsOf } from '../../texts.ts';
+import type { TypedText } from '../../unique-texts.ts';
+import type { Locator } from './locators.ts';
+import type { Mention } from './mentions.ts';
+
+/** A response that later requests may take values from. */
+export interface Giver {
+  /** Counts up with the recording. */
+  readonly position: number;
+  readonly step: DraftStep;
+  readonly response: Response;
+  /** What the plays of a replay got in its place, and whether all of that mentions a value too. */
+  readonly played: readonly Response[];
+  readonly isStillThere: (mention: Mention) => boolean;
+  /** The latest request before it, or its own, that changed something and was no login. */
+  readonly change: Change | null;
+}
+
+export interface Change {
+  readonly step: DraftStep;
+  readonly subject: string;
+  /** What the person had typed by then, the latest first. */
+  readonly typed: readonly TypedText[];
+}
+
+export interface Source extends Mention {
+  readonly giver: Giver;
+}
+
+/** A place where a request sends a value. */
+export interface Use extends Meaning {
+  readonly value: string;
+  readonly place: Place;
+  /** Whether only the address of its request says what it is an id of. */
+  readonly isBare: boolean;
+}
+
+export type Choice = { readonly source: Source } & (
+  | { readonly locator: Locator; readonly isFromSharedList?: true }
+  /** The plan finds its own row by a text, which has to become unique for that. */
+  | { readonly text: TypedText; readonly locatorFor: (template: string) => Locator }
+);
+
+const sameName = (one: string, other: string): boolean => one !== '' && wordsOf(one).join() === wordsOf(other).join();
+
+/** A short value such as 7 is the same by chance, unless the names on both sides say that it is the same thing. */
+export function agrees(source: Pick<Mention, 'name' | keyof Meaning>, { role, subject, place, value }: Use): boolean {
+  if (role === 'state' || source.role === 'state') return role === source.role && subject === source.subject;
+  // `?comments=1` is a switch.
+  const isSwitch = value === '1' && place.in !== 'path' && /s$/.test(place.name) && !/ids$/i.test(place.name);
+  if (source.role === 'id' && isSameSubject(source.subject, subject)) return !isSwitch;
+  if (role === 'id' && source.subject === subject && subject !== '') return true;
+  return (
+    sameName(source.name, place.name) &&
+    (role !== 'id' || source.subject === '' || subject === '' || place.in === 'path')
+  );
+}
+
+/** Chooses where a value comes from that cannot be the same by chance. `sources` are in the order of the recording. */
+export function chooseForRandom(use: Use, sources: readonly Source[]): Choice | null {
+  const isId = use.role !== 'state' && sources.some(({ role, kind }) => role === 'id' && kind !== 'text');
+  // An id comes from the request that made it. A token may be renewed, so the latest response is right.
+  const ordered = isId ? sources : latestFirst(sources);
+  const named = isId ? [] : ordered.filter((source) => sameName(source.name, use.place.name));
+  const candidates = [...named, ...ordered.filter(({ kind }) => kind !== 'text'), ...ordered];
+  const direct = firstDirect(candidates, isId) ?? (isId ? null : firstDirect(candidates, false, true));
+  return direct ?? fromList(use, sources) ?? firstDirect(candidates, false);
+}
+
+/** Chooses where a number, a code or a word comes from, among the sources whose names agree with its use. */
+export function chooseForShort(use: Use, sources: readonly Source[]): Choice | null {
+  const isState = use.role === 'state';
+  const isNamedAsId = ({ role }: Source): boolean => role !== 'other' || use.role === 'id';
+  const [first] = sources as [Source];
+  const isNew = first.giver.change !== null;
+  const isLikely = (source: Source): boolean => {
+    if (!isNamedAsId(source)) return false;
+    // Only a field that is named as an id tells a word from those that the site's own links always have.
+    if (source.kind === 'field') return source.role !== 'other' || looksLikeId(use.value);
+    return source.kind !== 'choice' && isNew && (looksLikeId(use.value) || isSlug(use.value, first.giver.change!));
+  };
+  const ordered = isState || use.role === 'other' ? latestFirst(sources) : sources;
+  const changed = ordered.flatMap((source) => {
+    const choice = source.giver.played.length === 0 ? null : firstDirect([source], true);
+    const isOwn = isLikely(source) || !source.giver.isStillThere(source);
+    return choice !== null && isOwn && hasChanged(choice) ? [choice] : [];
+  });
+  return changed[0] ?? firstDirect(ordered.filter(isLikely), true) ?? fromList(use, sources);
+}
+
+/** Chooses a source for an id that no response has under a like name, such as the `id` of `/create` for `/things/7`. */
+export function chooseByValue(use: Use, sources: readonly Source[]): { choice: Choice; isLikely: boolean } | null {
+  const choices = sources.flatMap((source) => (source.role === 'state' ? [] : (firstDirect([source], true) ?? [])));
+  const changed = choices.find(hasChanged);
+  const created = choices.find(({ source }) => source.role === 'id' && source.giver.change?.step === source.giver.step);
+  const choice = changed ?? (created?.source.giver.played.length === 0 ? created : undefined);
+  if (choice === undefined) return null;
+  // Small numbers are everywhere, so they need more evidence.
+  const isTelling = use.value.length > 1 || use.isBare || (use.place.in === 'path' && changed !== undefined);
+  const isLikely =
+    use.role === 'id'
+      ? isTelling && choice.source.role === 'id'
+      : changed !== undefined && /^(?!\d\d?0*$).{3}/.test(use.value);
+  return { choice, isLikely };
+}
+
+const latestFirst = (sources: readonly Source[]): readonly Source[] =>
+  sources.toSorted((a, b) => b.giver.position - a.giver.position);
+
+const isSlug = (value: string, { typed }: Change): boolean =>
+  lettersOf(value) !== '' && typed.some(({ text }) => lettersOf(text) === lettersOf(value.replace(/-\d+$/, '')));
+
+function hasChanged(choice: Choice): boolean {
+  const { giver, value } = choice.source;
+  return 'locator' in choice && giver.played.some((response) => choice.locator.read(response)[0] !== value);
+}
+
+/** Checking a selector reads the whole page, so a value that is everywhere gets only so many tries. */
+const maxTried = 40;
+
+/**
+ * Returns the first source outside a list that a locator finds in the recording and in every play. If it has to be
+ * `isAlone`, no other value may match beside it.
+ */
+function firstDirect(sources: readonly Source[], isAlone: boolean, mayBeListed = false): Choice | null {
+  for (const source of sources.filter(({ isListed }) => mayBeListed || !isListed).slice(0, maxTried)) {
+    const { response, played } = source.giver;
+    const finds = (locator: Locator, each: Response): boolean => {
+      const [first = null, ...others] = locator.read(each);
+      const isRight = each === response ? first === source.value : first !== null && first !== '';
+      return isRight && (!isAlone || others.every((other) => other === first));
+    };
+    const locator = source.locators().find((each) => [response, ...played].every((one) => finds(each, one)));
+    if (locator !== undefined) return { source, locator };
+  }
+  return null;
+}
+
+/** Chooses an element of a list: by a text that the person typed, or else by its position. */
+function fromList(use: Use, sources: readonly Source[]): Choice | null {
+  const [first] = sources;
+  if (first === undefined || (use.role === 'other' && first.role === 'other' && first.kind !== 'choice')) return null;
+  const { change } = first.giver;
+  const tried = sources.slice(0, maxTried);
+  const isId = looksLikeId(use.value) || looksRandom(use.value) || (change !== null && isSlug(use.value, change));
+  for (const source of change !== null && isId ? tried : [])
+    for (const text of change!.typed) {
+      const locatorFor = text.text === use.value ? null : source.byText?.(text.text);
+      if (locatorFor) return { source, text, locatorFor };
+    }
+  for (const source of tried) {
+    const { giver, kind, value } = source;
+    // A thing that was there before the visit, and still is, needs no variable.
+    const isKept = giver.played.length > 0 && giver.isStillThere(source);
+    const isCreated =
+      change !== null &&
+      isId &&
+      kind !== 'choice' &&
+      (isSameSubject(source.subject, change.subject) || giver.played.length > 1);
+    const edge = isCreated ? newestOf(source) : undefined;
+    if (edge !== undefined) return { source, locator: edge, isFromSharedList: true };
+    const isTakenByPosition =
+      (kind === 'field' && source.role !== 'other') || looksRandom(value) || giver.played.length > 0;
+    const choice = !isKept && isTakenByPosition ? firstDirect([source], false, true) : null;
+    if (choice !== null) return choice;
+  }
+  return null;
+}
+
+/** Returns the end of a list at which new things appear. */
+function newestOf({ edges, giver, value }: Source): Locator | undefined {
+  return edges?.().find(({ read }) => {
+    const later = giver.played.map((response) => read(response)[0] ?? value);
+    return read(giver.response)[0] === value && new Set([value, ...later]).size === later.length + 1;
+  });
+}

@@ -1,0 +1,383 @@
+import type { Commented, DraftStep, ReaderParts } from '../../draft.ts';
+import { looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../id-names.ts';
+import {
+  changesSomething,
+  graphqlOperations,
+  mapValues,
+  outline,
+  type Place,
+  type Request,
+  valuesOf,
+} from '../../request.ts';
+import { bodyOf } from '../../response.ts';
+import { isCredentialName, isPasswordName, isSecret } from '../../secrets.ts';
+import {
+  joined,
+  lettersOf,
+  literal,
+  looksRandom,
+  mapLiterals,
+  Names,
+  percentDecoded,
+  placeholder,
+  substitute,
+} from '../../texts.ts';
+import { typedTextsOf } from '../../unique-texts.ts';
+import type { Entry } from '../entries.ts';
+import {
+  agrees,
+  type Change,
+  type Choice,
+  chooseByValue,
+  chooseForRandom,
+  chooseForShort,
+  type Giver,
+  type Source,
+  type Use,
+} from './choose-source.ts';
+import { byRegex, type Locator } from './locators.ts';
+import { couldBeMade, isProbablyMade, MadeValues, startsSignOn } from './made-values.ts';
+import { type Mention, mentionsIn } from './mentions.ts';
+
+/** Headers whose values the browser makes up, even if a page happens to contain the same. */
+const browserHeader = /^(?:accept.*|content-.*|user-agent|origin|host|sec-.*|if-none-match|if-modified-since)$/i;
+const token = /[\w.~+/-]{8,}(?:={1,2}(?![\w"']))?/g;
+/** Values that have no place of their own are looked for in so many earlier responses. */
+const searchedResponses = 20;
+/** Of a value that is in every response, the first and the last sources are kept. */
+const sourcesPerValue = 120;
+
+/** What the correlator has found out about a request. */
+export interface Findings {
+  /** The steps whose responses it takes values from. */
+  readonly needs: Set<DraftStep>;
+  readonly offered: Set<string>;
+  readonly guesses: Map<string, boolean>;
+  isLogin: boolean;
+}
+
+interface Context extends Findings {
+  readonly entry: Entry;
+  readonly step: DraftStep;
+  readonly subject: string;
+}
+
+interface Variable {
+  readonly name: string;
+  readonly source: Source;
+}
+
+/** Finds the values that a response gave and a later request used, and turns them into extractions and variables. */
+export class Correlator {
+  readonly #names = new Names();
+  readonly #parts: ReaderParts;
+  readonly #made: MadeValues;
+  /** Returns whether a response that began before an entry, even a script, contains a value. Null if some lack their content. */
+  readonly #wasGiven: (value: string, entry: Entry) => boolean | null;
+  /** Every value that a request might have from a response. The other values of responses would fill the memory. */
+  readonly #sent = new Set<string>();
+  /** By value, in the order of the recording. */
+  readonly #sources = new Map<string, Source[]>();
+  readonly #givers: Giver[] = [];
+  readonly #variables = new Map<string, Variable[]>();
+  readonly #extractions = new Map<DraftStep, Map<string, string>>();
+  /** What the client sent without having been told. A response that has it only repeats it. */
+  readonly #ownValues = new Set<string>();
+  readonly #passwordFields = new Set<string>();
+  readonly #typed: string[] = [];
+  #change: Change | null = null;
+
+  constructor(
+    requests: readonly Request[],
+    wasGiven: (value: string, entry: Entry) => boolean | null,
+    parts: ReaderParts,
+  ) {
+    this.#parts = parts;
+    this.#wasGiven = wasGiven;
+    this.#made = new MadeValues(requests, this.#names);
+    const add = (text: string): string => {
+      const parts = [...partsOf(text)].map(({ value }) => value).filter(looksLikeId);
+      for (const each of [text, percentDecoded(text), ...(text.match(token) ?? []), ...parts]) this.#sent.add(each);
+      return text;
+    };
+    for (const request of requests) mapValues(request, add, add);
+  }
+
+  /** What each iteration sets first. */
+  get madeVariables(): ReadonlyMap<string, Commented<string>> {
+    return this.#made.variables;
+  }
+
+  /** Gives the step a request with templates, and adds the extractions that it needs to earlier steps. */
+  correlate(entry: Entry, step: DraftStep): Findings {
+    const { request } = step;
+    const findings = {
+      needs: new Set<DraftStep>(),
+      offered: new Set<string>(),
+      guesses: new Map<string, boolean>(),
+      isLogin: this.#isLogin(request),
+    };
+    const context = { ...findings, entry, step, subject: subjectOfRequest(request) };
+    step.request = mapValues(
+      request,
+      (value, place) => this.#template(value, place, context),
+      (name) => this.#inText(name, { in: 'text', name: '' }, context),
+    );
+    if (changesSomething(request) && !findings.isLogin) {
+      const typed = typedTextsOf(step.request, findings.offered).toSorted(
+        (a, b) => +b.isIdentifying - +a.isIdentifying,
+      );
+      this.#typed.push(...typed.map(({ text }) => text));
+      this.#change = { step, subject: context.subject, typed: [...typed, ...(this.#change?.typed ?? [])].slice(0, 20) };
+    }
+    return findings;
+  }
+
+  /** Makes the values of a response known to later requests. */
+  received({ request, response }: Entry, step: DraftStep): void {
+    const owner = subjectOfRequest(request);
+    const played = this.#parts.lessons.responses.get(response.number) ?? [];
+    let playedMentions: readonly (readonly Mention[])[] | undefined;
+    const isStillThere = ({ value, name }: Mention): boolean =>
+      (playedMentions ??= played.map((each) => mentionsIn(each, owner, this.#sent))).every((mentions) =>
+        mentions.some((mention) => mention.value === value && mention.name === name),
+      );
+    const giver = { position: this.#givers.length, step, response, played, isStillThere, change: this.#change };
+    this.#givers.push(giver);
+    for (const mention of mentionsIn(response, owner, this.#sent)) {
+      const sources = this.#sources.get(mention.value) ?? [];
+      this.#sources.set(mention.value, sources);
+      const alike = sources.filter(({ name, subject }) => name === mention.name && subject === mention.subject);
+      if (alike.length === sourcesPerValue) sources.splice(sources.indexOf(alike[sourcesPerValue / 2]!), 1);
+      sources.push({ ...mention, giver });
+    }
+    for (const { attribs } of bodyOf(response).html?.elements('input[type=password][name]') ?? [])
+      this.#passwordFields.add(attribs.name!);
+  }
+
+  /** Returns whether a text is a value that has a variable, or shows something that the person typed. */
+  varies(text: string): boolean {
+    const letters = lettersOf(text);
+    const shows = (typed: string): boolean =>
+      text.includes(typed) || (lettersOf(typed) !== '' && letters.includes(lettersOf(typed)));
+    return this.#variables.has(text) || this.#made.known(text) !== null || this.#typed.some(shows);
+  }
+
+  /** Returns the variable that holds what an extraction of a step finds. */
+  extracted(step: DraftStep, extraction: Locator['extraction'], hint: string, comment?: string): string {
+    return this.#once(step, JSON.stringify(extraction), hint, (name) => {
+      const { type = '', ...rest } = extraction;
+      step.extract.push({ value: { type, name, ...rest }, ...(comment !== undefined && { comment }) });
+    });
+  }
+
+  #isPassword({ in: where, name }: Place): boolean {
+    return where !== 'path' && (this.#passwordFields.has(name) || (isPasswordName(name) && !/secret$/i.test(name)));
+  }
+
+  /** A form that makes an account or changes a password has one too, but is refused for other reasons. */
+  #isLogin(request: Request): boolean {
+    const passwords = valuesOf(request).filter(([value, place]) => value !== '' && this.#isPassword(place));
+    const route = `${request.path} ${graphqlOperations(request)[0]?.name ?? ''}`;
+    const makesAccount =
+      /regist|sign.?up|join|creat|\/new\b|\/(?:users|accounts)\/? /i.test(route) &&
+      !/session|token|log.?in/i.test(route);
+    return passwords.length === 1 && !makesAccount;
+  }
+
+  #template(value: string, place: Place, context: Context): string {
+    if (value === '' || (place.in === 'header' && browserHeader.test(place.name))) return literal(value);
+    if (this.#passwordFields.has(place.name) && place.in === 'field')
+      return this.#parts.secrets.named(isCredentialName(place.name) ? place.name : 'password', value);
+    if (this.#isPassword(place)) return literal(value);
+    const isInPath = place.in === 'path';
+    const parents = subjectOf(place.parents ?? []);
+    const meaning = meaningOf(place.name, parents || context.subject, isInPath || place.in === 'query');
+    const isBare = parents === '' && meaningOf(place.name, '', isInPath).subject === '' && /id$/i.test(place.name);
+    const whole = this.#find(
+      { ...meaning, value: isInPath ? percentDecoded(value) : value, place, isBare },
+      context,
+      true,
+    );
+    return whole ?? (place.in === 'number' ? value : this.#inText(value, place, context));
+  }
+
+  /** Replaces the tokens and the ids within a text, such as an address, XML or JSON in a form. */
+  #inText(text: string, place: Place, context: Context): string {
+    const inText = { in: 'text', name: place.name } as const;
+    const isName = place.name === '' && place.in === 'text';
+    const withTokens = substitute(text, token, ([value]) =>
+      (value !== text || isName) && isToken(value)
+        ? this.#find({ ...meaningOf(place.name, ''), value, place: inText, isBare: false }, context, false)
+        : null,
+    );
+    return mapLiterals(withTokens, (rest) => {
+      const templates: string[] = [];
+      let at = 0;
+      for (const { value, index, name, owner, isInAddress } of partsOf(rest)) {
+        const isKnown = this.#variables.has(value) || this.#made.known(value) !== null;
+        if (
+          index < at ||
+          value === text ||
+          (name === '' && !isKnown) ||
+          !(looksLikeId(value) || (isKnown && isInAddress))
+        )
+          continue;
+        const meaning = meaningOf(name, subjectOf([owner]) || context.subject, isInAddress);
+        const template = this.#find(
+          { ...meaning, value, place: { in: isInAddress ? 'path' : 'text', name }, isBare: false },
+          context,
+          !isName && place.in !== 'header',
+        );
+        if (template === null) continue;
+        templates.push(literal(rest.slice(at, index)), template);
+        at = index + value.length;
+      }
+      return joined([...templates, literal(rest.slice(at))]);
+    });
+  }
+
+  /** Returns the template of a value, or null if it stays as it is. */
+  #find(use: Use, context: Context, mayBeMade: boolean): string | null {
+    const { value, place } = use;
+    const made = this.#made.known(value);
+    if (made !== null) return made;
+    const isRandom = isToken(value);
+    const sources = this.#sources.get(value) ?? [];
+    if (sources.some((source) => agrees(source, use))) context.offered.add(value);
+    const held = (this.#variables.get(value) ?? []).find(
+      ({ source }) => isRandom || (use.role !== 'state' && agrees(source, use)),
+    );
+    if (held !== undefined) return written(held, use, context);
+    const key = isRandom ? value : `${use.subject || place.name} ${value}`;
+    if (this.#ownValues.has(key) && use.role !== 'state') return null;
+    const choice = isRandom
+      ? (chooseForRandom(use, sources) ?? this.#search(use, sources))
+      : this.#chooseShort(use, sources, key, context);
+    if (choice !== null) return written(this.#variableFor(choice, context), use, context);
+    const anew = mayBeMade && sources.length === 0 ? this.#anew(use, context) : null;
+    if (anew === null && (isRandom || mayBeMade)) this.#ownValues.add(key);
+    return anew;
+  }
+
+  #chooseShort(use: Use, sources: readonly Source[], key: string, { guesses }: Context): Choice | null {
+    const agreeing = sources.filter((source) => agrees(source, use));
+    if (agreeing.length > 0) return chooseForShort(use, agreeing);
+    const mayBeId = looksLikeId(use.value) ? use.role !== 'state' : use.place.in === 'path' || use.role === 'id';
+    const guess = mayBeId
+      ? chooseByValue(use, looksLikeId(use.value) ? sources : sources.filter(({ kind }) => kind === 'field'))
+      : null;
+    if (guess === null) return null;
+    return this.#guess(guess.isLikely, key, use.role === 'id' ? guesses : new Map()) ? guess.choice : null;
+  }
+
+  #anew({ value, place }: Use, { entry, guesses }: Context): string | null {
+    const time = this.#made.time(value, place, entry.startedMs);
+    if (time !== null) return time;
+    const isOfSignOn = startsSignOn(entry.request) && /^(?:state|nonce)$/.test(place.name);
+    if (!isOfSignOn && !couldBeMade(value)) return null;
+    const wasGiven = this.#wasGiven(value, entry);
+    if (wasGiven === true) return null;
+    const isMade = isProbablyMade(value, place, entry.request, wasGiven === false);
+    // A replay must not make up a password or a key.
+    if (!isMade && isSecret(place.name, value)) return null;
+    return this.#guess(isMade, value, guesses) ? this.#made.make(value, place) : null;
+  }
+
+  /** Returns whether a value varies. That is the guess, unless a replay has turned it around. */
+  #guess(varies: boolean, key: string, guesses: Findings['guesses']): boolean {
+    guesses.set(key, varies);
+    return varies !== this.#parts.lessons.reversed.has(key);
+  }
+
+  /** Finds a value anywhere in the text of a response by what stands before it. */
+  #search({ value, place, role, subject }: Use, sources: readonly Source[]): Choice | null {
+    // Dates and names of files stand in many pages without coming from them.
+    if (/^\d{4}-\d\d-\d\d|\.[a-z]{2,4}$|^[a-z_-]+\d{1,2}$/i.test(value)) return null;
+    // A list has been considered already, and a position in its text is no better.
+    if (sources.some(({ isListed }) => isListed)) return null;
+    for (const giver of this.#givers.slice(-searchedResponses).reverse()) {
+      const text = giver.response.text();
+      const at = text.indexOf(value);
+      if (at === -1 || /[\w-]/.test((text[at + value.length] ?? '') + (text[at - 1] ?? ''))) continue;
+      const name = place.in === 'path' ? 'id' : place.name || 'token';
+      const source: Source = {
+        value,
+        name,
+        role,
+        subject,
+        kind: 'text',
+        isListed: false,
+        giver,
+        locators: () => byRegex(text, at, value),
+      };
+      const choice = chooseForRandom({ value, place, role, subject, isBare: false }, [source]);
+      if (choice !== null) return choice;
+    }
+    return null;
+  }
+
+  #variableFor(choice: Choice, { step: user }: Context): Variable {
+    const { source } = choice;
+    const { step } = source.giver;
+    const { uniqueTexts, omissions } = this.#parts;
+    const { extraction, narrow } =
+      'locator' in choice
+        ? choice.locator
+        : choice.locatorFor(
+            uniqueTexts.add(choice.text.text, choice.text.field, 'so that each user finds its own in a list'),
+          );
+    const isShared = 'isFromSharedList' in choice;
+    const isIdWord = /^(?:_?id|uu?id|slug|key|number|pk)$/i.test(source.name);
+    const hint = isIdWord
+      ? `${source.subject} ${source.name}`
+      : source.kind === 'link' && !/[iI]d$|^(?:code|state)$|token/.test(source.name) && source.role === 'id'
+        ? `${source.subject} id`
+        : source.name;
+    const comment = `"${user.name}" sent the value that stood here.${isShared ? " Under load, it may be another user's." : ''}`;
+    const extracted = this.extracted(
+      step,
+      extraction,
+      narrow === undefined ? hint : wholeHint(extraction, hint),
+      comment,
+    );
+    const name =
+      narrow === undefined
+        ? extracted
+        : this.#once(step, narrow(extracted), hint, (variable) =>
+            step.setAfter.set(variable, placeholder(narrow(extracted))),
+          );
+    if (isShared)
+      omissions.note("ids that only a list shows, where they may be another user's", `${name} in ${step.name}`);
+    const variable = { name, source };
+    this.#variables.set(source.value, [...(this.#variables.get(source.value) ?? []), variable]);
+    return variable;
+  }
+
+  #once(step: DraftStep, key: string, hint: string, add: (variable: string) => void): string {
+    const variables = this.#extractions.get(step) ?? new Map<string, string>();
+    this.#extractions.set(step, variables);
+    if (!variables.has(key)) {
+      variables.set(key, this.#names.variable(hint));
+      add(variables.get(key)!);
+    }
+    return variables.get(key)!;
+  }
+}
+
+/** An address is not random as a whole, unless it has a random part. Base64 may look like a path. */
+function isToken(value: string): boolean {
+  if (!/^(?:https?:\/)?\/[\w./~%-]*(?:[?#].*)?$|^https?:/.test(value))
+    return looksRandom(value) && !/^\d{1,9}$/.test(value);
+  return /[\w+]{24}/.test(value) && outline(value) !== value && !value.startsWith('http');
+}
+
+const wholeHint = ({ type, header, cookie }: Locator['extraction'], hint: string): string =>
+  header ?? (type === 'cookie' ? `${cookie!} cookie` : `${hint.replace(/ id$/, '')} link`);
+
+/** Keeps the spelling and the type that the request had. */
+function written({ name, source }: Variable, { value, place }: Use, { needs }: Context): string {
+  needs.add(source.giver.step);
+  if (place.in === 'json' && source.isNumber === true) return placeholder(`string(${name})`);
+  return placeholder(place.in === 'path' && /[^\w.~-]/.test(value) ? `urlEncode(${name})` : name);
+}

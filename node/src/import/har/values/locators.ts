@@ -1,0 +1,111 @@
+import type { Part } from '../../id-names.ts';
+import { Unquoted } from '../../request.ts';
+import { bodyOf, cookiesSetBy, type Response } from '../../response.ts';
+import { celText, escapeRegex, jsonPathOf, literal, percentDecoded, textOf } from '../../texts.ts';
+
+/** How a plan takes a value from a response. */
+export interface Locator {
+  /** An extraction without its name. */
+  readonly extraction: Readonly<Record<string, string>>;
+  /** Returns the expression that cuts the value out of the extracted variable. Absent if that is the value itself. */
+  readonly narrow?: (variable: string) => string;
+  /** Returns all values that match, the one that the plan takes first. Null stands for a match without such a part. */
+  readonly read: (response: Response) => readonly (string | null)[];
+}
+
+export type JsonPath = readonly (string | number)[];
+
+/** The position -1 is the last of a list. */
+export function byJsonPath(path: JsonPath): Locator {
+  const child = (node: unknown, key: string | number): unknown =>
+    typeof key === 'number' && Array.isArray(node) ? node.at(key) : (node as Record<string, unknown> | null)?.[key];
+  return {
+    extraction: { type: 'jsonPath', jsonPath: jsonPathOf(path) },
+    read(response) {
+      const node = path.reduce(child, bodyOf(response).json);
+      const text = node instanceof Unquoted ? node.text : textOf(node);
+      return text === '' ? [] : [text];
+    },
+  };
+}
+
+export const byCss = (css: string, attribute: string, pick?: 'last'): Locator => ({
+  extraction: { type: 'css', css: literal(css), attribute, ...(pick && { pick }) },
+  read(response) {
+    const values = bodyOf(response).html?.find(css, attribute, true) ?? [];
+    return pick === 'last' ? values.toReversed() : values;
+  },
+});
+
+export const byHeader = (header: string): Locator => ({
+  extraction: { type: 'header', header },
+  read: ({ headers }) =>
+    headers.flatMap(({ name, value }) => (name.toLowerCase() === header.toLowerCase() && value !== '' ? [value] : [])),
+});
+
+export const byCookie = (cookie: string): Locator => ({
+  extraction: { type: 'cookie', cookie },
+  read: (response) =>
+    cookiesSetBy(response)
+      .flatMap(({ name, value }) => (name === cookie ? [value] : []))
+      .slice(-1),
+});
+
+export const decoded = ({ extraction, narrow, read }: Locator): Locator => ({
+  extraction,
+  narrow: (variable) => `urlDecode(${narrow?.(variable) ?? variable})`,
+  read: (response) => read(response).map((text) => text && percentDecoded(text)),
+});
+
+/** Narrows a locator of a text to one of its parts, by what stands before and after that. */
+export function narrowed(
+  whole: Locator,
+  text: string,
+  { index, value, name }: Pick<Part, 'index' | 'value' | 'name'>,
+): Locator {
+  const before = text.slice(0, index);
+  const from = /^[A-Za-z_][A-Za-z_.-]*$/.test(name) ? before.lastIndexOf(name) : -1;
+  // With its separator, `id=` is not found in `uid=`.
+  const start = before.slice(from === -1 ? -1 : Math.max(0, from - (/[/?&#]/.test(before[from - 1] ?? '') ? 1 : 0)));
+  const isParameter = /^[?&#].*=$/.test(start);
+  // Parameters may come in another order.
+  const mark = isParameter && text.split(start.slice(1)).length === 2 ? start.slice(1) : start;
+  const ends = new Set([text[index + value.length] ?? '', isParameter ? '&' : '']);
+  const cuts = [[mark, before.split(mark).length - 1] as const, ...[...ends].map((end) => [end, 0] as const)].filter(
+    ([separator]) => separator !== '',
+  );
+  const cut = (found: string | null): string | null =>
+    cuts.reduce((rest, [separator, at]) => rest?.split(separator)[at] ?? null, found);
+  const part: Locator = {
+    extraction: whole.extraction,
+    narrow: (variable) => variable + cuts.map(([separator, at]) => `.split(${celText(separator)})[${at}]`).join(''),
+    read: (response) => whole.read(response).map(cut),
+  };
+  return isParameter || value.includes('%') ? decoded(part) : part;
+}
+
+/** Keeps a page with thousands of matches from taking the time. */
+const maxMatches = 200;
+
+/** Returns locators for the value at a position of any text, such as a script, with more and more of what stands before it. */
+export function byRegex(text: string, index: number, value: string): readonly Locator[] {
+  const after = text[index + value.length] ?? '"';
+  if (/["'<>&\s\\]/.test(value)) return [];
+  const stop = `"'<>&\\s\\\\${/[/?#;,)}.]/.test(after) && !value.includes(after) ? after : ''}`;
+  const group = /^\d+$/.test(value) ? '(\\d+)' : `([^${stop}]+)`;
+  // Digits in the text before it may change too.
+  const [before = ''] = /[^\d\n\r]*$/.exec(text.slice(Math.max(0, index - 60), index)) ?? [];
+  const starts = [...before.matchAll(/\b[A-Za-z]/g)].map((match) => before.slice(match.index)).reverse();
+  return starts
+    .filter((start) => start.length >= 5)
+    .map((start): Locator => {
+      const regex = escapeRegex(start) + group;
+      const read = (response: Response): readonly string[] => {
+        const values: string[] = [];
+        for (const [, found] of bodyOf(response).text.matchAll(new RegExp(regex, 'g')))
+          if (values.push(found!) === maxMatches) break;
+        return values;
+      };
+      return { extraction: { type: 'regex', regex }, read };
+    });
+}

@@ -1,0 +1,128 @@
+import { createHash } from 'node:crypto';
+import type { Commented } from '../../draft.ts';
+import { meaningOf } from '../../id-names.ts';
+import { changesSomething, type Place, type Request, valuesOf } from '../../request.ts';
+import { isSecret } from '../../secrets.ts';
+import { looksRandom, type Names, placeholder, wordsOf } from '../../texts.ts';
+import { randomText } from '../../unique-texts.ts';
+
+const uuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
+/** These are new for each request or visit, whatever they look like. */
+const madeName =
+  /(?:request|correlation|trace|transaction|operation|mutation|msg|message|tab|window|connection) id$|idempotency|^(?:t|cb|rand(?:om)?|nocache|cachebust(?:er)?|code verifier)$/;
+/** These are part of a site's configuration, which a recording may lack. */
+const configuredName =
+  /\b(?:client|tenant|app|application|project|org|organization|account|site|build|release|sha256|doc|query) (?:id|hash|key)$/;
+
+/** How far a time that the browser took may be from the start of its request. */
+const [maxEarlierMs, maxLaterMs] = [60_000, 5_000];
+const halfHourMs = 1_800_000;
+
+/** Makes anew what the browser made: ids, times, and the `state`, nonce and PKCE pair of a single sign-on. */
+export class MadeValues {
+  /** What an iteration sets for them. */
+  readonly variables = new Map<string, Commented<string>>();
+  readonly #names: Names;
+  readonly #byValue = new Map<string, string>();
+  /** The verifiers of PKCE that the recording sends, by their challenge. */
+  readonly #verifiers = new Map<string, string>();
+  /** In how many requests each value is. */
+  readonly #counts = new Map<string, number>();
+
+  constructor(requests: readonly Request[], names: Names) {
+    this.#names = names;
+    for (const values of requests.map(valuesOf)) {
+      for (const value of new Set(values.map(([each]) => each)))
+        this.#counts.set(value, (this.#counts.get(value) ?? 0) + 1);
+      for (const [value, { name }] of values)
+        if (wordsOf(name).at(-1) === 'verifier')
+          this.#verifiers.set(createHash('sha256').update(value).digest('base64url'), value);
+    }
+  }
+
+  /** Returns the template of a value that was made before, or of the challenge that belongs to a verifier. */
+  known(value: string): string | null {
+    const verifier = this.#verifiers.get(value);
+    if (verifier !== undefined)
+      return placeholder(`base64Url(sha256(${this.#variable(verifier, 'code verifier', shapeOf(verifier))}))`);
+    return this.#byValue.has(value) ? placeholder(this.#byValue.get(value)!) : null;
+  }
+
+  /**
+   * Returns the template for a time near that of the request, or null. A whole number of half hours in between is a time
+   * zone, or a range such as the last six hours.
+   */
+  time(value: string, place: Place, startedMs: number): string | null {
+    const [, fraction = '', zone = ''] =
+      /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:?\d\d)?$/.exec(value) ?? [];
+    const unit = /^\d{13}$/.test(value) ? 1 : /^\d{10}$/.test(value) ? 1000 : null;
+    const isDate =
+      /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d/.test(value) && value.length === 19 + fraction.length + zone.length;
+    if (unit === null && !isDate) return null;
+    const distanceMs =
+      (unit === null ? Date.parse(`${value.slice(0, 10)}T${value.slice(11, 19)}Z`) : Number(value) * unit) - startedMs;
+    const offsetMs = Math.round(distanceMs / halfHourMs) * halfHourMs;
+    const earlierMs = offsetMs - distanceMs;
+    const isNear = earlierMs <= (offsetMs === 0 ? maxEarlierMs : maxLaterMs) && earlierMs >= -maxLaterMs;
+    if (!isNear || Math.abs(offsetMs) > 400 * 48 * halfHourMs) return null;
+    const ms = offsetMs === 0 ? 'timestamp' : `timestamp ${offsetMs < 0 ? '-' : '+'} ${Math.abs(offsetMs)}`;
+    if (unit === null) {
+      const pattern = `YYYY-MM-DD${value[10]!}HH:mm:ss${fraction && '.SSS'}${zone}`;
+      return placeholder(`formatDate(${ms}, '${pattern === 'YYYY-MM-DDTHH:mm:ss.SSSZ' ? 'iso' : pattern}')`);
+    }
+    const number = unit === 1 ? ms : offsetMs === 0 ? 'timestamp / 1000' : `(${ms}) / 1000`;
+    // Two users may take the same time for an id.
+    if (meaningOf(place.name, '', place.in === 'path').role === 'id' && unit === 1 && place.name.length > 1)
+      return placeholder(this.#variable(value, place.name, placeholder(`timestamp * 1000 + randomInt(0, 999)`)));
+    return placeholder(number);
+  }
+
+  /** Returns the template that makes a random value anew. */
+  make(value: string, { name }: Place): string {
+    const template = shapeOf(value);
+    const isUsedOnce = this.#counts.get(value) === 1 && ![...this.#verifiers.values()].includes(value);
+    return isUsedOnce ? template : placeholder(this.#variable(value, name, template));
+  }
+
+  #variable(value: string, name: string, template: string): string {
+    if (!this.#byValue.has(value)) {
+      const variable = this.#names.variable(/^(?:uu)?id$|^$/i.test(name) ? 'new id' : name);
+      this.variables.set(variable, { value: template, comment: 'the browser made this' });
+      this.#byValue.set(value, variable);
+    }
+    return this.#byValue.get(value)!;
+  }
+}
+
+/** Returns whether a value that no response gave could be one that the browser made. */
+export const couldBeMade = (value: string): boolean =>
+  uuid.test(value) || (/^[\w-]{8,128}$/.test(value) && looksRandom(value) && !/^[a-z_-]+\d*$|^[\d-]+$/i.test(value));
+
+/**
+ * Guesses whether the browser made a value that no response gave. `hasAllBodies` says that the recording has the content of
+ * all responses up to here, so none of them can have given it.
+ */
+export function isProbablyMade(value: string, place: Place, request: Request, hasAllBodies: boolean): boolean {
+  const name = wordsOf(place.name).join(' ');
+  if (startsSignOn(request) && /^(?:state|nonce|code challenge)$/.test(name)) return true;
+  if (madeName.test(name) || place.name === '_') return true;
+  if (place.in === 'header' || configuredName.test(name)) return false;
+  const isOwnId = /^(?:uu)?id$/.test(name) && request.method === 'POST';
+  if (isSecret(place.name, value)) return uuid.test(value) && name === 'session id' && hasAllBodies;
+  // An address that is only read may have been typed or bookmarked.
+  if (!changesSomething(request) || !(hasAllBodies || isOwnId)) return false;
+  if (place.in === 'path') return request.method === 'PUT' && uuid.test(value) && request.path.endsWith(value);
+  return uuid.test(value) || isOwnId;
+}
+
+/** Returns whether a request asks an OAuth 2.0 or OpenID Connect provider for a login. */
+export const startsSignOn = (request: Request): boolean =>
+  ['response_type', 'client_id'].every((wanted) => valuesOf(request).some(([, { name }]) => name === wanted));
+
+/** Returns a template for values of the same kind and length. */
+function shapeOf(value: string): string {
+  if (uuid.test(value)) return placeholder('uuid');
+  if (/^[\da-f]+$/.test(value)) return randomText(value.length, '0123456789abcdef');
+  if (/^[\da-z]+$/.test(value)) return randomText(value.length, '0123456789abcdefghijklmnopqrstuvwxyz');
+  return placeholder(`randomString(${value.length})`);
+}

@@ -1,0 +1,246 @@
+import type { HtmlElement } from '../../../load/generator/scenario/html-document.ts';
+import { type Meaning, meaningOf, type Part, partsOf, subjectOf } from '../../id-names.ts';
+import { Unquoted } from '../../request.ts';
+import { bodyOf, cookiesSetBy, lineageOf, type Response } from '../../response.ts';
+import { jsonPathOf, percentDecoded, recordOf } from '../../texts.ts';
+import {
+  byCookie,
+  byCss,
+  byHeader,
+  byJsonPath,
+  byRegex,
+  decoded,
+  type JsonPath,
+  type Locator,
+  narrowed,
+} from './locators.ts';
+import { isInList, selectorByText, selectorsOf } from './selectors.ts';
+
+/** A place where a response has a value. */
+export interface Mention extends Meaning {
+  readonly value: string;
+  /** What the response calls it. */
+  readonly name: string;
+  /** A `field` is a key of JSON, a hidden input, a header or a cookie. A `choice` is any other control of a form. */
+  readonly kind: 'field' | 'choice' | 'link' | 'text';
+  readonly isNumber?: boolean;
+  /** Whether it is in a list, which other users may fill too. */
+  readonly isListed: boolean;
+  /** Returns ways to get at it, the plainest first. They are not checked. */
+  readonly locators: () => readonly Locator[];
+  /** Like `locators`, for the first and the last element of its list. */
+  readonly edges?: () => readonly Locator[];
+  /** If its element of the list shows a text, returns a function that makes a locator of that text's template. */
+  readonly byText?: (text: string) => ((template: string) => Locator) | null;
+}
+
+type Found = Omit<Mention, 'value' | 'name' | keyof Meaning>;
+
+/** Keeps a list of thousands of items with the same `1` from taking the time and the memory. */
+const maxAlike = 4;
+const ownHeader = /^x-|token|^(?:etag|authorization)$|-id$/;
+const addressHeader = /location$|redirect$|^(?:link|refresh|hx-push-url)$/;
+const isAddress = (text: string): boolean => text.length < 4096 && /^(?:https?:\/|[/?#])\S*$/.test(text);
+
+/** Lists the mentions of the wanted values in a response, the most telling ones first. `owner` is what its request is about. */
+export function mentionsIn(response: Response, owner: string, wanted: ReadonlySet<string>): readonly Mention[] {
+  const scan = new Scan(response, owner, wanted);
+  const { text, json, html } = bodyOf(response);
+  if (json !== undefined) scan.json(json, []);
+  scan.headers();
+  html?.elements('*').forEach((element, at) => scan.element(element, at));
+  if (json === undefined && html === null) scan.text(text, 0, text.length);
+  else if (html !== null)
+    for (const { 0: script, index } of text.matchAll(/<script\b(?:[^<]|<(?!\/script))*/gi))
+      scan.text(text, index, index + script.length);
+  return scan.mentions;
+}
+
+/** Deeper values are not worth an overflow of the stack. */
+const maxDepth = 100;
+
+class Scan {
+  readonly mentions: Mention[] = [];
+  readonly #counts = new Map<string, number>();
+  readonly #response: Response;
+  readonly #owner: string;
+  readonly #wanted: ReadonlySet<string>;
+
+  constructor(response: Response, owner: string, wanted: ReadonlySet<string>) {
+    this.#response = response;
+    this.#owner = owner;
+    this.#wanted = wanted;
+  }
+
+  json(node: unknown, path: JsonPath): void {
+    if (typeof node === 'object' && node !== null && !(node instanceof Unquoted)) {
+      const children = Array.isArray(node) ? [...node.entries()] : Object.entries(node);
+      if (path.length < maxDepth) for (const [key, child] of children) this.json(child, [...path, key]);
+      return;
+    }
+    const value = node instanceof Unquoted ? node.text : typeof node === 'number' ? String(node) : node;
+    if (typeof value !== 'string' || !(this.#wanted.has(value) || isAddress(value))) return;
+    const keys = path.filter((key) => typeof key === 'string');
+    const name = keys.at(-1) ?? 'id';
+    const found = (narrow: (whole: Locator) => Locator): Omit<Found, 'kind'> => this.#inJson(path, narrow);
+    const meaning = meaningOf(
+      name,
+      subjectOf(keys.slice(0, -1).filter((key) => !/^(?:items|records?)$/.test(key))) || this.#owner,
+    );
+    this.#add(value, name, meaning, () => ({
+      kind: 'field',
+      isNumber: typeof node !== 'string',
+      ...found((whole) => whole),
+    }));
+    if (isAddress(value))
+      this.#parts(value, (part) => ({ kind: 'link', ...found((whole) => narrowed(whole, value, part)) }));
+  }
+
+  headers(): void {
+    const whole = (value: string, name: string, locator: Locator): void =>
+      this.#add(value, name, meaningOf(name, this.#owner), () => ({
+        kind: 'field',
+        isListed: false,
+        locators: () => [locator],
+      }));
+    for (const { name, value } of this.#response.headers) {
+      const key = name.toLowerCase();
+      const locator = byHeader(key === 'location' ? 'Location' : name);
+      if (addressHeader.test(key))
+        this.#parts(value, (part) => ({
+          kind: 'link',
+          isListed: false,
+          locators: () => [narrowed(locator, value, part)],
+        }));
+      else if (ownHeader.test(key)) whole(value, name, locator);
+    }
+    for (const { name, value } of cookiesSetBy(this.#response)) {
+      whole(value, name, byCookie(name));
+      if (value.includes('%')) whole(percentDecoded(value), name, decoded(byCookie(name)));
+    }
+  }
+
+  /** A mention keeps the position of its element, because the element would keep the whole page in memory. */
+  element(element: HtmlElement, at: number): void {
+    const { name: tag, attribs } = element;
+    for (const [attribute, text] of Object.entries(attribs)) {
+      if (!/^[a-z][\w-]*$/.test(attribute) || /^(?:class|style|type|name|rel|d|aria-.*)$/.test(attribute)) continue;
+      const found = (kind: Mention['kind'], part: Part | null): Found => ({
+        kind,
+        isListed: isInList(element),
+        ...this.#inHtml(at, attribute, text, part),
+      });
+      const isValue = attribute === (tag === 'meta' ? 'content' : 'value');
+      const name = isValue
+        ? (lineageOf(element)
+            .slice(0, 3)
+            .find((each) => each.attribs.name)?.attribs.name ?? '')
+        : attribute.replace(/^data-/, '');
+      const isField = !isValue || tag === 'meta' || attribs.type?.toLowerCase() === 'hidden';
+      if ((isValue && name !== '') || attribute.startsWith('data-'))
+        this.#add(text, name, meaningOf(name, this.#owner), () =>
+          found(isValue ? (isField ? 'field' : 'choice') : 'text', null),
+        );
+      const isLink = /^(?:href|action|formaction|src)$/.test(attribute) || isAddress(text);
+      if (isLink || attribute === 'id' || /^(?:data-|on|hx-|content$)/.test(attribute))
+        this.#parts(text, (part) => found(isLink ? 'link' : 'text', part));
+    }
+  }
+
+  /** In a script or XML, only a value with a name says what it is. */
+  text(text: string, from: number, to: number): void {
+    const response = this.#response;
+    for (const part of partsOf(text.slice(from, to))) {
+      const { value, name, isInAddress } = part;
+      if (name === '' || !this.#wanted.has(value)) continue;
+      const meaning = meaningOf(name, subjectOf([part.owner]) || this.#owner, isInAddress);
+      const index = from + part.index;
+      this.#add(value, name, meaning, () => ({
+        kind: 'text',
+        isListed: false,
+        locators: () => byRegex(bodyOf(response).text, index, value),
+      }));
+    }
+  }
+
+  #parts(text: string, found: (part: Part) => Found): void {
+    // The host is no part, and a parameter is one whatever characters it has.
+    const from = /^https?:\/\/[^/]*/.exec(text)?.[0].length ?? 0;
+    const parameters = [...text.matchAll(/(?<=[?&#]([\w.-]{1,40})=)[^&#]+/g)].map(
+      ({ 0: value, 1: name = '', index }): Part => ({ value, name, index, owner: '', isInAddress: true }),
+    );
+    const others = [...partsOf(text)].filter(
+      ({ index, value }) => index >= from && !parameters.some((each) => each.index === index && each.value === value),
+    );
+    for (const part of [...others, ...parameters]) {
+      const value = percentDecoded(part.value);
+      if (!this.#wanted.has(value)) continue;
+      const owner = subjectOf(
+        text
+          .slice(from, part.index)
+          .split(/[/?&=]/)
+          .slice(0, -2),
+      );
+      this.#add(value, part.name, meaningOf(part.name, owner, part.isInAddress), () => found(part));
+    }
+  }
+
+  #inJson(path: JsonPath, narrow: (whole: Locator) => Locator): Omit<Found, 'kind'> {
+    const response = this.#response;
+    const at = path.findLastIndex((key) => typeof key === 'number');
+    const locators = (): readonly Locator[] => [narrow(byJsonPath(path))];
+    if (at === -1) return { isListed: false, locators };
+    const edges = (): readonly Locator[] => [0, -1].map((edge) => narrow(byJsonPath(path.with(at, edge))));
+    const byText: Mention['byText'] = (text) => {
+      const nodeAt = (keys: JsonPath): unknown =>
+        keys.reduce((node, key) => (node as Record<string, unknown>)[key], bodyOf(response).json);
+      // The text is beside the value, or further out in the same element.
+      for (let end = path.length - 1; end > at; end--) {
+        const key = Object.entries(recordOf(nodeAt(path.slice(0, end)))).find(([, each]) => each === text)?.[0];
+        if (key === undefined) continue;
+        const [label, rest] = [[...path.slice(at + 1, end), key], path.slice(at + 1)].map((keys) =>
+          jsonPathOf(keys).slice(1),
+        );
+        return (template) => {
+          const jsonPath = `${jsonPathOf(path.slice(0, at))}[?@${label!} == '${template}']${rest!}`;
+          return narrow({ ...byJsonPath(path), extraction: { type: 'jsonPath', jsonPath } });
+        };
+      }
+      return null;
+    };
+    return { isListed: true, locators, edges, byText };
+  }
+
+  #inHtml(
+    at: number,
+    attribute: string,
+    text: string,
+    part: Part | null,
+  ): Pick<Found, 'locators' | 'edges' | 'byText'> {
+    const response = this.#response;
+    const element = (): HtmlElement => bodyOf(response).html!.elements('*')[at]!;
+    const narrow = (whole: Locator): Locator => (part === null ? whole : narrowed(whole, text, part));
+    const picking = (pick?: 'last'): readonly Locator[] =>
+      selectorsOf(element(), attribute, part).map((css) => narrow(byCss(css, attribute, pick)));
+    return {
+      locators: picking,
+      edges: () => [...picking(), ...picking('last')],
+      byText(shown) {
+        const selector = selectorByText(element(), attribute, part, shown);
+        return (
+          selector &&
+          ((template) =>
+            narrow({ ...byCss('*', attribute), extraction: { type: 'css', css: selector(template), attribute } }))
+        );
+      },
+    };
+  }
+
+  #add(value: string, name: string, meaning: Meaning, describe: () => Found): void {
+    if (value === '' || !this.#wanted.has(value)) return;
+    const key = `${value} ${name} ${meaning.subject}`;
+    const count = this.#counts.get(key) ?? 0;
+    this.#counts.set(key, count + 1);
+    if (count < maxAlike) this.mentions.push({ value, name, ...meaning, ...describe() });
+  }
+}

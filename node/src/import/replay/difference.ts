@@ -1,0 +1,182 @@
+import type { DraftStep } from '../draft.ts';
+import { looksLikeId } from '../id-names.ts';
+import { cookieStem, type Outcome, outcomeOf, sessionCookieOf } from '../outcome.ts';
+import { changesSomething, outline } from '../request.ts';
+import type { Response } from '../response.ts';
+import { wordsOf } from '../texts.ts';
+
+/** What a step did in a play. */
+export interface PlayedStep {
+  /** The response to its request, and those to its redirects. Empty for a message, and if no response came. */
+  readonly responses: readonly Response[];
+  /** Why the plan counts it as failed, or null. */
+  readonly failure: { readonly kind: 'unbuilt' | 'unanswered' | 'token' | 'judged'; readonly reason: string } | null;
+}
+
+export interface Difference {
+  /** Sentences that say how the step differs. They may quote the site. */
+  readonly details: readonly string[];
+  readonly cause: string;
+  /** Whether the site may have counted it as a failed login. */
+  readonly isRefusedLogin: boolean;
+  /** Null if the site did not answer, so that no other value in the request would help. */
+  readonly status: number | null;
+}
+
+/** Returns how a step differs from its recording, or from its documentation. `others` are the recording's other responses. */
+export function differenceOf(
+  step: DraftStep,
+  { responses, failure }: PlayedStep,
+  others: readonly Response[],
+): Difference | null {
+  const response = responses.at(-1);
+  if (failure !== null && failure.kind !== 'judged')
+    return {
+      details: [failure.reason],
+      cause: causes[failure.kind],
+      isRefusedLogin: failure.kind === 'token',
+      status: null,
+    };
+  const recorded = step.recorded?.responses.at(-1);
+  const played = response && outcomeOf(response);
+  const details =
+    recorded !== undefined && played !== undefined
+      ? fromRecording(step, outcomeOf(recorded), played, others)
+      : fromDocumentation(step, played, failure?.reason);
+  if (details.length === 0) return null;
+  const isLoggedOut =
+    played?.status === 401 ||
+    (played?.asksForPassword === true && recorded !== undefined && !outcomeOf(recorded).asksForPassword);
+  const isLogin = step.recorded?.isLogin ?? step.keys.cache !== undefined;
+  const known = recorded === undefined ? [] : outcomeOf(recorded).errors;
+  const said =
+    played?.errors.find((error) => !known.includes(error)) ??
+    (response && response.status >= 400 ? plainTextOf(response) : '');
+  return {
+    details: [...details, ...(said ? [`the site says: ${said.length > 200 ? `${said.slice(0, 200)}...` : said}`] : [])],
+    cause: causeOf(step, played?.status ?? 0, isLogin, isLoggedOut),
+    isRefusedLogin: isLogin || isLoggedOut,
+    status: played?.status ?? null,
+  };
+}
+
+const plainTextOf = (response: Response): string =>
+  response.mimeType.includes('html')
+    ? outcomeOf(response).title
+    : response.text().slice(0, 1000).replace(/\s+/g, ' ').trim();
+
+function fromDocumentation(
+  { documentedStatuses = [] }: DraftStep,
+  played: Outcome | undefined,
+  failure?: string,
+): readonly string[] {
+  const isDocumented = played === undefined || documentedStatuses.includes(played.status) || played.wasRedirected;
+  if (documentedStatuses.length > 0 && !isDocumented)
+    return [`the status is ${played.status}, but the document says ${documentedStatuses.join(' or ')}`];
+  return failure === undefined ? [] : [failure];
+}
+
+function fromRecording(
+  step: DraftStep,
+  recorded: Outcome,
+  played: Outcome,
+  others: readonly Response[],
+): readonly string[] {
+  const isChange = changesSomething(step.request) || step.recorded!.isLogin;
+  const differences = [
+    ...(isSameStatus(step, recorded.status, played.status)
+      ? []
+      : [`the status is ${played.status}, but was ${recorded.status}`]),
+    ...(isSamePath(recorded.path, played.path, others)
+      ? []
+      : [`it ends at ${outline(played.path)}, but ended at ${outline(recorded.path)}`]),
+  ];
+  if (differences.length > 0 || recorded.status >= 400 || played.status >= 400) return differences;
+  const cookie = step.recorded!.isLogin ? sessionCookieOf(recorded) : undefined;
+  const checks: readonly (readonly [differs: boolean, detail: string])[] = [
+    [
+      cookie !== undefined && !played.cookies.some(({ name }) => name.startsWith(cookieStem(cookie))),
+      `it sets no cookie ${cookie ?? ''}`,
+    ],
+    [played.asksForPassword && !recorded.asksForPassword && recorded.title !== '', 'the page asks for a password'],
+    [
+      (isChange || played.keys !== null) && played.errors.length > recorded.errors.length,
+      'the response has an error, and the recorded one had none',
+    ],
+    [
+      isChange && recorded.successes.length > 0 && played.successes.length === 0,
+      'the page lacks the recorded message of success',
+    ],
+    ...[...recorded.flags].map(
+      ([path, value]) => [played.flags.get(path) !== value, `${path} is not ${value}`] as const,
+    ),
+    jsonDifference(recorded, played),
+    [
+      !isSameTitle(recorded.title, played.title, isChange ? others : []),
+      `the title is "${played.title}", but was "${recorded.title}"`,
+    ],
+  ];
+  return checks.flatMap(([differs, detail]) => (differs ? [detail] : []));
+}
+
+/** A thing that the recording made is there now, so reading or replacing it may succeed in another way. */
+function isSameStatus({ request }: DraftStep, recorded: number, played: number): boolean {
+  if (recorded === played || (recorded === 304 && played === 200)) return true;
+  const succeeds = (status: number): boolean => status >= 200 && status < 300;
+  if (request.method === 'GET') return succeeds(played) && (succeeds(recorded) || recorded >= 400);
+  return request.method === 'PUT' && succeeds(recorded) && succeeds(played);
+}
+
+/** A segment may differ if it is an id or a slug, which a page that the recording knows under that path is not. */
+function isSamePath(recorded: string, played: string, others: readonly Response[]): boolean {
+  const [before, now] = [recorded.split('/'), played.split('/')];
+  if (before.length !== now.length) return false;
+  const changed = before.flatMap((segment, at) => (segment === now[at] ? [] : [[segment, now[at]!] as const]));
+  const isKnownPage = others.some(({ url }) => url.pathname === played);
+  return changed.every(([old, current]) => {
+    if (looksLikeId(old) && looksLikeId(current)) return true;
+    return (
+      !isKnownPage &&
+      old !== '' &&
+      !/^(?:|new|create|add|edit)$|log.?in|sign.?in|auth|err|fail|denied|invalid|sorry/i.test(current)
+    );
+  });
+}
+
+function jsonDifference({ keys: recorded }: Outcome, { keys: played }: Outcome): readonly [boolean, string] {
+  if (recorded === null) return [false, ''];
+  if (played === null) return [true, 'the body is not JSON'];
+  // Keys with digits are probably ids.
+  const names = recorded.filter((key) => !/\d/.test(key));
+  const missing = names.filter((key) => !played.includes(key));
+  return [missing.length > names.length / 2, `the JSON lacks ${missing.slice(0, 5).join(', ')}`];
+}
+
+/** A title may show a name or a number. It differs if it has nothing in common with the recorded one, or is another page's. */
+function isSameTitle(recorded: string, played: string, others: readonly Response[]): boolean {
+  const words = (title: string): readonly string[] => wordsOf(title).filter((word) => !/\d/.test(word));
+  if (recorded === '' || words(recorded).join() === words(played).join()) return true;
+  const isOtherPage = others.some((other) => other.mimeType.includes('html') && outcomeOf(other).title === played);
+  return !isOtherPage && words(played).some((word) => words(recorded).includes(word));
+}
+
+const causes = {
+  unbuilt: 'an earlier response lacks a value that this step needs. Compare the two with tutti try',
+  unanswered: 'the site cannot be reached from here, or is not the one of the recording',
+  token: 'the server refuses the credentials',
+} as const;
+
+function causeOf(step: DraftStep, status: number, isLogin: boolean, isLoggedOut: boolean): string {
+  if (status === 429) return 'the site limits how often this may be done';
+  if (isLogin)
+    return 'the login is refused. The password may have changed, or the site wants a captcha or a one-time code';
+  if (isLoggedOut) return 'the user is not logged in. Record the login too, in a private window, and check the secrets';
+  if (status === 403) return 'the request lacks a token that a script computes, or the user may not do this';
+  if (status === 404 || status === 410) return 'an id in the request is fixed, and that thing does not exist any more';
+  if (status >= 500) return 'the site fails at this request; its log says why';
+  if (changesSomething(step.request))
+    return step.recorded === undefined
+      ? 'the site refuses a value of the request, which may be made up'
+      : 'the site takes a value of the request only once, or the recording has used up what the step needs';
+  return "the site's data have changed since the recording, or an earlier step did not do its work";
+}

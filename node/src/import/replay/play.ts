@@ -1,0 +1,118 @@
+import { randomInt } from 'node:crypto';
+import { TuttiError } from '../../lib/errors.ts';
+import type { FlowNode, Plan, Scenario } from '../../load/plan/plan.ts';
+import { hideSecrets, type SecretValues, withBaseUrl } from '../../load/plan/secrets.ts';
+import { NodeTokens } from '../../load/run/node-tokens.ts';
+import { type TriedStep, tryScenario } from '../../load/trial/try-scenario.ts';
+import type { Settings } from '../../settings/schema.ts';
+import { stepsOf } from '../draft.ts';
+import type { Imported } from '../import-plan.ts';
+import { headerOf } from '../request.ts';
+import type { Response } from '../response.ts';
+import type { PlayedStep } from './difference.ts';
+import type { Play } from './replay.ts';
+
+/** Long enough for most work that a site does in the background. */
+const shortThinkMs = 500;
+
+/** Returns the plan with its base URL filled in. Throws PLAN_INVALID if the values do not make one. */
+export function locatedPlan({ parsed }: Imported, secrets: SecretValues): Plan {
+  const located = withBaseUrl(parsed, secrets);
+  if (!located.ok) throw new TuttiError('PLAN_INVALID', located.message);
+  return located.value;
+}
+
+/**
+ * Returns what plays a plan against its site, with the code of the generators. It sends nothing to other origins than
+ * `origins`, and their https versions. `secretsOf` returns the values that a plan reads.
+ */
+export function createPlay(
+  origins: readonly string[],
+  secretsOf: (imported: Imported) => SecretValues,
+  settings: Settings,
+): Play {
+  const allowed = new Set(origins.flatMap((origin) => [origin, origin.replace(/^http:(?=[^:]*$)/, 'https:')]));
+  return async (imported, keepsPace, goOn) => {
+    const secrets = secretsOf(imported);
+    const plan = locatedPlan(imported, secrets);
+    const tokens = new NodeTokens(plan, settings);
+    let hasEnded = false;
+    try {
+      for (const [at, scenario] of plan.scenarios.entries()) {
+        const steps = stepsOf(imported.scenarios[at]!.steps);
+        const report = (row: number, played: PlayedStep): void =>
+          void (hasEnded ||= !goOn(steps[row] ?? steps.at(-1)!, played));
+        const listener: Parameters<typeof tryScenario>[2] = {
+          onStep: (tried) => report(tried.row, playedOf(tried, secrets)),
+          onDecision(decision) {
+            if (decision.type !== 'failed') return;
+            const { row, category, reason } = decision.failure;
+            report(row, { responses: [], failure: { kind: kindOf(category), reason: hideSecrets(reason, secrets) } });
+          },
+          refusalOf({ url }) {
+            const { origin } = new URL(url);
+            if (hasEnded) return 'the play has ended';
+            return allowed.has(origin) ? null : `it leads to ${origin}, which is not one of the plan's hosts`;
+          },
+        };
+        const inputs = { ...settings, secrets, tokens: tokens.get, seed: randomInt(2 ** 32) };
+        await tryScenario(plan, keepsPace ? scenario : hurried(scenario), listener, inputs);
+        if (hasEnded) return;
+      }
+    } finally {
+      tokens.close();
+    }
+  };
+}
+
+function hurried(scenario: Scenario): Scenario {
+  const short = ({ minMs }: { readonly minMs: number }): { minMs: number; maxMs: number } => {
+    const ms = Math.min(minMs, shortThinkMs);
+    return { minMs: ms, maxMs: ms };
+  };
+  const shorten = (nodes: readonly FlowNode[]): readonly FlowNode[] =>
+    nodes.map((node) =>
+      node.type === 'pause'
+        ? { ...node, ...short(node) }
+        : 'steps' in node
+          ? { ...node, steps: shorten(node.steps) }
+          : node,
+    );
+  const steps = scenario.steps.map((step) => ({ ...step, thinkTime: step.thinkTime && short(step.thinkTime) }));
+  return { ...scenario, steps, ...(scenario.flow && { flow: shorten(scenario.flow) }) };
+}
+
+function kindOf(category: string): NonNullable<PlayedStep['failure']>['kind'] {
+  if (category === 'template_error') return 'unbuilt';
+  if (category === 'auth_error') return 'token';
+  return ['client_error', 'server_error', 'assertion_failed'].includes(category) ? 'judged' : 'unanswered';
+}
+
+function playedOf({ exchanges, failure, failedAssertions }: TriedStep, secrets: SecretValues): PlayedStep {
+  const responses: Response[] = [];
+  for (const { request, response } of exchanges) {
+    if (response === null) continue;
+    const headers = response.headers.map((line) => {
+      const colon = line.indexOf(':', 1);
+      return { name: line.slice(0, colon), value: line.slice(colon + 1).trim() };
+    });
+    const mimeType = headerOf(headers, 'content-type') ?? '';
+    responses.push({
+      url: new URL(request.url),
+      status: response.status,
+      headers,
+      mimeType,
+      text: () => response.body,
+      redirects: [...responses],
+    });
+  }
+  if (failure === null) return { responses, failure };
+  const kind = kindOf(failure.category);
+  const [assertion] = failedAssertions;
+  const judged =
+    assertion === undefined
+      ? `the status is ${responses.at(-1)?.status}`
+      : `expected that ${assertion.expected}, but found ${assertion.found}`;
+  const reason = failure.reason || (kind === 'judged' ? judged : failure.category.replace('_', ' '));
+  return { responses, failure: { kind, reason: hideSecrets(reason, secrets) } };
+}

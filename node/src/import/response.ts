@@ -1,0 +1,80 @@
+import { DomUtils } from 'htmlparser2';
+import { HtmlDocument, type HtmlElement } from '../load/generator/scenario/html-document.ts';
+import { type Field, headerOf, parseJson } from './request.ts';
+
+/** A response of the recording or of a replay. */
+export interface Response {
+  /** The address that was requested. */
+  readonly url: URL;
+  readonly status: number;
+  readonly headers: readonly Field[];
+  readonly mimeType: string;
+  /** Decodes the body, which is not worth it for most entries of a recording. */
+  readonly text: () => string;
+  /** The responses that led to it, if its step followed redirects. */
+  readonly redirects?: readonly Response[];
+}
+
+export interface ParsedBody {
+  readonly text: string;
+  /** Undefined if the body is not JSON. Long numbers are `Unquoted`. */
+  readonly json: unknown;
+  readonly html: HtmlDocument | null;
+}
+
+/** A parsed page takes many times its size, and a recording can have a thousand, so only the latest are kept. */
+const parsed = new Map<Response['text'], ParsedBody>();
+const maxParsed = 16;
+
+export function bodyOf(response: Response): ParsedBody {
+  const body = parsed.get(response.text) ?? parseBody(response);
+  parsed.delete(response.text);
+  parsed.set(response.text, body);
+  if (parsed.size > maxParsed) parsed.delete(parsed.keys().next().value!);
+  return body;
+}
+
+function parseBody(response: Response): ParsedBody {
+  const text = response.text();
+  const json = parseResponseJson(text);
+  const isHtml = json === undefined && response.mimeType.includes('html') && text.includes('<');
+  return { text, json, html: isHtml ? new HtmlDocument(text) : null };
+}
+
+/** The built-in parser is much faster, but rounds long numbers. */
+function parseResponseJson(text: string): unknown {
+  if (!/^\s*[[{]/.test(text) || /[:,[]\s*-?\d{16}/.test(text)) return parseJson(text);
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+export const textIn = (element: HtmlElement): string => DomUtils.textContent(element).replace(/\s+/g, ' ').trim();
+
+/** Returns the element and those around it, from the inside out. */
+export function lineageOf(element: HtmlElement): readonly HtmlElement[] {
+  const lineage = [element];
+  for (let { parent } = element; parent !== null && 'attribs' in parent; { parent } = parent) lineage.push(parent);
+  return lineage;
+}
+
+/** Returns where a redirect leads, as the response writes it. Empty if the response is none. */
+export const locationOf = ({ status, headers }: Response): string =>
+  [301, 302, 303, 307, 308].includes(status) ? (headerOf(headers, 'location') ?? '') : '';
+
+export interface SetCookie extends Field {
+  readonly isHttpOnly: boolean;
+  readonly isDeleted: boolean;
+}
+
+/** Some recorders join the cookies of a response by line breaks. */
+export function cookiesSetBy({ headers }: Response): readonly SetCookie[] {
+  const lines = headers.flatMap(({ name, value }) => (/^set-cookie$/i.test(name) ? value.split('\n') : []));
+  return lines.flatMap((line) => {
+    const [, name, value = ''] = /^\s*([^=;,\s]+)=([^;]*)/.exec(line) ?? [];
+    const isDeleted = /^(?:""|)$/.test(value) || /; *(?:max-age=(?:0|-\d+)\b|expires=[^;]*\b19\d\d\b)/i.test(line);
+    return name === undefined ? [] : [{ name, value, isHttpOnly: /; *httponly/i.test(line), isDeleted }];
+  });
+}
