@@ -24,7 +24,7 @@ export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 /** For `--help` and docs/reference/errors.md. */
 export const exitCodeMeanings: Readonly<Record<ExitCode, string>> = {
   0: 'the run is valid: the load was sent as planned, and no threshold failed, though requests may have',
-  1: 'tutti could not do what you asked, or a step of `tutti try` failed; the message says why',
+  1: 'tutti could not do what you asked, or a step failed in `tutti try` or `tutti import --replay`; the message says why',
   99: 'a threshold of the plan failed, or fewer than 1 % of the iterations succeeded',
   104: 'the plan or a setting is invalid, or a port or folder that it names cannot be used; no load was sent',
   105: 'the run was stopped by a user or a signal',
