@@ -1,51 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { createServer, type IncomingMessage } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { runIterations } from '../load/generator/run-iterations.ts';
+import { describe, expect, it } from 'vitest';
 import { imported } from '../../unit/import/imported.ts';
-
-interface Exchange {
-  readonly method?: string;
-  readonly url: string;
-  readonly headers?: Record<string, string>;
-  readonly body?: string;
-  readonly status?: number;
-  readonly answerHeaders?: Record<string, string>;
-  readonly answer?: string;
-  readonly atMs?: number;
-}
-
-const pairs = (headers: Record<string, string> = {}) =>
-  Object.entries(headers).map(([name, value]) => ({ name, value }));
-
-function har(exchanges: readonly (Exchange | null)[], origin = 'https://www.shop.example') {
-  const entries = exchanges.map(
-    (each, at) =>
-      each && {
-        startedDateTime: new Date(each.atMs ?? at * 20).toISOString(),
-        time: 10,
-        request: {
-          method: each.method ?? 'GET',
-          url: new URL(each.url, origin).href,
-          headers: pairs(each.headers),
-          postData: { text: each.body },
-        },
-        response: {
-          status: each.status ?? 200,
-          headers: pairs(each.answerHeaders),
-          content: {
-            mimeType: each.answer?.startsWith('<') ? 'text/html' : '',
-            encoding: 'base64',
-            text: btoa(each.answer ?? ''),
-          },
-        },
-      },
-  );
-  return { log: { entries } };
-}
+import { runIterations } from '../load/generator/run-iterations.ts';
+import { type Exchange, har, withoutGroups } from './recording.ts';
+import { openScriptedSite } from './site.ts';
 
 /** A visit in which every kind of value passes from a response to a request. */
 function visit(number: number): readonly Exchange[] {
@@ -89,19 +47,11 @@ function visit(number: number): readonly Exchange[] {
 describe('a HAR file', () => {
   it('gives a plan that sends the values of a later visit, and everything else as it was recorded', async () => {
     const later = visit(8);
-    const seen: [IncomingMessage, string][] = [];
-    const server = createServer((request, response) => {
-      void text(request).then((body) => {
-        const { status = 200, answerHeaders, answer } = later[seen.push([request, body]) - 1]!;
-        response.writeHead(status, answerHeaders).end(answer);
-      });
-    }).listen(0, '127.0.0.1');
-    onTestFinished(() => void server.close());
-    await once(server, 'listening');
-    const { plan, needs } = await imported(har(visit(7), `http://127.0.0.1:${(server.address() as AddressInfo).port}`));
+    const site = await openScriptedSite(later);
+    const { plan, needs } = await imported(har(visit(7), site.origin));
     expect(needs).toEqual([]);
     expect((await runIterations(plan, [[0]])).failed, plan).toBe(0);
-    expect(seen.map(([{ method, url, headers }, body]) => ({ method, url, headers, body }))).toMatchObject(
+    expect(site.received).toMatchObject(
       later.map(({ method = 'GET', url, headers = {}, body = '' }) => ({ method, url, headers, body })),
     );
   });
@@ -122,8 +72,21 @@ describe('a HAR file', () => {
     ]);
     const { steps, taken, leftOut, untranslated } = await imported(file);
     expect(steps).toMatchObject([
-      { request: { path: '/', headers: { accept: 'text/html' } } },
-      { request: { path: 'https://api.shop.example/a' }, assertions: [{ expected: 404 }], thinkTime: '30s' },
+      {
+        name: 'Open /',
+        steps: [
+          {
+            request: { path: '/', headers: { accept: 'text/html' } },
+            assertions: [{ type: 'statusCode', expected: 200 }, { expect: 'response.path == "/"' }],
+          },
+        ],
+        thinkTime: { min: '2.1s', max: '4s' },
+      },
+      {
+        request: { path: 'https://api.shop.example/a' },
+        assertions: [{ expected: 404 }],
+        thinkTime: { min: '21s', max: '39s' },
+      },
       { request: { path: '/out' }, followRedirects: false },
     ]);
     expect([taken, leftOut.length]).toEqual([3, 8]);
@@ -182,13 +145,15 @@ describe('a HAR file', () => {
       { method: 'POST', url: '/order', headers: { origin: 'https://www.shop.example' } },
     ]);
     const alone = await imported(file, { baseUrl: 'https://test.example' });
-    expect(alone.steps).toMatchObject([
+    expect(withoutGroups(alone.steps)).toMatchObject([
       { extract: [{ header: 'Location' }] },
       { request: { path: '${location}' }, followRedirects: false },
       { request: { queryParams: { code: '${secret.code}' } } },
       { request: { headers: { origin: 'https://test.example' } } },
     ]);
     expect(alone.untranslated).toEqual(['add --host id.example']);
+    expect(alone.omissions.describeUntranslated().join(' ')).toContain('that site would then get the load too');
+    expect(alone.otherBases).toEqual([]);
     expect(await imported(file, { host: ['id.example'] })).toMatchObject({
       needs: [],
       otherBases: ['https://id.example'],
@@ -205,26 +170,35 @@ describe('a HAR file', () => {
         { method: 'POST', url: `${id}/signin`, body: `{"flow":"${flow}"}` },
       ]),
     );
-    expect([steps.at(-2), leftOut]).toMatchObject([{ request: { path: `${id}/\${location.substring(1)}` } }, []]);
+    expect([withoutGroups(steps).at(-2), leftOut]).toMatchObject([
+      { request: { path: `${id}/\${location.substring(1)}` } },
+      [],
+    ]);
   });
 
   it('keeps the subprotocol and the messages of a WebSocket', async () => {
-    const file = har([
-      { url: '/', answer: '{"ticket":"t1cket-12345"}' },
-      { url: 'wss://www.shop.example/live', status: 101, headers: { 'Sec-WebSocket-Protocol': 'graphql-ws, v2' } },
+    const { steps } = await imported(
+      har([
+        { url: '/', answer: '{"ticket":"t1cket-12345"}' },
+        {
+          url: 'wss://www.shop.example/live',
+          status: 101,
+          headers: { 'Sec-WebSocket-Protocol': 'graphql-ws, v2' },
+          messages: [
+            { type: 'send', data: '{"type":"hello","ticket":"t1cket-12345","password":"a b"}' },
+            { type: 'receive', data: 'ok' },
+            { type: 'receive', data: 'ok' },
+            { type: 'send', data: 'ping' },
+          ],
+        },
+      ]),
+    );
+    expect(withoutGroups(steps.slice(1))).toMatchObject([
+      { websocket: { path: '/live', subprotocols: ['graphql-ws', 'v2'] } },
+      { name: 'send hello', send: { json: { type: 'hello', ticket: '${ticket}', password: '${secret.password}' } } },
+      { name: 'receive ok', receive: {} },
+      { name: 'send ping', send: { text: 'ping' } },
     ]);
-    const send = (data: string) => ({ type: 'send', opcode: 1, data });
-    const receive = { type: 'receive', opcode: 1, data: 'ok' };
-    const _webSocketMessages = [send('{"ticket":"t1cket-12345","password":"a b"}'), receive, receive, send('ping')];
-    Object.assign(file.log.entries[1]!, { _webSocketMessages });
-    expect((await imported(file)).steps[1]).toMatchObject({
-      websocket: { path: '/live', subprotocols: ['graphql-ws', 'v2'] },
-      steps: [
-        { send: { json: { ticket: '${ticket}', password: '${secret.password}' } } },
-        { receive: {} },
-        { send: { text: 'ping' } },
-      ],
-    });
   });
 
   it('takes as many requests as a plan can hold', async () => {

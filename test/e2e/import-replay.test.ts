@@ -1,0 +1,45 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { parsePlan } from '../../node/src/load/plan/parse.ts';
+import { Library, password } from '../integration/import/library.ts';
+import { har } from '../integration/import/recording.ts';
+import { openSite } from '../integration/import/site.ts';
+import { tutti } from './support/tutti.ts';
+
+/** Opens a site, and writes a recording of it. Returns the arguments that replay it. */
+async function prepare() {
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-replay-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [file, out] = [join(folder, 'visit.har'), join(folder, 'plan.yaml')];
+  const library = new Library();
+  const site = await openSite(library.respond);
+  writeFileSync(file, JSON.stringify(har(library.record(), site.origin)));
+  return { library, site, out, args: ['import', file, '--out', out, '--replay'] };
+}
+
+describe('tutti import --replay', () => {
+  it('says what it would do, and sends and writes nothing without a terminal or --yes', async () => {
+    const { site, out, args } = await prepare();
+    const { code, stdout, stderr } = await tutti(args);
+    expect([code, stdout, site.received, existsSync(out)], stderr).toEqual([104, '', [], false]);
+    expect(stderr).toContain(`${site.origin}, with a password`);
+    expect(stderr).toMatch(/change something:\n +POST \/signin\n +POST \/shelves\n +POST \/shelves\/:id\/books\n/);
+    expect(stderr).toContain('Add --yes');
+    expect(stderr).not.toContain(password);
+  });
+
+  it('exits with 1 at a step that differs, writes the plan, and shows no password even if the site repeats it', async () => {
+    const { library, out, args } = await prepare();
+    library.refusal = { status: 500, answer: `No shelf for mia with ${password}` };
+    const { code, stdout, stderr } = await tutti([...args, '--yes']);
+    expect(code, stderr).toBe(1);
+    expect(stderr).toContain('2 of 4 steps answer as recorded. The first that does not is "POST /shelves"');
+    expect(stderr).toMatch(/the status is 500, but was 201\n.*No shelf for mia.*\nLikely cause: /);
+    const plan = readFileSync(out, 'utf8');
+    expect(parsePlan(plan).ok).toBe(true);
+    expect(plan).toContain('${secret.password}');
+    expect(plan + stdout + stderr).not.toContain(password);
+  });
+});

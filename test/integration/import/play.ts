@@ -1,0 +1,18 @@
+import type { Imported } from '../../../node/src/import/import-plan.ts';
+import { createPlay } from '../../../node/src/import/replay/play.ts';
+import type { Play } from '../../../node/src/import/replay/replay.ts';
+import { readSettings } from '../../../node/src/settings/read.ts';
+import type { Site } from './site.ts';
+
+/** Returns what plays a plan against one site, with the secrets of its recording. */
+export const playAt = ({ origin }: Site): Play => createPlay([origin], ({ secrets }) => secrets, readSettings({}));
+
+/** Runs one iteration, and returns why steps failed. Unlike `runIterations`, it has WebSockets and real UUIDs. */
+export async function failuresOf(imported: Imported, site: Site): Promise<readonly string[]> {
+  const failures: string[] = [];
+  await playAt(site)(imported, true, ({ name }, { failure }) => {
+    if (failure !== null) failures.push(`${name}: ${failure.reason}`);
+    return true;
+  });
+  return failures;
+}

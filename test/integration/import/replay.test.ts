@@ -1,0 +1,105 @@
+import { randomUUID } from 'node:crypto';
+import { describe, expect, it } from 'vitest';
+import { openImport } from '../../../node/src/import/import-plan.ts';
+import { replay } from '../../../node/src/import/replay/replay.ts';
+import { runIterations } from '../load/generator/run-iterations.ts';
+import { Library, password } from './library.ts';
+import { playAt } from './play.ts';
+import { type Exchange, har, postForm, redirect } from './recording.ts';
+import { openSite, type Site } from './site.ts';
+
+/** Also returns what each play announced for the next one. */
+async function replayed(recorded: readonly Exchange[], site: Site) {
+  const plays: (string | null)[] = [];
+  const result = await replay(
+    await openImport(JSON.stringify(har(recorded, site.origin))),
+    playAt(site),
+    (_, next) => void plays.push(next),
+  );
+  return { ...result, plan: result.imported.plan, plays };
+}
+
+describe('a replay', () => {
+  it('makes a text unique that the site takes once, and gives a plan that does the work in each iteration', async () => {
+    const library = new Library();
+    const { same, total, differing, plan, plays } = await replayed(library.record(), await openSite(library.respond));
+    expect([same, total, differing]).toEqual([4, 4, null]);
+    expect(plays).toEqual(['makes name unique', 'shows whether it works twice', null]);
+    expect(plan).not.toContain(password);
+    expect((await runIterations(plan.replace('${secret.password}', password), [[0, 1], [0]])).failed).toBe(0);
+    // Those of the recording, of two plays and of three iterations.
+    expect(library.shelves.map(({ books }) => books)).toEqual([1, 1, 1, 1, 1, 1]);
+  });
+
+  it('learns that a word is an id, because it changes', async () => {
+    const words = ['heron', 'badger', 'lynx', 'marten', 'stoat', 'vole', 'wren'];
+    let word = '';
+    const opened = (name: string): string => `<title>Ready</title><a class="go" href="/tables/${name}">Sit down</a>`;
+    const site = await openSite(({ method, url }) => {
+      if (method === 'POST') return { answer: opened((word = words.shift()!)) };
+      return url === `/tables/${word}` ? { answer: '<title>Table</title>' } : { status: 404 };
+    });
+    const recorded = [
+      { ...postForm('/tables', { seats: '4' }), answer: opened('otter') },
+      { url: '/tables/otter', answer: '<title>Table</title>' },
+    ];
+    const { differing, plan } = await replayed(recorded, site);
+    expect([differing, site.lines()[1]], plan).toEqual([null, 'GET /tables/otter']);
+    const next = words[0]!;
+    expect((await runIterations(plan, [[0]])).failed, plan).toBe(0);
+    expect(site.lines().at(-1)).toBe(`GET /tables/${next}`);
+  });
+
+  it('reports the first step that differs, sends nothing after it, and keeps no mend that did not help', async () => {
+    const library = new Library();
+    const recorded = [...library.record(), { url: '/desk?again', answer: '<title>Desk</title>' }];
+    library.refusal = { status: 503, answer: 'Closed for stocktaking' };
+    const site = await openSite(library.respond);
+    const { same, total, differing, plan } = await replayed(recorded, site);
+    expect([same, total, differing?.step.name]).toEqual([2, 5, 'POST /shelves']);
+    expect(differing?.difference).toMatchObject({
+      details: ['the status is 503, but was 201', 'the site says: Closed for stocktaking'],
+      cause: expect.stringContaining('its log says why') as string,
+    });
+    expect(new Set(site.received.map(({ url }) => url))).toEqual(new Set(['/signin', '/desk', '/shelves']));
+    expect(plan).toMatch(/name: Sea stories$/m);
+  });
+
+  it('does not repeat a refused login if it has nothing to mend', async () => {
+    const library = new Library();
+    const recorded = library.record();
+    library.password = 'changed';
+    const { differing } = await replayed(recorded, await openSite(library.respond));
+    expect(differing).toMatchObject({ step: { name: 'POST /signin' }, difference: { isRefusedLogin: true } });
+    expect([library.refusedLogins, library.shelves.length]).toEqual([1, 1]);
+  });
+
+  it('ends at the second refused login, although it has more to try', async () => {
+    // The site may want either value as it was recorded, or a new one, which makes two mends.
+    const fields = { user: 'mia', password, device: '7d1f0c9e4b2a48d6a3e5f8b1c6d20794', request_id: randomUUID() };
+    const site = await openSite(() => ({ status: 401 }));
+    const { differing, plays } = await replayed([postForm('/signin', fields)], site);
+    expect(differing?.difference.isRefusedLogin).toBe(true);
+    expect([site.received.length, plays]).toEqual([2, [expect.stringContaining('makes an id anew'), null]]);
+  });
+
+  it('plays six times at most, even if each play gets further', async () => {
+    const recorded = Array.from({ length: 8 }, (_, at) => ({
+      ...postForm(`/${'abcdefgh'[at]}`, { name: `Kind ${'stuvwxyz'[at]}` }),
+      status: 201,
+    }));
+    const taken = new Set(recorded.map(({ body }) => body));
+    const site = await openSite(({ body }) => ({ status: taken.has(body) ? 409 : (taken.add(body), 201) }));
+    const { same, differing, plays } = await replayed(recorded, site);
+    expect([plays.length, same, differing?.step.name]).toEqual([6, 5, 'POST /f']);
+    expect(site.received.filter(({ url }) => url === '/a')).toHaveLength(6);
+  });
+
+  it.each([302, 307])("does not follow status %i to an origin that is not the plan's", async (status) => {
+    const other = await openSite(() => ({}));
+    const site = await openSite(() => ({ ...redirect(`${other.origin}/enter`), status }));
+    const { differing } = await replayed([postForm('/enter', { user: 'mia', password })], site);
+    expect(other.received).toEqual([]);
+    expect(differing?.difference.details.join()).toContain(other.origin);
+  });
+});
