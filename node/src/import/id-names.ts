@@ -57,7 +57,7 @@ export const isSameSubject = (one: string, other: string): boolean =>
 /** Numbers, codes such as `PRJ-7`, and random texts. Words such as `v2`, `oauth2` and `2fa` are none. */
 export const looksLikeId = (value: string): boolean =>
   /^(?!0+$)\d+$|^[A-Z]+-\d+$/.test(value) ||
-  (looksRandom(value) && isId(value)) ||
+  (looksRandom(value) && isId(value) && !value.includes('/')) ||
   /^(?=.*\d[a-z])(?=.*[a-z]\d)[a-z\d]{4,}$/i.test(value);
 
 /** A word or a number within a longer text, such as an address, a script or XML. */

@@ -42,16 +42,20 @@ export async function replayImport(
   if (!yes) await confirm(canAsk);
   const asExpected = `answer as ${first.format === 'HAR' ? 'recorded' : first.format === 'OpenAPI' ? 'documented' : 'expected'}`;
   const count = ({ same, total }: PlayResult): string => `${same} of ${total} steps ${asExpected}`;
+  const mask = new SecretMask();
+  const shown = (detail: string): string => mask.text(hideSecrets(detail, secrets));
   let plays = 0;
   const { imported, ...result } = await replay(importer, createPlay(origins, secretsOf, settings), (played, next) => {
-    const differs = played.differing === null ? '' : `; "${played.differing.step.name}" does not`;
+    const differs =
+      played.differing === null
+        ? ''
+        : `; in "${played.differing.step.name}", ${shown(played.differing.difference.details[0]!)}`;
     printNote(`Play ${++plays}: ${count(played)}${differs}.${next === null ? '' : ` The next play ${next}.`}`);
   });
   printNote('');
   if (result.differing === null) return { imported, works: true, verdict: ['', `${count(result)}.`] };
   const { step, difference } = result.differing;
-  const mask = new SecretMask();
-  const details = difference.details.map((detail) => `  ${mask.text(hideSecrets(detail, secretsOf(imported)))}`);
+  const details = difference.details.map((detail) => `  ${shown(detail)}`);
   const verdict = [
     '',
     `${count(result)}. The first that does not is "${step.name}":`,
@@ -99,7 +103,7 @@ function announcement(
   originOf: (base: string) => string,
 ): readonly string[] {
   const steps = stepsOf(scenarios);
-  const hasSecret = (value: unknown): boolean => /\bsecret\.\w/.test(JSON.stringify(value) ?? '');
+  const hasSecret = (value: unknown): boolean => /\bsecret\.\w/.test(JSON.stringify(value ?? null));
   let socket = '';
   const withSecrets = steps.flatMap((step) => {
     if (step.kind === 'websocket') socket = step.request.base;
@@ -136,7 +140,7 @@ async function confirm(canAsk: boolean): Promise<void> {
     );
   process.stderr.write('Replay? [y/N] ');
   const lines = createInterface({ input: process.stdin, terminal: false });
-  const { value = '' } = (await lines[Symbol.asyncIterator]().next()) as IteratorResult<string, undefined>;
+  const { value = '' } = await lines[Symbol.asyncIterator]().next();
   lines.close();
   if (!/^y(?:es)?$/i.test(value.trim()))
     throw new TuttiError(

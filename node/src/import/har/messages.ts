@@ -36,6 +36,8 @@ export function messagesOf(
     causeMs = causesMs.findLast((ms) => ms > previousMs && ms <= atMs) ?? causeMs;
     const isAnswer = causeMs !== -Infinity && !(atMs - causeMs > maxAnswerMs);
     [causeMs, previousMs] = [message.isSent ? atMs : -Infinity, atMs];
+    if (message.isSent && message.isBinary)
+      omissions.note('ids within binary messages, which are sent as they were recorded', entry.source);
     const problem = problemOf(message, ++counts[message.isSent ? 'sent' : 'received']);
     if (problem === null) hops.push({ ...hopOf(message, atMs, entry), socket, isWanted: message.isSent || isAnswer });
     else if (message.isSent) {

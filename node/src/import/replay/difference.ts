@@ -19,6 +19,8 @@ export interface Difference {
   readonly cause: string;
   /** Whether the site may have counted it as a failed login. */
   readonly isRefusedLogin: boolean;
+  /** Whether the site says that it has such a thing already. */
+  readonly isDuplicate?: boolean;
   /** Null if the site did not answer, so that no other value in the request would help. */
   readonly status: number | null;
 }
@@ -56,6 +58,7 @@ export function differenceOf(
     details: [...details, ...(said ? [`the site says: ${said.length > 200 ? `${said.slice(0, 200)}...` : said}`] : [])],
     cause: causeOf(step, played?.status ?? 0, isLogin, isLoggedOut),
     isRefusedLogin: isLogin || isLoggedOut,
+    isDuplicate: played?.status === 409 || /unique|duplicate|already/i.test(said),
     status: played?.status ?? null,
   };
 }

@@ -34,14 +34,16 @@ export function createPlay(
   const allowed = new Set(origins.flatMap((origin) => [origin, origin.replace(/^http:(?=[^:]*$)/, 'https:')]));
   return async (imported, keepsPace, goOn) => {
     const secrets = secretsOf(imported);
-    const plan = locatedPlan(imported, secrets);
+    const located = locatedPlan(imported, secrets);
+    const plan = keepsPace ? located : { ...located, scenarios: located.scenarios.map(hurried) };
     const tokens = new NodeTokens(plan, settings);
-    let hasEnded = false;
+    const end = new AbortController();
     try {
       for (const [at, scenario] of plan.scenarios.entries()) {
         const steps = stepsOf(imported.scenarios[at]!.steps);
-        const report = (row: number, played: PlayedStep): void =>
-          void (hasEnded ||= !goOn(steps[row] ?? steps.at(-1)!, played));
+        const report = (row: number, played: PlayedStep): void => {
+          if (!end.signal.aborted && !goOn(steps[row] ?? steps.at(-1)!, played)) end.abort();
+        };
         const listener: Parameters<typeof tryScenario>[2] = {
           onStep: (tried) => report(tried.row, playedOf(tried, secrets)),
           onDecision(decision) {
@@ -51,13 +53,13 @@ export function createPlay(
           },
           refusalOf({ url }) {
             const { origin } = new URL(url);
-            if (hasEnded) return 'the play has ended';
+            if (end.signal.aborted) return 'the play has ended';
             return allowed.has(origin) ? null : `it leads to ${origin}, which is not one of the plan's hosts`;
           },
         };
         const inputs = { ...settings, secrets, tokens: tokens.get, seed: randomInt(2 ** 32) };
-        await tryScenario(plan, keepsPace ? scenario : hurried(scenario), listener, inputs);
-        if (hasEnded) return;
+        await tryScenario(plan, scenario, listener, inputs);
+        if (end.signal.aborted) return;
       }
     } finally {
       tokens.close();

@@ -71,11 +71,14 @@ export async function replay(
     let next: Mend | null = null;
     mended = null;
     if (played.differing?.difference.isRefusedLogin === true) refusedLogins++;
-    if (isChanged) next = { attempt: proven, change: 'takes other values from the responses' };
+    // A site that calls something a duplicate will do so again, so that is mended in the same play.
+    if (isChanged && result.differing?.difference.isDuplicate !== true)
+      next = { attempt: proven, change: 'takes other values from the responses' };
     else if (failedCheck !== null && rebuilt.plan !== imported.plan) next = { attempt: proven, change: 'asserts less' };
     else if (result.differing !== null) {
       const mend = mendsFor(result, proven).find(({ change }) => !tried.has(`${keyOf(step!)} ${change}`));
       if (mend !== undefined) [next, mended] = [mend, result];
+      else if (isChanged) next = { attempt: proven, change: 'takes other values from the responses' };
       tried.add(`${keyOf(step!)} ${mend?.change}`);
     } else if (failedCheck === null && ++wholePlays < 2)
       next = { attempt: proven, change: 'shows whether it works twice' };
@@ -100,13 +103,13 @@ async function playOnce(
   const steps = stepsOf(imported.scenarios);
   const recorded = steps.flatMap((step) => step.recorded?.responses ?? []);
   const same = new Set<DraftStep>();
-  let [differing, failedCheck]: PlayResult['differing'][] = [null, null];
+  const found: Record<'differing' | 'failedCheck', PlayResult['differing']> = { differing: null, failedCheck: null };
   await play(imported, keepsPace, (step, played) => {
     const own = step.recorded?.responses ?? [];
     const others = recorded.filter((each) => !own.includes(each));
     const difference = differenceOf(step, played, others);
     if (difference !== null) {
-      differing = { step, difference };
+      found.differing = { step, difference };
       return false;
     }
     // The last responses belong together even if the number of redirects differs.
@@ -122,13 +125,13 @@ async function playOnce(
     }
     if (played.failure === null) return same.add(step).size > 0;
     const cause = 'the plan asserts something that has changed since the recording';
-    failedCheck = {
+    found.failedCheck = {
       step,
       difference: { details: [played.failure.reason], cause, isRefusedLogin: false, status: null },
     };
     return false;
   });
-  return { same: same.size, total: steps.length, differing: differing ?? null, failedCheck: failedCheck ?? null };
+  return { same: same.size, total: steps.length, ...found };
 }
 
 /** Tells a step from the others, also in a plan that was written anew. */

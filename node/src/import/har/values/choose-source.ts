@@ -18,10 +18,11 @@ export interface Giver {
   readonly isStillThere: (mention: Mention) => boolean;
   /** The latest request before it, or its own, that changed something and was no login. */
   readonly change: Change | null;
+  /** Whether that request is its own. */
+  readonly isOfChange: boolean;
 }
 
 export interface Change {
-  readonly step: DraftStep;
   readonly subject: string;
   /** What the person had typed by then, the latest first. */
   readonly typed: readonly TypedText[];
@@ -50,10 +51,12 @@ const sameName = (one: string, other: string): boolean => one !== '' && wordsOf(
 /** A short value such as 7 is the same by chance, unless the names on both sides say that it is the same thing. */
 export function agrees(source: Pick<Mention, 'name' | keyof Meaning>, { role, subject, place, value }: Use): boolean {
   if (role === 'state' || source.role === 'state') return role === source.role && subject === source.subject;
-  // `?comments=1` is a switch.
-  const isSwitch = value === '1' && place.in !== 'path' && /s$/.test(place.name) && !/ids$/i.test(place.name);
-  if (source.role === 'id' && isSameSubject(source.subject, subject)) return !isSwitch;
-  if (role === 'id' && source.subject === subject && subject !== '') return true;
+  // `comments=1` is a switch, unlike `comments/1`.
+  const isSwitch = (name: string): boolean => value === '1' && /(?<!id)s$/i.test(name);
+  if (source.role === 'id' && isSameSubject(source.subject, subject))
+    return place.in === 'path' || !isSwitch(place.name);
+  if (role === 'id' && source.subject === subject && subject !== '') return !isSwitch(source.name);
+  if (looksLikeId(place.name)) return false;
   return (
     sameName(source.name, place.name) &&
     (role !== 'id' || source.subject === '' || subject === '' || place.in === 'path')
@@ -75,15 +78,18 @@ export function chooseForRandom(use: Use, sources: readonly Source[]): Choice | 
 export function chooseForShort(use: Use, sources: readonly Source[]): Choice | null {
   const isState = use.role === 'state';
   const isNamedAsId = ({ role }: Source): boolean => role !== 'other' || use.role === 'id';
-  const [first] = sources as [Source];
-  const isNew = first.giver.change !== null;
+  // What the response to a change names is that request's own, even if an earlier page had the same number.
+  const created = sources.filter(
+    ({ giver, isListed }) => !isListed && giver.isOfChange && giver.change!.subject === use.subject,
+  );
+  const { change } = (created[0] ?? sources[0]!).giver;
   const isLikely = (source: Source): boolean => {
     if (!isNamedAsId(source)) return false;
     // Only a field that is named as an id tells a word from those that the site's own links always have.
     if (source.kind === 'field') return source.role !== 'other' || looksLikeId(use.value);
-    return source.kind !== 'choice' && isNew && (looksLikeId(use.value) || isSlug(use.value, first.giver.change!));
+    return source.kind !== 'choice' && change !== null && (looksLikeId(use.value) || isSlug(use.value, change));
   };
-  const ordered = isState || use.role === 'other' ? latestFirst(sources) : sources;
+  const ordered = isState || use.role === 'other' ? latestFirst(sources) : [...new Set([...created, ...sources])];
   const changed = ordered.flatMap((source) => {
     const choice = source.giver.played.length === 0 ? null : firstDirect([source], true);
     const isOwn = isLikely(source) || !source.giver.isStillThere(source);
@@ -96,7 +102,7 @@ export function chooseForShort(use: Use, sources: readonly Source[]): Choice | n
 export function chooseByValue(use: Use, sources: readonly Source[]): { choice: Choice; isLikely: boolean } | null {
   const choices = sources.flatMap((source) => (source.role === 'state' ? [] : (firstDirect([source], true) ?? [])));
   const changed = choices.find(hasChanged);
-  const created = choices.find(({ source }) => source.role === 'id' && source.giver.change?.step === source.giver.step);
+  const created = choices.find(({ source }) => source.role === 'id' && source.giver.isOfChange);
   const choice = changed ?? (created?.source.giver.played.length === 0 ? created : undefined);
   if (choice === undefined) return null;
   // Small numbers are everywhere, so they need more evidence.
@@ -146,7 +152,10 @@ function fromList(use: Use, sources: readonly Source[]): Choice | null {
   if (first === undefined || (use.role === 'other' && first.role === 'other' && first.kind !== 'choice')) return null;
   const { change } = first.giver;
   const tried = sources.slice(0, maxTried);
-  const isId = looksLikeId(use.value) || looksRandom(use.value) || (change !== null && isSlug(use.value, change));
+  const isId =
+    looksLikeId(use.value) ||
+    (looksRandom(use.value) && !use.value.startsWith('/')) ||
+    (change !== null && isSlug(use.value, change));
   for (const source of change !== null && isId ? tried : [])
     for (const text of change!.typed) {
       const locatorFor = text.text === use.value ? null : source.byText?.(text.text);
@@ -163,10 +172,9 @@ function fromList(use: Use, sources: readonly Source[]): Choice | null {
       (isSameSubject(source.subject, change.subject) || giver.played.length > 1);
     const edge = isCreated ? newestOf(source) : undefined;
     if (edge !== undefined) return { source, locator: edge, isFromSharedList: true };
-    const isTakenByPosition =
-      (kind === 'field' && source.role !== 'other') || looksRandom(value) || giver.played.length > 0;
-    const choice = !isKept && isTakenByPosition ? firstDirect([source], false, true) : null;
-    if (choice !== null) return choice;
+    const choice = isKept ? null : firstDirect([source], false, true);
+    const isIdOfList = (kind === 'field' && source.role !== 'other') || (looksRandom(value) && isId);
+    if (choice !== null && (isIdOfList || (isId && hasChanged(choice)))) return choice;
   }
   return null;
 }

@@ -86,6 +86,7 @@ export class Correlator {
   readonly #passwordFields = new Set<string>();
   readonly #typed: string[] = [];
   #change: Change | null = null;
+  #changer: DraftStep | null = null;
 
   constructor(
     requests: readonly Request[],
@@ -128,7 +129,8 @@ export class Correlator {
         (a, b) => +b.isIdentifying - +a.isIdentifying,
       );
       this.#typed.push(...typed.map(({ text }) => text));
-      this.#change = { step, subject: context.subject, typed: [...typed, ...(this.#change?.typed ?? [])].slice(0, 20) };
+      this.#changer = step;
+      this.#change = { subject: context.subject, typed: [...typed, ...(this.#change?.typed ?? [])].slice(0, 20) };
     }
     return findings;
   }
@@ -140,9 +142,17 @@ export class Correlator {
     let playedMentions: readonly (readonly Mention[])[] | undefined;
     const isStillThere = ({ value, name }: Mention): boolean =>
       (playedMentions ??= played.map((each) => mentionsIn(each, owner, this.#sent))).every((mentions) =>
-        mentions.some((mention) => mention.value === value && mention.name === name),
+        mentions.some((mention) => mention.value === value && (mention.name === name || looksLikeId(name))),
       );
-    const giver = { position: this.#givers.length, step, response, played, isStillThere, change: this.#change };
+    const giver = {
+      position: this.#givers.length,
+      step,
+      response,
+      played,
+      isStillThere,
+      change: this.#change,
+      isOfChange: this.#changer === step,
+    };
     this.#givers.push(giver);
     for (const mention of mentionsIn(response, owner, this.#sent)) {
       const sources = this.#sources.get(mention.value) ?? [];
@@ -190,6 +200,11 @@ export class Correlator {
     if (this.#passwordFields.has(place.name) && place.in === 'field')
       return this.#parts.secrets.named(isCredentialName(place.name) ? place.name : 'password', value);
     if (this.#isPassword(place)) return literal(value);
+    if (/^(?:https?:|\/)/.test(value) && !isToken(value)) {
+      // The ids in an address say more than the address as a whole.
+      const withIds = this.#inText(value, place, context);
+      if (withIds !== literal(value) || place.in === 'header') return withIds;
+    }
     const isInPath = place.in === 'path';
     const parents = subjectOf(place.parents ?? []);
     const meaning = meaningOf(place.name, parents || context.subject, isInPath || place.in === 'query');
@@ -268,7 +283,9 @@ export class Correlator {
       ? chooseByValue(use, looksLikeId(use.value) ? sources : sources.filter(({ kind }) => kind === 'field'))
       : null;
     if (guess === null) return null;
-    return this.#guess(guess.isLikely, key, use.role === 'id' ? guesses : new Map()) ? guess.choice : null;
+    return this.#guess(guess.isLikely, key, use.role === 'id' ? guesses : new Map<string, boolean>())
+      ? guess.choice
+      : null;
   }
 
   #anew({ value, place }: Use, { entry, guesses }: Context): string | null {
