@@ -84,6 +84,8 @@ export interface Recorded {
   readonly guesses: ReadonlyMap<string, boolean>;
   /** Whether it sends a password to log in, or follows the redirect of a step that does. */
   readonly isLogin: boolean;
+  /** Whether it changes something, or follows the redirect of a step that does. */
+  readonly isChange: boolean;
 }
 
 export interface RecordedResponse extends Response {

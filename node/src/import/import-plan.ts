@@ -85,10 +85,12 @@ export async function openImport(text: string, options: ImportOptions = {}): Pro
     const draft = finished(read(content, parts), parts);
     const { omissions, secrets } = parts;
     const valid = validPlan(draft, options, omissions);
-    noteFixedIds(
-      valid.scenarios.flatMap(({ steps }) => stepsOf(steps)),
-      omissions,
-    );
+    // The reader of OpenAPI knows which of its values are guesses, and has listed them.
+    if (format !== 'OpenAPI')
+      noteFixedIds(
+        valid.scenarios.flatMap(({ steps }) => stepsOf(steps)),
+        omissions,
+      );
     return { format, omissions, secrets: secrets.values, ...valid };
   };
 }

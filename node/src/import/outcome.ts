@@ -1,6 +1,6 @@
 import type { HtmlElement } from '../load/generator/scenario/html-document.ts';
 import { bodyOf, cookiesSetBy, lineageOf, locationOf, type Response, type SetCookie, textIn } from './response.ts';
-import { jsonPathOf, recordOf } from './texts.ts';
+import { jsonPathOf, recordOf, textOf } from './texts.ts';
 
 /** What a response says about how its request went. Many sites refuse with status 200. */
 export interface Outcome {
@@ -16,6 +16,10 @@ export interface Outcome {
   readonly flags: ReadonlyMap<string, string>;
   /** The JSONPaths of lists of errors that are empty. */
   readonly emptyErrors: readonly string[];
+  /** By JSONPath, the words and switches at the top of a JSON object that are not about a person. */
+  readonly words: ReadonlyMap<string, string>;
+  /** A body that is only a word or two, such as `OK`, or else null. */
+  readonly shortText: string | null;
   readonly title: string;
   readonly asksForPassword: boolean;
   /** The pieces of text in a page's messages of success. */
@@ -33,13 +37,14 @@ export function outcomeOf(response: Response): Outcome {
 
 const errorClass =
   /(?:^|[\s_-])(?:errors?|danger|negative|invalid-feedback|failure)(?:$|[\s_-]|list|note|Explanation)|[a-z]Error\b/;
-const successClass = /(?:^|[\s_-])(?:success|positive)(?:$|[\s_-])|flash.notice/;
+const successClass =
+  /(?:^|[\s_-])(?:success|positive)(?:$|[\s_-])|(?:^|\s)(?:flash|notice|alert)(?![\w-]*(?:warn|info))/;
 /** Buttons and badges have the same colours as messages. */
 const notMessage = /\b(?:btn|button|badge|label|icon|progress)/;
 
 function readOutcome(response: Response): Outcome {
   const { url, status, redirects = [] } = response;
-  const { json, html } = bodyOf(response);
+  const { text, json, html } = bodyOf(response);
   const marked =
     html?.elements('div[class], div[id], p[class], li[class], ul[class], span[class], small[class], section[class]') ??
     [];
@@ -48,6 +53,7 @@ function readOutcome(response: Response): Outcome {
       const names = `${element.attribs.class ?? ''} ${element.attribs.id ?? ''}`;
       return pattern.test(names) && !notMessage.test(names) && isShown(element) && /^.{4,400}$/.test(textIn(element));
     });
+  const failures = messages(errorClass);
   const ofJson = new JsonOutcome(json);
   const fields = Object.entries(recordOf(json));
   return {
@@ -58,10 +64,20 @@ function readOutcome(response: Response): Outcome {
     keys: json === undefined ? null : fields.flatMap(([key, value]) => (value === null ? [] : [key])),
     flags: ofJson.flags,
     emptyErrors: ofJson.emptyErrors,
+    words: new Map(
+      fields.flatMap(([key, value]) =>
+        /^[a-z_ ]{1,20}$/i.test(textOf(value)) && !/user|name|role|lang|admin|first|new|token|id$/i.test(key)
+          ? [[jsonPathOf([key]), textOf(value)] as const]
+          : [],
+      ),
+    ),
+    shortText: /^\s*("?[\p{L} _.!-]{1,30}"?|[01])\s*$/u.exec(text.slice(0, 100))?.[1]?.trim() || null,
     title: html?.find('title', null)[0]?.replace(/\s+/g, ' ') ?? '',
     asksForPassword: (html?.elements('input[type=password]').length ?? 0) > 0,
-    successes: messages(successClass).flatMap(piecesOf),
-    errors: [...messages(errorClass).map(textIn), ...ofJson.errors],
+    successes: messages(successClass)
+      .filter((each) => !failures.includes(each))
+      .flatMap(piecesOf),
+    errors: [...failures.map(textIn), ...ofJson.errors],
   };
 }
 
@@ -104,6 +120,7 @@ const isSuccess = (key: string, value: unknown): boolean =>
   (/^(?:ok|success(?:ful)?|succeeded|is_?success)$/i.test(key) && value === true) ||
   (/^(?:status|result|state)$/i.test(key) && typeof value === 'string' && /^(?:ok|success)$/i.test(value)) ||
   (/^(?:err(?:or)?_?(?:code|no)|code)$/i.test(key) && value === 0) ||
+  (/^(?:result|outcome)$/i.test(key) && /^(?:created|updated|saved|deleted|done|accepted)$/i.test(textOf(value))) ||
   (/^error$/i.test(key) && value === false);
 
 /** Returns the cookie that a login most probably keeps its session in. */

@@ -1,4 +1,3 @@
-import type { Commented } from './draft.ts';
 import { mapValues, type Request, valuesOf } from './request.ts';
 import { isSecret } from './secrets.ts';
 import {
@@ -62,7 +61,7 @@ function uniqueTemplate(text: string): string {
 /** The texts that each iteration makes different from those of all others. */
 export class UniqueTexts {
   /** What an iteration sets for them. */
-  readonly variables = new Map<string, Commented<string>>();
+  readonly variables = new Map<string, { readonly value: string; readonly comment: string }>();
   readonly #names = new Names();
   readonly #byText = new Map<string, string>();
 

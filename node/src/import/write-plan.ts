@@ -154,8 +154,10 @@ class StepWriter {
   #step(step: DraftStep, field: string, shared: Shared): Node {
     const { request, expectedStatus, inner = [] } = step;
     const status = expectedStatus === undefined ? [] : [{ type: 'statusCode', expected: expectedStatus }];
+    // Messages about the step use the name that the plan has.
+    step.name = shared.names.unique(shortName(step.name));
     const node = this.#node({
-      name: shared.names.unique(shortName(step.name)),
+      name: step.name,
       ...this.#action(step, shared),
       extract: unlessEmpty(step.extract.map(({ value, comment }) => commented(this.#inLine(value), comment))),
       assertions: unlessEmpty([...status, ...(step.assertions ?? [])].map((each) => this.#inLine(each))),
@@ -220,7 +222,7 @@ function inParts(nodes: readonly DraftNode[]): readonly DraftNode[] {
     .filter(({ size }) => size > 0);
   // The start of a scenario may add a step.
   if (nodes.length + sets.length < planLimits.stepsPerScenario) return nodes;
-  const size = sets.length === 0 ? planLimits.stepsPerScenario : Math.floor(planLimits.stepsPerScenario / 3);
+  const size = sets.length === 0 ? planLimits.stepsPerScenario - 1 : Math.floor((planLimits.stepsPerScenario - 1) / 3);
   return Array.from({ length: Math.ceil(nodes.length / size) }, (_, part) => ({
     name: `part ${part + 1}`,
     steps: nodes.slice(part * size, (part + 1) * size),

@@ -31,6 +31,51 @@ describe('a replay', () => {
     expect(library.shelves.map(({ books }) => books)).toEqual([1, 1, 1, 1, 1, 1]);
   });
 
+  it('gives up no check of a form that is refused with the same redirect', async () => {
+    const names = new Set(['Winter']);
+    const page = (kind: string, text: string) => `<title>Projects</title><p class="${kind}">${text}</p>`;
+    let answer = '';
+    const site = await openSite(({ method, body }) => {
+      if (method === 'GET') return { answer };
+      const name = new URLSearchParams(body).get('name')!;
+      answer = page('flash', names.has(name) ? 'That name is in use' : 'The project is ready');
+      names.add(name);
+      return redirect('/projects');
+    });
+    const { differing, plan } = await replayed(
+      [
+        { ...postForm('/projects', { name: 'Winter' }), ...redirect('/projects') },
+        { url: '/projects', answer: page('flash', 'The project is ready') },
+      ],
+      site,
+    );
+    expect([differing, names.size], plan).toEqual([null, 3]);
+    expect(plan).toContain('text: The project is ready');
+  });
+
+  it.each([
+    ['OK', 'FAIL'],
+    ['{"result":"in"}', '{"result":"out"}'],
+  ])('notices a login that answered %s and now answers %s', async (recorded, answer) => {
+    const login = { ...postForm('/enter', { user: 'mia', password }), answer: recorded };
+    const { differing } = await replayed([login], await openSite(() => ({ answer })));
+    expect(differing?.difference.isRefusedLogin).toBe(true);
+  });
+
+  it('sends a general header with a token from the first play on', async () => {
+    const visit = (token: string): Exchange[] => [
+      { url: '/start', answer: JSON.stringify({ token }) },
+      ...['/a', '/b', '/c'].map((url) => ({ url, headers: { authorization: `Bearer ${token}` } })),
+    ];
+    const token = `1${randomUUID()}`;
+    const site = await openSite(({ url, headers }) =>
+      url === '/start' ? visit(token)[0]! : { status: headers.authorization === `Bearer ${token}` ? 200 : 401 },
+    );
+    const { plays, plan } = await replayed(visit(`2${randomUUID()}`), site);
+    expect(plan).toMatch(/customHeaders:\s+authorization/);
+    expect(plays).toEqual(['shows whether it works twice', null]);
+  });
+
   it('learns that a word is an id, because it changes', async () => {
     const words = ['heron', 'badger', 'lynx', 'marten', 'stoat', 'vole', 'wren'];
     let word = '';

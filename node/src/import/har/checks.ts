@@ -32,7 +32,13 @@ export function addChecks(step: DraftStep, evidence: Evidence): void {
   const isRedirect = locationOf(evidence.recorded) !== '';
   // A redirect to a login page fails any check of JSON, and the step after a redirect checks where it led.
   const ofPath = ofJson.length > 0 || isRedirect ? [] : [expression(pathCheck(all, evidence))];
-  step.assertions = [...ofPath, ...ofJson, ...(evidence.isLogin ? loginChecks(all) : []), ...pageChecks(all, evidence)];
+  step.assertions = [
+    ...ofPath,
+    ...ofJson,
+    ...(evidence.isLogin ? loginChecks(all) : []),
+    ...textChecks(all, evidence),
+    ...pageChecks(all, evidence),
+  ];
 }
 
 const expression = (expect: string): object => ({ type: 'expression', expect });
@@ -73,6 +79,18 @@ function jsonChecks({ extract }: DraftStep, all: readonly Outcome[], { request }
     keys.find((each) => !/message|msg|status|code|error|time/i.test(each));
   const path = extracted ?? (checks.length === 0 && key !== undefined ? jsonPathOf([key]) : undefined);
   return path === undefined ? checks : [...checks, { type: 'jsonPath', path }];
+}
+
+/** Some sites answer with a word, such as `OK` or `{"result": "in"}`. After any other change, a word may be data. */
+function textChecks(all: readonly Outcome[], { request, recorded, isLogin, varies }: Evidence): readonly object[] {
+  const [{ shortText, words, flags }] = all as [Outcome];
+  if (!changesSomething(request) || locationOf(recorded) !== '') return [];
+  const isVerdict =
+    shortText !== null &&
+    (isLogin || /^"?(?:ok|done|true|success\w*|saved|created|updated|deleted)\W*$/i.test(shortText));
+  if (isVerdict && !varies(shortText)) return [expression(`response.body.trim() == ${JSON.stringify(shortText)}`)];
+  const telling = isLogin ? [...words].filter(([path]) => !flags.has(path)) : [];
+  return telling.slice(0, 3).map(([path, expected]) => ({ type: 'jsonPath', path, expected }));
 }
 
 function loginChecks(all: readonly Outcome[]): readonly object[] {

@@ -3,7 +3,7 @@ import { changesSomething, type Request } from '../request.ts';
 import { locationOf } from '../response.ts';
 import { literal, placeholder } from '../texts.ts';
 import type { Entry } from './entries.ts';
-import type { Correlator } from './values/correlator.ts';
+import type { Variables } from './values/variables.ts';
 
 /** An entry of the recording with the step that is made of it. */
 export interface Hop {
@@ -36,7 +36,7 @@ export const leavesSite = ({ response }: Entry): boolean =>
  */
 export function stepsOfChain(
   hops: readonly Hop[],
-  correlator: Correlator,
+  variables: Variables,
   base: string | undefined,
 ): readonly (readonly Hop[])[] {
   const [first, last] = [hops[0]!, hops.at(-1)!];
@@ -55,7 +55,7 @@ export function stepsOfChain(
         : [returnsToForm ? 2 : 1, 'Only the redirect shows that the form was accepted'];
   hops.slice(0, count - 1).forEach((hop, at) => {
     const next = hops[at + 1]!;
-    const location = correlator.extracted(hop.step, { type: 'header', header: 'Location' }, 'location');
+    const location = variables.extracted(hop.step, { type: 'header', header: 'Location' }, 'location');
     next.step.request = redirected(hop.step.request, hop.entry, next.entry, location, base);
     hop.step.comments.push(`${reason}, so the next step follows this one.`);
   });

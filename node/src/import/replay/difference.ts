@@ -2,8 +2,8 @@ import type { DraftStep } from '../draft.ts';
 import { looksLikeId } from '../id-names.ts';
 import { cookieStem, type Outcome, outcomeOf, sessionCookieOf } from '../outcome.ts';
 import { changesSomething, outline } from '../request.ts';
-import type { Response } from '../response.ts';
-import { wordsOf } from '../texts.ts';
+import { bodyOf, type Response } from '../response.ts';
+import { recordOf, textOf, wordsOf } from '../texts.ts';
 
 /** What a step did in a play. */
 export interface PlayedStep {
@@ -11,6 +11,8 @@ export interface PlayedStep {
   readonly responses: readonly Response[];
   /** Why the plan counts it as failed, or null. */
   readonly failure: { readonly kind: 'unbuilt' | 'unanswered' | 'token' | 'judged'; readonly reason: string } | null;
+  /** Whether it fails an assertion about its body or its cookies, which no id in a path or a status explains. */
+  readonly failsOnContent?: boolean;
 }
 
 export interface Difference {
@@ -28,7 +30,7 @@ export interface Difference {
 /** Returns how a step differs from its recording, or from its documentation. `others` are the recording's other responses. */
 export function differenceOf(
   step: DraftStep,
-  { responses, failure }: PlayedStep,
+  { responses, failure, failsOnContent }: PlayedStep,
   others: readonly Response[],
 ): Difference | null {
   const response = responses.at(-1);
@@ -41,10 +43,13 @@ export function differenceOf(
     };
   const recorded = step.recorded?.responses.at(-1);
   const played = response && outcomeOf(response);
-  const details =
+  const compared =
     recorded !== undefined && played !== undefined
       ? fromRecording(step, outcomeOf(recorded), played, others)
       : fromDocumentation(step, played, failure?.reason);
+  // An assertion on the answer to a change is what tells it from a refusal, so a replay never gives it up.
+  const details =
+    compared.length === 0 && failsOnContent === true && step.recorded?.isChange === true ? [failure!.reason] : compared;
   if (details.length === 0) return null;
   const isLoggedOut =
     played?.status === 401 ||
@@ -52,8 +57,7 @@ export function differenceOf(
   const isLogin = step.recorded?.isLogin ?? step.keys.cache !== undefined;
   const known = recorded === undefined ? [] : outcomeOf(recorded).errors;
   const said =
-    played?.errors.find((error) => !known.includes(error)) ??
-    (response && response.status >= 400 ? plainTextOf(response) : '');
+    played?.errors.find((error) => !known.includes(error)) ?? (response === undefined ? '' : plainTextOf(response));
   return {
     details: [...details, ...(said ? [`the site says: ${said.length > 200 ? `${said.slice(0, 200)}...` : said}`] : [])],
     cause: causeOf(step, played?.status ?? 0, isLogin, isLoggedOut),
@@ -63,10 +67,14 @@ export function differenceOf(
   };
 }
 
-const plainTextOf = (response: Response): string =>
-  response.mimeType.includes('html')
-    ? outcomeOf(response).title
-    : response.text().slice(0, 1000).replace(/\s+/g, ' ').trim();
+/** Returns the reason that a response gives for a refusal, or an empty text. */
+function plainTextOf(response: Response): string {
+  const { text, json, html } = bodyOf(response);
+  const { title, successes, shortText } = outcomeOf(response);
+  if (response.status < 400)
+    return textOf(recordOf(json).message ?? recordOf(json).msg) || (shortText ?? successes.join(' ').trim());
+  return html === null ? text.slice(0, 1000).replace(/\s+/g, ' ').trim() : title;
+}
 
 function fromDocumentation(
   { documentedStatuses = [] }: DraftStep,
@@ -85,7 +93,7 @@ function fromRecording(
   played: Outcome,
   others: readonly Response[],
 ): readonly string[] {
-  const isChange = changesSomething(step.request) || step.recorded!.isLogin;
+  const { isChange } = step.recorded!;
   const differences = [
     ...(isSameStatus(step, recorded.status, played.status)
       ? []
@@ -177,7 +185,7 @@ function causeOf(step: DraftStep, status: number, isLogin: boolean, isLoggedOut:
   if (status === 403) return 'the request lacks a token that a script computes, or the user may not do this';
   if (status === 404 || status === 410) return 'an id in the request is fixed, and that thing does not exist any more';
   if (status >= 500) return 'the site fails at this request; its log says why';
-  if (changesSomething(step.request))
+  if (step.recorded?.isChange ?? changesSomething(step.request))
     return step.recorded === undefined
       ? 'the site refuses a value of the request, which may be made up'
       : 'the site takes a value of the request only once, or the recording has used up what the step needs';

@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
-import type { FlowNode, Plan, Scenario } from '../../load/plan/plan.ts';
+import type { FlowNode, Plan, Scenario, Step } from '../../load/plan/plan.ts';
 import { hideSecrets, type SecretValues, withBaseUrl } from '../../load/plan/secrets.ts';
 import { NodeTokens } from '../../load/run/node-tokens.ts';
 import { type TriedStep, tryScenario } from '../../load/trial/try-scenario.ts';
@@ -45,7 +45,7 @@ export function createPlay(
           if (!end.signal.aborted && !goOn(steps[row] ?? steps.at(-1)!, played)) end.abort();
         };
         const listener: Parameters<typeof tryScenario>[2] = {
-          onStep: (tried) => report(tried.row, playedOf(tried, secrets)),
+          onStep: (tried) => report(tried.row, playedOf(tried, scenario.steps[tried.row]!, secrets)),
           onDecision(decision) {
             if (decision.type !== 'failed') return;
             const { row, category, reason } = decision.failure;
@@ -90,7 +90,11 @@ function kindOf(category: string): NonNullable<PlayedStep['failure']>['kind'] {
   return ['client_error', 'server_error', 'assertion_failed'].includes(category) ? 'judged' : 'unanswered';
 }
 
-function playedOf({ exchanges, failure, failedAssertions }: TriedStep, secrets: SecretValues): PlayedStep {
+function playedOf(
+  { exchanges, failure, failedAssertions }: TriedStep,
+  { assertions }: Step,
+  secrets: SecretValues,
+): PlayedStep {
   const responses: Response[] = [];
   for (const { request, response } of exchanges) {
     if (response === null) continue;
@@ -116,5 +120,10 @@ function playedOf({ exchanges, failure, failedAssertions }: TriedStep, secrets: 
       ? `the status is ${responses.at(-1)?.status}`
       : `expected that ${assertion.expected}, but found ${assertion.found}`;
   const reason = failure.reason || (kind === 'judged' ? judged : failure.category.replace('_', ' '));
-  return { responses, failure: { kind, reason: hideSecrets(reason, secrets) } };
+  const failsOnContent = failedAssertions
+    .map(({ number }) => assertions[number - 1]!)
+    .some(
+      (each) => each.type !== 'statusCode' && !(each.type === 'expression' && each.expect.startsWith('response.path')),
+    );
+  return { responses, failure: { kind, reason: hideSecrets(reason, secrets) }, failsOnContent };
 }

@@ -135,7 +135,8 @@ async function playOnce(
 }
 
 /** Tells a step from the others, also in a plan that was written anew. */
-const keyOf = ({ recorded, source, name }: DraftStep): string => `${recorded?.responses[0]!.number ?? source} ${name}`;
+const keyOf = ({ recorded, source, name }: DraftStep): string =>
+  String(recorded?.responses[0]!.number ?? `${source} ${name}`);
 
 /** Returns what a plan sends, up to a step if there is one. */
 function requestsOf({ scenarios }: Imported, last: DraftStep | undefined): string {

@@ -84,7 +84,8 @@ export function chooseForShort(use: Use, sources: readonly Source[]): Choice | n
   );
   const { change } = (created[0] ?? sources[0]!).giver;
   const isLikely = (source: Source): boolean => {
-    if (!isNamedAsId(source)) return false;
+    if (!isNamedAsId(source))
+      return source.isHidden === true && change !== null && looksLikeId(use.value) && use.subject !== '';
     // Only a field that is named as an id tells a word from those that the site's own links always have.
     if (source.kind === 'field') return source.role !== 'other' || looksLikeId(use.value);
     return source.kind !== 'choice' && change !== null && (looksLikeId(use.value) || isSlug(use.value, change));

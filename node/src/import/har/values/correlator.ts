@@ -1,16 +1,7 @@
 import type { Commented, DraftStep, ReaderParts } from '../../draft.ts';
 import { looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../id-names.ts';
-import {
-  changesSomething,
-  graphqlOperations,
-  mapValues,
-  outline,
-  type Place,
-  type Request,
-  valuesOf,
-} from '../../request.ts';
-import { bodyOf } from '../../response.ts';
-import { isCredentialName, isPasswordName, isSecret } from '../../secrets.ts';
+import { changesSomething, mapValues, outline, type Place, type Request } from '../../request.ts';
+import { isPasswordName, isSecret } from '../../secrets.ts';
 import {
   joined,
   lettersOf,
@@ -35,9 +26,11 @@ import {
   type Source,
   type Use,
 } from './choose-source.ts';
-import { byRegex, type Locator } from './locators.ts';
+import { byRegex } from './locators.ts';
+import { Logins } from './logins.ts';
 import { couldBeMade, isProbablyMade, MadeValues, startsSignOn } from './made-values.ts';
 import { type Mention, mentionsIn } from './mentions.ts';
+import { type Variable, Variables } from './variables.ts';
 
 /** Headers whose values the browser makes up, even if a page happens to contain the same. */
 const browserHeader = /^(?:accept.*|content-.*|user-agent|origin|host|sec-.*|if-none-match|if-modified-since)$/i;
@@ -62,14 +55,10 @@ interface Context extends Findings {
   readonly subject: string;
 }
 
-interface Variable {
-  readonly name: string;
-  readonly source: Source;
-}
-
 /** Finds the values that a response gave and a later request used, and turns them into extractions and variables. */
 export class Correlator {
-  readonly #names = new Names();
+  readonly variables: Variables;
+  readonly #logins: Logins;
   readonly #parts: ReaderParts;
   readonly #made: MadeValues;
   /** Returns whether a response that began before an entry, even a script, contains a value. Null if some lack their content. */
@@ -79,11 +68,8 @@ export class Correlator {
   /** By value, in the order of the recording. */
   readonly #sources = new Map<string, Source[]>();
   readonly #givers: Giver[] = [];
-  readonly #variables = new Map<string, Variable[]>();
-  readonly #extractions = new Map<DraftStep, Map<string, string>>();
   /** What the client sent without having been told. A response that has it only repeats it. */
   readonly #ownValues = new Set<string>();
-  readonly #passwordFields = new Set<string>();
   readonly #typed: string[] = [];
   #change: Change | null = null;
   #changer: DraftStep | null = null;
@@ -95,7 +81,10 @@ export class Correlator {
   ) {
     this.#parts = parts;
     this.#wasGiven = wasGiven;
-    this.#made = new MadeValues(requests, this.#names);
+    const names = new Names();
+    this.variables = new Variables(names, parts);
+    this.#logins = new Logins(parts.omissions);
+    this.#made = new MadeValues(requests, names);
     const add = (text: string): string => {
       const parts = [...partsOf(text)].map(({ value }) => value).filter(looksLikeId);
       for (const each of [text, percentDecoded(text), ...(text.match(token) ?? []), ...parts]) this.#sent.add(each);
@@ -116,7 +105,7 @@ export class Correlator {
       needs: new Set<DraftStep>(),
       offered: new Set<string>(),
       guesses: new Map<string, boolean>(),
-      isLogin: this.#isLogin(request),
+      isLogin: this.#logins.sent(entry, step.name),
     };
     const context = { ...findings, entry, step, subject: subjectOfRequest(request) };
     step.request = mapValues(
@@ -161,8 +150,7 @@ export class Correlator {
       if (alike.length === sourcesPerValue) sources.splice(sources.indexOf(alike[sourcesPerValue / 2]!), 1);
       sources.push({ ...mention, giver });
     }
-    for (const { attribs } of bodyOf(response).html?.elements('input[type=password][name]') ?? [])
-      this.#passwordFields.add(attribs.name!);
+    this.#logins.received(response);
   }
 
   /** Returns whether a text is a value that has a variable, or shows something that the person typed. */
@@ -170,36 +158,14 @@ export class Correlator {
     const letters = lettersOf(text);
     const shows = (typed: string): boolean =>
       text.includes(typed) || (lettersOf(typed) !== '' && letters.includes(lettersOf(typed)));
-    return this.#variables.has(text) || this.#made.known(text) !== null || this.#typed.some(shows);
-  }
-
-  /** Returns the variable that holds what an extraction of a step finds. */
-  extracted(step: DraftStep, extraction: Locator['extraction'], hint: string, comment?: string): string {
-    return this.#once(step, JSON.stringify(extraction), hint, (name) => {
-      const { type = '', ...rest } = extraction;
-      step.extract.push({ value: { type, name, ...rest }, ...(comment !== undefined && { comment }) });
-    });
-  }
-
-  #isPassword({ in: where, name }: Place): boolean {
-    return where !== 'path' && (this.#passwordFields.has(name) || (isPasswordName(name) && !/secret$/i.test(name)));
-  }
-
-  /** A form that makes an account or changes a password has one too, but is refused for other reasons. */
-  #isLogin(request: Request): boolean {
-    const passwords = valuesOf(request).filter(([value, place]) => value !== '' && this.#isPassword(place));
-    const route = `${request.path} ${graphqlOperations(request)[0]?.name ?? ''}`;
-    const makesAccount =
-      /regist|sign.?up|join|creat|\/new\b|\/(?:users|accounts)\/? /i.test(route) &&
-      !/session|token|log.?in/i.test(route);
-    return passwords.length === 1 && !makesAccount;
+    return this.variables.holding(text).length > 0 || this.#made.known(text) !== null || this.#typed.some(shows);
   }
 
   #template(value: string, place: Place, context: Context): string {
     if (value === '' || (place.in === 'header' && browserHeader.test(place.name))) return literal(value);
-    if (this.#passwordFields.has(place.name) && place.in === 'field')
-      return this.#parts.secrets.named(isCredentialName(place.name) ? place.name : 'password', value);
-    if (this.#isPassword(place)) return literal(value);
+    // A field that is named as a password is hidden later, like those of other formats.
+    if (this.#logins.isPassword(place))
+      return isPasswordName(place.name) ? literal(value) : this.#parts.secrets.named('password', value);
     if (/^(?:https?:|\/)/.test(value) && !isToken(value)) {
       // The ids in an address say more than the address as a whole.
       const withIds = this.#inText(value, place, context);
@@ -230,7 +196,7 @@ export class Correlator {
       const templates: string[] = [];
       let at = 0;
       for (const { value, index, name, owner, isInAddress } of partsOf(rest)) {
-        const isKnown = this.#variables.has(value) || this.#made.known(value) !== null;
+        const isKnown = this.variables.holding(value).length > 0 || this.#made.known(value) !== null;
         if (
           index < at ||
           value === text ||
@@ -239,8 +205,10 @@ export class Correlator {
         )
           continue;
         const meaning = meaningOf(name, subjectOf([owner]) || context.subject, isInAddress);
+        // In `star(id: 7)`, the word before the id names an operation, and not the kind of thing.
+        const isBare = /\(\s*id ?: ?"?$/i.test(rest.slice(Math.max(0, index - 20), index));
         const template = this.#find(
-          { ...meaning, value, place: { in: isInAddress ? 'path' : 'text', name }, isBare: false },
+          { ...meaning, value, place: { in: isInAddress ? 'path' : 'text', name }, isBare },
           context,
           !isName && place.in !== 'header',
         );
@@ -260,16 +228,16 @@ export class Correlator {
     const isRandom = isToken(value);
     const sources = this.#sources.get(value) ?? [];
     if (sources.some((source) => agrees(source, use))) context.offered.add(value);
-    const held = (this.#variables.get(value) ?? []).find(
-      ({ source }) => isRandom || (use.role !== 'state' && agrees(source, use)),
-    );
+    const held = this.variables
+      .holding(value)
+      .find(({ source }) => isRandom || (use.role !== 'state' && agrees(source, use)));
     if (held !== undefined) return written(held, use, context);
     const key = isRandom ? value : `${use.subject || place.name} ${value}`;
     if (this.#ownValues.has(key) && use.role !== 'state') return null;
     const choice = isRandom
       ? (chooseForRandom(use, sources) ?? this.#search(use, sources))
       : this.#chooseShort(use, sources, key, context);
-    if (choice !== null) return written(this.#variableFor(choice, context), use, context);
+    if (choice !== null) return written(this.variables.add(choice, context.step.name), use, context);
     const anew = mayBeMade && sources.length === 0 ? this.#anew(use, context) : null;
     if (anew === null && (isRandom || mayBeMade)) this.#ownValues.add(key);
     return anew;
@@ -333,53 +301,6 @@ export class Correlator {
     }
     return null;
   }
-
-  #variableFor(choice: Choice, { step: user }: Context): Variable {
-    const { source } = choice;
-    const { step } = source.giver;
-    const { uniqueTexts, omissions } = this.#parts;
-    const { extraction, narrow } =
-      'locator' in choice
-        ? choice.locator
-        : choice.locatorFor(
-            uniqueTexts.add(choice.text.text, choice.text.field, 'so that each user finds its own in a list'),
-          );
-    const isShared = 'isFromSharedList' in choice;
-    const isIdWord = /^(?:_?id|uu?id|slug|key|number|pk)$/i.test(source.name);
-    const hint = isIdWord
-      ? `${source.subject} ${source.name}`
-      : source.kind === 'link' && !/[iI]d$|^(?:code|state)$|token/.test(source.name) && source.role === 'id'
-        ? `${source.subject} id`
-        : source.name;
-    const comment = `"${user.name}" sent the value that stood here.${isShared ? " Under load, it may be another user's." : ''}`;
-    const extracted = this.extracted(
-      step,
-      extraction,
-      narrow === undefined ? hint : wholeHint(extraction, hint),
-      comment,
-    );
-    const name =
-      narrow === undefined
-        ? extracted
-        : this.#once(step, narrow(extracted), hint, (variable) =>
-            step.setAfter.set(variable, placeholder(narrow(extracted))),
-          );
-    if (isShared)
-      omissions.note("ids that only a list shows, where they may be another user's", `${name} in ${step.name}`);
-    const variable = { name, source };
-    this.#variables.set(source.value, [...(this.#variables.get(source.value) ?? []), variable]);
-    return variable;
-  }
-
-  #once(step: DraftStep, key: string, hint: string, add: (variable: string) => void): string {
-    const variables = this.#extractions.get(step) ?? new Map<string, string>();
-    this.#extractions.set(step, variables);
-    if (!variables.has(key)) {
-      variables.set(key, this.#names.variable(hint));
-      add(variables.get(key)!);
-    }
-    return variables.get(key)!;
-  }
 }
 
 /** An address is not random as a whole, unless it has a random part. Base64 may look like a path. */
@@ -388,9 +309,6 @@ function isToken(value: string): boolean {
     return looksRandom(value) && !/^\d{1,9}$/.test(value);
   return /[\w+]{24}/.test(value) && outline(value) !== value && !value.startsWith('http');
 }
-
-const wholeHint = ({ type, header, cookie }: Locator['extraction'], hint: string): string =>
-  header ?? (type === 'cookie' ? `${cookie!} cookie` : `${hint.replace(/ id$/, '')} link`);
 
 /** Keeps the spelling and the type that the request had. */
 function written({ name, source }: Variable, { value, place }: Use, { needs }: Context): string {

@@ -106,7 +106,8 @@ export function isProbablyMade(value: string, place: Place, request: Request, ha
   const name = wordsOf(place.name).join(' ');
   if (startsSignOn(request) && /^(?:state|nonce|code challenge)$/.test(name)) return true;
   if (madeName.test(name) || place.name === '_') return true;
-  if (place.in === 'header' || configuredName.test(name)) return false;
+  const isOfOauth = valuesOf(request).some(([, each]) => each.name === 'grant_type');
+  if (place.in === 'header' || (configuredName.test(name) && (isOfOauth || !hasAllBodies))) return false;
   const isOwnId = /^(?:uu)?id$/.test(name) && request.method === 'POST';
   if (isSecret(place.name, value)) return uuid.test(value) && name === 'session id' && hasAllBodies;
   // An address that is only read may have been typed or bookmarked.

@@ -24,6 +24,8 @@ export interface Mention extends Meaning {
   /** A `field` is a key of JSON, a hidden input, a header or a cookie. A `choice` is any other control of a form. */
   readonly kind: 'field' | 'choice' | 'link' | 'text';
   readonly isNumber?: boolean;
+  /** Whether it is a hidden input, which a browser sends back whatever it is called. */
+  readonly isHidden?: boolean;
   /** Whether it is in a list, which other users may fill too. */
   readonly isListed: boolean;
   /** Returns ways to get at it, the plainest first. They are not checked. */
@@ -128,6 +130,7 @@ class Scan {
       const found = (kind: Mention['kind'], part: Part | null): Found => ({
         kind,
         isListed: isInList(element),
+        isHidden: attribs.type?.toLowerCase() === 'hidden',
         ...this.#inHtml(at, attribute, text, part),
       });
       const isValue = attribute === (tag === 'meta' ? 'content' : 'value');

@@ -1,0 +1,46 @@
+import type { Omissions } from '../../omissions.ts';
+import { changesSomething, graphqlOperations, type Place, valuesOf } from '../../request.ts';
+import { bodyOf, type Response } from '../../response.ts';
+import { isPasswordName } from '../../secrets.ts';
+import type { Entry } from '../entries.ts';
+
+/** Recognizes the passwords and the logins of a recording, which it is shown in order. */
+export class Logins {
+  readonly #omissions: Omissions;
+  /** What the pages call their inputs for passwords, which may be anything. */
+  readonly #fields = new Set<string>();
+  #isOnLoginPage = false;
+
+  constructor(omissions: Omissions) {
+    this.#omissions = omissions;
+  }
+
+  isPassword({ in: where, name }: Place): boolean {
+    const isOfInput = ['field', 'json', 'number'].includes(where) && this.#fields.has(name);
+    return isOfInput || (where !== 'path' && isPasswordName(name) && !/secret$/i.test(name));
+  }
+
+  /** Returns whether a request logs in. A form that makes an account or changes a password is refused for other reasons. */
+  sent({ request, isNavigation }: Entry, stepName: string): boolean {
+    const passwords = valuesOf(request).filter(([value, place]) => value !== '' && this.isPassword(place));
+    if (this.#isOnLoginPage && request.body !== null && changesSomething(request)) {
+      this.#isOnLoginPage = false;
+      // A script may send the password under any name.
+      if (passwords.length === 0 && !isNavigation)
+        this.#omissions.note(
+          'requests of a login page without a recognized password; check that the plan shows none',
+          stepName,
+        );
+    }
+    const route = `${request.path} ${graphqlOperations(request)[0]?.name ?? ''}`;
+    const makesAccount = /regist|sign.?up|join|creat|\/new\b|\/(?:users|accounts)\/? /i.test(route);
+    return passwords.length === 1 && (!makesAccount || /session|token|log.?in/i.test(route));
+  }
+
+  received(response: Response): void {
+    const inputs = bodyOf(response).html?.elements('input[type=password]');
+    if (inputs === undefined) return;
+    for (const { attribs } of inputs) this.#fields.add(attribs.name ?? attribs.id ?? 'password');
+    this.#isOnLoginPage = inputs.length > 0;
+  }
+}

@@ -1,0 +1,57 @@
+import { expect, it } from 'vitest';
+import { type Exchange, har, postForm, redirect } from '../../integration/import/recording.ts';
+import { imported } from './imported.ts';
+
+const postJson = (url: string, json: object, answer = '{}'): Exchange => ({
+  method: 'POST',
+  url,
+  body: JSON.stringify(json),
+  answer,
+});
+const uuid = '5d0c1f7e-3b4a-4c8d-9e2f-6a7b8c9d0e1f';
+
+it.each<[string, Exchange[], RegExp]>([
+  [
+    'an id in a hidden input with a plain name',
+    [
+      { ...postForm('/projects', { name: 'Winter' }), answer: '<form><input type=hidden name=project value=3></form>' },
+      postForm('/tasks', { project: '3' }),
+    ],
+    /project: \$\{project\}/,
+  ],
+  [
+    'an id within a GraphQL query',
+    [
+      postJson('/graphql', { query: 'mutation { addCard { id } }' }, '{"data":{"addCard":{"id":"8"}}}'),
+      postJson('/graphql', { query: 'mutation { star(id: 8) }' }),
+    ],
+    /star\(id: \$\{cardId\}\)/,
+  ],
+  [
+    'the id of a redirect, and not a switch with the same number',
+    [
+      { url: '/', answer: '<form><input type=hidden name=issues value=1></form>' },
+      { ...postForm('/issues', { subject: 'Door' }), ...redirect('/issues/1') },
+      { url: '/issues/1' },
+      postForm('/issues/1', { issues: '1' }),
+    ],
+    /path: \/issues\/\$\{issueId\}[^]*issues: '1'/,
+  ],
+  [
+    'an id that no response gave, whatever its name',
+    [postJson('/notes', { clientId: uuid })],
+    /clientId: '\$\{uuid\}'/,
+  ],
+  [
+    'a password that only its input marks as one',
+    [{ url: '/', answer: '<input type=password id=p>' }, postJson('/enter', { u: 'mia', p: 'a tiger' })],
+    /p: '\$\{secret.password\}'/,
+  ],
+])('gives a variable to %s', async (_, exchanges, expected) => {
+  expect((await imported(har(exchanges))).plan).toMatch(expected);
+});
+
+it('warns if a login page sends no password that it recognizes', async () => {
+  const file = har([{ url: '/', answer: '<input type=password>' }, postJson('/enter', { a: 'mia', b: 'tiger' })]);
+  expect((await imported(file)).untranslated).toContain('POST /enter');
+});
