@@ -12,6 +12,9 @@ export class Omissions {
   /** The values that look like ids but are the same in every iteration, each with its place. */
   readonly fixed = new Set<string>();
 
+  /** Whether messages of a WebSocket are missing or may hold recorded ids, which no replay can see. */
+  hasInexactMessages = false;
+
   leaveOut(reason: string, source: string): void {
     add(this.leftOut, reason, source);
   }

@@ -15,7 +15,7 @@ import {
   stepsOf,
 } from './draft.ts';
 import { type Body, type Field, hasStandIn, type Request, standInComment, Unquoted } from './request.ts';
-import { basicHeader } from './secrets.ts';
+import { ownHeaders, sharedAuth, sharedHeaders } from './shared-headers.ts';
 import { joined, Names, placeholder } from './texts.ts';
 
 /** Writes a number of JSON with all its digits, and a variable in its place without quotes. */
@@ -249,54 +249,6 @@ function targetOf({ base, path, query }: Request, sharedBase: string): object {
 
 const mappingOf = (fields: readonly Field[]): Map<string, string> | undefined =>
   fields.length === 0 ? undefined : new Map(fields.map(({ name, value }) => [name, value]));
-
-const hasName = (one: Field, other: Field): boolean => one.name.toLowerCase() === other.name.toLowerCase();
-const isSame = (one: Field, other: Field): boolean => hasName(one, other) && one.value === other.value;
-
-/** Returns the headers that take fewer lines in `customHeaders`, although the steps without them have to say so. */
-function sharedHeaders(steps: readonly DraftStep[], base: string): readonly Field[] {
-  const auth = sharedAuth(steps, base);
-  const all = steps.flatMap((step) => (auth === undefined ? step.request.headers : headersOf(step, auth, base)));
-  const byName = new Map<string, Field[]>();
-  for (const header of all)
-    byName.set(header.name.toLowerCase(), [...(byName.get(header.name.toLowerCase()) ?? []), header]);
-  return [...byName].flatMap(([name, headers]) => {
-    const value = mostFrequent(headers.map((header) => header.value));
-    const same = headers.filter((header) => header.value === value);
-    // These would interfere with the type of a form and with `auth`.
-    const isOwn = name === 'content-type' || (name === 'authorization' && steps.some((step) => step.auth));
-    return !isOwn && same.length > 1 + steps.length - headers.length ? same.slice(0, 1) : [];
-  });
-}
-
-/** Returns how the headers of a step differ from the shared ones. Null removes one. */
-function ownHeaders(step: DraftStep, shared: Shared): ReadonlyMap<string, string | null> | undefined {
-  const own = headersOf(step, shared.auth, shared.base);
-  const headers = new Map<string, string | null>();
-  for (const header of own)
-    if (!shared.headers.some((each) => isSame(each, header))) headers.set(header.name, header.value);
-  for (const header of shared.headers) if (!own.some((each) => hasName(each, header))) headers.set(header.name, null);
-  return headers.size > 0 ? headers : undefined;
-}
-
-/** Returns the `auth` of all steps, or one of OAuth, which no header can replace. */
-function sharedAuth(steps: readonly DraftStep[], base: string): Auth | undefined {
-  const own = steps.filter(({ request }) => request.base === base).map(({ auth }) => auth);
-  const isShared = own.every((auth) => JSON.stringify(auth) === JSON.stringify(own[0]));
-  return isShared ? own[0] : own.find((auth) => auth?.type === 'oauth2');
-}
-
-/** Adds the credentials that the `auth` of the scenario does not cover. */
-function headersOf({ request, auth }: DraftStep, shared: Auth | undefined, base: string): readonly Field[] {
-  if (auth === undefined || (request.base === base && JSON.stringify(auth) === JSON.stringify(shared)))
-    return request.headers;
-  const { type, user = '', password = '', token = placeholder('secret.access_token') } = auth;
-  const header = {
-    name: 'Authorization',
-    value: type === 'basic' ? basicHeader({ user, password }) : `Bearer ${token}`,
-  };
-  return [...request.headers.filter((each) => !hasName(each, header)), header];
-}
 
 const shortName = (name: string): string =>
   visibleText(name.replace(/\s+/g, ' ').trim()).slice(0, 60).toWellFormed() || 'unnamed';

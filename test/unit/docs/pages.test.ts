@@ -22,7 +22,7 @@ describe('the documentation', () => {
   });
 
   it.each<readonly [string, RegExp]>([
-    ['CHANGELOG.md', /^## (.*)/m],
+    ['CHANGELOG.md', /^## (\d.*)/m],
     ['README.md', /tutti-([\d.]+)\.tgz/],
     ['docs/reference/google-cloud.md', /tutti-cloud-([\d.]+)\.tgz/],
     ['Dockerfile', /^ARG VERSION=(.*)/m],

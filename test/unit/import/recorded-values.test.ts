@@ -20,6 +20,11 @@ it.each<[string, Exchange[], RegExp]>([
     /project: \$\{project\}/,
   ],
   [
+    'the id of a row that a change returns in a list',
+    [postJson('/notes', { title: 'Door' }, '[{"id":4,"title":"Door"}]'), { url: '/notes/4' }],
+    /title: Door\n[^]*\$\[0\]\.id[^]*\/notes\/\$\{noteId\}/,
+  ],
+  [
     'an id within a GraphQL query',
     [
       postJson('/graphql', { query: 'mutation { addCard { id } }' }, '{"data":{"addCard":{"id":"8"}}}'),

@@ -53,7 +53,12 @@ export async function replayImport(
     printNote(`Play ${++plays}: ${count(played)}${differs}.${next === null ? '' : ` The next play ${next}.`}`);
   });
   printNote('');
-  if (result.differing === null) return { imported, works: true, verdict: ['', `${count(result)}.`] };
+  if (result.differing === null) {
+    const caveat = imported.omissions.hasInexactMessages
+      ? ['Some messages of WebSockets are missing or fixed (see above), so check that the site does their work.']
+      : [];
+    return { imported, works: true, verdict: ['', `${count(result)}.`, ...caveat] };
+  }
   const { step, difference } = result.differing;
   const details = difference.details.map((detail) => `  ${shown(detail)}`);
   const verdict = [

@@ -39,6 +39,7 @@ export function messagesOf(
     if (message.isSent && message.isBinary)
       omissions.note('ids within binary messages, which are sent as they were recorded', entry.source);
     const problem = problemOf(message, ++counts[message.isSent ? 'sent' : 'received']);
+    omissions.hasInexactMessages ||= message.isSent && (message.isBinary || problem !== null);
     if (problem === null) hops.push({ ...hopOf(message, atMs, entry), socket, isWanted: message.isSent || isAnswer });
     else if (message.isSent) {
       omissions.note(`messages of WebSockets ${problem}`, entry.source);
@@ -53,7 +54,10 @@ function problemOf({ isSent, isBinary, data }: Message, number: number): string 
   if (number > maxSent) return `after the first ${maxSent}`;
   if (data.length > maxBodyLength) return `of more than ${maxBodyLength / 1024} KiB`;
   const content = isBinary ? Buffer.from(data, 'base64').toString('latin1') : '';
-  return holdsSecret(content) ? 'that are binary and hold a password or a token' : null;
+  // A UUID is the id of a session or a message, and opens nothing.
+  return holdsSecret(content.replace(/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi, ''))
+    ? 'that are binary and hold a password or a token'
+    : null;
 }
 
 function hopOf(message: Message, atMs: number, socket: Entry): Hop {

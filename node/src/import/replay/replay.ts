@@ -68,21 +68,21 @@ export async function replay(
     const rebuilt = build(proven);
     const step = result.differing?.step;
     const isChanged = requestsOf(rebuilt, step) !== requestsOf(result.imported, step);
-    let next: Mend | null = null;
-    mended = null;
     if (played.differing?.difference.isRefusedLogin === true) refusedLogins++;
-    // A site that calls something a duplicate will do so again, so that is mended in the same play.
-    if (isChanged && result.differing?.difference.isDuplicate !== true)
-      next = { attempt: proven, change: 'takes other values from the responses' };
-    else if (failedCheck !== null && rebuilt.plan !== imported.plan) next = { attempt: proven, change: 'asserts less' };
-    else if (result.differing !== null) {
-      const mend = mendsFor(result, proven).find(({ change }) => !tried.has(`${keyOf(step!)} ${change}`));
-      if (mend !== undefined) [next, mended] = [mend, result];
-      else if (isChanged) next = { attempt: proven, change: 'takes other values from the responses' };
-      tried.add(`${keyOf(step!)} ${mend?.change}`);
-    } else if (failedCheck === null && ++wholePlays < 2)
+    if (played.differing === null && failedCheck === null) wholePlays++;
+    // A site that calls something a duplicate will do so again, so that need not wait for a play with the other values.
+    const needsMend = result.differing !== null && (!isChanged || result.differing.difference.isDuplicate === true);
+    const mend = needsMend
+      ? mendsFor(result, proven).find(({ change }) => !tried.has(`${keyOf(step!)} ${change}`))
+      : undefined;
+    mended = mend === undefined ? null : result;
+    let next = mend ?? null;
+    if (mend !== undefined) tried.add(`${keyOf(step!)} ${mend.change}`);
+    else if (isChanged) next = { attempt: proven, change: 'takes other values from the responses' };
+    else if (failedCheck !== null)
+      next = rebuilt.plan === imported.plan ? null : { attempt: proven, change: 'asserts less' };
+    else if (result.differing === null && wholePlays < 2)
       next = { attempt: proven, change: 'shows whether it works twice' };
-    if (result.differing === null && failedCheck === null && isChanged) wholePlays++;
     if (plays === maxPlays || refusedLogins === 2) next = null;
     const outcome = { ...result, differing: result.differing ?? failedCheck };
     onPlayed({ ...played, differing: played.differing ?? failedCheck }, next?.change ?? null);

@@ -126,11 +126,10 @@ export class Correlator {
 
   /** Makes the values of a response known to later requests. */
   received({ request, response }: Entry, step: DraftStep): void {
-    const owner = subjectOfRequest(request);
     const played = this.#parts.lessons.responses.get(response.number) ?? [];
     let playedMentions: readonly (readonly Mention[])[] | undefined;
     const isStillThere = ({ value, name }: Mention): boolean =>
-      (playedMentions ??= played.map((each) => mentionsIn(each, owner, this.#sent))).every((mentions) =>
+      (playedMentions ??= played.map((each) => mentionsIn(each, request, this.#sent))).every((mentions) =>
         mentions.some((mention) => mention.value === value && (mention.name === name || looksLikeId(name))),
       );
     const giver = {
@@ -143,7 +142,7 @@ export class Correlator {
       isOfChange: this.#changer === step,
     };
     this.#givers.push(giver);
-    for (const mention of mentionsIn(response, owner, this.#sent)) {
+    for (const mention of mentionsIn(response, request, this.#sent)) {
       const sources = this.#sources.get(mention.value) ?? [];
       this.#sources.set(mention.value, sources);
       const alike = sources.filter(({ name, subject }) => name === mention.name && subject === mention.subject);

@@ -1,6 +1,6 @@
 import type { HtmlElement } from '../../../load/generator/scenario/html-document.ts';
-import { type Meaning, meaningOf, type Part, partsOf, subjectOf } from '../../id-names.ts';
-import { Unquoted } from '../../request.ts';
+import { type Meaning, meaningOf, type Part, partsOf, subjectOf, subjectOfRequest } from '../../id-names.ts';
+import { changesSomething, type Request, Unquoted } from '../../request.ts';
 import { bodyOf, cookiesSetBy, lineageOf, type Response } from '../../response.ts';
 import { jsonPathOf, percentDecoded, recordOf } from '../../texts.ts';
 import {
@@ -44,9 +44,9 @@ const ownHeader = /^x-|token|^(?:etag|authorization)$|-id$/;
 const addressHeader = /location$|redirect$|^(?:link|refresh|hx-push-url)$/;
 const isAddress = (text: string): boolean => text.length < 4096 && /^(?:https?:\/|[/?#])\S*$/.test(text);
 
-/** Lists the mentions of the wanted values in a response, the most telling ones first. `owner` is what its request is about. */
-export function mentionsIn(response: Response, owner: string, wanted: ReadonlySet<string>): readonly Mention[] {
-  const scan = new Scan(response, owner, wanted);
+/** Lists the mentions of the wanted values in a response, the most telling ones first. */
+export function mentionsIn(response: Response, request: Request, wanted: ReadonlySet<string>): readonly Mention[] {
+  const scan = new Scan(response, request, wanted);
   const { text, json, html } = bodyOf(response);
   if (json !== undefined) scan.json(json, []);
   scan.headers();
@@ -65,12 +65,15 @@ class Scan {
   readonly mentions: Mention[] = [];
   readonly #counts = new Map<string, number>();
   readonly #response: Response;
+  /** What the request is about. */
   readonly #owner: string;
+  readonly #isOfChange: boolean;
   readonly #wanted: ReadonlySet<string>;
 
-  constructor(response: Response, owner: string, wanted: ReadonlySet<string>) {
+  constructor(response: Response, request: Request, wanted: ReadonlySet<string>) {
     this.#response = response;
-    this.#owner = owner;
+    this.#owner = subjectOfRequest(request);
+    this.#isOfChange = changesSomething(request);
     this.#wanted = wanted;
   }
 
@@ -192,7 +195,8 @@ class Scan {
     const response = this.#response;
     const at = path.findLastIndex((key) => typeof key === 'number');
     const locators = (): readonly Locator[] => [narrow(byJsonPath(path))];
-    if (at === -1) return { isListed: false, locators };
+    // Some APIs wrap what a change has made in a list, which holds nothing of other users.
+    if (at === -1 || (at === 0 && this.#isOfChange)) return { isListed: false, locators };
     const edges = (): readonly Locator[] => [0, -1].map((edge) => narrow(byJsonPath(path.with(at, edge))));
     const byText: Mention['byText'] = (text) => {
       const nodeAt = (keys: JsonPath): unknown =>
