@@ -76,6 +76,21 @@ describe('a replay', () => {
     expect(plays).toEqual(['shows whether it works twice', null]);
   });
 
+  it('keeps the name of the account when it makes the texts of a form unique', async () => {
+    const taken = new Set(['Dune']);
+    const site = await openSite(({ url, body }) => {
+      const form = new URLSearchParams(body);
+      if (url === '/enter') return { status: form.get('user') === 'mia' ? 200 : 401 };
+      return { status: taken.size < taken.add(form.get('title')!).size ? 200 : 409 };
+    });
+    const recorded = [
+      postForm('/enter', { user: 'mia', password }),
+      postForm('/books', { user: 'mia', title: 'Dune' }),
+    ];
+    const { differing, plays } = await replayed(recorded, site);
+    expect([differing, plays[0]]).toEqual([null, 'makes title unique']);
+  });
+
   it('learns that a word is an id, because it changes', async () => {
     const words = ['heron', 'badger', 'lynx', 'marten', 'stoat', 'vole', 'wren'];
     let word = '';

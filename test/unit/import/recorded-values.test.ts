@@ -25,6 +25,11 @@ it.each<[string, Exchange[], RegExp]>([
     /title: Door\n[^]*\$\[0\]\.id[^]*\/notes\/\$\{noteId\}/,
   ],
   [
+    'a long number under a plain name',
+    [{ url: '/', answer: '{"receipt":48151623}' }, postJson('/pay', { proof: '48151623' })],
+    /proof: '\$\{string\(receipt\)\}'/,
+  ],
+  [
     'an id within a GraphQL query',
     [
       postJson('/graphql', { query: 'mutation { addCard { id } }' }, '{"data":{"addCard":{"id":"8"}}}'),

@@ -33,7 +33,7 @@ export function summaryOf(imported: Imported, plan: string, works?: boolean): re
     ...section('The plan reads these from the environment:', environmentHints(imported)),
     ...section(next, [`  ${settingsOf(imported)}tutti ${works === true ? 'run' : 'try'} ${plan}`]),
     ...(works === undefined && imported.format === 'HAR'
-      ? ['', 'With --replay, the command checks the plan against the site, and mends what it guessed wrong.']
+      ? ['', 'With --replay, the command checks the plan against the site, and corrects wrong guesses.']
       : []),
   ];
 }

@@ -194,7 +194,7 @@ function stagesOf(items: readonly Item[]): readonly (readonly (readonly Item[])[
     const lanes = stages.at(-1) ?? [];
     const overlaps = (other: Item): boolean =>
       other.endedMs - item.startedMs >= minOverlapMs && !isMessage(item.steps[0]!);
-    // What was answered before it began may have caused it, and a change has to keep its place among the other requests.
+    // An earlier response may have caused the request, so a change keeps its place among the others.
     const mustFollow = (other: Item): boolean =>
       item.needs.includes(other) || (!overlaps(other) && (other.changesSomething || item.changesSomething));
     const bound = lanes.filter((lane) => lane.some(mustFollow));

@@ -1,6 +1,6 @@
 import { type DraftStep, type Lessons, stepsOf } from '../draft.ts';
 import type { Imported, Importer } from '../import-plan.ts';
-import { changesSomething } from '../request.ts';
+import { changesSomething, valuesOf } from '../request.ts';
 import type { Response } from '../response.ts';
 import { type TypedText, typedTextsOf } from '../unique-texts.ts';
 import { type Difference, differenceOf, type PlayedStep } from './difference.ts';
@@ -60,8 +60,7 @@ export async function replay(
   let [wholePlays, refusedLogins] = [0, 0];
   for (let plays = 1; ; plays++) {
     const { failedCheck, ...played } = await playOnce(imported, attempt.keepsPace, play, responses);
-    const hasHelped: boolean =
-      mended === null || played.differing === null || keyOf(played.differing.step) !== keyOf(mended.differing!.step);
+    const hasHelped: boolean = mended === null || endOf(played, imported) > endOf(mended, imported);
     if (hasHelped) proven = attempt;
     // A mend that did not help is undone, and so is what it made the site say.
     const result: Replayed = hasHelped ? { ...played, imported } : mended!;
@@ -138,6 +137,10 @@ async function playOnce(
 const keyOf = ({ recorded, source, name }: DraftStep): string =>
   String(recorded?.responses[0]!.number ?? `${source} ${name}`);
 
+/** Returns the position in a plan of the step at which a play ended. */
+const endOf = ({ differing }: PlayResult, { scenarios }: Imported): number =>
+  differing === null ? Infinity : stepsOf(scenarios).findIndex((step) => keyOf(step) === keyOf(differing.step));
+
 /** Returns what a plan sends, up to a step if there is one. */
 function requestsOf({ scenarios }: Imported, last: DraftStep | undefined): string {
   const steps = stepsOf(scenarios);
@@ -162,8 +165,12 @@ function mendsFor({ differing, imported }: Replayed, base: Attempt): readonly Me
     steps
       .slice(0, steps.indexOf(step) + 1)
       .find((each) => each.recorded !== undefined && each.recorded.offered === step.recorded?.offered) ?? step;
-  const typed =
-    isLogin || !changesSomething(sender.request) ? [] : typedTextsOf(sender.request, sender.recorded?.offered);
+  // A form may repeat the name of the account, and another name would not get past the login.
+  const ofLogins = steps
+    .slice(0, steps.indexOf(sender))
+    .flatMap(({ recorded, request }) => (recorded?.isLogin === true ? valuesOf(request).map(([value]) => value) : []));
+  const kept = new Set([...(sender.recorded?.offered ?? []), ...ofLogins]);
+  const typed = isLogin || !changesSomething(sender.request) ? [] : typedTextsOf(sender.request, kept);
   const unique = (texts: readonly TypedText[]): readonly Mend[] => {
     const uniqueTexts = new Map([...base.uniqueTexts, ...texts.map(({ text, field }) => [text, field] as const)]);
     const fields = [...new Set(texts.map(({ field }) => field))].join(', ');

@@ -35,6 +35,7 @@ import { type Variable, Variables } from './variables.ts';
 /** Headers whose values the browser makes up, even if a page happens to contain the same. */
 const browserHeader = /^(?:accept.*|content-.*|user-agent|origin|host|sec-.*|if-none-match|if-modified-since)$/i;
 const token = /[\w.~+/-]{8,}(?:={1,2}(?![\w"']))?/g;
+const dateOrAmount = /^20\d{6}$|^\d+0000$/;
 /** Values that have no place of their own are looked for in so many earlier responses. */
 const searchedResponses = 20;
 /** Of a value that is in every response, the first and the last sources are kept. */
@@ -305,7 +306,7 @@ export class Correlator {
 /** An address is not random as a whole, unless it has a random part. Base64 may look like a path. */
 function isToken(value: string): boolean {
   if (!/^(?:https?:\/)?\/[\w./~%-]*(?:[?#].*)?$|^https?:/.test(value))
-    return looksRandom(value) && !/^\d{1,9}$/.test(value);
+    return looksRandom(value) && !dateOrAmount.test(value);
   return /[\w+]{24}/.test(value) && outline(value) !== value && !value.startsWith('http');
 }
 
