@@ -91,6 +91,14 @@ describe('a replay', () => {
     expect([differing, plays[0]]).toEqual([null, 'makes title unique']);
   });
 
+  it('mends all requests of one kind in the same play', async () => {
+    const recorded = 'abcdefgh'.split('').map((letter) => postForm('/tags', { name: `Tag ${letter}` }));
+    const taken = new Set(recorded.map(({ body }) => body));
+    const site = await openSite(({ body }) => ({ status: taken.size < taken.add(body).size ? 200 : 409 }));
+    const { differing, plays } = await replayed(recorded, site);
+    expect([differing, plays.length]).toEqual([null, 3]);
+  });
+
   it('learns that a word is an id, because it changes', async () => {
     const words = ['heron', 'badger', 'lynx', 'marten', 'stoat', 'vole', 'wren'];
     let word = '';

@@ -62,7 +62,7 @@ export function differenceOf(
     details: [...details, ...(said ? [`the site says: ${said.length > 200 ? `${said.slice(0, 200)}...` : said}`] : [])],
     cause: causeOf(step, played?.status ?? 0, isLogin, isLoggedOut),
     isRefusedLogin: isLogin || isLoggedOut,
-    isDuplicate: played?.status === 409 || /unique|duplicate|already/i.test(said),
+    isDuplicate: played?.status === 409 || /unique|duplicate|already|taken|exists|in use/i.test(said),
     status: played?.status ?? null,
   };
 }

@@ -137,6 +137,9 @@ async function playOnce(
 const keyOf = ({ recorded, source, name }: DraftStep): string =>
   String(recorded?.responses[0]!.number ?? `${source} ${name}`);
 
+/** Steps of one kind differ only in the number after their name. */
+const kindOf = ({ name }: DraftStep): string => name.replace(/ \(\d+\)$/, '');
+
 /** Returns the position in a plan of the step at which a play ended. */
 const endOf = ({ differing }: PlayResult, { scenarios }: Imported): number =>
   differing === null ? Infinity : stepsOf(scenarios).findIndex((step) => keyOf(step) === keyOf(differing.step));
@@ -172,7 +175,15 @@ function mendsFor({ differing, imported }: Replayed, base: Attempt): readonly Me
   const kept = new Set([...(sender.recorded?.offered ?? []), ...ofLogins]);
   const typed = isLogin || !changesSomething(sender.request) ? [] : typedTextsOf(sender.request, kept);
   const unique = (texts: readonly TypedText[]): readonly Mend[] => {
-    const uniqueTexts = new Map([...base.uniqueTexts, ...texts.map(({ text, field }) => [text, field] as const)]);
+    // A later request of the same kind would be refused too, and there are not enough plays to find each.
+    const alike = steps
+      .filter((each) => each !== sender && kindOf(each) === kindOf(sender))
+      .flatMap(({ request, recorded }) => typedTextsOf(request, new Set([...kept, ...(recorded?.offered ?? [])])))
+      .filter(({ field }) => texts.some((each) => each.field === field));
+    const uniqueTexts = new Map([
+      ...base.uniqueTexts,
+      ...[...texts, ...alike].map(({ text, field }) => [text, field] as const),
+    ]);
     const fields = [...new Set(texts.map(({ field }) => field))].join(', ');
     return texts.length === 0 ? [] : [{ attempt: { ...base, uniqueTexts }, change: `makes ${fields} unique` }];
   };
