@@ -112,7 +112,7 @@ function readCommand({ words, input, gives }: Command, parts: Parts): DraftStep 
 /** Returns the first address, with what options add to its query. Throws if there is none. */
 function addressOf(options: readonly Option[], variables: ShellVariables): string {
   const all = matching(options, /^url$/).map(([, word]) => word);
-  // A variable by itself may as well hold options.
+  // A word that is only a variable may hold options instead of an address.
   const written = all.find((word) => !variables.isWhole(word)) ?? all[0] ?? '';
   if (written === '') throw new Error('it has no address');
   const url = has(options, 'globoff') ? written : written.replace(/\\([[\]{}])/g, '$1');

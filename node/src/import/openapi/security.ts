@@ -20,7 +20,7 @@ export class Security {
   readonly #schemes: ReadonlyMap<string, Fields>;
   /** The operations that `auth` calls. */
   readonly #tokenOperations = new Set<Operation>();
-  /** Whether the plan gets a token or a session by itself. */
+  /** Whether the plan logs in to get its token or session. */
   readonly #logsIn: boolean;
 
   constructor(document: ApiDocument, parts: ReaderParts) {
