@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { ErrorBody } from '../../node/src/server/api/errors.ts';
@@ -156,6 +157,7 @@ thresholds: [{ metric: requests, expect: count > 0, from: 1s }]`;
   await replace('a');
   const mixed = await runWhole('two');
   expect([mixed.run.rules, mixed.totals.phases, mixed.totals.outcomes]).toEqual([undefined, undefined, undefined]);
+  expect(existsSync(join(cluster.directory, 'a', 'member-formats.json'))).toBe(true);
   await replace('a', released);
   expect(await cluster.report()).toMatchObject({ books: mixed.books });
 

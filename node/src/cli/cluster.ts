@@ -9,7 +9,7 @@ import { addClusterOptions, clientOf, type ClusterOptions } from './connect.ts';
 import { addOutOption, checkOutputFiles, printJson, printLine, printReport } from './output.ts';
 import { describeProgress } from './progress.ts';
 import { addBaselineOption } from './results/baseline-option.ts';
-import { type Accepted, missingNodesText, submit } from './submit.ts';
+import { type Accepted, notesOn, submit } from './submit.ts';
 import { addPlanOptions } from './plan-overrides.ts';
 
 /** Adds the commands that talk to any node of a cluster over its HTTP API. */
@@ -100,11 +100,11 @@ interface ReloadAnswer {
 async function reload(options: ClusterOptions): Promise<void> {
   const answer = await clientOf(options).post<Omit<Accepted, 'run_id'> & ReloadAnswer>('/reload', {}, null);
   if (options.json) return printJson(answer);
-  const { created, missing, run_id: runId, waits_for: waitsFor } = answer;
+  const { created, run_id: runId, waits_for: waitsFor } = answer;
   if (answer.status === 'changed') return printLine(`${runId ?? ''} continues with the new load`);
   if (runId === null) return printLine(`the new plan will run when ${waitsFor ?? 'the current run'} has ended`);
   printLine(created ? `accepted: ${runId}` : `nothing new: this plan has already been accepted as ${runId}`);
-  if (missing.length > 0) printLine(missingNodesText(missing));
+  for (const note of notesOn(answer)) printLine(note);
 }
 
 async function result(run: string | undefined, options: ClusterOptions): Promise<void> {

@@ -28,7 +28,7 @@ export async function submit(
   await checkOutputFiles(options.out);
   const client = clientOf(options);
   const accepted = await sendPlan(client, loaded, options.idempotencyKey ?? randomUUID());
-  if (accepted.missing.length > 0) printNote(missingNodesText(accepted.missing));
+  for (const note of notesOn(accepted)) printNote(note);
   if (options.wait !== true) {
     if (options.json) return printJson(accepted);
     return printLine(`${accepted.created ? 'accepted as' : 'already accepted as'} ${accepted.run_id}`);
@@ -42,10 +42,16 @@ export function missingNodesText(missing: readonly string[]): string {
   return `the run starts without nodes that are not connected: ${missing.join(', ')}`;
 }
 
+/** Returns what the user should know about a run that the cluster has accepted. */
+export function notesOn({ missing, warning }: Pick<Accepted, 'missing' | 'warning'>): readonly string[] {
+  return [...(missing.length > 0 ? [missingNodesText(missing)] : []), ...(warning === undefined ? [] : [warning])];
+}
+
 export interface Accepted {
   readonly run_id: string;
   readonly created: boolean;
   readonly missing: readonly string[];
+  readonly warning?: string;
 }
 
 /** Submits the plan. Rejects with the node's error, or with UPGRADE_NEEDED if the node cannot use its large files. */

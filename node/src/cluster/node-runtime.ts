@@ -45,6 +45,8 @@ export interface NodeRuntimeOptions {
   readonly createGenerators: CreateGenerators;
   readonly provideFiles: ProvideFiles;
   readonly checkPlan: CheckPlan;
+  /** Returns the format that a member announced before this node started, or null if that is unknown. */
+  readonly rememberedFormat: (node: string) => number | null;
   /** See `warmUpIntervals`. */
   readonly warmUp: (plan: Plan) => Promise<unknown>;
   readonly settings: {
@@ -78,6 +80,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     newRunId,
     onBug,
     provideFiles,
+    rememberedFormat,
     self,
     settings,
     state,
@@ -115,6 +118,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     state,
     runMs,
     checkPlan,
+    rememberedFormat,
     clock,
     unixMs,
     log,

@@ -117,7 +117,7 @@ export const errorCodes = {
     fatal: true,
   },
   UPGRADE_NEEDED: {
-    meaning: 'some members run a version of tutti that is too old for this; the message names them; nothing happened',
+    meaning: 'the version of some members is too old for this, or unknown; the message names them; nothing happened',
     retryable: true,
     fatal: false,
   },

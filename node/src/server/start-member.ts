@@ -15,6 +15,7 @@ import { handingOver } from './member/hand-over.ts';
 import { keepFormat } from './member/keep-format.ts';
 import { keepingHistory } from './member/keep-history.ts';
 import { keepResults } from './member/keep-results.ts';
+import { MemberFormats } from './member/member-formats.ts';
 import { watchUnreachable } from './member/watch-unreachable.ts';
 import type { ClusterBootstrap, NodeContext } from './node-context.ts';
 import { openOwnConsensus } from './own-consensus.ts';
@@ -31,6 +32,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
   const replicated = keepingHistory(createReplicatedState(), node.history, log);
   const state = (): ClusterState => replicated.state();
 
+  const memberFormats = await MemberFormats.open(settings.dataDirectory, log);
   const consensus = await openOwnConsensus(node, cluster, replicated);
   opened.push(() => consensus.close());
   const admin = createAdminBackend(consensus, state);
@@ -41,6 +43,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
     if (event.kind === 'fatal' && !cluster.isExpected(event.error)) onFatal(event.error);
   });
   cluster.onConsensus(consensus);
+  opened.push(memberFormats.watch(consensus));
   opened.push(keepFormat(consensus, () => state().format, log));
   opened.push(watchUnreachable(() => consensus.peers(), cluster.origin, systemClock, log));
 
@@ -49,6 +52,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
     state,
     self,
     checkPlan,
+    rememberedFormat: (id) => memberFormats.formatOf(id, consensus.status().membership),
     newRunId,
     log,
     clock: systemClock,

@@ -121,6 +121,7 @@ class BusyLeader {
     }));
     this.#runtime = createNodeRuntime({
       provideFiles: () => Promise.reject(new Error('these plans have no large files')),
+      rememberedFormat: () => null,
       // The coordinator and the agent use nothing else.
       consensus: this.#consensus as unknown as Consensus<CommandResult>,
       state: () => this.#replicated.state(),

@@ -68,6 +68,7 @@ export class SimulatedCluster {
     const runtime = createNodeRuntime({
       provideFiles: () => Promise.reject(new Error('these plans have no large files')),
       checkPlan: checkPlanHere,
+      rememberedFormat: () => null,
       consensus,
       state: () => consensus.replicated.state(),
       self,

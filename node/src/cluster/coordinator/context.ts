@@ -5,6 +5,7 @@ import { concurrencyOf } from '../../load/generator/schedule/load-changes.ts';
 import type { CheckPlan } from '../../load/check/check-plan.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
+import type { FormatReader } from './format-readers.ts';
 import type { Presence } from './presence.ts';
 
 /** What the controllers of a leader need, for as long as its term lasts. */
@@ -17,6 +18,8 @@ export interface LeaderContext {
   readonly members: () => readonly AgentRef[];
   /** Waits until all members are connected, but not for long. Resolves with those that are still missing. */
   readonly waitForMembers: () => Promise<readonly string[]>;
+  /** Returns the nodes that must be able to read a command, with their formats. */
+  readonly readers: () => readonly FormatReader[];
   /**
    * Proposes a command in this leader's term. Rejects if leadership is lost, and with UPGRADE_NEEDED if a member could
    * not read the command.

@@ -29,6 +29,8 @@ export interface CoordinatorOptions {
   /** Returns the run time as this node's agent knows it. */
   readonly runMs: (runId: string) => number | null;
   readonly checkPlan: CheckPlan;
+  /** Returns the format that a member announced before this node started, or null if that is unknown. */
+  readonly rememberedFormat: (node: string) => number | null;
   readonly clock: Clock;
   /** The wall clock, for labels only. */
   readonly unixMs: () => number;
@@ -114,6 +116,7 @@ export class Coordinator {
         return this.#presence.connected().filter(({ node }) => node === self.node || members.has(node));
       },
       waitForMembers: () => new Promise((resolve) => void whenAllConnected(consensus, clock, completeByMs, resolve)),
+      readers: () => this.#readers(),
       propose: async (body: CommandBody) => {
         checkAllCanRead(body, state(), () => this.#readers());
         return (await consensus.propose(encodeCommand({ term, ...body }))).result;
@@ -138,8 +141,11 @@ export class Coordinator {
   /** Returns the members and all other connected nodes, which may be about to become members. */
   #readers(): readonly FormatReader[] {
     const connected = this.#presence.connected().map(({ node }) => node);
-    const nodes = new Set([...memberNames(this.#options.consensus.status()), ...connected]);
-    return [...nodes].map((node) => ({ node, readableFormat: this.#presence.readableFormat(node) }));
+    const { consensus, rememberedFormat } = this.#options;
+    return [...new Set([...memberNames(consensus.status()), ...connected])].map((node) => ({
+      node,
+      readableFormat: this.#presence.readableFormat(node) ?? rememberedFormat(node),
+    }));
   }
 
   #requireControllers(): LeaderControllers {

@@ -3,6 +3,7 @@ import type { CheckPlan } from '../../load/check/check-plan.ts';
 import { planWarnings } from '../../load/check/warnings/plan-warnings.ts';
 import { isStoppable } from '../../load/results/progress.ts';
 import type { RunReport } from '../../load/results/report.ts';
+import { firstRulesWarning } from './format-readers.ts';
 import type { LeaderCall, LeaderCalls } from './leader-calls.ts';
 import {
   adjustLoadAsLeader,
@@ -31,7 +32,12 @@ export function createRunService(options: RunServiceOptions): RunService {
   // run of this request.
   const submit: LeaderCall<PlanSubmission & { readonly runId: string }, Submitted> = {
     method: 'run.submit',
-    local: (leader, { runId, ...submission }) => submitAsLeader(leader, submission, runId),
+    local: async (leader, { runId, ...submission }) => {
+      const submitted = await submitAsLeader(leader, submission, runId);
+      const { run } = leader.state();
+      const hasFirstRules = run?.id === runId && run.rules === undefined;
+      return hasFirstRules ? { ...submitted, warning: firstRulesWarning(leader.readers()) } : submitted;
+    },
   };
   const stop: LeaderCall<{ readonly tenant: string | null; readonly runId: string }, { readonly runId: string }> = {
     method: 'run.stop',

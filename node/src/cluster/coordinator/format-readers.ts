@@ -3,9 +3,12 @@ import type { CommandBody } from '../state/commands.ts';
 import type { ClusterState } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
 
+/** The format of a run that has `rules`. */
+const secondRulesFormat = 18;
+
 export interface FormatReader {
   readonly node: string;
-  /** The newest format that the node can read, or null if it has not been connected since this node started. */
+  /** The newest format that the node can read, or null if this node has no record of it. */
   readonly readableFormat: number | null;
 }
 
@@ -20,20 +23,37 @@ export function checkAllCanRead(
 ): void {
   const needed = formatOf(command);
   if (needed === null || needed.number <= format) return;
-  const readers = allReaders();
-  const tooOld = readers.filter((each) => each.readableFormat !== null && each.readableFormat < needed.number);
-  const unknown = readers.filter((each) => each.readableFormat === null);
+  const { tooOld, unknown, remedy } = nonReaders(needed.number, allReaders());
   if (tooOld.length + unknown.length === 0) return;
+  const problem =
+    tooOld.length > 0
+      ? `not every member can read ${needed.feature}, which needs a newer version of tutti`
+      : `it is unknown whether every member can read ${needed.feature}`;
+  throw new TuttiError('UPGRADE_NEEDED', `${problem}: ${remedy}`);
+}
+
+/** Returns what a run loses by being counted by the first rules, and how to avoid that in the next run. */
+export function firstRulesWarning(readers: readonly FormatReader[]): string {
+  const effect =
+    'the run is counted by the rules of an earlier release, so its times leave out requests without an answer';
+  const { remedy } = nonReaders(secondRulesFormat, readers);
+  return remedy === '' ? effect : `${effect}. Before the next run, ${remedy}`;
+}
+
+/** Returns the nodes that cannot read the format, those whose format is unknown, and what to do about both. */
+function nonReaders(
+  format: number,
+  readers: readonly FormatReader[],
+): Record<'tooOld' | 'unknown', readonly FormatReader[]> & { readonly remedy: string } {
+  const tooOld = readers.filter(({ readableFormat }) => readableFormat !== null && readableFormat < format);
+  const unknown = readers.filter(({ readableFormat }) => readableFormat === null);
   const remedies = [
     ...(tooOld.length > 0 ? [`upgrade ${namesOf(tooOld)}`] : []),
     ...(unknown.length > 0
-      ? [`start ${namesOf(unknown)} (not connected since this node started), or remove nodes that are gone for good`]
+      ? [`start ${namesOf(unknown)}, whose version the leader does not know, or remove nodes that are gone for good`]
       : []),
   ];
-  throw new TuttiError(
-    'UPGRADE_NEEDED',
-    `not every member can read ${needed.feature}, which needs a newer version of tutti: ${remedies.join('; ')}`,
-  );
+  return { tooOld, unknown, remedy: remedies.join('; ') };
 }
 
 function namesOf(readers: readonly FormatReader[]): string {

@@ -11,6 +11,8 @@ export interface Submitted {
   readonly created: boolean;
   /** Members that were not connected when the run was created. The run starts without them; they may join later. */
   readonly missing: readonly string[];
+  /** Present if the new run is counted by the rules of an earlier release: says so, and names the remedy. */
+  readonly warning?: string;
 }
 
 /** The result of a reload. */

@@ -23,8 +23,8 @@ it('refuses a command that some member may not be able to read, and names the no
     expect.objectContaining({ code: 'UPGRADE_NEEDED', message: expect.stringMatching(pattern) as string });
   expect(check({ a: 7, b: 6 })).toThrow(refusal(/\$\{newUuid\}.*: upgrade node b$/));
   expect(check({ a: 7, c: 6, b: 6 })).toThrow(refusal(/: upgrade nodes b, c$/));
-  expect(check({ a: 7, b: null })).toThrow(refusal(/: start node b /));
-  expect(check({ a: 6, b: null })).toThrow(refusal(/: upgrade node a; start node b /));
+  expect(check({ a: 7, b: null })).toThrow(refusal(/^it is unknown whether [^,]*: start node b,/));
+  expect(check({ a: 6, b: null })).toThrow(refusal(/: upgrade node a; start node b,/));
 });
 
 it('does not check the members once the log contains a command of that format', () => {
