@@ -1,0 +1,54 @@
+/**
+ * Limits the work of evaluations whose input comes from the target, such as a regular expression on a body. A generator
+ * that is silent for ten seconds is killed (load/run/stall-detector.ts), so an evaluation must give up before that.
+ */
+
+/** A unit is about one step of a regular expression, or 10 to 20 ns. */
+export const maxWorkUnits = 300_000_000;
+/** Only a slow or busy machine reaches this before it has counted all units. */
+const maxWorkMs = 8_000;
+const unitsBetweenChecks = 1_000_000;
+
+/** An evaluation has reached a limit on its work, its depth or its result. The message names the limit. */
+export class LimitExceeded extends Error {}
+
+/** One for the process: evaluations are synchronous, and libraries cannot pass a budget on to their callbacks. */
+const budget = { untilCheck: unitsBetweenChecks, reserve: Infinity, deadlineMs: Infinity, isOpen: false };
+
+/**
+ * Runs `evaluate` with a budget for `spendWork`. A call inside another shares the budget of the outer one, so that many
+ * evaluations cannot add up to more than one.
+ */
+export function withWorkLimit<Result>(evaluate: () => Result, units = maxWorkUnits): Result {
+  if (budget.isOpen) return evaluate();
+  budget.isOpen = true;
+  budget.untilCheck = Math.min(units, unitsBetweenChecks);
+  budget.reserve = units - budget.untilCheck;
+  budget.deadlineMs = Infinity;
+  try {
+    return evaluate();
+  } finally {
+    budget.isOpen = false;
+  }
+}
+
+/**
+ * Counts work of `subject`, such as "a JSONPath". Throws LimitExceeded once the budget is spent, and at each later call.
+ * Does nothing outside `withWorkLimit`.
+ */
+export function spendWork(units: number, subject: string): void {
+  if ((budget.untilCheck -= units) < 0) check(subject);
+}
+
+function check(subject: string): void {
+  if (budget.isOpen) {
+    const nowMs = performance.now();
+    budget.deadlineMs = Math.min(budget.deadlineMs, nowMs + maxWorkMs);
+    budget.reserve += budget.untilCheck;
+    budget.untilCheck = 0;
+    if (budget.reserve < 0 || nowMs > budget.deadlineMs)
+      throw new LimitExceeded(`${subject} takes too much work on a value of this size; simplify it`);
+  }
+  budget.untilCheck = budget.isOpen ? Math.min(budget.reserve, unitsBetweenChecks) : unitsBetweenChecks;
+  budget.reserve -= budget.untilCheck;
+}

@@ -1,0 +1,56 @@
+import fc from 'fast-check';
+import { RE2JS } from 're2js';
+import { describe, expect, it } from 'vitest';
+import { findMatches, hasMatch } from '../../../node/src/lib/regex-search.ts';
+import { LimitExceeded, withWorkLimit } from '../../../node/src/lib/work-limit.ts';
+
+const withSmallLimit = <Result>(evaluate: () => Result): Result => withWorkLimit(evaluate, 200_000);
+
+describe('the search with a regular expression', () => {
+  it.each([
+    ['many states at once', 'a.{900}\\W', 'ab'.repeat(2_000), 1],
+    ['an anchored expression', '^(\\w*)$', 'a'.repeat(100_000), 1],
+    ['a short text that is read again for each match', 'a*\\d|a', 'a'.repeat(1_000), 1_000],
+    ['many groups', '(.?)'.repeat(200), 'a'.repeat(150), 1],
+  ])('gives up on %s, and works again afterwards', (_, source, text, max) => {
+    const regex = RE2JS.compile(source);
+    expect(() => withSmallLimit(() => findMatches(regex, text, max))).toThrow(LimitExceeded);
+    expect(findMatches(regex, text, max)).toEqual(findMatches(RE2JS.compile(source), text, max));
+  });
+
+  it('shares one limit among the searches of an evaluation', () => {
+    const search = (): boolean => hasMatch(RE2JS.compile('a.{100}\\W'), 'a'.repeat(200));
+    expect(withSmallLimit(search)).toBe(false);
+    expect(() => withSmallLimit(() => Array.from({ length: 100 }, search))).toThrow(/a regular expression takes too/);
+  });
+
+  it('finds a value at the end of the largest body', () => {
+    const body = `${'<p class="x">text</p>'.repeat(499_000)}<i id="7">`;
+    expect(findMatches(RE2JS.compile('<i id="(\\d+)"'), body, 1)).toEqual(['7']);
+    expect(hasMatch(RE2JS.compile('\\w+="\\d+"'), body)).toBe(true);
+  });
+
+  it('agrees with RegExp or gives up, whatever the length of the text', () => {
+    const atom = fc.constantFrom('a', 'b', '.', '[ab]', '\\W', '(?:a|bb)');
+    const repeated = fc.tuple(atom, fc.constantFrom('', '?', '{3}', '{300}')).map((parts) => parts.join(''));
+    const source = fc.array(repeated, { minLength: 1, maxLength: 4 }).map((parts) => parts.join(''));
+    const piece = fc.string({ unit: fc.constantFrom('a', 'b', '-'), minLength: 1 });
+    const outcomes = new Set<string>();
+    fc.assert(
+      fc.property(source, piece, fc.constantFrom(1, 100, 5_000), (pattern, unit, times) => {
+        const text = unit.repeat(times);
+        let found: readonly string[];
+        try {
+          found = withSmallLimit(() => findMatches(RE2JS.compile(pattern), text, 1));
+        } catch (error) {
+          expect(error).toBeInstanceOf(LimitExceeded);
+          return void outcomes.add('gave up');
+        }
+        outcomes.add('finished');
+        expect(found).toEqual([...(new RegExp(pattern).exec(text) ?? [])]);
+      }),
+      { seed: 45, numRuns: 150 },
+    );
+    expect(outcomes.size).toBe(2);
+  });
+});
