@@ -85,7 +85,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
   const { createLog } = await import('../lib/logger.ts');
   const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
   const { GeneratorLauncher } = await import('../load/run/generator-launcher.ts');
-  const launcher = new GeneratorLauncher({ log });
+  const launcher = new GeneratorLauncher({ log, niceCommand: null });
   // Generators take as long to load their code as this process takes for the rest of its own.
   launcher.startAhead(settings.generators);
   const loaded = await withBaseline(await loadPlanOrUrl(file, options), options);

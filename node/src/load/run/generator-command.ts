@@ -39,22 +39,24 @@ const niceIncrement = 10;
 
 /**
  * Starts generators at a lower priority, so that the load does not compete with the consensus. If that is not possible,
- * it logs a warning once.
+ * it logs a warning once. Without a command, generators keep the priority of this process.
  */
 export class NiceCommand {
-  readonly #niceCommand: string;
+  readonly #niceCommand: string | null;
   readonly #log: Log;
   #hasLogged = false;
   #missing = false;
 
-  constructor(niceCommand: string, log: Log) {
+  constructor(niceCommand: string | null, log: Log) {
     this.#niceCommand = niceCommand;
     this.#log = log;
   }
 
   command(entry: string): readonly string[] {
     const node = generatorCommand(entry);
-    return this.#missing ? node : [this.#niceCommand, '-n', String(niceIncrement), ...node];
+    return this.#niceCommand === null || this.#missing
+      ? node
+      : [this.#niceCommand, '-n', String(niceIncrement), ...node];
   }
 
   /**
@@ -69,7 +71,7 @@ export class NiceCommand {
   }
 
   check(pid: number): void {
-    if (this.#missing) return;
+    if (this.#niceCommand === null || this.#missing) return;
     const expected = Math.min(19, getPriority() + niceIncrement);
     try {
       const actual = getPriority(pid);

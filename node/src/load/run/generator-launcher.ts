@@ -6,11 +6,14 @@ export interface GeneratorLauncherOptions {
   readonly log: Log;
   /** The module that generator processes run. Tests replace it. */
   readonly entry?: string;
-  /** The command that lowers the priority. Tests replace it. */
-  readonly niceCommand?: string;
+  /**
+   * The command that lowers the priority, by default `nice`. Pass null if this process has no consensus to protect,
+   * because generators with a lower priority starve beside any other busy program.
+   */
+  readonly niceCommand?: string | null;
 }
 
-/** Starts generator processes, at a lower priority. They can start ahead, and load their code while the plan is read. */
+/** Starts generator processes. They can start ahead, and load their code while the plan is read. */
 export class GeneratorLauncher {
   readonly priority: NiceCommand;
   readonly #options: GeneratorLauncherOptions;
@@ -19,7 +22,8 @@ export class GeneratorLauncher {
 
   /** Without `code` (generator/module-code.ts), generators read their modules from disk. */
   constructor(options: GeneratorLauncherOptions, code: Buffer = Buffer.alloc(0)) {
-    this.priority = new NiceCommand(options.niceCommand ?? 'nice', options.log);
+    const { niceCommand = 'nice', log } = options;
+    this.priority = new NiceCommand(niceCommand, log);
     this.#options = options;
     this.#code = code;
   }

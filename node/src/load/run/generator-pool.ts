@@ -35,7 +35,7 @@ export interface GeneratorPoolOptions extends GeneratorLauncherOptions, TokenSet
   readonly maxSilentChecks?: number;
 }
 
-/** Returns a function that creates the generators of one run, as child processes with a lower priority. */
+/** Returns a function that creates the generators of one run, as child processes. */
 export function createGeneratorPool(options: GeneratorPoolOptions): CreateGenerators {
   const launcher = options.launcher ?? new GeneratorLauncher(options, readGeneratorCode());
   return (job, listener) => new GeneratorPool(options, launcher, job, listener);

@@ -17,7 +17,7 @@ export interface GeneratorProcessEvents {
 
 /**
  * Runs a generator as a child process. It exits when this process ends, because that closes its channel. `command`
- * includes the `nice` prefix, and `code` is the code that the generator loads (generator/module-code.ts).
+ * includes any `nice` prefix, and `code` is the code that the generator loads (generator/module-code.ts).
  */
 export class GeneratorProcess {
   readonly command: readonly string[];

@@ -212,6 +212,7 @@ class StandaloneRun implements RunControls {
         googleAudiences: this.#options.googleAudiences ?? [],
         clock: this.#clock,
         log,
+        niceCommand: null,
         ...(launcher !== undefined && { launcher }),
         ...(readSecrets !== undefined && { readSecrets }),
       });

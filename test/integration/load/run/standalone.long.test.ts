@@ -1,10 +1,10 @@
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
+import { getPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -63,6 +63,17 @@ describe('a standalone run', () => {
     // The generators measure it, so it is practically never exactly 0.
     expect(report.nodes[0]!.startedLateMs).toBeGreaterThan(0);
     expect(given.seen.at(-1)).toMatchObject({ state: 'finished', percent: 100, requests: fired });
+  });
+
+  it('leaves its generators at the priority of this process', async () => {
+    const priorities = new Set<number>();
+    const onProgress = ({ state }: RunProgress): void => {
+      if (state !== 'running') return;
+      const children = execFileSync('ps', ['-o', 'ni=,args=', '--ppid', String(process.pid)], { encoding: 'utf8' });
+      for (const line of children.split('\n')) if (line.includes('generator/main')) priorities.add(parseInt(line));
+    };
+    await runStandalone({ ...options(), onProgress });
+    expect([...priorities]).toEqual([getPriority()]);
   });
 
   it('runs a closed model with the users of the plan, for any number of generators', async () => {
