@@ -4,12 +4,13 @@ import { alertOf, type Connection, isOutOfDate, loadText } from '../../../node/s
 
 /** A run whose steps had these numbers of responses in the last five seconds. 159 requests of each are waiting. */
 function runWith(responses: Record<string, number>, { silentMs = 0, ended = null as string | null } = {}): LiveRun {
-  const steps = Object.keys(responses).map((name) => ({ name }));
+  const steps = Object.keys(responses).map((name) => ({ name, response: { count: 0 } }));
   const periods = Object.values(responses).map((count) => ({
     fromMs: 0,
     toMs: 5_000,
     waiting: 159,
-    response: { count },
+    errors: {},
+    response: count > 0 ? { count } : { count: 159, unanswered: 159, max: 5_000 },
   }));
   return {
     progress: { recent: { silentMs, waiting: 159 * steps.length } },

@@ -26,6 +26,9 @@ export function period(second: number, change: Partial<RunPeriod> = {}): RunPeri
 
 export const noAnswers = { requests: 0, response: noResponse, histogram: { first: 0, counts: [] } };
 
+/** The response times of a period in which requests hang. */
+export const hanging = { ...noResponse, count: 1, unanswered: 1, max: 5_000 };
+
 export function recent(change: Partial<RecentFigures> = {}): RecentFigures {
   return { ...period(5, { toMs: 10_000, requests: 500, started: 500 }), silentMs: 0, ...change };
 }
@@ -74,5 +77,8 @@ export function liveRun(given: RunProgress, change: Partial<LiveRun['report']> =
 
 /** The step "log in" gets no response. */
 export function withSilentStep(live: LiveRun): LiveRun {
-  return { ...live, recentSteps: [live.recentSteps[0]!, [period(5, { ...noAnswers, toMs: 10_000, waiting: 80 })]] };
+  return {
+    ...live,
+    recentSteps: [live.recentSteps[0]!, [period(5, { ...noAnswers, response: hanging, toMs: 10_000, waiting: 80 })]],
+  };
 }
