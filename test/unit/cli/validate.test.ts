@@ -64,7 +64,7 @@ setup: [{ ${get} }]`;
     [
       'iterations that are longer than the run',
       thinking(minimal, '1m'),
-      'an iteration of "look" has 1m of think time, so none can finish in a run of 10s',
+      'an iteration of "look" has 1m of think time, so none can finish in a run of 10s, which is too short to reach a steady load; set config.duration to at least 2m',
     ],
     [
       'Basic credentials that are not encoded',

@@ -73,21 +73,29 @@ export async function submitAsLeader(
   return { runId: accepted, created, missing: created ? missing : [] };
 }
 
+/** The rules to fall back on, newest first, with what a run loses by them. */
+const earlierRules = [
+  { fields: { rules: 2 }, loss: 'its rates include what begins after the end of the load' },
+  { fields: {}, loss: 'its times leave out timeouts' },
+] as const;
+
 /** Fixes the rules by which the run is counted: the newest that every member knows. */
 async function proposeRun(
   { log, propose }: LeaderContext,
   command: Extract<CommandBody, { kind: 'submitRun' }>,
 ): Promise<CommandResult> {
-  try {
-    return await propose({ ...command, rules: 2 });
-  } catch (thrown) {
-    const { code, message: why } = TuttiError.from(thrown);
-    if (code !== 'UPGRADE_NEEDED') throw thrown;
-    const result = await propose(command);
-    if (result.ok && result.runId === command.runId)
-      log.warn({ run: command.runId, why }, 'counting the run by the old rules: its times leave out timeouts');
-    return result;
+  let proposal = propose({ ...command, rules: 3 });
+  for (const { fields, loss } of earlierRules) {
+    proposal = proposal.catch(async (thrown: unknown) => {
+      const { code, message: why } = TuttiError.from(thrown);
+      if (code !== 'UPGRADE_NEEDED') throw thrown;
+      const result = await propose({ ...command, ...fields });
+      if (result.ok && result.runId === command.runId)
+        log.warn({ run: command.runId, why }, `counting the run by the old rules: ${loss}`);
+      return result;
+    });
   }
+  return await proposal;
 }
 
 /**

@@ -41,7 +41,7 @@ export type CommandBody =
        */
       readonly plan: Plan;
       /** Omitted if a member knows only the first rules of counting. */
-      readonly rules?: 2;
+      readonly rules?: 2 | 3;
       readonly planHash: string;
       readonly expected: readonly AgentRef[];
       readonly missing: readonly string[];

@@ -103,8 +103,9 @@ export const laterFormats: readonly Format[] = [
   { number: 22, feature: 'HTTP/2, proxies, streams, WebSocket or gRPC' },
   {
     number: 23,
-    feature: 'config.cookies, base64Url, or the path, url or cookies of a response',
-    isUsedBy: (command) => command.kind === 'submitRun' && hasNewerExpressions(command.plan),
+    feature:
+      'rates that leave out the time after the load, config.cookies, base64Url, or the path, url or cookies of a response',
+    isUsedBy: (command) => command.kind === 'submitRun' && (command.rules === 3 || hasNewerExpressions(command.plan)),
   },
 ];
 

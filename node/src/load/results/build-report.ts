@@ -4,6 +4,7 @@ import type { StepMeasurements } from './measurements.ts';
 import { addMeasurements, createMeasurements, sumOfSteps } from './merge.ts';
 import type { RunReport, Stall } from './report.ts';
 import { connectionsOf, iterationsOf, nodesOf } from './report/build-nodes.ts';
+import { tooShortFor } from './report/build-rates.ts';
 import { regionTotals, scenariosOf, totalsOf, withExamples } from './report/build-steps.ts';
 import type { ReportInput } from './report/report-input.ts';
 import { judgeThresholds } from './thresholds/judge.ts';
@@ -49,6 +50,7 @@ export function buildReport(input: ReportInput): RunReport {
       ),
     }),
     ...heldLoadOf(input, timed),
+    ...tooShortFor(input, scenarios),
     ...(input.settled ? withBatches(figures, input.timeline, input.run.durationMs) : figures),
     regions: timed.regions,
     books,

@@ -1,3 +1,4 @@
+import { decodeTallies, encodeTallies } from './during-load.ts';
 import { decodeByNumber, decodeDetails, encodeDetails } from './encode-details.ts';
 import { encodeHistogram } from './encode-histogram.ts';
 import { decodeExtras, encodeExtras } from './extras.ts';
@@ -31,6 +32,7 @@ export function encodeMeasurements(measurements: Measurements): EncodedMeasureme
     duration: encodeHistogram(scenario.durationUs),
     steps: scenario.steps.map(encodeStep),
     ...encodeExtras(scenario),
+    ...encodeTallies(scenario),
   }));
 }
 
@@ -53,6 +55,7 @@ function encodeStep(step: StepMeasurements): EncodedStep {
     lateness: encodeHistogram(step.latenessUs),
     ...encodeDetails(step),
     ...encodeExtras(step),
+    ...encodeTallies(step),
     ...(step.stragglers !== null && {
       stragglers: Object.fromEntries([...step.stragglers].map(([second, each]) => [second, encodeStep(each)])),
     }),
@@ -79,9 +82,9 @@ function encodeFailed(failed: StepMeasurements['failedAssertions']): NonNullable
 
 /**
  * Decodes what `encodeMeasurements` returned. The input comes from the network, so this throws INTERNAL with the
- * position of the first error. Without `keepsDetails`, it reads them as a version with the first rules does.
+ * position of the first error. It leaves out what a version with these `rules` does not know.
  */
-export function decodeMeasurements(encoded: unknown, keepsDetails = true): Measurements {
+export function decodeMeasurements(encoded: unknown, rules: 1 | 2 | 3 = 3): Measurements {
   return {
     scenarios: list(encoded, 'measurements').map((each, index) => {
       const at = `scenario ${index}`;
@@ -90,16 +93,16 @@ export function decodeMeasurements(encoded: unknown, keepsDetails = true): Measu
         succeeded: count(scenario.ok, at),
         failed: count(scenario.failed, at),
         durationUs: histogram(scenario.duration, at),
-        steps: list(scenario.steps, at).map((step, position) =>
-          decodeStep(step, `${at}, step ${position}`, keepsDetails),
-        ),
+        steps: list(scenario.steps, at).map((step, position) => decodeStep(step, `${at}, step ${position}`, rules)),
         ...(scenario.extras !== undefined && { extras: decodeExtras(scenario.extras, at) }),
+        duringLoad: rules >= 3 ? decodeTallies(scenario.duringLoad, at) : undefined,
       };
     }),
   };
 }
 
-function decodeStep(encoded: unknown, at: string, keepsDetails: boolean): StepMeasurements {
+function decodeStep(encoded: unknown, at: string, rules: number): StepMeasurements {
+  const keepsDetails = rules >= 2;
   const step: Unchecked<EncodedStep> = record(encoded, at);
   const [passed, failed] = list(step.assertions, at);
   const [sent, received] = list(step.bytes, at);
@@ -135,12 +138,13 @@ function decodeStep(encoded: unknown, at: string, keepsDetails: boolean): StepMe
     givenUpUs: details.givenUpUs,
     failedIterationsUs: details.failedIterationsUs,
     overdue: details.overdue,
-    stragglers: keepsDetails ? decodeByNumber(step.stragglers, at, (each) => decodeStep(each, at, true)) : null,
+    stragglers: keepsDetails ? decodeByNumber(step.stragglers, at, (each) => decodeStep(each, at, rules)) : null,
     longWaitsUs: details.longWaitsUs,
     examples: details.examples,
     slowest: details.slowest,
     ...stepCounts(({ name, isAlwaysEncoded }) => count(isAlwaysEncoded ? step[name] : (step[name] ?? 0), at)),
     extras: decodeExtras(step.extras, at),
+    duringLoad: rules >= 3 ? decodeTallies(step.duringLoad, at) : undefined,
   };
 }
 

@@ -49,7 +49,7 @@ export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: T
 /** Returns what a report says about the plan of a run that is counted by these rules. */
 export function describeRun(
   plan: Plan,
-  rules: 2 | undefined,
+  rules: RunReport['run']['rules'],
 ): Pick<RunReport['run'], 'load' | 'plannedIterations' | 'target' | 'rules' | 'bodies'> {
   return {
     load: describeLoad(plan),

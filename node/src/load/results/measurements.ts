@@ -1,5 +1,6 @@
 import type { ErrorCategory } from '../plan/error-categories.ts';
 import type { AnswerTimes, Times } from './answer-times.ts';
+import type { EncodedTallies, HasTallies } from './during-load.ts';
 import type { EncodedExtras, HasExtras } from './extras.ts';
 import type { Histogram } from './histogram.ts';
 import type { IterationCounts } from './iteration-counts.ts';
@@ -20,7 +21,7 @@ export interface Measurements {
   readonly scenarios: readonly ScenarioMeasurements[];
 }
 
-export interface ScenarioMeasurements extends HasExtras {
+export interface ScenarioMeasurements extends HasExtras, HasTallies {
   /** The number of iterations in which every step succeeded. */
   succeeded: number;
   failed: number;
@@ -32,7 +33,7 @@ export interface ScenarioMeasurements extends HasExtras {
 /** A number of up to five digits, or a name of up to 32 letters, digits and `_` that begins with a letter. */
 export type Status = number | string;
 
-/** What only runs with the second rules keep (`RunReport.run.rules`). Without it, the rest is what the first rules count. */
+/** What runs keep from the second rules on (`RunReport.run.rules`). Without it, the rest is what the first rules count. */
 export interface StepDetails {
   /** Steps that could not be built. `failed` and `errors` include them, and `requests` does not. */
   notBuilt: number;
@@ -67,7 +68,7 @@ export interface StepDetails {
   slowest: readonly RequestExample[];
 }
 
-export interface StepMeasurements extends StepCounts, StepDetails, HasExtras {
+export interface StepMeasurements extends StepCounts, StepDetails, HasExtras, HasTallies {
   /** Requests that ended, either with a complete response or with an error. */
   requests: number;
   /** Requests that failed, for one of the causes in `errorCategories`. */
@@ -118,7 +119,7 @@ export interface Interval {
 
 /** The JSON form of `Measurements`, with histograms as text (results/encode-histogram.ts). */
 export type EncodedMeasurements = readonly EncodedScenario[];
-export interface EncodedScenario {
+export interface EncodedScenario extends EncodedTallies {
   readonly ok: number;
   readonly failed: number;
   readonly duration: string;
@@ -148,7 +149,7 @@ export interface EncodedDetails {
   readonly examples?: readonly RequestExample[];
   readonly slowest?: readonly RequestExample[];
 }
-export interface EncodedStep extends Readonly<Partial<StepCounts>>, EncodedDetails {
+export interface EncodedStep extends Readonly<Partial<StepCounts>>, EncodedDetails, EncodedTallies {
   /** Includes `notBuilt`, as older versions expect. Like `failed` and `errors`, it leaves out `givenUp`. */
   readonly n: number;
   readonly failed: number;

@@ -1,5 +1,6 @@
 import { invariant } from '../../lib/invariant.ts';
 import { addTimes, AnswerTimes, createTimes } from './answer-times.ts';
+import { addTallies } from './during-load.ts';
 import { failuresOf, noExamples, slowestOf } from './examples.ts';
 import { addExtras, clearExtras } from './extras.ts';
 import { Histogram } from './histogram.ts';
@@ -69,6 +70,7 @@ export function createStep(): StepMeasurements {
     // These come last, so that the fields that every request changes stay inside the object.
     ...noCounts,
     extras: undefined,
+    duringLoad: undefined,
   };
 }
 
@@ -78,6 +80,7 @@ export function clearMeasurements({ scenarios }: Measurements): void {
     scenario.succeeded = scenario.failed = 0;
     scenario.durationUs.reset();
     clearExtras(scenario);
+    scenario.duringLoad?.clear();
     for (const step of scenario.steps) {
       for (const name of clearedCounts) step[name] = 0;
       for (const map of [step.statuses, step.errors, step.errorReasons, step.failedAssertions]) map.clear();
@@ -88,6 +91,7 @@ export function clearMeasurements({ scenarios }: Measurements): void {
       step.givenUpUs = step.failedIterationsUs = step.overdue = step.stragglers = null;
       step.examples = step.slowest = noExamples;
       clearExtras(step);
+      step.duringLoad?.clear();
     }
   }
 }
@@ -114,6 +118,7 @@ function addScenario(into: ScenarioMeasurements, from: ScenarioMeasurements): vo
   into.failed += from.failed;
   into.durationUs.add(from.durationUs);
   addExtras(into, from);
+  addTallies(into, from);
   into.steps.forEach((step, index) => addStep(step, from.steps[index]!));
 }
 
@@ -150,6 +155,7 @@ export function addStep(into: StepMeasurements, from: StepMeasurements): void {
   into.examples = failuresOf(into.examples, from.examples);
   into.slowest = slowestOf(into.slowest, from.slowest);
   addExtras(into, from);
+  addTallies(into, from);
 }
 
 function addPhases(into: StepMeasurements['phasesUs'], from: StepMeasurements['phasesUs']): void {

@@ -24,6 +24,7 @@ export const newerFields: ReadonlyMap<string, number> = new Map<keyof EncodedSte
   ['failedAssertions', 13],
   ['errorReasons', 13],
   ['extras', 20],
+  ['duringLoad', 23],
   ...detailFields.map((field) => [field, 18] as const),
   ...stepCounters.flatMap(({ name, since }) => (since === null ? [] : [[name, since] as const])),
 ]);
@@ -39,7 +40,7 @@ export function formatOfMeasurements(measurements: EncodedMeasurements): number 
 
 /** Returns the measurements as version 0.1.0 writes them. */
 export function withoutNewerFields(measurements: EncodedMeasurements): EncodedMeasurements {
-  return measurements.map(({ extras: _extras, ...scenario }) => ({
+  return measurements.map(({ extras: _extras, duringLoad: _duringLoad, ...scenario }) => ({
     ...scenario,
     steps: scenario.steps.map((step) =>
       Object.fromEntries(Object.entries(step).filter(([field]) => !newerFields.has(field))),

@@ -42,9 +42,10 @@ export interface RunReport {
     /**
      * The rules by which the run was counted. Omitted for the first ones, which apply if a node of an earlier release was
      * a member when the run was submitted: the times then leave out requests without an answer, `requests` includes the
-     * steps that could not be built, and there are no outcomes, phases, examples or stalls.
+     * steps that could not be built, and there are no outcomes, phases, examples or stalls. Before the third rules, there is
+     * no `duringLoad`, and rates include what began after the end of the load.
      */
-    readonly rules?: 2;
+    readonly rules?: 2 | 3;
     /**
      * Whether examples have the start of their body. `shown`: the plan has `config.showBodies`. `terminal`: it has not, and
      * this is the report that `tutti run` prints. Omitted with `rules`.
@@ -59,11 +60,14 @@ export interface RunReport {
   readonly thresholds?: readonly ThresholdReport[];
   /** Only after a run whose load grew. Reports of older nodes lack it. */
   readonly held?: HeldLoad;
+  /** The scenarios that did not reach a steady load, because the run was too short. Omitted if there are none. */
+  readonly tooShortFor?: readonly string[];
   readonly totals: Breakdown &
     Features & {
       readonly requests: number;
       /** Includes `notBuilt`. */
       readonly failedRequests: number;
+      /** The requests that began while the load was on, divided by `run.durationMs`. */
       readonly requestsPerSecond: number;
       readonly iterations: number;
       readonly failedIterations: number;

@@ -174,7 +174,7 @@ export class StandaloneResult {
         startedAt: this.#startedAtUnixMs === null ? null : new Date(this.#startedAtUnixMs).toISOString(),
         durationMs: state === 'finished' ? endMs : measuredMs,
         plannedDurationMs: this.#plan.durationMs,
-        ...describeRun(this.#plan, 2),
+        ...describeRun(this.#plan, 3),
         ended: isOver ? ended : null,
       },
       plan: this.#plan,

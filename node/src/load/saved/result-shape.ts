@@ -38,7 +38,13 @@ const examples = z.array(
   }),
 );
 
+const duringLoad = object({
+  ...each(amount, 'begun', 'succeeded', 'failed'),
+  ...each(counts.optional(), 'statuses', 'errors'),
+  events: amount.optional(),
+}).optional();
 const breakdown = {
+  duringLoad,
   notBuilt: amount.optional(),
   outcomes: object(each(times, 'succeeded', 'failed')).optional(),
   phases: z.record(text, times.extend({ perRequest: amount })).optional(),
@@ -78,7 +84,7 @@ const step = object({
   ...each(examples.optional(), 'examples', 'slowest'),
   timeline: z.array(period).optional(),
 });
-const passes = { name: text, ...each(amount, 'succeeded', 'failed'), duration: times };
+const passes = { name: text, ...each(amount, 'succeeded', 'failed'), duration: times, duringLoad };
 const scenarios = z.array(object({ ...passes, steps: z.array(step), groups: z.array(object(passes)).optional() }));
 
 const books = object(each(amount, 'fired', 'dropped', 'notFired', 'lost', 'answered', 'failed', 'heldUserMs'));
@@ -131,6 +137,7 @@ export const resultShape = object({
     ...each(amount.optional(), 'requestsPerSecond', 'users'),
     limit: object({ text }).optional(),
   }).optional(),
+  tooShortFor: z.array(text).optional(),
   totals: object({
     ...requests,
     ...each(

@@ -130,6 +130,7 @@ export function runAgainst(site: Site, given: Plan, stops?: (report: RunReport) 
       seed: 1,
       share: { node: 'a', index: 0, of: 1 },
       started: () => undefined,
+      onIterations: () => undefined,
       emit: (interval) => {
         intervals.push({ ...interval.books, ...interval.usage! });
         addMeasurements(measurements, interval.measurements);
@@ -140,12 +141,14 @@ export function runAgainst(site: Site, given: Plan, stops?: (report: RunReport) 
     { loop: machine, network: machine, environment: {} },
   );
   engine.setTables([{ fromMs: 0, slots: ['a'] }]);
-  engine.extendHorizon(plan.durationMs);
+  // As in a real run, a stop takes effect at the horizon.
+  engine.extendHorizon(stops === undefined ? plan.durationMs : 2_000);
   engine.start(0);
   let endMs = plan.durationMs;
   for (let atMs = 1_000; stops !== undefined && atMs + 1_000 < endMs; atMs += 1_000) {
     machine.clock.advanceTo(atMs + 100);
     if (stops(buildReport(result.reportInput({ state: 'running', ended: null, endMs })))) endMs = atMs + 1_000;
+    else engine.extendHorizon(Math.min(endMs, atMs + 2_000));
   }
   const [ended, graceMs] = endMs < plan.durationMs ? ['stopped', 5_000] : ['completed', 30_000];
   engine.drain(endMs, endMs + graceMs);

@@ -72,7 +72,7 @@ describe('a request without an answer', () => {
     expect(report.totals).toMatchObject({ requests: 500, failedRequests: 100, errors: { timeout_error: 100 } });
     expect(report.timeline!.reduce((sum, { requests }) => sum + requests, 0)).toBe(500);
     expect(report.thresholds).toMatchObject([{ actual: 0.2 }, { actual: 0.2 }, { passed: false, atLeast: true }]);
-    const { requests, failed, errors } = sumOfSteps(decodeMeasurements(run.encoded, false));
+    const { requests, failed, errors } = sumOfSteps(decodeMeasurements(run.encoded, 1));
     expect([requests, failed, errors.size]).toEqual([400, 0, 0]);
   });
 
@@ -113,7 +113,7 @@ describe('a request without an answer', () => {
           'firstByte, from: 6s, to: 7s, expect: min > 5s',
           'responseTime, to: 3s, expect: max < 500ms',
           'responseTime, from: 7s, to: 8s, expect: max < 500ms',
-          'requests, from: 1s, to: 8s, expect: perSecond > 40',
+          'requests, from: 1s, to: 8s, expect: count > 280',
         ],
       },
     );

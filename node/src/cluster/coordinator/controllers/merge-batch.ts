@@ -66,8 +66,8 @@ interface Part {
 function add(merged: MeasuredRegion, { plan, rules }: Run, { interval }: CollectedInterval): string | null {
   let measurements: Measurements;
   try {
-    // Newer nodes send details in every run. Under the first rules, some nodes have none or could not keep them.
-    measurements = decodeMeasurements(interval.measurements, rules !== undefined);
+    // Newer nodes send all they measure in every run. Under earlier rules, some nodes lack it or could not keep it.
+    measurements = decodeMeasurements(interval.measurements, rules ?? 1);
   } catch (thrown) {
     return TuttiError.from(thrown).message;
   }

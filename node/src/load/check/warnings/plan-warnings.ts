@@ -1,7 +1,7 @@
 import { inFlightLimit } from '../../generator/schedule/arrivals.ts';
-import { sequencesOf } from '../../plan/flow.ts';
+import { flowOf, sequencesOf } from '../../plan/flow.ts';
 import { planLimits } from '../../plan/limits.ts';
-import type { Plan } from '../../plan/plan.ts';
+import type { Plan, Scenario } from '../../plan/plan.ts';
 import { formatDurationMs } from '../../plan/units.ts';
 import { formatCount, formatCounted } from '../../results/text/format.ts';
 import { skippedBaselines } from '../../results/thresholds/baseline.ts';
@@ -24,7 +24,7 @@ export function planWarnings(plan: Plan, maxRows = 10_000): readonly string[] {
     ...(plan.warnings ?? []),
     ...skippedBaselines(plan),
     ...tooFewWorkers(plan),
-    ...endlessIterations(plan),
+    ...longJourneys(plan),
     ...typographicQuotes(plan),
     ...requestWarnings(plan),
     ...dataWarnings(plan),
@@ -51,13 +51,31 @@ function tooFewWorkers(plan: Plan): string[] {
   ];
 }
 
-function endlessIterations({ durationMs, scenarios }: Plan): string[] {
-  return scenarios
-    .filter((scenario) => leastThinkMs(scenario, 'minMs') >= durationMs)
-    .map(
-      (scenario) =>
-        `an iteration of "${scenario.name}" has ${formatDurationMs(leastThinkMs(scenario, 'minMs'))} of think time, so none can finish in a run of ${formatDurationMs(durationMs)}`,
-    );
+/** The report says the same of the iterations that it has measured (results/report/build-rates.ts). */
+function longJourneys({ durationMs, scenarios, load }: Plan): string[] {
+  return scenarios.flatMap((scenario) => {
+    const leastMs = leastThinkMs(scenario, 'minMs');
+    const meanMs = Math.round((leastMs + leastThinkMs(scenario, 'maxMs')) / 2);
+    // Arrivals at a rate do not wait for each other, so a think time after the last request does not change their load.
+    const spanMs = load.model === 'rps' ? meanMs - lastThinkMs(scenario) : meanMs;
+    const isUnsteady = load.iterations === undefined && spanMs > durationMs / 2;
+    const has = (ms: number): string => `an iteration of "${scenario.name}" has ${formatDurationMs(ms)} of think time`;
+    const run = `a run of ${formatDurationMs(durationMs)}`;
+    const remedy = `set config.duration to at least ${formatDurationMs(Math.ceil(meanMs / 500) * 1_000)}`;
+    if (leastMs >= durationMs) {
+      const unsteady = isUnsteady ? `, which is too short to reach a steady load; ${remedy}` : '';
+      return [`${has(leastMs)}, so none can finish in ${run}${unsteady}`];
+    }
+    return isUnsteady ? [`${has(meanMs)}, so ${run} is too short to reach a steady load; ${remedy}`] : [];
+  });
+}
+
+/** Returns the mean think time with which an iteration ends. */
+function lastThinkMs(scenario: Scenario): number {
+  let last = flowOf(scenario).at(-1);
+  while (last?.type === 'group') last = last.steps.at(-1);
+  const time = last?.type === 'step' ? scenario.steps[last.step]!.thinkTime : last?.type === 'pause' ? last : null;
+  return time ? (time.minMs + Math.max(time.minMs, time.maxMs)) / 2 : 0;
 }
 
 /** YAML takes these quotes for text. In other places than a path, such text may be meant. */

@@ -1,3 +1,5 @@
+import { tally } from '../../results/during-load.ts';
+import { extraCount } from '../../results/extras.ts';
 import { clearMeasurements, createMeasurements } from '../../results/merge.ts';
 import { zeroCounts, type IterationCounts, type Interval, type Measurements } from '../../results/measurements.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -12,6 +14,7 @@ export class IntervalRecorder {
   inFlight = 0;
   #counts: IterationCounts = zeroCounts();
   #number = 0;
+  #isLoadOver = false;
   readonly #meter: UsageMeter | null;
   readonly #emit: (interval: Interval) => void;
   readonly #beforeClose: (endMs: number) => void;
@@ -26,6 +29,9 @@ export class IntervalRecorder {
     this.#beforeClose = beforeClose;
     this.#meter = meter;
     this.measurements = createMeasurements(plan);
+    // Even empty tallies tell the reader that these measurements follow the third rules.
+    for (const scenario of this.measurements.scenarios)
+      for (const each of [scenario, ...scenario.steps]) each.duringLoad = new Map();
     this.#emit = emit;
   }
 
@@ -62,6 +68,12 @@ export class IntervalRecorder {
     this.inFlight--;
   }
 
+  /** Leaves the events of streams that arrive from now on out of their rate. */
+  endLoad(): void {
+    this.#tallyEvents();
+    this.#isLoadOver = true;
+  }
+
   /** Emits all intervals that end at or before `runMs`. */
   closeUntil(runMs: number): void {
     while (this.endMs <= runMs) this.#close(false);
@@ -71,7 +83,17 @@ export class IntervalRecorder {
     this.#close(true);
   }
 
+  /** No threshold judges the rate of events, so they all belong to the first segment. */
+  #tallyEvents(): void {
+    if (this.#isLoadOver) return;
+    for (const step of this.measurements.scenarios.flatMap(({ steps }) => steps)) {
+      const events = extraCount(step, 'events');
+      if (events > 0) tally(step, 0, 'events', events);
+    }
+  }
+
   #close(final: boolean): void {
+    this.#tallyEvents();
     this.#beforeClose(this.endMs);
     const { measurements, inFlight } = this;
     const usage = this.#meter?.take({ final, books: this.#counts, inFlight, measurements });

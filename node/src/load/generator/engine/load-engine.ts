@@ -1,6 +1,7 @@
 import type { Clock } from '../../../lib/clock.ts';
 import { invariant } from '../../../lib/invariant.ts';
 import type { Plan } from '../../plan/plan.ts';
+import type { Segment } from '../../results/during-load.ts';
 import type { Interval, Measurements } from '../../results/measurements.ts';
 import { sliceMs } from '../event-loop.ts';
 import { chooseScenario } from '../schedule/choose-scenario.ts';
@@ -41,6 +42,10 @@ const resolutionMs = 1;
  * to sleep.
  */
 const maxSleepMs = 20;
+/** For rates, a start counts at its planned time unless it is later than this, so that a brief delay changes no rate. */
+const maxPlannedLateMs = 500;
+/** Converting a planned time to the monotonic clock and back must not move it into the segment before. */
+const roundingMs = 0.001;
 
 /**
  * Carries out a generator's share of a run. It decides each of its arrivals exactly once, records the outcomes for each
@@ -56,6 +61,8 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
   readonly #supply: IterationSupply | null;
   /** The users that wait out the think times of a failed iteration. */
   readonly #pausing = new TimerHeap<{ readonly user: number; readonly untilMs: number }>();
+  /** The start of the run, and each `from` and `to` of a threshold on a rate, in ascending order. */
+  readonly #segmentsMs: readonly number[];
   #runClock: SlewingClock | null = null;
   #tables: readonly StripeTable[] = [];
   #horizonMs = 0;
@@ -83,6 +90,8 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     this.#rows = rowChoosers(options.plan, options.seed);
     const { plan, share, onIterations } = options;
     this.#supply = plan.load.iterations === undefined ? null : new IterationSupply(plan, share, onIterations!);
+    const rates = (plan.thresholds ?? []).filter(({ statistic }) => statistic === 'perSecond');
+    this.#segmentsMs = [0, ...rates.flatMap(({ fromMs = 0, toMs = 0 }) => [fromMs, toMs])].sort((a, b) => a - b);
     this.#runner = options.runnerFor(this, this.#recorder.measurements);
   }
 
@@ -178,6 +187,14 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     return this.#nowRunMs + (atMs - this.#nowMs);
   }
 
+  segmentOf(plannedMs: number, nowMs: number): Segment {
+    const runMs = this.runMsAt(nowMs - plannedMs > maxPlannedLateMs ? nowMs : plannedMs) + roundingMs;
+    if (runMs >= this.#loadEndMs) return null;
+    let at = this.#segmentsMs.length - 1;
+    while (at > 0 && this.#segmentsMs[at]! > runMs) at--;
+    return this.#segmentsMs[at]! / 1_000;
+  }
+
   wakeSooner(atMs: number): void {
     if (atMs < this.#armedMs && !this.#isOver) this.#arm(atMs);
   }
@@ -219,6 +236,14 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
 
   decidedUntil(runMs: number): void {
     this.#recorder.closeUntil(runMs);
+  }
+
+  /**
+   * The end of the load on all nodes. A stopped run ends at its horizon. A node that shuts down drains earlier, but the
+   * load goes on, and so does the horizon.
+   */
+  get #loadEndMs(): number {
+    return this.#drain === null ? this.#durationMs : Math.min(this.#durationMs, this.#horizonMs);
   }
 
   get #limits(): TimeLimits {
@@ -269,6 +294,7 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
         this.#options.meter?.begin();
         this.#options.started(this.#nowRunMs);
       }
+      if (this.#nowRunMs >= this.#loadEndMs) this.#recorder.endLoad();
       this.#settledMs = this.#loadModel!.pump(this.#nowRunMs, this.#limits);
       this.#recorder.closeUntil(this.#settledMs);
     }

@@ -1,3 +1,5 @@
+import type { Segment } from '../../results/during-load.ts';
+
 /** Describes an iteration to start. */
 export interface IterationStart {
   /** The index of the scenario in the plan. */
@@ -37,4 +39,6 @@ export interface RunnerHost {
   iterationEnded(user: number, succeeded: boolean, nowMs: number, pauseMs?: number): void;
   /** Reports that `nextWakeMs` may have become earlier. */
   wakeSooner(atMs: number): void;
+  /** Returns the segment of the load to which something belongs that begins now. Absent if there is no load, as in a setup. */
+  segmentOf?(plannedMs: number, nowMs: number): Segment;
 }

@@ -1,7 +1,8 @@
 import { createTimes } from '../../results/answer-times.ts';
+import { tally } from '../../results/during-load.ts';
 import type { ErrorCategory, StepMeasurements } from '../../results/measurements.ts';
 import { SparseHistogram } from '../../results/sparse-histogram.ts';
-import { recordAnswer } from '../../results/statuses.ts';
+import { noStatus, recordAnswer } from '../../results/statuses.ts';
 import type { PhaseClock } from '../http/phase-clock.ts';
 import type { HttpRequest } from '../http/request.ts';
 import type { Response } from '../response.ts';
@@ -51,6 +52,7 @@ export abstract class TimedStep {
     if (failure === null) return;
     measured.requests++;
     countFailure(measured, failure, nowMs - startedMs, 'givenUpUs');
+    this.context.tallyGivenUp();
   }
 
   /** Records how long the step has waited at this instant. */
@@ -71,6 +73,7 @@ export abstract class TimedStep {
 
   protected recordResponse(response: Response, failure: ErrorCategory | null, nowMs: number): void {
     this.#recordAnswer(this.context.measured, response.status, failure !== null, nowMs);
+    if (response.status !== noStatus) tally(this.context.measured, this.context.segment, response.status);
     if (nowMs - this.plannedMs >= longWaitMs) {
       const stragglers = this.#countStraggler(failure, nowMs);
       if (stragglers !== null) this.#recordAnswer(stragglers, response.status, failure !== null, nowMs);

@@ -1,3 +1,4 @@
+import { type Segment, tally } from '../../results/during-load.ts';
 import { Histogram } from '../../results/histogram.ts';
 import type { IterationStart } from '../engine/runner.ts';
 import type { FlowHost, IterationState, RunnableScenario } from './flow/iteration-state.ts';
@@ -22,6 +23,7 @@ export class Iteration implements IterationState {
   readonly variables: Variables;
   user = 0;
   startedMs = 0;
+  segment: Segment = null;
   actionsInARow = 0;
   scenario!: RunnableScenario;
   state!: UserState;
@@ -39,6 +41,8 @@ export class Iteration implements IterationState {
     this.scenario = scenario;
     this.state = state;
     this.startedMs = start.plannedMs;
+    this.segment = this.host.segmentOf(start.plannedMs, nowMs);
+    tally(scenario.measured, this.segment, 'begun');
     this.actionsInARow = 0;
     state.beginIteration(scenario.hasNewVisitors);
     this.variables.begin(start.iteration, start.user);
@@ -69,6 +73,8 @@ export class Iteration implements IterationState {
     const { failure, skippedMs } = this.#strand;
     const durationUs = (nowMs - this.startedMs) * 1000;
     measured.durationUs.record(durationUs);
+    tally(measured, this.segment, 'ended');
+    tally(measured, this.segment, failure === null ? 'succeeded' : 'failed');
     if (failure === null) measured.succeeded++;
     else {
       measured.failed++;

@@ -1,4 +1,5 @@
 import type { Step } from '../../plan/plan.ts';
+import type { Segment } from '../../results/during-load.ts';
 import type { ErrorCategory, StepMeasurements } from '../../results/measurements.ts';
 import type { Response } from '../response.ts';
 import type { Extractor } from './extractor.ts';
@@ -27,6 +28,8 @@ export interface StepContext {
   /** The planned start of the iteration. */
   readonly startedMs: number;
   readonly measured: StepMeasurements;
+  /** The segment of the load in which the attempt began. */
+  readonly segment: Segment;
   /** The Authorization header from `auth`, or null. It must go only to the origin of `baseUrl`. */
   readonly authorization: string | null;
   /** What the nearest enclosing step has opened. Null if there is none. */
@@ -40,6 +43,8 @@ export interface StepContext {
   judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null;
   /** Counts the step and continues the iteration. `reason` explains a failure, unless its category says it all. */
   end(failure: ErrorCategory | null, reason: string, nowMs: number): void;
+  /** Adds the step and its iteration to the rates of failures, if the end of the run cuts it off as a timeout. */
+  tallyGivenUp(): void;
 }
 
 /** Starts one attempt at a step, which calls `context.end` exactly once, possibly before this returns. */

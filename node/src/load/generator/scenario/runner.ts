@@ -1,3 +1,4 @@
+import type { Segment } from '../../results/during-load.ts';
 import type { Measurements } from '../../results/measurements.ts';
 import type { IterationStart, Runner, RunnerHost } from '../engine/runner.ts';
 import { sliceMs } from '../event-loop.ts';
@@ -112,6 +113,10 @@ export class ScenarioRunner implements Runner, IterationOwner {
   abandon(loadEndMs = -Infinity): void {
     this.#timers.clear();
     for (const protocol of this.#protocols) protocol.close(loadEndMs);
+  }
+
+  segmentOf(plannedMs: number, nowMs: number): Segment {
+    return this.#host.segmentOf?.(plannedMs, nowMs) ?? null;
   }
 
   sleep(sleeper: Sleeper, untilMs: number): void {

@@ -1,10 +1,11 @@
+import { requestRateOf } from '../rates.ts';
 import type { RunReport } from '../report.ts';
 import { formatCount } from '../text/format.ts';
 import { type NamedStep, stepsOf } from '../text/steps.ts';
 import { attemptsOf } from '../text/times.ts';
 import { type Both, type ComparedFigure, comparedFigures, type ComparedStep, type Comparison } from './comparison.ts';
 import { type Estimate, estimate, type Measured } from './judge-change.ts';
-import { circumstancesOf, obstaclesOf, runNames, sides } from './obstacles.ts';
+import { areRatesComparable, circumstancesOf, obstaclesOf, runNames, sides } from './obstacles.ts';
 import { mergedTimes } from './statistics.ts';
 
 /** The accepted probability that noise is called a change anywhere in a comparison. All its tests share it equally. */
@@ -27,9 +28,8 @@ export function compareRuns(before: RunReport, after: RunReport): Comparison {
     obstacles.length > 0 ? 0 : estimates.flatMap((each) => Object.values(each)).filter(({ judge }) => judge).length;
   const steps = rows.map((row, at): ComparedStep => ({
     title: row.title,
-    requestsPerSecond: both((side) =>
-      row[side].durationMs > 0 ? (row[side].requests * 1_000) / row[side].durationMs : 0,
-    ),
+    requestsPerSecond: both((side) => requestRateOf(row[side], row[side])),
+    ...(!areRatesComparable(runs) && { ratesNotComparable: true }),
     ...byFigure((figure) => {
       const { unjudged, judge } = estimates[at]![figure];
       return judge === null || tests === 0 ? unjudged : judge(risk / tests);

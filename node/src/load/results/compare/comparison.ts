@@ -32,6 +32,8 @@ export interface ComparedStep extends Readonly<Record<ComparedFigure, Change>> {
   /** The name of the step, after that of its scenario if the plan has several, or "All steps". */
   readonly title: string;
   readonly requestsPerSecond: Both<number>;
+  /** Present if the two rates were counted by different rules (`RunReport.run.rules`). */
+  readonly ratesNotComparable?: true;
   /** The distributions of the response times. Omitted unless both results have them. */
   readonly times?: Both<Pick<Batch, 'first' | 'counts'>>;
 }

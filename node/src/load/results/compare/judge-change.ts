@@ -1,4 +1,4 @@
-import type { Batch, Percentiles } from '../report.ts';
+import type { Batch, DuringLoad, Percentiles } from '../report.ts';
 import { isLowerBound } from '../text/times.ts';
 import type { Both, Change, ComparedFigure } from './comparison.ts';
 import { type BatchPair, criticalT, logQuantile, standardError, sum } from './statistics.ts';
@@ -17,6 +17,7 @@ const quantiles = { p50: 0.5, p95: 0.95, p99: 0.99 } as const;
 
 /** The requests of a step, or of all steps. */
 export interface Measured {
+  readonly duringLoad?: DuringLoad;
   readonly durationMs: number;
   readonly requests: number;
   readonly attempts: number;

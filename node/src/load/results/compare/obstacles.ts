@@ -1,3 +1,4 @@
+import { hasLoadRates } from '../rates.ts';
 import type { RunReport } from '../report.ts';
 import { formatCounted, formatRate, formatRunTime } from '../text/format.ts';
 import { verdictText } from '../text/verdict-text.ts';
@@ -60,8 +61,16 @@ export function circumstancesOf({ before, after }: Both<RunReport>): readonly st
       run.plannedIterations ? formatCounted(run.plannedIterations, 'iteration') : formatRunTime(run.durationMs),
     ),
     ...differing('the regions differ', ({ regions }) => regions.map(({ region }) => region).join(' and ')),
-    ...(before.run.rules === after.run.rules
+    ...((before.run.rules === undefined) === (after.run.rules === undefined)
       ? []
       : ['one run was counted by the rules of an earlier release, so its times leave out requests without an answer']),
+    ...(areRatesComparable({ before, after })
+      ? []
+      : [
+          'the rates are not compared, because those of an earlier release include what began after the end of the load',
+        ]),
   ];
 }
+
+export const areRatesComparable = ({ before, after }: Both<RunReport>): boolean =>
+  hasLoadRates(before.run) === hasLoadRates(after.run);

@@ -144,9 +144,9 @@ export function stepTable(step: ComparedStep): Table {
     'per s',
     formatRate(before),
     formatRate(after),
-    before > 0 ? percent(after / before - 1) : '-',
+    before > 0 && !step.ratesNotComparable ? percent(after / before - 1) : '-',
     '',
-    '',
+    step.ratesNotComparable ? 'not compared' : '',
   ];
   return {
     columns: [...texts('Figure'), ...figures('Before', 'After', 'Change', 'Range', 'Judgement')].map((column) => ({

@@ -1,6 +1,7 @@
 import { csvLine } from '../../../lib/escape/csv.ts';
 import { errorCategories } from '../measurements.ts';
 import { phases } from '../phases.ts';
+import { requestRateOf } from '../rates.ts';
 import type { Breakdown, Features, Percentiles, RunReport, StepReport } from '../report.ts';
 import { headlineOf } from '../text/headline.ts';
 import { stalledMs } from '../text/stalls.ts';
@@ -114,7 +115,7 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
       ];
     }),
     ...timeline.map((period) => ({ scope: 'period' as const, ...period, stalledMs: stalledMs(report, period) })),
-    ...groupsOf(report).map(({ scenario, name, failed, duration }) => ({
+    ...groupsOf(report).map(({ scenario, name, failed, duration, duringLoad }) => ({
       scope: 'group' as const,
       scenario,
       name,
@@ -122,6 +123,7 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
       failed,
       errors: {},
       response: duration,
+      ...(duringLoad && { duringLoad }),
     })),
   ];
 }
@@ -129,7 +131,7 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
 function cellsOf(row: CsvRow, run: RunReport['run']): readonly (string | number | null)[] {
   const { scope, region = null, scenario = null, name = null, fromMs = 0, toMs = run.durationMs } = row;
   const { requests, failed, errors, response } = row;
-  const perSecond = toMs > fromMs ? (requests * 1_000) / (toMs - fromMs) : undefined;
+  const perSecond = toMs > fromMs ? requestRateOf(row, { durationMs: toMs - fromMs }) : undefined;
   return [
     run.id,
     scope,

@@ -1,3 +1,4 @@
+import { requestRateOf } from '../rates.ts';
 import type { Breakdown, NodeReport, Percentiles, RegionReport, RunReport, StepReport } from '../report.ts';
 import { formatCount, formatCounted, formatMs, formatRate, formatRunTime } from '../text/format.ts';
 import { errorMeanings, errorsByCount, meaningsFor } from '../text/measurement-sections.ts';
@@ -73,11 +74,11 @@ export function requestTable(
       ...column,
       isKey: column.title === 'Failed' || column.title === 'p95',
     })),
-    rows: entries.map(({ title, requests, notBuilt, failed, response }) => ({
+    rows: entries.map(({ title, requests, notBuilt, failed, response, duringLoad }) => ({
       cells: [
         title,
         formatCount(requests),
-        run.durationMs > 0 ? formatRate((requests * 1_000) / run.durationMs) : '-',
+        run.durationMs > 0 ? formatRate(requestRateOf({ requests, duringLoad }, run)) : '-',
         failed === 0 ? '0' : `${formatCount(failed)} (${failedShare({ requests, notBuilt, failed })})`,
         ...timeCells(response),
       ],

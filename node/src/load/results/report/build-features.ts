@@ -1,14 +1,16 @@
+import type { HasTallies } from '../during-load.ts';
 import { extraCount, extraCounts, extraTimes, type HasExtras } from '../extras.ts';
 import { together } from '../histogram.ts';
 import { percentiles } from '../percentiles.ts';
 import type { Features, GroupReport } from '../report.ts';
+import { duringLoadOf } from './build-rates.ts';
 
 /** `position` is that of the group in its scenario. */
-export function groupOf(name: string, scenario: HasExtras, position: number): GroupReport {
+export function groupOf(name: string, scenario: HasExtras & HasTallies, position: number): GroupReport {
   const succeededUs = extraTimes(scenario, 'succeededGroups', position);
   const failedUs = extraTimes(scenario, 'failedGroups', position);
   const duration = percentiles(together(succeededUs, failedUs));
-  return { name, succeeded: succeededUs.count, failed: failedUs.count, duration };
+  return { name, succeeded: succeededUs.count, failed: failedUs.count, duration, ...duringLoadOf(scenario, position) };
 }
 
 /** Returns what a step measured beside its requests. */

@@ -3,6 +3,7 @@ import { breakdownOf, percentilesOfStep, responseTimesOf } from '../breakdown.ts
 import { withoutBodies } from '../examples.ts';
 import { errorCategories, type FailedAssertion, type Measurements, type StepMeasurements } from '../measurements.ts';
 import { percentiles } from '../percentiles.ts';
+import { requestRateOf } from '../rates.ts';
 import type {
   AssertionFailure,
   RegionReport,
@@ -16,6 +17,7 @@ import { statusName } from '../statuses.ts';
 import { stepCounts } from '../step-counters.ts';
 import { binsOf, coarsen } from '../timeline/log-histogram.ts';
 import { featuresOf, groupOf } from './build-features.ts';
+import { duringLoadOf } from './build-rates.ts';
 import type { ReportedStep, ReportInput } from './report-input.ts';
 
 export function totalsOf(
@@ -23,10 +25,12 @@ export function totalsOf(
   allSteps: StepMeasurements,
   durationMs: number,
 ): RunReport['totals'] {
+  const duringLoad = duringLoadOf(allSteps);
   return {
     requests: allSteps.requests,
     failedRequests: allSteps.failed,
-    requestsPerSecond: durationMs > 0 ? allSteps.requests / (durationMs / 1_000) : 0,
+    requestsPerSecond: requestRateOf({ requests: allSteps.requests, ...duringLoad }, { durationMs }),
+    ...duringLoad,
     iterations: succeeded + failed,
     failedIterations: failed,
     resent: allSteps.resent,
@@ -47,7 +51,7 @@ export function totalsOf(
 export function regionTotals(allSteps: StepMeasurements): NonNullable<RegionReport['totals']> {
   const { requests, failed } = allSteps;
   const response = percentilesOfStep(allSteps, 'responseUs');
-  return { requests, failedRequests: failed, response, ...breakdownOf(allSteps) };
+  return { requests, failedRequests: failed, response, ...duringLoadOf(allSteps), ...breakdownOf(allSteps) };
 }
 
 export function scenariosOf(plan: ReportInput['plan'], measurements: Measurements): readonly ScenarioReport[] {
@@ -58,6 +62,7 @@ export function scenariosOf(plan: ReportInput['plan'], measurements: Measurement
       succeeded: scenario.succeeded,
       failed: scenario.failed,
       duration: percentiles(scenario.durationUs),
+      ...duringLoadOf(scenario),
       steps: scenario.steps.map((step, position) => stepOf(steps[position]!, step)),
       ...(groups.length > 0 && { groups: groups.map((group, position) => groupOf(group.name, scenario, position)) }),
     };
@@ -106,6 +111,7 @@ function stepOf({ name, assertions = [] }: ReportedStep, step: StepMeasurements)
     response: percentilesOfStep(step, 'responseUs'),
     service: percentilesOfStep(step, 'serviceUs'),
     lateness: percentiles(step.latenessUs),
+    ...duringLoadOf(step),
     ...breakdownOf(step),
     ...featuresOf(step),
   };

@@ -22,6 +22,7 @@ export interface ScenarioReport {
   readonly succeeded: number;
   readonly failed: number;
   readonly duration: Percentiles;
+  readonly duringLoad?: DuringLoad;
   readonly steps: readonly StepReport[];
   /** In the order of the plan. Omitted if it has none. */
   readonly groups?: readonly GroupReport[];
@@ -34,6 +35,24 @@ export interface GroupReport {
   readonly failed: number;
   /** The total time of each pass, of either outcome, without think times. */
   readonly duration: Percentiles;
+  readonly duringLoad?: DuringLoad;
+}
+
+/**
+ * The requests, iterations or passes through a group that began while the load was on, whenever they ended. Divide them by
+ * `run.durationMs` for a rate. Only runs with the third rules have it.
+ */
+export interface DuringLoad {
+  /** Includes those that never ended. */
+  readonly begun: number;
+  readonly succeeded: number;
+  /** Includes the steps that could not be built. */
+  readonly failed: number;
+  /** Only requests have these three. Each is omitted if there is nothing to count. */
+  readonly statuses?: StepReport['statuses'];
+  readonly errors?: StepReport['errors'];
+  /** The events of streams that arrived while the load was on. */
+  readonly events?: number;
 }
 
 export interface StepReport extends Readonly<StepCounts>, Breakdown, Features {
@@ -83,6 +102,7 @@ export interface AssertionFailure {
 
 /** What explains the figures of a step, a region or the run. A run without `rules` has none of it. */
 export interface Breakdown {
+  readonly duringLoad?: DuringLoad;
   /**
    * Steps that could not be built (`template_error`, `auth_error`). They count as failed but not as requests, so the
    * share of failures is failed / (requests + notBuilt). Omitted if there are none.

@@ -1,3 +1,4 @@
+import { perSecondOf } from '../rates.ts';
 import type { Features, RunReport } from '../report.ts';
 import { formatCount, formatCounted, formatRate, formatShare } from './format.ts';
 import { statusesText } from './steps.ts';
@@ -19,8 +20,8 @@ export function httpVersionsText(versions: NonNullable<Features['httpVersions']>
 /** Sums up the features of a run, each in one line. */
 export function featureFacts({ totals, run, timeline = [] }: RunReport): readonly Fact[] {
   const { stream, webSocket } = totals;
-  const rate =
-    stream && run.durationMs > 0 ? ` (${formatRate((stream.events * 1_000) / run.durationMs)} per second)` : '';
+  const events = (totals.duringLoad ?? stream)?.events ?? 0;
+  const rate = stream && run.durationMs > 0 ? ` (${formatRate(perSecondOf(events, run))} per second)` : '';
   const mostOpen = timeline.reduce((most, { openWebSockets = 0 }) => Math.max(most, openWebSockets), 0);
   // Connections that last less than a second may never be seen open.
   const open = mostOpen > 0 ? `up to ${formatCount(Math.ceil(mostOpen))} open, ` : '';

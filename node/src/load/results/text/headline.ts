@@ -24,8 +24,14 @@ export interface Headline {
 /** Puts the outcome of a run into the words that the terminal, the page and the report files share. */
 export function headlineOf(report: RunReport): Headline {
   const headline = outcomeOf(report);
-  const held = heldText(report);
-  return held === null ? headline : { ...headline, notes: [...headline.notes, held] };
+  const more = [tooShortText(report), heldText(report)].filter((text) => text !== null);
+  return { ...headline, notes: [...headline.notes, ...more] };
+}
+
+function tooShortText({ tooShortFor: [first, ...others] = [] }: RunReport): string | null {
+  if (first === undefined) return null;
+  const more = others.length > 0 ? ` and ${formatCounted(others.length, 'other scenario')}` : '';
+  return `the run was too short for "${first}"${more} to reach a steady load, so a longer run would have other rates`;
 }
 
 function outcomeOf(report: RunReport): Headline {

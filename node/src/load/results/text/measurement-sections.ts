@@ -1,4 +1,5 @@
 import { failureOfStatus } from '../../plan/statuses.ts';
+import { perSecondOf } from '../rates.ts';
 import { statusCode } from '../statuses.ts';
 import { formatBytes, formatCount, formatCounted, formatRate, formatShare } from './format.ts';
 import type { ErrorCategory } from '../measurements.ts';
@@ -33,7 +34,7 @@ export function totals(report: RunReport, _colors: Colors, width: number): TextL
 /** Narrower terminals omit these columns, so that the names of the steps stay readable. */
 const minWidths: Readonly<Record<string, number>> = { p90: 90, p95: 76, 'per s': 68 };
 
-type Requests = Pick<StepReport, 'requests' | 'failed' | 'response' | 'notBuilt' | 'outcomes'>;
+type Requests = Pick<StepReport, 'requests' | 'failed' | 'response' | 'notBuilt' | 'outcomes' | 'duringLoad'>;
 
 interface Row {
   readonly cells: readonly string[];
@@ -49,24 +50,29 @@ export const minTableLines = 3;
  * the steps that failed most often, or else the slowest one, and all steps.
  */
 export function steps(report: RunReport, colors: Colors, width: number, room: number): TextLines {
-  const seconds = report.run.durationMs / 1_000;
+  const { run } = report;
   const shown = ['p50', 'p90', 'p95', 'p99', 'max'] as const;
   const headings = ['response time', 'requests', 'failed', 'per s', ...shown];
   const times = (measured: Times): readonly string[] => shown.map((each) => compactTime(measured, each));
-  const rate = (count: number): string => (seconds > 0 ? formatRate(count / seconds) : '-');
+  const rate = (count: number): string => (run.durationMs > 0 ? formatRate(perSecondOf(count, run)) : '-');
+  const outcomeRate = ({ duringLoad }: Requests, outcome: string, { count }: Times): string => {
+    if (duringLoad === undefined) return rate(count);
+    // Rates do not tell the failed requests with a time from those without.
+    return outcome === 'succeeded' || outcome === 'failed' ? rate(duringLoad[outcome]) : '';
+  };
   const rowsOf = (indent: string, name: string, step: Requests): readonly Row[] => [
     {
       cells: [
         indent + name,
         formatCount(step.requests),
         failedShare(step),
-        rate(step.requests),
+        rate(step.duringLoad?.begun ?? step.requests),
         ...times(step.response),
       ],
       step,
     },
     ...differingOutcomes(step).map(([outcome, each]) => ({
-      cells: [`${indent}  ${outcome}`, formatCount(each.count), '', rate(each.count), ...times(each)],
+      cells: [`${indent}  ${outcome}`, formatCount(each.count), '', outcomeRate(step, outcome, each), ...times(each)],
     })),
   ];
   const { totals: sum } = report;

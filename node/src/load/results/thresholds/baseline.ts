@@ -1,7 +1,8 @@
 import type { Plan } from '../../plan/plan.ts';
-import { acceptsStatus } from '../../plan/statuses.ts';
+import { acceptsStatus, type ExpectedStatus } from '../../plan/statuses.ts';
 import { type BaselineThreshold, isCountStatistic, isUpperLimit, type TimeStatistic } from '../../plan/thresholds.ts';
-import type { Percentiles, Rank, RunReport, ScenarioReport, StepReport } from '../report.ts';
+import { hasLoadRates, perSecondOf } from '../rates.ts';
+import type { DuringLoad, Percentiles, Rank, RunReport, ScenarioReport, StepReport } from '../report.ts';
 import { statusCode } from '../statuses.ts';
 import { formatCounted } from '../text/format.ts';
 import { attemptsOf } from '../text/times.ts';
@@ -42,14 +43,17 @@ export function baselineValue(threshold: BaselineThreshold, report: RunReport): 
     const isOfAllSteps = threshold.step === undefined && scenarios.length === inRegion.scenarios.length;
     return timeIn(chosenTimes(threshold, scenarios, isOfAllSteps ? inRegion.totals : undefined), statistic);
   }
+  if (statistic === 'perSecond' && !hasLoadRates(report.run))
+    return 'the baseline has the rates of an earlier release, which include what began after the end of the load';
   const counts = chosenCounts(threshold, scenarios);
   const [matching, all] = [
     counts.reduce((sum, [each]) => sum + each, 0),
     counts.reduce((sum, [, each]) => sum + each, 0),
   ];
   if (all === 0) return nothing;
-  const divisor = { count: 1, share: all, perSecond: report.run.durationMs / 1_000 }[statistic];
-  return { value: matching / divisor, isLowerBound: false };
+  if (statistic === 'perSecond')
+    return { value: perSecondOf(chosenDuringLoad(threshold, scenarios), report.run), isLowerBound: false };
+  return { value: statistic === 'share' ? matching / all : matching, isLowerBound: false };
 }
 
 const nothing = 'the baseline has not measured this';
@@ -118,16 +122,32 @@ function chosenCounts(
     if (isOfFailures) return step.failed;
     if (outcome !== undefined) return attemptsOf(step) - step.failed;
     if (error !== undefined) return step.errors[error] ?? 0;
-    if (status === undefined) return step.requests;
-    return Object.entries(step.statuses)
-      .filter(([name]) => acceptsStatus(status, statusCode(Number(name) || name)))
-      .reduce((sum, [, count]) => sum + count, 0);
+    return status === undefined ? step.requests : withStatus(status, step.statuses);
   };
   return scenarios.flatMap((scenario) => [
     ...namedSteps(threshold, scenario).map((step) => [matchingIn(step), attemptsOf(step)] as const),
     ...namedGroups(threshold, scenario).map(ofPasses),
   ]);
 }
+
+function chosenDuringLoad(threshold: BaselineThreshold, scenarios: readonly ScenarioReport[]): number {
+  const { metric, error, status } = threshold;
+  const outcome = metric === 'failedRequests' || metric === 'failedIterations' ? 'failed' : threshold.outcome;
+  const chosen =
+    metric === 'iterations' || metric === 'failedIterations'
+      ? scenarios
+      : scenarios.flatMap((scenario) => [...namedSteps(threshold, scenario), ...namedGroups(threshold, scenario)]);
+  const matchingIn = (counts: DuringLoad): number => {
+    if (error !== undefined) return counts.errors?.[error] ?? 0;
+    return status === undefined ? counts[outcome ?? 'begun'] : withStatus(status, counts.statuses ?? {});
+  };
+  return chosen.reduce((sum, { duringLoad }) => sum + (duringLoad ? matchingIn(duringLoad) : 0), 0);
+}
+
+const withStatus = (status: ExpectedStatus, statuses: StepReport['statuses']): number =>
+  Object.entries(statuses)
+    .filter(([name]) => acceptsStatus(status, statusCode(Number(name) || name)))
+    .reduce((sum, [, count]) => sum + count, 0);
 
 const namedSteps = ({ step }: BaselineThreshold, { steps }: ScenarioReport): ScenarioReport['steps'] =>
   steps.filter(({ name }) => (step ?? name) === name);

@@ -44,7 +44,11 @@ export function judgeThresholds(
     const sample = settled ? samples[index]! : withWaiting(threshold, samples[index]!);
     const actual = lengthMs > 0 ? valueOf(threshold, sample, lengthMs) : null;
     const hasStopped = index === stoppedBy;
-    const isJudged = settled ? lengthMs > 0 : actual !== null && (durationMs >= toMs || !isKnownOnlyAtEnd(threshold));
+    const isJudged = settled
+      ? lengthMs > 0
+      : actual !== null &&
+        (durationMs >= toMs || !isKnownOnlyAtEnd(threshold)) &&
+        !isUndecided(threshold, sample, lengthMs);
     // In the last seconds, the value may have recovered.
     const passed = hasStopped ? false : isJudged ? passes(threshold, sample, actual) : null;
     return {
@@ -81,7 +85,9 @@ export function thresholdToStopAt(
     if (!due[index]) return false;
     const { fromMs = 0, toMs = Infinity } = threshold;
     const sample = withWaiting(threshold, samples[index]!);
-    const actual = valueOf(threshold, sample, Math.min(toMs, measuredMs) - fromMs);
+    const lengthMs = Math.min(toMs, measuredMs) - fromMs;
+    if (isUndecided(threshold, sample, lengthMs)) return false;
+    const actual = valueOf(threshold, sample, lengthMs);
     // Before the end of the window, the first measurements may still arrive.
     return (actual !== null || measuredMs >= toMs) && !passes(threshold, sample, actual);
   });
@@ -100,6 +106,12 @@ function withWaiting({ limit }: Threshold, sample: Sample): Sample {
   all.timesUs.record(limit * 1_000, waiting);
   all.unanswered += waiting;
   return all;
+}
+
+/** Returns whether a rate depends on the outcomes of requests or iterations that are still in flight. */
+function isUndecided(threshold: Threshold, { matching, pending }: Sample, lengthMs: number): boolean {
+  const holdsWith = (count: number): boolean => holds(threshold, count / (lengthMs / 1_000));
+  return pending > 0 && holdsWith(matching) !== holdsWith(matching + pending);
 }
 
 function isDue(threshold: Threshold, measuredMs: number): boolean {

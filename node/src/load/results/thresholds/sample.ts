@@ -22,9 +22,14 @@ export interface Sample {
   readonly brokenUs: Histogram;
   /** How many requests were seen waiting beyond the limit. Those that have ended since are also among the times. */
   overdue: number;
+  /**
+   * For a rate of certain outcomes, how many more requests or iterations have begun than ended. They may still match. In
+   * the sample of a single second, this can be negative.
+   */
+  pending: number;
 }
 
-/** The JSON form of a sample. Equal samples have equal text. The last four are omitted if all are empty. */
+/** The JSON form of a sample. Equal samples have equal text. The last five are omitted if all are empty, and `pending` if it is 0. */
 export type EncodedSample = readonly [
   matching: number,
   all: number,
@@ -33,6 +38,7 @@ export type EncodedSample = readonly [
   failedUs?: string,
   brokenUs?: string,
   overdue?: number,
+  pending?: number,
 ];
 
 /** The parts of a plan that thresholds refer to. A `Plan` has this shape. */
@@ -53,6 +59,7 @@ export const createSample = (): Sample => ({
   failedUs: new Histogram(),
   brokenUs: new Histogram(),
   overdue: 0,
+  pending: 0,
 });
 
 /** Adds `from` to `into`, and leaves `from` unchanged. */
@@ -64,6 +71,7 @@ export function addSample(into: Sample, from: Sample): void {
   into.failedUs.add(from.failedUs);
   into.brokenUs.add(from.brokenUs);
   into.overdue += from.overdue;
+  into.pending += from.pending;
 }
 
 export function encodeSample({
@@ -74,17 +82,18 @@ export function encodeSample({
   failedUs,
   brokenUs,
   overdue,
+  pending,
 }: Sample): EncodedSample {
   const common = [matching, all, encodeHistogram(timesUs)] as const;
-  if (unanswered + failedUs.count + brokenUs.count + overdue === 0) return common;
-  return [...common, unanswered, encodeHistogram(failedUs), encodeHistogram(brokenUs), overdue];
+  if (unanswered + failedUs.count + brokenUs.count + overdue === 0 && pending === 0) return common;
+  const longer = [...common, unanswered, encodeHistogram(failedUs), encodeHistogram(brokenUs), overdue] as const;
+  return pending === 0 ? longer : [...longer, pending];
 }
 
 /** Decodes what `encodeSample` returned. The input may come from the network, so this throws INTERNAL for the rest. */
 export function decodeSample(encoded: unknown): Sample {
-  const [matching, all, timesUs, unanswered = 0, failedUs = '', brokenUs = '', overdue = 0] = Array.isArray(encoded)
-    ? (encoded as unknown[])
-    : [];
+  const [matching, all, timesUs, unanswered = 0, failedUs = '', brokenUs = '', overdue = 0, pending = 0] =
+    Array.isArray(encoded) ? (encoded as unknown[]) : [];
   if (
     !isCount(matching) ||
     !isCount(all) ||
@@ -92,7 +101,8 @@ export function decodeSample(encoded: unknown): Sample {
     !isCount(unanswered) ||
     typeof failedUs !== 'string' ||
     typeof brokenUs !== 'string' ||
-    !isCount(overdue)
+    !isCount(overdue) ||
+    !Number.isSafeInteger(pending)
   )
     throw new TuttiError('INTERNAL', 'cannot read the encoded sample of a threshold');
   return {
@@ -103,6 +113,7 @@ export function decodeSample(encoded: unknown): Sample {
     failedUs: decodeHistogram(failedUs),
     brokenUs: decodeHistogram(brokenUs),
     overdue,
+    pending: Number(pending),
   };
 }
 

@@ -1,5 +1,6 @@
 import type { Threshold } from '../../plan/thresholds.ts';
 import type { Measurements } from '../measurements.ts';
+import { countsBeginnings, measureRate } from './measure-rate.ts';
 import { measure, measureStragglers } from './measure.ts';
 import { addSample, createSample, type JudgedPlan, type Sample } from './sample.ts';
 
@@ -22,7 +23,7 @@ export function createWindows({ thresholds = [] }: Pick<JudgedPlan, 'thresholds'
   return windowed.length === 0 ? undefined : windowed.map(createSample);
 }
 
-/** Adds the measurements of one second of the run to the windows that are open then, and its stragglers to earlier ones. */
+/** Adds the measurements of one second of the run to the windows that are open then, and what began earlier to earlier ones. */
 export function addToWindows(
   windows: readonly Sample[] | undefined,
   plan: JudgedPlan,
@@ -32,7 +33,8 @@ export function addToWindows(
   if (windows === undefined) return;
   plan.thresholds!.filter(hasWindow).forEach((threshold, index) => {
     const { fromMs = 0, toMs = Infinity } = threshold;
-    if (second * 1_000 >= toMs) measureStragglers(windows[index]!, threshold, plan, measurements);
+    if (countsBeginnings(threshold, measurements)) measureRate(windows[index]!, threshold, plan, measurements);
+    else if (second * 1_000 >= toMs) measureStragglers(windows[index]!, threshold, plan, measurements);
     else if (second * 1_000 >= fromMs) measure(windows[index]!, threshold, plan, measurements);
   });
 }
@@ -45,7 +47,8 @@ export function samplesOf(plan: JudgedPlan, regions: readonly MeasuredRegion[]):
     const sample = createSample();
     for (const { region, measurements, windows } of regions) {
       if (threshold.region !== undefined && threshold.region !== region) continue;
-      if (index === null) measure(sample, threshold, plan, measurements);
+      if (index === null)
+        (countsBeginnings(threshold, measurements) ? measureRate : measure)(sample, threshold, plan, measurements);
       else if (windows !== undefined) addSample(sample, windows[index]!);
     }
     return sample;

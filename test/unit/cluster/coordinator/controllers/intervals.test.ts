@@ -11,6 +11,7 @@ import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
 import { createTimes, kindOf } from '../../../../../node/src/load/results/answer-times.ts';
 import { buildReport } from '../../../../../node/src/load/results/build-report.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
+import { tally } from '../../../../../node/src/load/results/during-load.ts';
 import { encodeMeasurements } from '../../../../../node/src/load/results/encoding.ts';
 import { createMeasurements } from '../../../../../node/src/load/results/merge.ts';
 import { a, agents, b, c, interval, measuredBy, planText, Script } from '../../state/reducer/script.ts';
@@ -102,21 +103,23 @@ describe('the interval controller', () => {
     expect(seen()).toMatchObject({ requests: 10, redirects: 2, failedAssertions: new Map([[1, failed]]) });
   });
 
-  it.each([undefined, 2] as const)('counts a run wholly by the rules of its submission: %s', async (rules) => {
+  it.each([undefined, 2, 3] as const)('counts a run wholly by the rules of its submission: %s', async (rules) => {
     script.state = { ...script.state, run: { ...script.run, ...(rules && { rules }) } };
     const measurements = createMeasurements(script.run.plan);
     const step = Object.assign(measurements.scenarios[0]!.steps[0]!, { requests: 2, notBuilt: 1, redirects: 2 });
     step.answers.record(step, kindOf(500, true), 1_000, 1_000);
     (step.unanswered = createTimes()).responseUs.record(2_000_000);
     step.examples = [{ atMs: 0, ms: 1, node: 'a', status: 500, error: 'server_error' }];
+    tally(step, 0, 'begun');
     send(a, 0, encodeMeasurements(measurements));
     await controller.reconcile(script.run);
     const report = buildReport(reportInput(script.run));
     expect(buildReport(reportInput(decodeSnapshot(encodeSnapshot(script.state)).run!))).toEqual(report);
     const { requests, redirects, response, examples } = report.scenarios[0]!.steps[0]!;
     expect([script.state.format, requests, redirects, response.max, examples?.length]).toEqual(
-      rules === undefined ? [13, 3, 2, 1, undefined] : [18, 2, 2, 2_000, 1],
+      rules === undefined ? [13, 3, 2, 1, undefined] : [rules === 2 ? 18 : 23, 2, 2, 2_000, 1],
     );
+    expect(report.totals.requestsPerSecond).toBe(rules === 3 ? 1 : requests);
   });
 
   it('leaves out a node whose measurements are invalid, and counts those of the others', async () => {

@@ -1,3 +1,4 @@
+import type { Segment } from '../../../results/during-load.ts';
 import type { ScenarioMeasurements } from '../../../results/measurements.ts';
 import type { Action } from '../compile.ts';
 import type { DataSource } from '../data-source.ts';
@@ -17,6 +18,8 @@ export interface FlowHost {
   readonly sources: VariableSources;
   readonly observer: FlowObserver | null;
   readonly nowMs: () => number;
+  /** Returns the segment of the load to which something belongs that begins now. */
+  segmentOf(plannedMs: number, nowMs: number): Segment;
   /** Calls `resume` at `untilMs`, unless the run has ended by then. */
   sleep(sleeper: Sleeper, untilMs: number): void;
 }
@@ -38,6 +41,8 @@ export interface IterationState {
   readonly state: UserState;
   readonly variables: Variables;
   readonly startedMs: number;
+  /** The segment of the load in which it began. */
+  readonly segment: Segment;
   /** The actions since the iteration last waited for something. */
   actionsInARow: number;
   /** Takes a wait out of the duration of the iteration. */

@@ -1,3 +1,4 @@
+import { type Segment, tally } from '../../../results/during-load.ts';
 import { countExtra, recordGroup } from '../../../results/extras.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../results/measurements.ts';
 import type { Response } from '../../response.ts';
@@ -23,6 +24,7 @@ export abstract class StepRunner implements StepContext {
   /** The planned start of the current attempt, or between steps that of the next one. */
   plannedMs = 0;
   measured!: StepMeasurements;
+  segment: Segment = null;
   authorization: string | null = null;
   scope: Scope | null = null;
   protected readonly iteration: IterationState;
@@ -32,6 +34,10 @@ export abstract class StepRunner implements StepContext {
   protected step: CompiledStep | null = null;
   /** When the step began, less `pausedMs`. */
   #beganMs = 0;
+  /** The segment in which the first round of a repeated step began. */
+  #groupSegment: Segment = null;
+  /** Whether the rates count the attempt as a request. That has to wait until its protocol has built the request. */
+  #hasBegun = false;
   #round = 1;
   /** The retries in this round, and whether any round had one. */
   #retries = 0;
@@ -112,7 +118,11 @@ export abstract class StepRunner implements StepContext {
     const wasSent = category !== 'template_error' && category !== 'auth_error';
     const failure = category === null ? null : { row: step.row, category, reason: reason || this.#unmet };
     if (wasSent) this.measured.requests++;
-    if (failure !== null) this.count(failure, wasSent);
+    if (wasSent) this.#tallyBegun();
+    if (this.#hasBegun) tally(this.measured, this.segment, 'ended');
+    if (failure === null) tally(this.measured, this.segment, 'succeeded');
+    else this.count(failure, wasSent, this.segment);
+    this.segment = null;
     observer?.attemptEnded(this, step.row);
     this.plannedMs = nowMs;
     let opened = this.#opened;
@@ -132,10 +142,16 @@ export abstract class StepRunner implements StepContext {
         this.plannedMs += everyMs;
         return this.proceed(nowMs);
       }
-      this.recordGroup(group, this.#beganMs, failure !== null);
+      this.recordGroup(group, this.#beganMs, this.#groupSegment, failure !== null);
     }
     this.step = null;
     this.stepEnded(step, failure, opened, nowMs);
+  }
+
+  tallyGivenUp(): void {
+    tally(this.measured, this.segment, 'failed');
+    tally(this.measured, this.segment, 'timeout_error');
+    tally(this.iteration.scenario.measured, this.iteration.segment, 'failed');
   }
 
   protected beginStep(step: CompiledStep, nowMs: number): void {
@@ -145,6 +161,7 @@ export abstract class StepRunner implements StepContext {
     }
     this.step = step;
     this.#beganMs = this.activeMs;
+    if (step.repeat !== null) this.#groupSegment = this.beginGroup(step.repeat.group, nowMs);
     this.#round = 1;
     this.#retries = 0;
     this.#wasRetried = false;
@@ -156,6 +173,8 @@ export abstract class StepRunner implements StepContext {
     this.#fetched = null;
     if (credentials instanceof Promise) return void this.#waitFor(credentials, nowMs);
     this.measured = this.iteration.scenario.measured.steps[step.row]!;
+    this.segment = this.iteration.host.segmentOf(this.plannedMs, nowMs);
+    this.#hasBegun = false;
     this.#holds = false;
     this.#unmet = '';
     this.#retryAfterMs = null;
@@ -165,6 +184,8 @@ export abstract class StepRunner implements StepContext {
       return this.end(credentials.category, credentials.reason, nowMs);
     this.authorization = credentials;
     step.start(this, nowMs);
+    // If the attempt has already ended, it has no segment any more, and this counts nothing.
+    this.#tallyBegun();
   }
 
   /** A clock that stands still while the user thinks. */
@@ -172,23 +193,41 @@ export abstract class StepRunner implements StepContext {
     return this.plannedMs - this.pausedMs;
   }
 
-  /** `beganMs` is a reading of `activeMs`. */
-  protected recordGroup(group: number | null, beganMs: number, hasFailed: boolean): void {
+  /** Counts the beginning of a pass through a group, and returns its segment. */
+  protected beginGroup(group: number | null, nowMs: number): Segment {
+    if (group === null) return null;
+    const segment = this.iteration.host.segmentOf(this.plannedMs, nowMs);
+    tally(this.iteration.scenario.measured, segment, `begun${group}`);
+    return segment;
+  }
+
+  /** `beganMs` is a reading of `activeMs`, and `segment` the result of `beginGroup`. */
+  protected recordGroup(group: number | null, beganMs: number, segment: Segment, hasFailed: boolean): void {
     if (group === null) return;
     const ms = Math.max(0, this.activeMs - beganMs);
-    recordGroup(this.iteration.scenario.measured, group, ms * 1000, hasFailed);
+    const { measured } = this.iteration.scenario;
+    recordGroup(measured, group, ms * 1000, hasFailed);
+    tally(measured, segment, `ended${group}`);
+    tally(measured, segment, hasFailed ? `failed${group}` : `succeeded${group}`);
     this.iteration.host.observer?.decided({ type: 'group', group, ms, hasFailed }, this.variables);
   }
 
-  protected count({ row, category, reason }: Failure, wasSent: boolean): void {
+  protected count({ row, category, reason }: Failure, wasSent: boolean, segment: Segment): void {
     const measured = this.iteration.scenario.measured.steps[row];
     // A setup may have no row at all.
     if (measured === undefined) return;
     if (!wasSent) measured.notBuilt++;
     measured.failed++;
+    tally(measured, segment, 'failed');
+    tally(measured, segment, category);
     measured.errors.set(category, (measured.errors.get(category) ?? 0) + 1);
     if (reason !== '' && !measured.errorReasons.has(category))
       measured.errorReasons.set(category, this.variables.withoutSecrets(reason));
+  }
+
+  #tallyBegun(): void {
+    if (!this.#hasBegun) tally(this.measured, this.segment, 'begun');
+    this.#hasBegun = true;
   }
 
   /** Plans another attempt if the step may have one. The wait moves the planned start, so that it is no lateness. */

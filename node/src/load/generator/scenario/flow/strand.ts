@@ -1,3 +1,4 @@
+import type { Segment } from '../../../results/during-load.ts';
 import type { Action, CompiledStep } from '../compile.ts';
 import type { Scope } from '../protocol.ts';
 import type { Value } from '../variables.ts';
@@ -18,6 +19,8 @@ interface Frame {
   round: number;
   readonly elements: readonly Value[];
   readonly beganMs: number;
+  /** If the block is a group, the segment of the load in which the pass began. */
+  readonly segment: Segment;
   /** The scope outside the block. */
   readonly scope: Scope | null;
 }
@@ -35,7 +38,17 @@ export class Strand extends StepRunner {
   failure: Failure | null = null;
   skippedMs = 0;
   readonly #onEnd: (nowMs: number) => void;
-  #frame: Frame = { outer: null, block: null, actions: [], next: 0, round: 1, elements: [], beganMs: 0, scope: null };
+  #frame: Frame = {
+    outer: null,
+    block: null,
+    actions: [],
+    next: 0,
+    round: 1,
+    elements: [],
+    beganMs: 0,
+    segment: null,
+    scope: null,
+  };
   #status: 'waiting' | 'running' | 'ready' | 'ended' = 'ended';
   #nowMs = 0;
 
@@ -57,7 +70,7 @@ export class Strand extends StepRunner {
 
   /** Ends a strand instead of beginning it. */
   refuse(actions: readonly Action[], failure: Failure, nowMs: number): void {
-    this.#report(failure);
+    this.#report(failure, nowMs);
     this.failure = failure;
     this.skippedMs = skippedThinkMs(actions, this.random);
     this.#onEnd(nowMs);
@@ -156,7 +169,9 @@ export class Strand extends StepRunner {
 
   #enter(block: Action, actions: readonly Action[], elements = noElements): Frame {
     const { activeMs: beganMs, scope } = this;
-    return (this.#frame = { outer: this.#frame, block, actions, next: 0, round: 1, elements, beganMs, scope });
+    const segment =
+      block.type === 'group' || block.type === 'repeat' ? this.beginGroup(block.group, this.#nowMs) : null;
+    return (this.#frame = { outer: this.#frame, block, actions, next: 0, round: 1, elements, beganMs, segment, scope });
   }
 
   #endRound(frame: Frame, nowMs: number): void {
@@ -196,8 +211,8 @@ export class Strand extends StepRunner {
   }
 
   #leave(hasFailed: boolean, nowMs: number): void {
-    const { outer, block, beganMs, scope } = this.#frame;
-    if (block?.type === 'group' || block?.type === 'repeat') this.recordGroup(block.group, beganMs, hasFailed);
+    const { outer, block, beganMs, segment, scope } = this.#frame;
+    if (block?.type === 'group' || block?.type === 'repeat') this.recordGroup(block.group, beganMs, segment, hasFailed);
     if (this.scope !== scope) this.scope?.close(nowMs);
     this.scope = scope;
     this.#frame = outer!;
@@ -207,6 +222,7 @@ export class Strand extends StepRunner {
   #fork({ inner, group }: ActionOf<'parallel'>, nowMs: number): void {
     this.#decided({ type: 'parallel', branches: inner.length });
     const { plannedMs, activeMs: beganMs } = this;
+    const segment = this.beginGroup(group, nowMs);
     let left = inner.length;
     const join = (endedMs: number): void => {
       if (--left > 0) return;
@@ -214,7 +230,7 @@ export class Strand extends StepRunner {
       this.plannedMs = Math.max(...branches.map((branch) => branch.plannedMs));
       this.pausedMs = this.plannedMs - (beganMs + slowestMs);
       const failure = branches.find((branch) => branch.failure !== null)?.failure ?? null;
-      this.recordGroup(group, beganMs, failure !== null);
+      this.recordGroup(group, beganMs, segment, failure !== null);
       if (failure === null) this.proceed(endedMs);
       else this.#fail(failure, Math.max(...branches.map((branch) => branch.skippedMs)), endedMs);
     };
@@ -240,13 +256,13 @@ export class Strand extends StepRunner {
   }
 
   #failBetweenSteps(failure: Failure, ownThinkMs: number, nowMs: number): void {
-    this.#report(failure);
+    this.#report(failure, nowMs);
     this.#fail(failure, ownThinkMs, nowMs);
   }
 
   /** Counts a failure that belongs to no request. */
-  #report(failure: Failure): void {
-    this.count(failure, false);
+  #report(failure: Failure, nowMs: number): void {
+    this.count(failure, false, this.iteration.host.segmentOf(nowMs, nowMs));
     this.#decided({ type: 'failed', failure });
   }
 
