@@ -119,10 +119,10 @@ it('reads the data of the first release, which can read it again until an upgrad
   expect(await restarted({}, released)).toEqual(ofRelease);
   // With these settings the node takes a snapshot only because the format is new.
   await restarted({});
-  expect((await runWhole('two')).run.rules).toBe(2);
+  expect((await runWhole('two')).run.rules).toBe(3);
   await cluster.processes.kill('a', 'SIGTERM');
   cluster.startNode('a', { nodes }, {}, released);
-  expect(await cluster.endOfNode()).toContain('a snapshot of version 18 cannot be read by version 6');
+  expect(await cluster.endOfNode()).toContain('a snapshot of version 23 cannot be read by version 6');
 });
 
 it('nodes of the second release run plans with upgraded ones, whichever leads, and can come back after such a run', async (context) => {
@@ -164,7 +164,7 @@ thresholds: [{ metric: requests, expect: count > 0, from: 1s }]`;
   await replace('b');
   await replace('a');
   const { nodes, totals, run } = await runWhole('three');
-  expect([run.rules, totals.outcomes?.failed.count]).toEqual([2, totals.requests]);
+  expect([run.rules, totals.outcomes?.failed.count]).toEqual([3, totals.requests]);
   expect(nodes.filter(({ usage }) => usage !== undefined && usage.cpuMs > 0)).toHaveLength(3);
   expect(totals.connections?.opened).toBeGreaterThanOrEqual(3);
 });
@@ -239,12 +239,13 @@ it('a cluster of the third release keeps its result and its history, is upgraded
   await cluster.until('all to send load', async () => (await cluster.firing()) === 'abc');
   const { books, run, totals } = await cluster.stopRun();
   expect(books).toMatchObject({ planned: Math.ceil((ratePerSecond * run.durationMs) / 1000), balanced: true });
-  expect(totals.failedRequests).toBe(0);
+  expect([totals.failedRequests, run.rules, totals.duringLoad]).toEqual([0, 2, undefined]);
 
   expect(await submitNewer('a', withCookies(withPath(withFunction)))).toMatchObject(accepted);
   const newer = await cluster.reportAfter(run.id);
   expect(newer).toMatchObject({ books: { balanced: true }, totals: { failedRequests: 0 } });
   expect(newer.scenarios[0]!.steps[0]!.assertions.passed).toBe(newer.totals.requests);
+  expect([newer.run.rules, newer.totals.duringLoad?.begun]).toEqual([3, expect.any(Number)]);
 
   if (depth !== 'soak') return;
   await cluster.processes.kill('b', 'SIGTERM');

@@ -42,14 +42,14 @@ describe('--baseline', () => {
       min >= baseline
   - { metric: responseTime, region: eu, expect: “p99.9 <= baseline + 50ms” }
   - { metric: failedRequests, expect: share <= baseline + 0.5% }
-  - { metric: requests, scenario: buy, status: 2xx, expect: perSecond > baseline - 10% }`);
+  - { metric: requests, scenario: buy, status: 2xx, expect: count > baseline - 10% }`);
     expect(limits).toEqual([
       'responseTime p95 < 105ms (step log in)',
       'responseTime p99 < 1s',
       'serviceTime min >= 0ms',
       'responseTime p99.9 <= 150ms (region eu)',
       'failedRequests share <= 0.5%',
-      'requests perSecond > 45 (status 200-299, scenario buy)',
+      'requests count > 900 (status 200-299, scenario buy)',
     ]);
     expect(said).toMatch(/^threshold responseTime p95 < 105ms \(step log in\), from a baseline of 9\d\.\d ms$/m);
     expect(said).not.toContain('warning');

@@ -80,7 +80,7 @@ const earlierRules = [
 ] as const;
 
 /** Fixes the rules by which the run is counted: the newest that every member knows. */
-async function proposeRun(
+function proposeRun(
   { log, propose }: LeaderContext,
   command: Extract<CommandBody, { kind: 'submitRun' }>,
 ): Promise<CommandResult> {
@@ -95,7 +95,7 @@ async function proposeRun(
       return result;
     });
   }
-  return await proposal;
+  return proposal;
 }
 
 /**

@@ -1,11 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { planWarnings } from '../../../../node/src/load/check/warnings/plan-warnings.ts';
+import { IntervalRecorder } from '../../../../node/src/load/generator/engine/interval-recorder.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { compareRuns } from '../../../../node/src/load/results/compare/compare.ts';
 import { stepTable } from '../../../../node/src/load/results/compare/words.ts';
+import { talliedIn } from '../../../../node/src/load/results/during-load.ts';
+import { countExtra } from '../../../../node/src/load/results/extras.ts';
 import { renderCsv } from '../../../../node/src/load/results/formats/csv.ts';
 import { requestTable } from '../../../../node/src/load/results/formats/tables.ts';
+import type { Interval } from '../../../../node/src/load/results/measurements.ts';
+import { sumOfSteps } from '../../../../node/src/load/results/merge.ts';
 import type { RunReport } from '../../../../node/src/load/results/report.ts';
 import { renderReport } from '../../../../node/src/load/results/text/render-report.ts';
 import { stepsOf } from '../../../../node/src/load/results/text/steps.ts';
@@ -91,7 +96,8 @@ describe('a rate', () => {
       return expect.closeTo((within.length * 1_000) / (untilMs - fromMs), 9);
     };
     expect(seen.filter(({ atMs }) => atMs > endMs).length).toBeGreaterThan(10);
-    expect(report.totals).toMatchObject({ requestsPerSecond: rateIn(0, endMs), response: { count: seen.length } });
+    expect(report.totals.requestsPerSecond).toEqual(rateIn(0, endMs));
+    expect(report.totals.requests).toBeGreaterThanOrEqual(seen.filter(({ status }) => status !== null).length);
     expect(report.thresholds!.map(({ actual }) => actual)).toEqual(
       windows.flatMap(([, fromMs, toMs]) => chosen.map(([, isChosen]) => rateIn(fromMs, toMs, isChosen))),
     );
@@ -124,6 +130,28 @@ describe('a rate', () => {
     const thresholds = ['failedRequests', 'failedIterations'].map((each) => `${each}, expect: perSecond < 1`);
     const report = quickly(planOf({ steps, thresholds }));
     expect([report.totals.requestsPerSecond, ...report.thresholds!.map(({ actual }) => actual)]).toEqual([10, 10, 10]);
+  });
+
+  it('includes what a node sends after it has handed over its share, because the load goes on', () => {
+    const plan = planOf({ config: 'workers: 100', steps: pages(4) });
+    const { totals } = runAgainst({ responseMs: () => 10 }, plan, undefined, 3_000).report();
+    expect(totals).toMatchObject({ requests: 120, requestsPerSecond: 12 });
+  });
+
+  it('of events counts those that arrived before the end, even within a second', () => {
+    const tallied: unknown[] = [];
+    const emit = ({ measurements }: Interval): unknown =>
+      tallied.push(talliedIn(sumOfSteps(measurements)).get('events'));
+    const recorder = new IntervalRecorder(planOf({}), emit, null, () => undefined);
+    const arrive = (count: number): void => countExtra(recorder.measurements.scenarios[0]!.steps[0]!, 'events', count);
+    arrive(1);
+    recorder.closeUntil(1_000);
+    arrive(2);
+    recorder.endLoad();
+    arrive(4);
+    recorder.endLoad();
+    recorder.closeLast();
+    expect(tallied).toEqual([1, 2]);
   });
 
   it('stops a run only once the requests in flight cannot reach it', () => {

@@ -115,9 +115,15 @@ export interface SimulatedRun {
 
 /**
  * Runs a plan with the real engine, interpreter and client against a simulated HTTPS site. `stops` sees the report after
- * each second, and may stop the run a second later.
+ * each second, and may stop the run a second later. At `leavesAtMs`, the node stops starting iterations as if it were
+ * shutting down.
  */
-export function runAgainst(site: Site, given: Plan, stops?: (report: RunReport) => boolean): SimulatedRun {
+export function runAgainst(
+  site: Site,
+  given: Plan,
+  stops?: (report: RunReport) => boolean,
+  leavesAtMs?: number,
+): SimulatedRun {
   const plan = { ...given, baseUrl: 'https://127.0.0.1', skipTlsVerify: true };
   const machine = new Machine(site);
   const intervals: SimulatedRun['intervals'][number][] = [];
@@ -151,7 +157,7 @@ export function runAgainst(site: Site, given: Plan, stops?: (report: RunReport) 
     else engine.extendHorizon(Math.min(endMs, atMs + 2_000));
   }
   const [ended, graceMs] = endMs < plan.durationMs ? ['stopped', 5_000] : ['completed', 30_000];
-  engine.drain(endMs, endMs + graceMs);
+  engine.drain(leavesAtMs ?? endMs, endMs + graceMs);
   machine.clock.advanceTo(endMs + graceMs + 1_000);
   return {
     connections: machine.connections,
