@@ -8,21 +8,25 @@ import { startConsul } from './support/consul.ts';
 
 const timeout = buildTimeoutMs + 600_000;
 
-it('nodes of the first two releases and of today share their keys in Consul', { timeout }, async (context) => {
+it('nodes of all releases and of today share their keys in Consul', { timeout }, async (context) => {
   const [first, second] = [await releaseOrSkip(context, 'first'), await releaseOrSkip(context, 'second')];
+  const third = await releaseOrSkip(context, 'third');
   const consul = await startConsul(context);
   onTestFinished(() => consul.stop());
-  const cluster = await ConsulCluster.prepare(consul, 3);
+  const cluster = await ConsulCluster.prepare(consul, 4, { 'expect-nodes': '4' });
   onTestFinished(() => cluster.stop());
-  // The others expect a fourth node, so only today's node can write the founders.
-  cluster.start(['a'], { 'expect-nodes': '4' }, {}, first);
-  cluster.start(['b'], { 'expect-nodes': '4' }, {}, second);
-  cluster.start(['c']);
+  // The others expect a fifth node, so only today's node can write the founders.
+  cluster.start(['a'], { 'expect-nodes': '5' }, {}, first);
+  cluster.start(['b'], { 'expect-nodes': '5' }, {}, second);
+  cluster.start(['c'], { 'expect-nodes': '5' }, {}, third);
+  cluster.start(['d']);
   const id = await cluster.formed();
 
   // With a new disk, today's node takes over the claim of an earlier release, and joins.
-  await cluster.nodes.processes.kill('b', 'SIGKILL');
-  rmSync(join(cluster.nodes.directory, 'b'), { recursive: true });
-  cluster.start(['b']);
-  expect(await cluster.formed()).toBe(id);
+  for (const node of ['b', 'c']) {
+    await cluster.nodes.processes.kill(node, 'SIGKILL');
+    rmSync(join(cluster.nodes.directory, node), { recursive: true });
+    cluster.start([node]);
+    expect(await cluster.formed()).toBe(id);
+  }
 });

@@ -8,7 +8,7 @@ import type { Resource } from '../../cloud/provider/fake-project.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { buildTimeoutMs } from '../../support/go-build.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
-import { releases } from '../../support/releases.ts';
+import { type Release, releases } from '../../support/releases.ts';
 
 const timeout = buildTimeoutMs + 600_000;
 const regions = ['us-central1', 'europe-west1', 'asia-northeast1'];
@@ -18,12 +18,12 @@ load: { model: rps, target: 5 }
 scenarios: [{ name: visit, steps: [{ request: { method: GET, path: / } }] }]
 `;
 
-/** Makes the workspace run the program of the second release, until the returned function is called. */
-function useRelease({ directory, workspace }: PulumiSandbox): () => void {
+/** Makes the workspace run the program of a release, until the returned function is called. */
+function useRelease({ directory, workspace }: PulumiSandbox, release: Release): () => void {
   const tree = join(directory, 'release');
   mkdirSync(tree);
   const parts = ['package.json', 'LICENSE', 'infra', 'node', 'proto'];
-  execFileSync('git', ['archive', '--output', join(tree, 'tree.tar'), releases.second, ...parts]);
+  execFileSync('git', ['archive', '--output', join(tree, 'tree.tar'), releases[release], ...parts]);
   execFileSync('tar', ['-xf', 'tree.tar'], { cwd: tree });
   // Its bundle gets the packages that are installed here, since no node runs it.
   copyFileSync('package-lock.json', join(tree, 'package-lock.json'));
@@ -38,10 +38,13 @@ function useRelease({ directory, workspace }: PulumiSandbox): () => void {
   return () => linkTo(current);
 }
 
-it(
-  '`pulumi up` on a stack of the second release deletes only its bundle, and that last',
+it.for([
+  { release: 'second', replication: Array<string>(4).fill('auto') },
+  { release: 'third', replication: Array<string>(5).fill('userManaged') },
+] as const)(
+  '`pulumi up` on a stack of the $release release deletes only its bundle, and that last',
   { timeout },
-  async (context) => {
+  async ({ release, replication }, context) => {
     const events: string[] = [];
     const note = (what: string, { id }: Resource): Promise<void> => Promise.resolve(void events.push(`${what} ${id}`));
     const sandbox = await PulumiSandbox.open(await availableOrSkip(context, findPulumi), {
@@ -57,10 +60,10 @@ it(
       'tutti:plan': '../plan.yaml',
       ...Object.fromEntries(regions.map((region, at) => [`tutti:regions[${at}]`, region])),
     });
-    const useCurrent = useRelease(sandbox);
+    const useCurrent = useRelease(sandbox, release);
     await stack.up();
     const secrets = sandbox.project.resources.filter(({ type }) => type.endsWith(':Secret'));
-    expect(secrets.map(({ inputs }) => inputs.replication)).toEqual(Array(4).fill({ auto: {} }));
+    expect(secrets.flatMap(({ inputs }) => Object.keys(inputs.replication as object))).toEqual(replication);
 
     useCurrent();
     events.length = 0;
