@@ -1,42 +1,39 @@
+import { hidden } from '../lib/known-values.ts';
 import type { EndedIteration } from '../load/generator/run-once.ts';
 import type { Decision } from '../load/generator/scenario/flow/observer.ts';
 import type { Variables } from '../load/generator/scenario/variables.ts';
 import type { Scenario } from '../load/plan/plan.ts';
-import { noMask } from '../load/results/secrets/secret-mask.ts';
+import type { SecretMask } from '../load/results/secrets/secret-mask.ts';
 import { formatCounted } from '../load/results/text/format.ts';
 import type { Colors } from '../load/results/text/layout.ts';
 import type { TrialListener, TriedStep } from '../load/trial/try-scenario.ts';
-import type { TryMask } from './try-mask.ts';
 import { describeDecision, describeStep } from './try-text.ts';
 
 /** Prints one iteration of `tutti try` as it happens. */
 export class TryPrinter implements TrialListener {
+  hasHidden = false;
   readonly #scenario: Scenario;
-  readonly #mask: TryMask | null;
+  readonly #mask: SecretMask;
   readonly #colors: Colors;
   readonly #rowsThatRan = new Set<number>();
   #continued = 0;
   #failedBetweenSteps = false;
 
-  /** Without a mask, secrets are shown. */
-  constructor(scenario: Scenario, mask: TryMask | null, colors: Colors) {
+  constructor(scenario: Scenario, mask: SecretMask, colors: Colors) {
     this.#scenario = scenario;
     this.#mask = mask;
     this.#colors = colors;
   }
 
-  onStep(step: TriedStep, variables: Variables): void {
+  onStep(step: TriedStep): void {
     this.#rowsThatRan.add(step.row);
-    if (this.#mask !== null) this.#mask.variables = variables;
-    const shown = this.#mask?.assertionsOf(step, this.#scenario.steps[step.row]!.assertions) ?? step;
-    for (const line of describeStep(shown, this.#mask ?? noMask, this.#colors)) console.log(line);
+    for (const line of describeStep(step, this.#mask, this.#colors)) this.#print(line);
   }
 
   onDecision(decision: Decision, variables: Variables): void {
     if (decision.type === 'continued') this.#continued++;
     if (decision.type === 'failed') this.#failedBetweenSteps = true;
-    if (this.#mask !== null) this.#mask.variables = variables;
-    console.log(describeDecision(decision, this.#scenario, variables, this.#mask ?? noMask, this.#colors));
+    this.#print(describeDecision(decision, this.#scenario, variables, this.#mask, this.#colors));
   }
 
   /** Returns the line that ends the iteration. */
@@ -47,5 +44,10 @@ export class TryPrinter implements TrialListener {
     const rest = steps.filter((_, row) => row >= failure.row && !this.#rowsThatRan.has(row)).length;
     const unsent = rest === 0 ? '' : `, so ${formatCounted(rest, 'later step')} did not run`;
     return `${name}: FAILED${this.#failedBetweenSteps ? '' : ` in step ${failure.row + 1}`}${unsent}`;
+  }
+
+  #print(line: string): void {
+    this.hasHidden ||= line.includes(hidden);
+    console.log(line);
   }
 }

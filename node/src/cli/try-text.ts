@@ -14,18 +14,17 @@ import type { ReceivedResponse, SentRequest } from '../load/trial/recording-clie
 import type { TriedStep } from '../load/trial/try-scenario.ts';
 import type { SecretMask } from '../load/results/secrets/secret-mask.ts';
 
-export type Mask = Pick<SecretMask, 'hasHidden' | 'header' | 'text' | 'value'>;
-
 const shownCharacters = 1_000;
 /** Secrets are looked for in a longer part, because one may cross the end of what is shown. */
 const maskedCharacters = 64 * 1024;
 
+const shownValue = (name: string, value: string, mask: SecretMask): string =>
+  clip(mask.value(name, value.slice(0, maskedCharacters)), 200);
+
 /** Describes a step of `tutti try`: its requests and responses, the values that were extracted, and what failed. */
-export function describeStep(step: TriedStep, mask: Mask, colors: Colors): readonly string[] {
+export function describeStep(step: TriedStep, mask: SecretMask, colors: Colors): readonly string[] {
   const safe = (lines: readonly string[]): string[] =>
     lines.map((line) => `   ${line.split('\t').map(visibleText).join('\t')}`.trimEnd());
-  // First, so that the response does not show in clear what its variable hides.
-  for (const { name, value } of step.extracted) mask.value(name, value ?? '');
   const entries = (direction: TranscriptEntry['direction']): readonly string[] =>
     step.transcript.flatMap((entry) => (entry.direction === direction ? describeEntry(entry, mask) : []));
   // Only steps without redirects send messages.
@@ -35,13 +34,13 @@ export function describeStep(step: TriedStep, mask: Mask, colors: Colors): reado
     ...(response === null ? [] : describeResponse(response, mask)),
   ]);
   const extracted = step.extracted.map(({ name, value, problem = 'not found in the response' }) =>
-    value === null ? `${name}: ${mask.text(problem)}` : `${name} = ${clip(mask.value(name, value), 200)}`,
+    value === null ? `${name}: ${mask.text(problem)}` : `${name} = ${shownValue(name, value, mask)}`,
   );
   const { category, reason } = step.failure ?? { category: null, reason: null };
   const meanings = step.transcript.length > 0 ? meaningsWithGrpc : errorMeanings;
-  const failure = category === null ? [] : [`FAILED: ${category}: ${mask.text(reason ?? meanings[category])}`];
+  const failure = category === null ? [] : [`FAILED: ${category}: ${reason ?? meanings[category]}`];
   const assertions = step.failedAssertions.map(
-    (failed) => `FAILED: assertion ${failed.number}: ${mask.text(failed.expected)}; found ${mask.text(failed.found)}`,
+    (failed) => `FAILED: assertion ${failed.number}: ${mask.text(failed.expected)}; found ${failed.found}`,
   );
   return [
     colors.bold(visibleText(`${step.row + 1}. ${mask.text(step.name)}`)),
@@ -62,12 +61,12 @@ export function describeDecision(
   decision: Decision,
   scenario: Scenario,
   variables: Variables,
-  mask: Mask,
+  mask: SecretMask,
   colors: Colors,
 ): string {
   const valueOf = (name: string): string => {
     const { text, isSecret = false } = variables.lookUp(name)!;
-    return `${name} = ${clip(mask.value(isSecret ? 'secret' : name, text), 200)}`;
+    return `${name} = ${shownValue(isSecret ? 'secret' : name, text, mask)}`;
   };
   const line = visibleText(`- ${wordsOf(decision, scenario, valueOf, (text) => mask.text(text))}`);
   return decision.type === 'failed' ? colors.red(line) : line;
@@ -108,11 +107,16 @@ function wordsOf(
   }
 }
 
-function describeEntry({ direction, title, headers = [], body = '' }: TranscriptEntry, mask: Mask): readonly string[] {
+function describeEntry(
+  { direction, title, headers = [], body = '' }: TranscriptEntry,
+  mask: SecretMask,
+): readonly string[] {
   const lines = [
     mask.text(title),
     ...headers.map((line) => mask.header(line)),
-    ...(body === '' ? [] : describeBody(body, Buffer.byteLength(body), mask)),
+    ...(body === ''
+      ? []
+      : describeBody(body, Buffer.byteLength(body), (each) => mask[direction === 'sent' ? 'sent' : 'text'](each))),
   ];
   return lines.map((line) => `${direction === 'sent' ? '>' : '<'} ${line}`);
 }
@@ -128,32 +132,36 @@ function describePhases({ phases: times = {} }: TriedStep): readonly string[] {
   return [`${phaseBar((phase) => times[phase] ?? 0, barWidth / totalMs)} ${formatMs(totalMs)}`, parts.join('  ')];
 }
 
-function describeRequest({ method, url, headers, body, streamedBytes }: SentRequest, mask: Mask): string[] {
+function describeRequest({ method, url, headers, body, streamedBytes }: SentRequest, mask: SecretMask): string[] {
   const text = isUtf8(body) ? body.toString('utf8') : null;
   return [
-    `> ${method} ${mask.text(url)}`,
+    `> ${method} ${mask.sent(url)}`,
     ...headers.map((line) => `> ${mask.header(line)}`),
     ...(streamedBytes === undefined ? [] : ['>', `> (${formatBytes(streamedBytes)}, read from disk as they are sent)`]),
-    ...(body.length === 0 ? [] : ['>', ...describeBody(text, body.length, mask).map((line) => `> ${line}`)]),
+    ...(body.length === 0
+      ? []
+      : ['>', ...describeBody(text, body.length, (each) => mask.sent(each)).map((line) => `> ${line}`)]),
   ];
 }
 
 function describeResponse(
   { status, httpVersion, ms, headers, body, bodyProblem }: ReceivedResponse,
-  mask: Mask,
+  mask: SecretMask,
 ): string[] {
   const text = body.includes('\ufffd') || body.includes('\0') ? null : body;
   return [
     `< ${status} in ${formatMs(ms)}${httpVersion === 2 ? ', over HTTP/2' : ''}`,
     ...headers.map((line) => `< ${mask.header(line)}`),
     ...(bodyProblem === null ? [] : [`< (${mask.text(bodyProblem)})`]),
-    ...(body === '' ? [] : ['<', ...describeBody(text, Buffer.byteLength(body), mask).map((line) => `< ${line}`)]),
+    ...(body === ''
+      ? []
+      : ['<', ...describeBody(text, Buffer.byteLength(body), (each) => mask.text(each)).map((line) => `< ${line}`)]),
   ];
 }
 
-function describeBody(text: string | null, bytes: number, mask: Mask): readonly string[] {
+function describeBody(text: string | null, bytes: number, mask: (text: string) => string): readonly string[] {
   if (text === null) return [`(${formatBytes(bytes)} that are not text)`];
-  const masked = mask.text(text.slice(0, maskedCharacters));
+  const masked = mask(text.slice(0, maskedCharacters));
   const lines = masked.slice(0, shownCharacters).split(/\r?\n/);
   if (masked.length <= shownCharacters) return lines;
   return [...lines, `(the first ${formatCount(shownCharacters)} of ${formatCount(text.length)} characters)`];

@@ -46,19 +46,19 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const chosen = scenariosOf(plan, options.scenario);
   const { tryScenario } = await import('../load/trial/try-scenario.ts');
   const { NodeTokens } = await import('../load/run/node-tokens.ts');
-  const { TryMask } = await import('./try-mask.ts');
+  const { noMask, SecretMask } = await import('../load/results/secrets/secret-mask.ts');
   const { TryPrinter } = await import('./try-printer.ts');
-  const mask = options.showSecrets === true ? null : new TryMask(secrets);
+  const mask = options.showSecrets === true ? noMask : new SecretMask();
   const colors = colorsFor(wantsColor(process.stdout));
   const tokens = new NodeTokens(plan, settings);
-  const inputs = { ...settings, secrets, tokens: tokens.get };
+  const inputs = { ...settings, secrets, mask, tokens: tokens.get };
   const hasHeadings = plan.scenarios.length > 1 || plan.setup !== undefined || plan.teardown !== undefined;
-  let isFirst = true;
+  const printers: InstanceType<typeof TryPrinter>[] = [];
   const tryOne = async (heading: string, scenario: Scenario, values: SharedValues): Promise<EndedIteration> => {
-    if (!isFirst) console.log();
-    isFirst = false;
+    if (printers.length > 0) console.log();
     if (hasHeadings) console.log(colors.bold(visibleText(heading)));
     const printer = new TryPrinter(scenario, mask, colors);
+    printers.push(printer);
     const ended = await tryScenario(plan, scenario, printer, { ...inputs, values, seed: randomInt(2 ** 32) });
     printLine(printer.summary(ended));
     if (ended.failure !== null) process.exitCode = exitCodes.unexpected;
@@ -73,7 +73,8 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   } finally {
     tokens.close();
   }
-  if (mask?.hasHidden === true) printNote('*** stands for what looks like a secret; --show-secrets shows it');
+  if (mask !== noMask && printers.some(({ hasHidden }) => hasHidden))
+    printNote('*** stands for what looks like a secret; --show-secrets shows it');
 }
 
 function scenariosOf({ scenarios }: Plan, name: string | undefined): readonly Scenario[] {

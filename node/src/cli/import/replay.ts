@@ -5,7 +5,7 @@ import { createPlay, locatedPlan } from '../../import/replay/play.ts';
 import { maxPlays, type PlayResult, replay } from '../../import/replay/replay.ts';
 import { changesSomething } from '../../import/request.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { hideSecrets, type SecretValues } from '../../load/plan/secrets.ts';
+import type { SecretValues } from '../../load/plan/secrets.ts';
 import { scanTemplate } from '../../load/plan/template.ts';
 import { SecretMask } from '../../load/results/secrets/secret-mask.ts';
 import { readSecretValues } from '../../load/run/read-secrets.ts';
@@ -43,9 +43,10 @@ export async function replayImport(
   const asExpected = `answer as ${first.format === 'HAR' ? 'recorded' : first.format === 'OpenAPI' ? 'documented' : 'expected'}`;
   const count = ({ same, total }: PlayResult): string => `${same} of ${total} steps ${asExpected}`;
   const mask = new SecretMask();
-  const shown = (detail: string): string => mask.text(hideSecrets(detail, secrets));
+  const shown = (detail: string): string => mask.excerpt(detail);
+  const inputs = { ...settings, mask };
   let plays = 0;
-  const { imported, ...result } = await replay(importer, createPlay(origins, secretsOf, settings), (played, next) => {
+  const { imported, ...result } = await replay(importer, createPlay(origins, secretsOf, inputs), (played, next) => {
     const differs =
       played.differing === null
         ? ''

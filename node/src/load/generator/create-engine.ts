@@ -34,8 +34,8 @@ export function createEngine(
   const examples = new ExampleSource(node, plan.showBodies === true, (atMs) => engine.runMsAt(atMs));
   const protocols = createProtocols({ plan, client, platform, examples }, parts.modules);
   const sources = new Supplies(plan, parts, nowMs);
-  const { authOf, setValues, fetchTokens } = sources;
-  const scenarios = compileScenarios(plan, protocols, { authOf });
+  const { authOf, runSecrets, setValues, fetchTokens } = sources;
+  const scenarios = compileScenarios(plan, protocols, { authOf, runSecrets });
   const data = compileData(plan);
   // Think times and payloads differ between generators, but the scenario of an arrival does not
   // (schedule/choose-scenario.ts).

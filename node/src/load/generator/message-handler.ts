@@ -1,8 +1,8 @@
 import { monotonicMs } from '../../lib/clock.ts';
 import { invariant } from '../../lib/invariant.ts';
 import type { Plan } from '../plan/plan.ts';
-import { hideSecrets } from '../plan/secrets.ts';
 import { intervalToJson } from '../results/encoding.ts';
+import { RunSecrets } from '../results/secrets/run-secrets.ts';
 import { TokenChannel } from './auth/token-channel.ts';
 import { openFirstConnections, shortageWarning } from './connection-needs.ts';
 import { createEngine } from './create-engine.ts';
@@ -72,9 +72,11 @@ export class MessageHandler {
 
   async #runOnce(part: 'setup' | 'teardown', { order: { plan, secrets, seed }, platform }: Prepared): Promise<void> {
     const inputs = { seed, secrets, values: this.#values, tokens: this.#tokens.get };
-    const result = await runOnce(plan, part, inputs, platform).catch(
-      (error: unknown) => ({ ok: false, message: hideSecrets(messageOf(error), secrets ?? {}) }) as const,
-    );
+    const result = await runOnce(plan, part, inputs, platform).catch((error: unknown) => {
+      const known = new RunSecrets(plan, secrets);
+      known.share(this.#values);
+      return { ok: false, message: known.mask.excerpt(messageOf(error)) } as const;
+    });
     this.#send({ kind: 'ranOnce', result });
   }
 

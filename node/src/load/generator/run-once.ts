@@ -3,6 +3,7 @@ import type { Plan, Scenario } from '../plan/plan.ts';
 import type { Measurements, StepMeasurements } from '../results/measurements.ts';
 import { createMeasurements } from '../results/merge.ts';
 import { maskFailure } from '../results/secrets/mask-assertion.ts';
+import { SecretMask } from '../results/secrets/secret-mask.ts';
 import { HttpClient, type HttpPlatform } from './http/client.ts';
 import { createProtocols, loadProtocols, type ProtocolParts } from './protocols.ts';
 import { compileScenarios, type CompileOptions } from './scenario/compile.ts';
@@ -65,7 +66,8 @@ export async function iterateOnce(parts: SingleIteration): Promise<EndedIteratio
   const alone = { ...plan, scenarios: [scenario] };
   const protocols = createProtocols(parts, await loadProtocols(alone));
   const sources = new Supplies(plan, parts, monotonicMs);
-  const scenarios = compileScenarios(plan, protocols, { ...parts, authOf: sources.authOf, scenarios: [scenario] });
+  const { authOf, runSecrets } = sources;
+  const scenarios = compileScenarios(plan, protocols, { ...parts, authOf, runSecrets, scenarios: [scenario] });
   if (signal?.aborted === true) return null;
   let settle!: (ended: EndedIteration | null) => void;
   const ended = new Promise<EndedIteration | null>((resolve) => (settle = resolve));
@@ -80,14 +82,18 @@ export async function iterateOnce(parts: SingleIteration): Promise<EndedIteratio
       random: Math.random,
       nowMs: monotonicMs,
       isClosedModel: false,
-      onFinished: (failure, variables) =>
+      onFinished(failure, iteration) {
+        const { variables } = iteration;
+        // Other nodes may not have the secrets that a value contains.
+        const ofNode = new SecretMask();
+        for (const secret of variables.secrets()) ofNode.learn(secret);
         settle({
-          failure: failure && { ...failure, reason: variables.withoutSecrets(failure.reason) },
-          // Other nodes may not have the secrets that a value contains.
+          failure: failure && { ...failure, reason: iteration.mask().excerpt(failure.reason) },
           values: variables
             .export()
-            .map((each) => (variables.withoutSecrets(each.text) === each.text ? each : { ...each, isSecret: true })),
-        }),
+            .map((each) => (ofNode.withoutKnown(each.text) === each.text ? each : { ...each, isSecret: true })),
+        });
+      },
     },
     { wakeSooner: () => undefined, iterationEnded: () => undefined },
   );

@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import type { Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
+import { RunSecrets } from '../results/secrets/run-secrets.ts';
+import type { SecretMask } from '../results/secrets/secret-mask.ts';
 import { compileAuth, fetchSharedTokens } from './auth/compile-auth.ts';
 import { TokenCache, type GetToken } from './auth/token-cache.ts';
 import type { CompileOptions } from './scenario/compile.ts';
@@ -17,6 +19,8 @@ export interface RunInputs {
   readonly values?: SharedValues | undefined;
   /** Only needed for `auth` of the types `oauth2` and `google`. */
   readonly tokens?: GetToken | undefined;
+  /** For trials: a mask that learns the secrets of all iterations, or `noMask`. */
+  readonly mask?: SecretMask | undefined;
 }
 
 const noTokens: GetToken = () => Promise.resolve({ ok: false, reason: 'nothing fetches tokens for this run' });
@@ -27,15 +31,17 @@ export class Supplies implements VariableSources {
   readonly uuid = (): string => randomUUID();
   readonly seed: number;
   readonly secrets?: SecretValues;
+  readonly runSecrets: RunSecrets;
   shared: SharedValues = [];
   readonly #plan: Plan;
   readonly #tokens: TokenCache;
 
-  constructor(plan: Plan, { seed, secrets, values = [], tokens = noTokens }: RunInputs, nowMs: () => number) {
+  constructor(plan: Plan, { seed, secrets, values = [], tokens = noTokens, mask }: RunInputs, nowMs: () => number) {
     this.#plan = plan;
     this.seed = seed;
     if (secrets !== undefined) this.secrets = secrets;
     this.#tokens = new TokenCache(tokens, nowMs);
+    this.runSecrets = new RunSecrets(plan, secrets, mask);
     this.setValues(values);
   }
 
@@ -45,6 +51,7 @@ export class Supplies implements VariableSources {
   /** Gives the values of the setup to all iterations that begin from now on. */
   readonly setValues = (values: SharedValues): void => {
     this.shared = [...(this.#plan.variables ?? []), ...values];
+    this.runSecrets.share(values);
   };
 
   /** Fetches the tokens that all users share. Rejects with the reason why one was refused. */

@@ -11,17 +11,15 @@ import {
   visit,
   type YAMLMap,
 } from 'yaml';
+import { hidden } from '../../lib/known-values.ts';
 import { withoutCredentials } from '../plan/expression-text.ts';
-import { hideValues } from '../plan/hide-value.ts';
 import type { Mask } from '../plan/schema/fields.ts';
 import { annotatedSchema, type JsonSchema } from '../plan/schema/json-schema.ts';
 import { withoutQuotedCredentials } from '../plan/template.ts';
 import { readDocument } from '../plan/yaml/document.ts';
 import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
-import { hidden, isHarmlessHeader, namesCredential, ValueMask } from '../results/secrets/mask-values.ts';
-
-/** Only test data have more, and names do not repeat those. Each one takes a search through the whole plan. */
-const maxCredentials = 1_000;
+import { isHarmlessHeader, namesCredential, ValueMask } from '../results/secrets/mask-values.ts';
+import { SecretMask } from '../results/secrets/secret-mask.ts';
 
 /** The masks of the keys of a mapping. `*` stands for any other key. Lists have the shape of their items. */
 interface Shape {
@@ -109,17 +107,13 @@ class DocumentMasker {
   }
 
   hideCredentialsEverywhere(): void {
-    const nodes = [...this.#uses.keys()];
-    // The odd pieces are variables, which stay even if a password is "secret".
-    const piecesOf = (node: Scalar): readonly string[] => textOf(node).split(/(\$\{[\w.-]+\})/);
-    const texts = [...new Set(nodes.flatMap(piecesOf))];
-    // One search through all texts for each credential is much faster than one through each.
-    const joined = texts.map((text) => text.replaceAll('\0', '\ufffd')).join('\0');
-    const credentials = [...this.#values.credentials].filter((each) => !each.includes('\0')).slice(0, maxCredentials);
-    const masked = hideValues(joined, credentials).split('\0');
-    const byText = new Map(texts.map((text, index) => [text, masked[index]!]));
-    for (const node of nodes) {
-      const pieces = piecesOf(node).map((piece, index) => (index % 2 === 1 ? piece : byText.get(piece)!));
+    const mask = new SecretMask();
+    for (const credential of this.#values.credentials) mask.learn(credential);
+    for (const node of this.#uses.keys()) {
+      // The odd pieces are variables, which stay even if a password is "secret".
+      const pieces = textOf(node)
+        .split(/(\$\{[\w.-]+\})/)
+        .map((piece, index) => (index % 2 === 1 ? piece : mask.withoutKnown(piece)));
       setText(node, pieces.join(''));
     }
   }

@@ -1,5 +1,5 @@
+import { hidePlaces, KnownValues } from '../../lib/known-values.ts';
 import { baseUrlProblem, proxyProblem } from './addresses.ts';
-import { hideValues } from './hide-value.ts';
 import type { Plan } from './plan.ts';
 import { isSecretName, scanTemplate, variablesOf } from './template.ts';
 import { variablesIn } from './used-variables.ts';
@@ -36,11 +36,9 @@ export function withBaseUrl(plan: Plan, values: SecretValues): ParseResult<Plan>
   return { ok: true, value: filled };
 }
 
-/** Shorter values are no secrets, and would hide parts of ordinary words. */
-const shortest = 4;
-
 /** Replaces the values in a text that is shown to people, even if the text was cut in the middle of one. */
 export function hideSecrets(text: string, values: SecretValues | readonly string[]): string {
-  const secrets = Object.values(values).filter((value) => value.length >= shortest);
-  return hideValues(text, secrets, true);
+  const known = new KnownValues();
+  for (const value of Object.values(values)) known.add(value);
+  return hidePlaces(text, known.placesIn(text));
 }

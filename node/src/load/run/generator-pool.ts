@@ -8,7 +8,8 @@ import { TuttiError } from '../../lib/errors.ts';
 import { invariant } from '../../lib/invariant.ts';
 import type { EncodedInterval } from '../results/measurements.ts';
 import type { Plan } from '../plan/plan.ts';
-import { hideSecrets, secretsIn, withBaseUrl, type SecretValues } from '../plan/secrets.ts';
+import { secretsIn, withBaseUrl, type SecretValues } from '../plan/secrets.ts';
+import { RunSecrets } from '../results/secrets/run-secrets.ts';
 import type { ReadSecrets } from './read-secrets.ts';
 import { IntervalMerger } from './interval-merger.ts';
 import { IterationDispenser } from './iteration-dispenser.ts';
@@ -67,6 +68,7 @@ class GeneratorPool implements Generators {
   /** The plan with the address of the target, and what else it reads from this machine. */
   #plan: Plan;
   #secrets: SecretValues = noSecrets;
+  #values: SharedValues = [];
 
   constructor(
     options: GeneratorPoolOptions,
@@ -139,7 +141,15 @@ class GeneratorPool implements Generators {
   }
 
   setValues(values: SharedValues): void {
+    this.#values = values;
     this.#broadcast({ kind: 'values', values });
+  }
+
+  /** Masks the message of an error that a generator has thrown. */
+  #masked(message: string): string {
+    const known = new RunSecrets(this.#plan, this.#secrets);
+    known.share(this.#values);
+    return known.mask.text(message);
   }
 
   aliveCount(): number {
@@ -239,7 +249,7 @@ class GeneratorPool implements Generators {
         return;
       }
       case 'prepareFailed':
-        this.#settlePrepare?.({ ok: false, step: message.step, message: hideSecrets(message.message, this.#secrets) });
+        this.#settlePrepare?.({ ok: false, step: message.step, message: this.#masked(message.message) });
         return;
       case 'started':
         this.#listener.onStarted(message.lateMs);
@@ -263,9 +273,7 @@ class GeneratorPool implements Generators {
         this.#confirmedBy(index);
         return;
       case 'fault':
-        this.#listener.onFault(
-          `generator ${index + 1} of ${this.#options.count}: ${hideSecrets(message.message, this.#secrets)}`,
-        );
+        this.#listener.onFault(`generator ${index + 1} of ${this.#options.count}: ${this.#masked(message.message)}`);
     }
   }
 

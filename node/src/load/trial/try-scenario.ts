@@ -10,6 +10,9 @@ import { describeAssertion } from '../results/describe-assertion.ts';
 import type { ErrorCategory, StepMeasurements } from '../results/measurements.ts';
 import { allPhasesOf, createMeasurements } from '../results/merge.ts';
 import { phases, type Phase } from '../results/phases.ts';
+import { maskFailure } from '../results/secrets/mask-assertion.ts';
+import { RunSecrets } from '../results/secrets/run-secrets.ts';
+import { noMask } from '../results/secrets/secret-mask.ts';
 import { RecordingClient, type ReceivedResponse, type SentRequest } from './recording-client.ts';
 import { type ExtractedValue, RecordingExtractor } from './recording-extractor.ts';
 
@@ -35,9 +38,9 @@ export interface TriedStep {
   }[];
 }
 
-/** The variables are those of the iteration at the time of the call. */
+/** At each call, the `mask` of the inputs knows the secrets so far. Only the failures of steps are masked already. */
 export interface TrialListener {
-  onStep(step: TriedStep, variables: Variables): void;
+  onStep(step: TriedStep): void;
   onDecision(decision: Decision, variables: Variables): void;
   /** Returns why a request must not be sent, which fails its step, or null. */
   refusalOf?(request: SentRequest): string | null;
@@ -57,6 +60,7 @@ export async function tryScenario(
 ): Promise<EndedIteration> {
   const { allowMetadataAddresses = false } = inputs;
   const alone = { ...plan, scenarios: [scenario] };
+  const secrets = new RunSecrets(plan, inputs.secrets, inputs.mask);
   const measurements = createMeasurements(alone);
   // Parallel steps have attempts at the same time. A redirect is sent with the exchange of the request before it.
   const attempts = new Map<StepContext | Step | Exchange, Attempt>();
@@ -86,17 +90,22 @@ export async function tryScenario(
         running.add(newest);
       },
       attemptEnded(context, row) {
-        const { measured, variables } = context;
+        const { measured } = context;
         const step = scenario.steps[row]!;
         const attempt = attempts.get(context)!;
         running.delete(attempt);
-        const outcome = { ...phasesOf(measured), ...outcomeOf(measured, step) };
-        listener.onStep({ row, name: step.name, ...attempt, ...outcome }, variables);
+        // This also teaches a lasting mask the secrets of the step, before the listener shows it.
+        const showsSecrets = context.mask() === noMask;
+        const outcome = { ...phasesOf(measured), ...outcomeOf(measured, step, showsSecrets) };
+        listener.onStep({ row, name: step.name, ...attempt, ...outcome });
         // The next attempt at this step gets measurements of its own.
         const rows = measurements.scenarios[0]!.steps as StepMeasurements[];
         rows[row] = createMeasurements(alone).scenarios[0]!.steps[row]!;
       },
-      decided: (decision, variables) => listener.onDecision(decision, variables),
+      decided(decision, variables) {
+        secrets.maskFor({ variables: variables.export(), secrets: variables.secrets(), headers: [], sent: [] });
+        listener.onDecision(decision, variables);
+      },
     },
   });
   return ended!;
@@ -114,13 +123,16 @@ function phasesOf(step: StepMeasurements): Pick<TriedStep, 'phases'> {
 function outcomeOf(
   { errors, errorReasons, failedAssertions }: StepMeasurements,
   { assertions }: Step,
+  showsSecrets: boolean,
 ): Pick<TriedStep, 'failure' | 'failedAssertions'> {
   const [category] = errors.keys();
   return {
     failure: category === undefined ? null : { category, reason: errorReasons.get(category) ?? null },
     failedAssertions: [...failedAssertions].map(([position, { example }]) => ({
       number: position + 1,
-      expected: describeAssertion(assertions[position]!),
+      expected: showsSecrets
+        ? describeAssertion(assertions[position]!)
+        : maskFailure(assertions[position]!, example).expected,
       found: example,
     })),
   };

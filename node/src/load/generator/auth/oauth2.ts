@@ -1,6 +1,6 @@
 import { monotonicMs } from '../../../lib/clock.ts';
-import { hideValues } from '../../plan/hide-value.ts';
 import { clip } from '../../plan/units.ts';
+import { SecretMask } from '../../results/secrets/secret-mask.ts';
 import type { HttpClient } from '../http/client.ts';
 import { Exchange } from '../http/exchange.ts';
 import { HeaderSelection } from '../http/header-selection.ts';
@@ -41,11 +41,9 @@ export class OAuthClient {
     }
     const result = resultOf(answer, askedMs);
     if (typeof result !== 'string') return result;
-    const secrets = [request.clientSecret, request.password, basicCredentials(request)];
-    const reason = hideValues(
-      result,
-      secrets.flatMap((each) => each || []),
-    );
+    const mask = new SecretMask();
+    for (const secret of [request.clientSecret, request.password]) mask.learn(secret ?? '');
+    const reason = mask.excerpt(result);
     return { ok: false, reason: clip(`no token from ${url.origin}${url.pathname}: ${reason}`, 300) };
   }
 

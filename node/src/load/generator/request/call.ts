@@ -152,6 +152,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
       const headers = [...complete.headers, { name: 'Authorization', value: authorization }];
       complete = { ...complete, headers, http1: null };
     }
+    this.context.sent = complete;
     this.#client.send(this.#exchange, complete);
   }
 

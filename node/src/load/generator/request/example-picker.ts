@@ -1,7 +1,13 @@
-import { addsToFailures, failuresOf, maxExamples, noExamples, slowestOf } from '../../results/examples.ts';
+import {
+  addsToFailures,
+  failuresOf,
+  maxBodyLength,
+  maxExamples,
+  noExamples,
+  slowestOf,
+} from '../../results/examples.ts';
 import type { ErrorCategory } from '../../results/measurements.ts';
 import type { RequestExample } from '../../results/report.ts';
-import { maskBody, maskedLength } from '../../results/secrets/mask-body.ts';
 import { noStatus } from '../../results/statuses.ts';
 import type { HttpRequest } from '../http/request.ts';
 import type { Response } from '../response.ts';
@@ -75,7 +81,7 @@ export class ExamplePicker {
     }
     if (failure === null || !addsToFailures(this.#failures, failure, statusOf(response))) return;
     if (!this.#source.mayTakeFailure(plannedMs + ms)) return;
-    const body = this.#source.hasBodies && response !== null ? bodyOf(ended, response) : '';
+    const body = this.#source.hasBodies && response !== null ? bodyOf(context, response) : '';
     const failed = [{ ...this.#exampleOf(ended), ...(body !== '' && { body }) }];
     measured.examples = failuresOf(measured.examples, failed);
     this.#failures = failuresOf(this.#failures, failed);
@@ -99,9 +105,8 @@ export class ExamplePicker {
 const statusOf = (response: Response | null): number | undefined =>
   response?.status === noStatus ? undefined : response?.status;
 
-function bodyOf({ context, request: { headers, path, body } }: EndedRequest, response: Response): string {
-  return maskBody(context.variables.withoutSecrets(response.bodyText().slice(0, maskedLength)), {
-    headers: headers.map(({ name, value }) => `${name}: ${value}`),
-    texts: [path, Buffer.isBuffer(body) ? body.toString('utf8', 0, maskedLength) : ''],
-  });
+/** Returns the start of the body on one line. */
+function bodyOf(context: StepContext, response: Response): string {
+  const line = context.mask().excerpt(response.bodyText()).replace(/\s+/g, ' ').trim();
+  return (line.length > maxBodyLength ? `${line.slice(0, maxBodyLength - 1)}…` : line).toWellFormed();
 }

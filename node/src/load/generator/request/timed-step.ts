@@ -36,7 +36,7 @@ export abstract class TimedStep {
   /** When the service time began. */
   protected abstract get sentAtMs(): number;
   protected abstract get phases(): PhaseClock;
-  /** As it was last sent. Examples take its trace id, and hide its secrets. */
+  /** As it was last sent. Examples take its trace id. */
   protected abstract get request(): HttpRequest;
 
   /**

@@ -5,6 +5,8 @@ import { acceptsStatus, describeStatus } from '../../plan/statuses.ts';
 import { parseTemplate } from '../../plan/template.ts';
 import { clip } from '../../plan/units.ts';
 import type { Binding } from '../../plan/used-variables.ts';
+import { maskFailure } from '../../results/secrets/mask-assertion.ts';
+import { noMask, type SecretMask } from '../../results/secrets/secret-mask.ts';
 import { keptBodyBytes } from '../response.ts';
 import { compileCondition } from './expressions.ts';
 import { compileJsonPath, describeMatches } from './json-path.ts';
@@ -13,9 +15,15 @@ import type { ResponseView } from './response-view.ts';
 import { isStatic } from './variables.ts';
 
 /** An assertion, ready to judge responses. */
-export interface CompiledAssertion extends Omit<Check, 'holds'> {
+export interface CompiledAssertion extends Omit<Check, 'holds' | 'found'> {
   passes(view: ResponseView): boolean;
+  /** Says what a response that fails has instead, without secrets. */
+  example(view: ResponseView, mask: SecretMask): string;
 }
+
+type Shorten = (value: string) => string;
+
+const longestQuote = 200;
 
 /** An assertion without its `not`. */
 interface Check {
@@ -26,16 +34,23 @@ interface Check {
   holds(view: ResponseView): boolean | null;
   /**
    * Says what the response has, for the report. Quotes only the value that was compared, never a body, which may contain
-   * secrets.
+   * secrets. `shorten` masks a value before it cuts it.
    */
-  found(view: ResponseView): string;
+  found(view: ResponseView, shorten: Shorten): string;
 }
 
 /** Throws for an assertion that validation would refuse. */
 export function compileAssertion(assertion: Assertion, binding: Binding = 'response'): CompiledAssertion {
   const check = compileCheck(assertion, binding);
   const wanted = assertion.not !== true;
-  return { ...check, passes: (view) => check.holds(view) === wanted };
+  return {
+    ...check,
+    passes: (view) => check.holds(view) === wanted,
+    example(view, mask) {
+      const found = mask.excerpt(check.found(view, (value) => clip(mask.excerpt(value), longestQuote)));
+      return mask === noMask ? found : maskFailure(assertion, found).example;
+    },
+  };
 }
 
 function compileCheck(assertion: Assertion, binding: Binding): Check {
@@ -73,10 +88,10 @@ function compileCheck(assertion: Assertion, binding: Binding): Check {
       const condition = compileCondition(assertion.expect, binding);
       const holds = (view: ResponseView): boolean | null => condition.test(view.variables, view);
       const fields = binding === 'response' ? responseFieldsIn(assertion.expect) : [];
-      const found = (view: ResponseView): string => {
+      const found = (view: ResponseView, shorten: Shorten): string => {
         const value = holds(view);
         if (value === null) return `that it cannot be evaluated: ${view.variables.expressionProblem}`;
-        return describeCondition(value, fields, view);
+        return describeCondition(value, fields, view, shorten);
       };
       return { ...condition, holds, found };
     }
@@ -84,15 +99,15 @@ function compileCheck(assertion: Assertion, binding: Binding): Check {
 }
 
 /** Says what a condition found in the `fields` of a response: the path and the names of cookies, or else only its value. */
-function describeCondition(value: boolean, fields: readonly string[], view: ResponseView): string {
+function describeCondition(value: boolean, fields: readonly string[], view: ResponseView, shorten: Shorten): string {
   const facts: string[] = [];
   // Java servers put the value of the session cookie into the path, as in /home;jsessionid=1A2B.
   if (fields.includes('path') || fields.includes('url'))
-    facts.push(`the path ${clip(view.path.replace(/(;[^;/=]*=)[^;/]*/g, '$1***'), longestQuote)}`);
+    facts.push(`the path ${shorten(view.path.replace(/(;[^;/=]*=)[^;/]*/g, '$1***'))}`);
   if (fields.includes('cookies')) {
     const names = [...view.cookies.keys()];
     const noun = names.length === 1 ? 'cookie' : 'cookies';
-    facts.push(names.length === 0 ? 'no new cookie' : `the new ${noun} ${clip(names.join(', '), longestQuote)}`);
+    facts.push(names.length === 0 ? 'no new cookie' : `the new ${noun} ${shorten(names.join(', '))}`);
   }
   if (facts.length === 0) return String(value);
   const isComplete = fields.every((field) => ['path', 'url', 'cookies'].includes(field));
@@ -109,11 +124,11 @@ function compileHeaderCheck(name: string, expected: string | null): Check {
       const wanted = variables.render(template);
       return wanted === null ? null : values.includes(wanted);
     },
-    found: ({ response, variables }) => {
+    found: ({ response, variables }, shorten) => {
       if (template !== null && variables.render(template) === null) return variables.problem;
       const [value] = response.headers(name);
       if (value === undefined) return 'no such header';
-      return name === 'set-cookie' ? 'another value' : quoted(value);
+      return name === 'set-cookie' ? 'another value' : `"${shorten(value)}"`;
     },
   };
 }
@@ -151,7 +166,7 @@ function compileJsonCheck(path: string, expected: string | null): Check {
       const text = json.textOf(node);
       return text === wanted || (typeof node.value === 'number' && isSameNumber(text, wanted));
     },
-    found: (view) => {
+    found: (view, shorten) => {
       const { json, variables } = view;
       if (json === null) return notJson(view);
       const nodes = find(json.value, variables);
@@ -160,15 +175,11 @@ function compileJsonCheck(path: string, expected: string | null): Check {
       const wanted = template === null || isStatic(template) ? '' : variables.render(template);
       if (wanted === null) return variables.problem;
       const text = json.textOf(nodes[0]!);
-      const shown = typeof nodes[0]!.value === 'string' ? quoted(text) : clip(text, longestQuote);
-      return wanted === '' || wanted === text ? shown : `${shown} instead of ${quoted(wanted)}`;
+      const shown = typeof nodes[0]!.value === 'string' ? `"${shorten(text)}"` : shorten(text);
+      return wanted === '' || wanted === text ? shown : `${shown} instead of "${shorten(wanted)}"`;
     },
   };
 }
-
-const longestQuote = 200;
-
-const quoted = (text: string): string => `"${clip(text, longestQuote)}"`;
 
 /** Says what a response has instead of JSON. */
 export function notJson({ body, response }: ResponseView): string {

@@ -3,6 +3,7 @@ import { withoutCredentials } from '../../plan/expression-text.ts';
 import { flowOf, isRepeatedStep } from '../../plan/flow.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import type { ErrorCategory } from '../../results/measurements.ts';
+import { RunSecrets } from '../../results/secrets/run-secrets.ts';
 import {
   compileCondition,
   compileList,
@@ -96,12 +97,15 @@ export interface CompiledScenario {
   readonly flow: readonly Action[];
   readonly hasCache: boolean;
   readonly hasCookiesPerIteration: boolean;
+  readonly secrets: RunSecrets;
 }
 
 export interface CompileOptions {
   /** Not needed for a plan without `auth`. */
   readonly authOf?: (scenario: Scenario, step: Step) => Authorizer | null;
   readonly extractorOf?: (step: Step) => Extractor;
+  /** By default, only those in the plan. */
+  readonly runSecrets?: RunSecrets;
   /** By default, the scenarios of the plan. */
   readonly scenarios?: readonly Scenario[];
 }
@@ -113,10 +117,12 @@ export function compileScenarios(
   options: CompileOptions = {},
 ): readonly CompiledScenario[] {
   prepareExpressions(plan);
+  const secrets = options.runSecrets ?? new RunSecrets(plan);
   return (options.scenarios ?? plan.scenarios).map((scenario) => ({
     flow: new FlowCompiler(plan, scenario, protocols, options).compile(flowOf(scenario)),
     hasCache: scenario.steps.some(({ cacheMs }) => cacheMs !== undefined),
     hasCookiesPerIteration: scenario.cookies === 'perIteration',
+    secrets,
   }));
 }
 

@@ -1,5 +1,6 @@
 import { type Segment, tally } from '../../results/during-load.ts';
 import { Histogram } from '../../results/histogram.ts';
+import type { SecretMask } from '../../results/secrets/secret-mask.ts';
 import type { IterationStart } from '../engine/runner.ts';
 import type { FlowHost, IterationState, RunnableScenario } from './flow/iteration-state.ts';
 import type { Failure } from './flow/observer.ts';
@@ -53,6 +54,10 @@ export class Iteration implements IterationState {
       scenario.data.setRow(row, this.variables);
     }
     this.#strand.begin(scenario.flow, start.plannedMs, nowMs);
+  }
+
+  mask(): SecretMask {
+    return this.#strand.mask();
   }
 
   /** Parallel steps wait at the same time, which counts once. */

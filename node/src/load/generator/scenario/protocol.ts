@@ -1,6 +1,7 @@
-import type { Step } from '../../plan/plan.ts';
+import type { NameValue, Step } from '../../plan/plan.ts';
 import type { Segment } from '../../results/during-load.ts';
 import type { ErrorCategory, StepMeasurements } from '../../results/measurements.ts';
+import type { SecretMask } from '../../results/secrets/secret-mask.ts';
 import type { Response } from '../response.ts';
 import type { Extractor } from './extractor.ts';
 import type { Random } from './random.ts';
@@ -15,6 +16,13 @@ export interface Scope {
   readonly unreportedFailure: { readonly category: ErrorCategory; readonly reason: string } | null;
   /** Called once, when the inner steps have ended or failed. At the end of a run, `Protocol.close` is called instead. */
   close(nowMs: number): void;
+}
+
+/** The parts of a request that may hold secrets. */
+export interface Sent {
+  readonly path: string;
+  readonly headers: readonly NameValue[];
+  readonly body: unknown;
 }
 
 /** An iteration as its current step sees it. Steps that run in parallel share its user, state and variables. */
@@ -34,6 +42,10 @@ export interface StepContext {
   readonly authorization: string | null;
   /** What the nearest enclosing step has opened. Null if there is none. */
   readonly scope: Scope | null;
+  /** The latest request, whose credentials the target may repeat. The protocol sets it. */
+  sent: Sent | null;
+  /** Returns the mask that every text must pass before it is recorded. Making one takes time, so call it only for that. */
+  mask(): SecretMask;
   /** Gives the inner steps their scope. Call it before `end`. */
   open(scope: Scope): void;
   /**

@@ -1,8 +1,10 @@
 import type { Step } from '../../plan/plan.ts';
 import { acceptsStatus, failureOfStatus, type ExpectedStatus } from '../../plan/statuses.ts';
 import { bindingOf } from '../../plan/used-variables.ts';
-import type { ErrorCategory, StepMeasurements } from '../../results/measurements.ts';
+import type { ErrorCategory } from '../../results/measurements.ts';
+import type { SecretMask } from '../../results/secrets/secret-mask.ts';
 import { compileAssertion, type CompiledAssertion } from './assertion.ts';
+import type { StepContext } from './protocol.ts';
 import type { ResponseView } from './response-view.ts';
 
 /** Checks the responses of a step against its assertions, and decides whether the step succeeded. */
@@ -32,17 +34,17 @@ export class ResponseChecker {
   }
 
   /** Counts which assertions the response meets, with one example for each that fails. Returns how many fail. */
-  check(view: ResponseView, measured: StepMeasurements): number {
+  check(view: ResponseView, step: Pick<StepContext, 'measured' | 'mask'>): number {
+    const { measured } = step;
+    let mask: SecretMask | undefined;
     let failed = 0;
     for (let index = 0; index < this.#assertions.length; index++) {
       const assertion = this.#assertions[index]!;
       if (assertion.passes(view)) continue;
       failed++;
       const known = measured.failedAssertions.get(index);
-      if (known === undefined) {
-        const example = view.variables.withoutSecrets(assertion.found(view));
-        measured.failedAssertions.set(index, { count: 1, example });
-      } else known.count++;
+      if (known !== undefined) known.count++;
+      else measured.failedAssertions.set(index, { count: 1, example: assertion.example(view, (mask ??= step.mask())) });
     }
     measured.assertionsFailed += failed;
     measured.assertionsPassed += this.#assertions.length - failed;

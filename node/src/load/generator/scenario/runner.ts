@@ -11,7 +11,7 @@ import { Iteration, type IterationOwner } from './iteration.ts';
 import type { Protocol, Protocols } from './protocol.ts';
 import type { Random } from './random.ts';
 import { UserStates } from './user-state.ts';
-import type { Variables, VariableSources } from './variables.ts';
+import type { VariableSources } from './variables.ts';
 
 /** New users wait while work of the others has waited for this long. */
 const maxBacklogMs = 5;
@@ -30,8 +30,8 @@ export interface ScenarioRunnerParts {
   /** Where the results are recorded. Must come from the same plan as `scenarios`. */
   readonly measurements: Measurements;
   readonly observer?: FlowObserver | null;
-  /** The variables are valid only during the call. */
-  readonly onFinished?: (failure: Failure | null, variables: Variables) => void;
+  /** The iteration is valid only during the call. */
+  readonly onFinished?: (failure: Failure | null, iteration: Iteration) => void;
 }
 
 /** Runs iterations of compiled scenarios. */
@@ -57,8 +57,9 @@ export class ScenarioRunner implements Runner, IterationOwner {
     this.observer = parts.observer ?? null;
     this.nowMs = parts.nowMs;
     this.#onFinished = parts.onFinished;
-    this.#scenarios = parts.scenarios.map(({ flow, hasCookiesPerIteration }, index) => ({
+    this.#scenarios = parts.scenarios.map(({ flow, hasCookiesPerIteration, secrets }, index) => ({
       flow,
+      secrets,
       hasNewVisitors: hasCookiesPerIteration && parts.isClosedModel,
       data: parts.data?.[index] ?? null,
       measured: parts.measurements.scenarios[index]!,
@@ -125,8 +126,8 @@ export class ScenarioRunner implements Runner, IterationOwner {
   }
 
   finished(iteration: Iteration, failure: Failure | null, nowMs: number, pauseMs: number): void {
-    const { user, scenario, state, variables } = iteration;
-    this.#onFinished?.(failure, variables);
+    const { user, scenario, state } = iteration;
+    this.#onFinished?.(failure, iteration);
     this.#users.release(scenario, state);
     this.#free.push(iteration);
     this.#host.iterationEnded(user, failure === null, nowMs, pauseMs);

@@ -1,11 +1,10 @@
+import { hidden } from '../../../lib/known-values.ts';
 import { withoutCredentials } from '../../plan/expression-text.ts';
 import type { Assertion } from '../../plan/plan.ts';
 import { withoutQuotedCredentials } from '../../plan/template.ts';
 import { describeAssertion } from '../describe-assertion.ts';
 import type { AssertionFailure } from '../report.ts';
-import { authScheme, hidden, namesCredential, ValueMask } from './mask-values.ts';
-
-export const jsonWebToken = /\beyJ[\w-]{7,}[\w.-]*/g;
+import { authScheme, namesCredential, ValueMask } from './mask-values.ts';
 
 /**
  * Says what a failed assertion expected and what it found, without credentials. `found` is the generator's example: a
@@ -13,7 +12,7 @@ export const jsonWebToken = /\beyJ[\w-]{7,}[\w.-]*/g;
  */
 export function maskFailure(assertion: Assertion, found: string): Pick<AssertionFailure, 'expected' | 'example'> {
   const mask = new ValueMask();
-  const prose = (text: string): string => mask.prose(withoutQuotedCredentials(text)).replace(jsonWebToken, hidden);
+  const prose = (text: string): string => mask.prose(withoutQuotedCredentials(text), 'text');
   // A header such as Location may hold a path, and an expression may find one. A path is not recognizable as a URL.
   const withPaths = (text: string): string =>
     prose(text.replace(/(?<=^"?|"|the path )\/[^\s"]*/g, (path) => mask.url(path)));

@@ -1,7 +1,6 @@
+import { hidden } from '../../../lib/known-values.ts';
 import { isSecretName, isVariableName, scanTemplate } from '../../plan/template.ts';
 import { credentialField, credentialHeader, SecretMask } from './secret-mask.ts';
-
-export const hidden = '***';
 
 /** Headers that say how to read a message, and nothing about who sends it. */
 const harmlessHeader =
@@ -24,13 +23,9 @@ export class ValueMask {
   readonly credentials = new Set<string>();
 
   /** For a text that people read, such as a name: hides only URLs' secrets and what follows words such as `password:`. */
-  prose(text: string): string {
-    const masked = text
-      .replace(url, (found) => this.url(found))
-      .replace(/\b(?:Basic|Bearer) +(?=[\w.~+/=-]*[\d=])[\w.~+/=-]{8,}/g, (found) =>
-        this.header('authorization', found),
-      );
-    return this.#learning((mask) => mask.text(masked));
+  prose(text: string, rules: 'sent' | 'text' = 'sent'): string {
+    const masked = text.replace(url, (found) => this.url(found));
+    return this.#learning((mask) => mask[rules](masked));
   }
 
   /** Hides everything but the variables, which hold no secrets themselves. */
@@ -62,7 +57,7 @@ export class ValueMask {
 
   /** Keeps the structure and the keys of a body in JSON. */
   body(text: string): string {
-    this.#learning((mask) => mask.text(text));
+    this.#learning((mask) => mask.sent(text));
     if (!isJson(text.replace(variable, '0'))) return onlyVariables(text);
     return text.replace(jsonToken, (token, content: string | undefined, colon: string | undefined) => {
       if (content === undefined) return onlyVariables(token);

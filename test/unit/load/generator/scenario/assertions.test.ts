@@ -3,6 +3,7 @@ import { keptBodyBytes } from '../../../../../node/src/load/generator/response.t
 import { ResponseChecker } from '../../../../../node/src/load/generator/scenario/response-checker.ts';
 import type { Assertion } from '../../../../../node/src/load/plan/plan.ts';
 import { createStep } from '../../../../../node/src/load/results/merge.ts';
+import { SecretMask } from '../../../../../node/src/load/results/secrets/secret-mask.ts';
 import { aStep } from '../fixtures.ts';
 import { aResponse, someVariables } from './a-response.ts';
 
@@ -13,7 +14,10 @@ function check(assertions: readonly Assertion[], status = 200, body = standard) 
   const measured = createStep();
   const checker = new ResponseChecker(aStep({ assertions }));
   const variables = someVariables({ id: 'i7', half: '.5', cost: '10.5' });
-  const failed = checker.check(aResponse({ status, headers, body, variables }), measured);
+  const failed = checker.check(aResponse({ status, headers, body, variables }), {
+    measured,
+    mask: () => new SecretMask(),
+  });
   return { failure: checker.failureOf(status, failed), measured };
 }
 const status = (expected: number): Assertion => ({ type: 'statusCode', expected });
@@ -137,6 +141,14 @@ describe('a failed assertion has an example of what came instead', () => {
     expect(example({ type: 'bodyContains', text: 'x' }, long)).toMatch(/the first \d+ MiB/);
     expect(example(json('$'), `"${long}"`)).toMatch(/the first \d+ MiB/);
   });
+});
+
+it('makes a mask only for the first failure of an assertion', () => {
+  let masks = 0;
+  const step = { measured: createStep(), mask: () => (masks++, new SecretMask()) };
+  const checker = new ResponseChecker(aStep({ assertions: [status(200), status(200)] }));
+  const masksAfter = (code: number): number => (checker.check(aResponse({ status: code }), step), masks);
+  expect([200, 500, 500].map(masksAfter)).toEqual([0, 1, 1]);
 });
 
 it('matches a regular expression in time linear in the body', () => {

@@ -1,5 +1,6 @@
 import type { Segment } from '../../../results/during-load.ts';
 import type { ScenarioMeasurements } from '../../../results/measurements.ts';
+import type { RunSecrets } from '../../../results/secrets/run-secrets.ts';
 import type { Action } from '../compile.ts';
 import type { DataSource } from '../data-source.ts';
 import type { Random } from '../random.ts';
@@ -30,6 +31,7 @@ export interface RunnableScenario {
   /** Whether each iteration of a virtual user starts without cookies. */
   readonly hasNewVisitors: boolean;
   readonly data: DataSource | null;
+  readonly secrets: RunSecrets;
   readonly measured: ScenarioMeasurements;
 }
 

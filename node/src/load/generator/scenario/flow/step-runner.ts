@@ -1,9 +1,11 @@
 import { type Segment, tally } from '../../../results/during-load.ts';
 import { countExtra, recordGroup } from '../../../results/extras.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../results/measurements.ts';
+import { maxHeldLength } from '../../../results/secrets/run-secrets.ts';
+import type { SecretMask } from '../../../results/secrets/secret-mask.ts';
 import type { Response } from '../../response.ts';
 import type { CompiledStep, Condition, Credentials } from '../compile.ts';
-import type { Scope, StepContext } from '../protocol.ts';
+import type { Scope, Sent, StepContext } from '../protocol.ts';
 import type { Random } from '../random.ts';
 import { ResponseView, type RequestChain } from '../response-view.ts';
 import type { UserState } from '../user-state.ts';
@@ -27,6 +29,7 @@ export abstract class StepRunner implements StepContext {
   segment: Segment = null;
   authorization: string | null = null;
   scope: Scope | null = null;
+  sent: Sent | null = null;
   protected readonly iteration: IterationState;
   /** The think times and waits for tokens so far, which the time of a group leaves out. */
   protected pausedMs = 0;
@@ -75,6 +78,17 @@ export abstract class StepRunner implements StepContext {
   /** `opened` is the scope for the inner steps. It is null if the step failed. */
   protected abstract stepEnded(step: CompiledStep, failure: Failure | null, opened: Scope | null, nowMs: number): void;
 
+  mask(): SecretMask {
+    const { path = '', headers = [], body } = this.sent ?? {};
+    const cookies = [...(this.state.cookies?.values() ?? [])].map(([name, value]) => `Cookie: ${name}=${value}`);
+    return this.iteration.scenario.secrets.maskFor({
+      variables: this.variables.export(),
+      secrets: this.variables.secrets(),
+      headers: [...headers.map(({ name, value }) => `${name}: ${value}`), ...cookies],
+      sent: [path, Buffer.isBuffer(body) ? body.toString('utf8', 0, maxHeldLength) : ''],
+    });
+  }
+
   open(scope: Scope): void {
     this.#opened = scope;
   }
@@ -103,7 +117,7 @@ export abstract class StepRunner implements StepContext {
         return byStatus ?? 'assertion_failed';
       }
     }
-    const failure = checker.failureOf(response.status, checker.check(view, this.measured));
+    const failure = checker.failureOf(response.status, checker.check(view, this));
     if (failure !== null) return failure;
     missing ??= extractor.extract(view, this.variables);
     this.measured.extractionsFailed += missing;
@@ -222,7 +236,7 @@ export abstract class StepRunner implements StepContext {
     tally(measured, segment, category);
     measured.errors.set(category, (measured.errors.get(category) ?? 0) + 1);
     if (reason !== '' && !measured.errorReasons.has(category))
-      measured.errorReasons.set(category, this.variables.withoutSecrets(reason));
+      measured.errorReasons.set(category, this.mask().excerpt(reason));
   }
 
   #tallyBegun(): void {

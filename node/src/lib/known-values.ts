@@ -1,0 +1,167 @@
+export const hidden = '***';
+
+/** A part of a text. */
+export interface Place {
+  readonly from: number;
+  readonly to: number;
+}
+
+const minLength = 4;
+const blockLength = 8;
+/** Tokens of one kind have blocks in common. */
+const maxSequels = 8;
+/** A shorter part of a secret may be an ordinary word, such as the start of `password123`. */
+const minPartLength = 12;
+const base64Run = /[\w+/-]{8,}={0,2}/g;
+
+/**
+ * Finds values in texts: whole or in part, in the spellings of URLs, forms, JSON and HTML, and in base64. The time of a
+ * search grows with the text, and not with the number of values.
+ */
+export class KnownValues {
+  /** The values below `minPartLength`, and their lengths. */
+  readonly #short = new Set<string>();
+  readonly #shortLengths = new Set<number>();
+  /** The values in blocks, each with the characters up to the next block, so that a value is found up to where it was cut. */
+  readonly #blocks = new Map<string, string[]>();
+  /** The first characters of the values, for a text that was cut before the end of the first block. */
+  readonly #starts = new Set<string>();
+
+  /** Ignores a value of fewer than four characters, and the origin of a URL. */
+  add(value: string): void {
+    const [, user = '', rest = value] = /^\w+:\/\/(?:([^/]*)@)?[^/?#]*(.*)/s.exec(value) ?? [];
+    const password = user.slice(user.indexOf(':') + 1);
+    for (const each of new Set([password, decoded(password).text, rest, decoded(rest).text])) {
+      if (each.length < minLength) continue;
+      this.#starts.add(each.slice(0, minLength));
+      if (each.length < minPartLength) {
+        this.#short.add(each);
+        this.#shortLengths.add(each.length);
+      }
+      if (each.length < blockLength) continue;
+      this.#addBlock(each.slice(-blockLength), '');
+      for (let end = blockLength; end < each.length; end += blockLength)
+        this.#addBlock(each.slice(end - blockLength, end), each.slice(end, end + blockLength));
+    }
+  }
+
+  /** The places may overlap. */
+  placesIn(text: string): readonly Place[] {
+    if (this.#short.size + this.#blocks.size === 0) return [];
+    const plain = decoded(text);
+    const original = ({ from, to }: Place): Place => ({ from: plain.positionOf(from), to: plain.positionOf(to) });
+    // The decoded text has spaces for the plus signs of a form, but in base64 they are digits.
+    const withPlus = plain.text.replaceAll(' ', (_, at: number) => {
+      const from = plain.positionOf(at);
+      return text[from] === ' ' || text.startsWith('%20', from) ? ' ' : '+';
+    });
+    const inBase64 = [...withPlus.matchAll(base64Run)]
+      // An ordinary word has no capital within.
+      .filter(([run]) => /.[A-Z]/.test(run))
+      .filter(([run]) => [0, 1, 2, 3].some((skip) => this.#find(fromBase64(run.slice(skip))).length > 0))
+      .map(({ 0: run, index }) => original({ from: index, to: index + run.length }));
+    return [...this.#find(text), ...(plain.text === text ? [] : this.#find(plain.text).map(original)), ...inBase64];
+  }
+
+  #addBlock(block: string, sequel: string): void {
+    const sequels = this.#blocks.get(block);
+    if (sequels === undefined) this.#blocks.set(block, [sequel]);
+    else if (sequels.length < maxSequels && !sequels.includes(sequel)) sequels.push(sequel);
+  }
+
+  #find(text: string): readonly Place[] {
+    const parts: { readonly from: number; to: number }[] = [];
+    for (let from = 0; this.#blocks.size > 0 && from + blockLength <= text.length; from++) {
+      const sequels = this.#blocks.get(text.slice(from, from + blockLength));
+      if (sequels === undefined) continue;
+      const end = from + blockLength;
+      const to = end + Math.max(...sequels.map((sequel) => commonLength(sequel, text, end)));
+      const previous = parts.at(-1);
+      if (previous !== undefined && from <= previous.to) previous.to = Math.max(previous.to, to);
+      else parts.push({ from, to });
+    }
+    const places: Place[] = parts.filter(
+      ({ from, to }) =>
+        to - from >= minPartLength || /\d/.test(text.slice(from, to)) || /^(?:\.\.\.|…|$)/.test(text.slice(to, to + 3)),
+    );
+    for (const length of this.#shortLengths)
+      for (let from = 0; from + length <= text.length; from++)
+        if (this.#short.has(text.slice(from, from + length))) places.push({ from, to: from + length });
+    for (const { index: to } of text.matchAll(/\.\.\.|…/g))
+      for (let from = Math.max(0, to - blockLength); from <= to - minLength; from++)
+        if (this.#starts.has(text.slice(from, from + minLength))) places.push({ from, to });
+    return places;
+  }
+}
+
+function commonLength(start: string, text: string, from: number): number {
+  let length = 0;
+  while (length < start.length && start[length] === text[from + length]) length++;
+  return length;
+}
+
+/** Replaces places, which may overlap, by `hidden`. */
+export function hidePlaces(text: string, places: readonly Place[]): string {
+  let shown = '';
+  let end = -1;
+  for (const { from, to } of places.toSorted((one, other) => one.from - other.from)) {
+    if (from > end) shown += text.slice(Math.max(0, end), from) + hidden;
+    end = Math.max(end, to);
+  }
+  return shown + text.slice(Math.max(0, end));
+}
+
+/** Returns the text that base64 or base64url stands for, or an empty one. */
+export function fromBase64(encoded: string): string {
+  const digits = encoded.replace(/=+$/, '').replaceAll('-', '+').replaceAll('_', '/');
+  if (!/^[a-z\d+/]*$/i.test(digits)) return '';
+  const bytes = atob(digits.length % 4 === 1 ? digits.slice(0, -1) : digits);
+  return /[^\0-~]/.test(bytes) ? utf8.decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0))) : bytes;
+}
+
+const utf8 = new TextDecoder();
+const byte = (first: string): string => String.raw`%(?:25){0,3}${first}[\da-f]`;
+const urlEscapes = new RegExp(`${byte('[c-f]')}(?:${byte('[89ab]')}){1,3}|${byte('[0-7]')}`, 'gi');
+const otherEscapes = /\\u[\da-f]{4}|&#?\w{1,7};|[\\+\n\r\t]/gi;
+const entities: Readonly<Record<string, string>> = {
+  '&quot;': '"',
+  '&apos;': "'",
+  '&amp;': '&',
+  '&lt;': '<',
+  '&gt;': '>',
+};
+/** Each level of JSON adds backslashes, so all are left out, and a line break equals the `n` that remains of `\n`. */
+const equivalents: Readonly<Record<string, string>> = { '\\': '', '+': ' ', '\n': 'n', '\r': 'r', '\t': 't' };
+
+interface Decoded {
+  readonly text: string;
+  /** Leads from a position in `text` back to one in the original. */
+  readonly positionOf: (at: number) => number;
+}
+
+/** Brings all spellings of a text into one form. A URL may hold JSON or HTML, so its escapes come first. */
+function decoded(original: string): Decoded {
+  if (!/[%\\&+\n\r\t]/.test(original)) return { text: original, positionOf: (at) => at };
+  const first = replaced(original, urlEscapes, (escape) =>
+    utf8.decode(Uint8Array.from(escape.split('%').slice(1), (digits) => Number(`0x${digits.slice(-2)}`))),
+  );
+  const { text, positionOf } = replaced(first.text, otherEscapes, (escape) => {
+    const code = Number(escape.replace(/^\\u/i, '0x').replace(/^&#(.*);/, '0$1'));
+    const character = escape.length > 1 && code <= 0x10ffff ? String.fromCodePoint(code) : (entities[escape] ?? escape);
+    return equivalents[character] ?? character;
+  });
+  return { text, positionOf: (at) => first.positionOf(positionOf(at)) };
+}
+
+function replaced(original: string, pattern: RegExp, replace: (found: string) => string): Decoded {
+  const positions: number[] = [];
+  let next = 0;
+  const text = original.replace(pattern, (found, index: number) => {
+    while (next < index) positions.push(next++);
+    const written = replace(found);
+    for (let at = 0; at < written.length; at++) positions.push(index);
+    next = index + found.length;
+    return written;
+  });
+  return { text, positionOf: (at) => positions[at] ?? next + at - positions.length };
+}

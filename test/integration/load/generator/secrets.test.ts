@@ -1,0 +1,71 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { createEngine } from '../../../../node/src/load/generator/create-engine.ts';
+import { runOnce } from '../../../../node/src/load/generator/run-once.ts';
+import { withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
+import { buildReport } from '../../../../node/src/load/results/build-report.ts';
+import { intervalToJson } from '../../../../node/src/load/results/encoding.ts';
+import { derivedFormats } from '../../../../node/src/load/results/formats/formats.ts';
+import { renderAs } from '../../../../node/src/load/results/formats/render.ts';
+import type { EncodedInterval } from '../../../../node/src/load/results/measurements.ts';
+import { NodeTokens } from '../../../../node/src/load/run/node-tokens.ts';
+import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
+import { monotonicMs } from '../../../../node/src/lib/clock.ts';
+import { byDepth } from '../../../support/depth.ts';
+import { plantSecrets } from '../../../support/planted-secrets.ts';
+import { planOf } from '../../../unit/load/plan/a-plan.ts';
+
+const seeds = Array.from({ length: byDepth({ quick: 2, all: 8, soak: 50 }) }, (_, at) => at + 1);
+
+it.each(seeds)('no secret leaves a generator, whatever its origin, form and place (seed %i)', async (seed) => {
+  const planted = await plantSecrets(seed);
+  onTestFinished(() => planted.close());
+  const located = withBaseUrl(planOf(planted.planText), planted.ofMachine);
+  if (!located.ok) throw new Error(located.message);
+  const plan = located.value;
+  const tokens = new NodeTokens(plan, {});
+  onTestFinished(() => tokens.close());
+  const inputs = { seed, secrets: planted.ofMachine, tokens: tokens.get };
+  const setup = await runOnce(plan, 'setup', inputs);
+  if (!setup.ok) throw new Error(setup.message);
+
+  const intervals: EncodedInterval[] = [];
+  let finish!: () => void;
+  const finished = new Promise<void>((resolve) => (finish = resolve));
+  const { engine, setValues } = createEngine({
+    ...inputs,
+    plan,
+    share: { node: 'a', index: 0, of: 1 },
+    started: () => undefined,
+    emit(interval) {
+      intervals.push(intervalToJson(interval));
+      if (interval.final) finish();
+    },
+  });
+  setValues(setup.values);
+  const startMs = monotonicMs();
+  engine.setTables([{ fromMs: 0, slots: ['a'] }]);
+  engine.extendHorizon(plan.durationMs);
+  engine.start(startMs, startMs);
+  await planted.played;
+  const endMs = Math.ceil(monotonicMs() - startMs);
+  engine.drain(endMs, endMs + 60_000);
+  await finished;
+  const teardown = await runOnce(plan, 'teardown', { ...inputs, values: setup.values });
+
+  const result = new StandaloneResult(plan, { id: 'run', planHash: '' });
+  for (const interval of intervals) result.add(interval);
+  const report = buildReport(result.reportInput({ state: 'finished', ended: 'stopped', endMs }));
+  const outputs = [intervals, teardown, report].map((each) => JSON.stringify(each));
+  for (const text of [...outputs, ...derivedFormats.map((format) => renderAs(format, report))])
+    expect(planted.leaksIn(text)).toEqual([]);
+
+  // The failures are there, and still say what the target answered.
+  const failed = report.scenarios[0]!.steps.filter(({ name }) => name.includes(' in '));
+  expect(failed).toHaveLength(planted.failingSteps);
+  for (const { name, assertions, errorReasons, examples } of failed)
+    expect(JSON.stringify(name.endsWith('body') ? examples : [assertions, errorReasons]), name).toMatch(
+      /said(?: |%20)\*/,
+    );
+  expect(failed[0]!.examples![0]!.body).toContain('{"code":4012,"text":"said ***');
+  expect(teardown).toMatchObject({ message: expect.stringContaining('"said ***, said ***","code":4012') as string });
+});
