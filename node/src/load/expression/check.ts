@@ -1,4 +1,4 @@
-import type { ASTNode, ParseError } from '@marcbachmann/cel-js';
+import type { ASTNode, Environment, ParseError } from '@marcbachmann/cel-js';
 import { nearest } from '../../lib/nearest.ts';
 import { celString, functionNames, namesIn } from '../plan/expression-text.ts';
 import { compileRegex } from '../plan/expressions.ts';
@@ -7,9 +7,10 @@ import { isSecretName } from '../plan/template.ts';
 import { clip, clipWord } from '../plan/units.ts';
 import type { Binding } from '../plan/used-variables.ts';
 import { fakeKinds } from './fake.ts';
-import { language } from './program.ts';
+import { extensions } from './functions.ts';
+import { methodNames } from './overloads.ts';
 import { fieldTypes } from './subject.ts';
-import { literalText, usesOf, variableOf, type Call, type Reference, type Uses } from './syntax.ts';
+import { environment, literalText, usesOf, variableOf, type Call, type Reference, type Uses } from './syntax.ts';
 
 /** Where an expression stands. */
 export interface Place {
@@ -51,7 +52,7 @@ export function checkExpression(source: string, place: Place): CheckedExpression
     return refused(code.indexOf('//'), 'has a comment; write it in YAML, after #, and put a URL in quotes');
   let root: ASTNode;
   try {
-    root = language().environment.parse(source).ast;
+    root = environment().parse(source).ast;
   } catch (error) {
     const { summary = 'too complex', range } = error as Partial<ParseError>;
     return refused(range?.start ?? 0, `is not a valid expression (${clip(summary, 80)}); ${syntaxRemedy(code, place)}`);
@@ -72,7 +73,9 @@ export function checkExpression(source: string, place: Place): CheckedExpression
     return name === null || isSecretName(name) ? [] : [{ name, at: each.node.start, isTest }];
   });
   if (problems.length > 0) return { problems, variables: [] };
-  return { problems: typeProblems(source, ofVariables, place), variables };
+  // The library writes out each type, and that of a map with maps as keys multiplies with each loop.
+  const hasHugeTypes = uses.loopDepths.length > 1 && uses.keys.some(({ op }) => op !== 'value');
+  return { problems: hasHugeTypes ? [] : typeProblems(source, ofVariables, place), variables };
 }
 
 const problemAt = ({ start }: ASTNode, message: string | null): readonly ExpressionProblem[] =>
@@ -110,16 +113,8 @@ function referenceProblem(reference: Reference, { binding }: Place): string | nu
   return isValid ? null : `${name} takes only a literal name; write ${name}.NAME or ${name}['NAME']`;
 }
 
-let methodNames: readonly string[] | undefined;
-
 function callProblem(call: Call): string | null {
   const [name] = call.args;
-  methodNames ??= language()
-    .environment.getDefinitions()
-    // `bind` could double a value again and again, and `json` rounds long numbers.
-    .functions.flatMap((each) =>
-      each.receiverType === null || ['bind', 'json', 'matchesRe2', 'joinAsText'].includes(each.name) ? [] : [each.name],
-    );
   const [known, others] = call.op === 'call' ? [functionNames, methodNames] : [methodNames, functionNames];
   if (!known.includes(name)) {
     if (others.includes(name)) return `write this as ${call.op === 'call' ? `value.${name}(...)` : `${name}(value)`}`;
@@ -130,7 +125,7 @@ function callProblem(call: Call): string | null {
   const text = literalText((call.op === 'call' ? call.args[1] : call.args[2])[0]);
   if (name === 'fake' && !Object.hasOwn(fakeKinds, text ?? ''))
     return `fake takes one of these in quotes: ${Object.keys(fakeKinds).join(', ')}`;
-  // The library reads a duration with a RegExp, which a long text of the target could keep busy.
+  // A duration is read with a RegExp, which a long text of the target could keep busy.
   if (name === 'duration' && (text === null || text.length > 40))
     return 'duration takes only a literal text; write, for example, duration("90m")';
   const regex = name === 'matches' && text !== null ? compileRegex(text) : null;
@@ -142,18 +137,35 @@ function loopProblem({ loopDepths }: Uses): string | null {
   return `has more than ${maxLoops} loops such as map and filter, or more than ${maxLoopDepth} inside each other; compute parts of it in a step with "set"`;
 }
 
+let declared: Environment | undefined;
+
+/** Tells the library the types of what tutti adds to CEL. */
+function declarations(): Environment {
+  if (declared !== undefined) return declared;
+  declared = environment().clone();
+  const unused = (): null => null;
+  for (const signature of [...Object.keys(extensions), 'list<int>.join(string): string'])
+    declared.registerFunction(signature.replace('timestamp', 'google.protobuf.Timestamp'), unused);
+  for (const operator of '+-*/')
+    for (const signature of [`int ${operator} double: double`, `double ${operator} int: double`])
+      declared.registerOperator(signature, unused);
+  return declared;
+}
+
 function typeProblems(
   source: string,
   references: readonly Reference[],
   { binding, result, typeOf }: Place,
 ): readonly ExpressionProblem[] {
-  const environment = language().environment.clone();
-  if (binding !== undefined) environment.registerVariable({ name: binding, schema: fieldTypes[binding] });
+  const checker = declarations().clone();
+  if (binding !== undefined) checker.registerVariable({ name: binding, schema: fieldTypes[binding] });
   for (const name of new Set(references.map((each) => each.name))) {
     const type = name === 'env' || name === 'secret' ? 'map<string, string>' : typeOf(name);
-    if (type !== null && name !== 'vars' && !environment.hasVariable(name)) environment.registerVariable(name, type);
+    if (type !== null && name !== 'vars' && !checker.hasVariable(name)) checker.registerVariable(name, type);
   }
-  const { type = 'dyn', error } = environment.check(source);
+  const { type = 'dyn', error } = checker.check(source);
+  // The library stumbles over the elements of an empty list, as in `[].all(e, e > 0)`. The run checks these types.
+  if (error !== undefined && !Reflect.has(error, 'summary')) return [];
   if (error !== undefined) {
     const texts = namesIn(source).variables.filter((name) => isSecretName(name) || typeOf(name) === 'string');
     const remedy =

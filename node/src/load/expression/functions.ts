@@ -1,132 +1,118 @@
 import type { Faker } from '@faker-js/faker';
-import type * as cel from '@marcbachmann/cel-js';
 import { createHash, createHmac } from 'node:crypto';
-import { requirePackage } from '../../lib/require-package.ts';
+import { hasMatch } from '../../lib/regex-search.ts';
 import { compileRegex } from '../plan/expressions.ts';
 import { planLimits } from '../plan/limits.ts';
+import { ExpressionFailure, spend } from './budget.ts';
 import { createFaker, fakeKinds } from './fake.ts';
-import { ExpressionFailure, joined, limited, plainValue, toJson } from './values.ts';
+import { dateOf, fromUnixMs, type Time } from './time.ts';
+import { fromJson, type Overloads } from './types.ts';
+import { limited, plainValue, toJson } from './values.ts';
 
 /** What functions read besides their arguments. */
 export interface Surroundings {
   /** A number in [0, 1) with 53 random bits. */
   random(): number;
   unixMs(): number;
-  /** Called for each round of a loop such as `map`. Throws if the expression has done too much. */
-  countRound(): void;
 }
 
-/** CEL with the functions of tutti. */
-export class Language {
-  readonly environment: cel.Environment;
-  readonly #surroundings: Surroundings;
-  readonly #regexes = new Map<string, ReturnType<typeof compileRegex>>();
-  #faker: Faker | null = null;
+/** Those of the evaluation in progress. Evaluations never overlap. */
+export const current = { surroundings: null as Surroundings | null };
+const random = (): number => current.surroundings!.random();
 
-  /** Loads the library. */
-  constructor(surroundings: Surroundings) {
-    const { Environment } = requirePackage('@marcbachmann/cel-js') as typeof cel;
-    this.#surroundings = surroundings;
-    this.environment = new Environment({
-      unlistedVariablesAreDyn: true,
-      homogeneousAggregateLiterals: false,
-      limits: { maxDepth: 32 },
-    });
-    // Without this option, the library would check each result for being a promise.
-    const options = { async: false };
-    for (const [signature, handler] of Object.entries(this.#functions()))
-      this.environment.registerFunction(signature, handler, options);
-    // JSON does not say whether a price of 10 is a whole number, so the two kinds of numbers mix.
-    for (const [operator, apply] of Object.entries(arithmetic))
-      for (const signature of [`int ${operator} double: double`, `double ${operator} int: double`])
-        this.environment.registerOperator(signature, (a: bigint | number, b: bigint | number) =>
-          apply(Number(a), Number(b)),
-        );
-  }
+let faker: Faker | undefined;
 
-  /** Loads the library of `fake` unless that has happened. */
-  loadFaker(): Faker {
-    return (this.#faker ??= createFaker(() => this.#surroundings.random()));
-  }
+/** Loads the library of `fake` unless that has happened. */
+export const loadFaker = (): Faker => (faker ??= createFaker(random));
 
-  #functions(): Readonly<Record<string, cel.RegisteredFunctionHandler>> {
-    const time = 'google.protobuf.Timestamp';
-    return {
-      'randomInt(int, int): int': (min: bigint, max: bigint) => this.#randomInt(min, max),
-      'randomString(int): string': (length: bigint) => this.#randomString(length, lettersAndDigits),
-      'randomString(int, string): string': (length: bigint, from: string) =>
-        this.#randomString(length, Array.from(from)),
-      'randomElement(list): dyn': (list: readonly unknown[]) => this.#randomElement(list),
-      'fake(string): string': (kind: string) => fakeKinds[kind]!(this.loadFaker()),
-      [`now(): ${time}`]: () => new Date(this.#surroundings.unixMs()),
-      [`formatDate(${time}, string): string`]: formatDate,
-      'formatDate(int, string): string': (unixMs: bigint, format: string) =>
-        formatDate(new Date(Number(unixMs)), format),
-      'urlDecode(string): string': urlDecode,
-      'urlEncode(dyn): string': (value: unknown) => encodeURIComponent(plainValue(value).text.toWellFormed()),
-      'base64(dyn): string': (value: unknown) => bytesOf(value).toString('base64'),
-      'base64Url(dyn): string': (value: unknown) => bytesOf(value).toString('base64url'),
-      'hex(dyn): string': (value: unknown) => bytesOf(value).toString('hex'),
-      'sha256(dyn): bytes': (value: unknown) => new Uint8Array(createHash('sha256').update(bytesOf(value)).digest()),
-      'hmacSha256(dyn, dyn): bytes': (key: unknown, value: unknown) =>
-        new Uint8Array(createHmac('sha256', bytesOf(key)).update(bytesOf(value)).digest()),
-      'toJson(dyn): string': toJson,
-      // Only the check of types sees this one.
-      'list<int>.join(string): string': joinAsText,
-      // program.ts puts these into expressions.
-      'list.joinAsText(): string': (list: readonly unknown[]) => joinAsText(list, ''),
-      'list.joinAsText(string): string': joinAsText,
-      'string.matchesRe2(string): bool': (text: string, regex: string) => this.#matches(text, regex),
-      'countRound(): bool': () => {
-        this.#surroundings.countRound();
-        return false;
-      },
-    };
-  }
+/** The functions that tutti adds to CEL. The check of types reads their results from the signatures. */
+export const extensions: Overloads = {
+  'randomInt(int, int): int': randomInt,
+  'randomString(int): string': (length: bigint) => randomString(length, lettersAndDigits),
+  'randomString(int, string): string': (length: bigint, from: string) => {
+    spend(40 * from.length);
+    return randomString(length, Array.from(from));
+  },
+  'randomElement(list): dyn': (list: readonly unknown[]) => fromJson(randomElement(list)),
+  'fake(string): string': (kind: string) => {
+    spend(5000);
+    return fakeKinds[kind]!(loadFaker());
+  },
+  'now(): timestamp': () => fromUnixMs(current.surroundings!.unixMs()),
+  'formatDate(timestamp, string): string': (time: Time, format: string) => formatDate(dateOf(time), format),
+  'formatDate(int, string): string': (unixMs: bigint, format: string) => formatDate(new Date(Number(unixMs)), format),
+  'urlDecode(string): string': urlDecode,
+  'urlEncode(dyn): string': (value: unknown) => {
+    const encoded = encodeURIComponent(plainValue(value).text.toWellFormed());
+    spend(4 * encoded.length);
+    return encoded;
+  },
+  'base64(dyn): string': (value: unknown) => bytesOf(value).toString('base64'),
+  'base64Url(dyn): string': (value: unknown) => bytesOf(value).toString('base64url'),
+  'hex(dyn): string': (value: unknown) => bytesOf(value).toString('hex'),
+  'sha256(dyn): bytes': (value: unknown) => createHash('sha256').update(bytesOf(value)).digest(),
+  'hmacSha256(dyn, dyn): bytes': (key: unknown, value: unknown) =>
+    createHmac('sha256', bytesOf(key)).update(bytesOf(value)).digest(),
+  'toJson(dyn): string': toJson,
+};
 
-  #randomInt(min: bigint, max: bigint): bigint {
-    if (min > max) throw new ExpressionFailure('the first number of randomInt is greater than the second');
-    const bits = (): bigint => BigInt(this.#surroundings.random() * 2 ** 53);
-    return min + (((bits() << 53n) | bits()) % (max - min + 1n));
-  }
+/** The methods of CEL that work tutti's way: `join` takes any values, and `matches` is limited like an assertion. */
+export const adaptedMethods: Overloads = {
+  'list.join()': join,
+  'list.join(string)': join,
+  'string.matches(string)': matches,
+};
 
-  #randomString(length: bigint, characters: readonly string[]): string {
-    if (length < 0 || length > maxRandomLength)
-      throw new ExpressionFailure(`randomString takes a length from 0 to ${maxRandomLength}`);
-    let text = '';
-    for (let left = Number(length); left > 0; left--) text += this.#randomElement(characters);
-    return text;
-  }
-
-  #randomElement<Element>(list: readonly Element[]): Element {
-    if (list.length === 0) throw new ExpressionFailure('there is nothing to choose from');
-    return list[Math.floor(this.#surroundings.random() * list.length)]!;
-  }
-
-  #matches(text: string, source: string): boolean {
-    if (this.#regexes.size > planLimits.regexes) this.#regexes.clear();
-    const regex = this.#regexes.get(source) ?? compileRegex(source);
-    this.#regexes.set(source, regex);
-    if (!regex.ok) throw new ExpressionFailure(`the argument of matches ${regex.message}`, true);
-    return regex.value.test(text);
-  }
+function randomInt(min: bigint, max: bigint): bigint {
+  if (min > max) throw new ExpressionFailure('the first number of randomInt is greater than the second');
+  const bits = (): bigint => BigInt(random() * 2 ** 53);
+  return min + (((bits() << 53n) | bits()) % (max - min + 1n));
 }
 
 const maxRandomLength = 100_000;
 const lettersAndDigits = Array.from('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789');
 
-const arithmetic: Readonly<Record<string, (a: number, b: number) => number>> = {
-  '+': (a, b) => a + b,
-  '-': (a, b) => a - b,
-  '*': (a, b) => a * b,
-  '/': (a, b) => a / b,
-};
+function randomString(length: bigint, characters: readonly string[]): string {
+  if (length < 0 || length > maxRandomLength)
+    throw new ExpressionFailure(`randomString takes a length from 0 to ${maxRandomLength}`);
+  spend(40 * Number(length));
+  let text = '';
+  for (let left = Number(length); left > 0; left--) text += randomElement(characters);
+  return text;
+}
 
-const joinAsText = (list: readonly unknown[], separator: string): string =>
-  joined(list, separator, (each) => plainValue(each).text);
+function randomElement<Element>(list: readonly Element[]): Element {
+  if (list.length === 0) throw new ExpressionFailure('there is nothing to choose from');
+  return list[Math.floor(random() * list.length)]!;
+}
 
-const bytesOf = (value: unknown): Buffer =>
-  value instanceof Uint8Array ? Buffer.from(limited(value)) : Buffer.from(plainValue(value).text);
+const regexes = new Map<string, ReturnType<typeof compileRegex>>();
+
+function matches(text: string, source: string): boolean {
+  if (regexes.size > planLimits.regexes) regexes.clear();
+  // Compiling is not counted, because that would depend on the cache. This starts the clock, which limits it.
+  spend(10_000 + source.length);
+  const regex = regexes.get(source) ?? compileRegex(source);
+  if (!regex.ok) throw new ExpressionFailure(`the argument of matches ${regex.message}`, true);
+  regexes.set(source, regex);
+  return hasMatch(regex.value, text);
+}
+
+function join(list: readonly unknown[], separator = ''): string {
+  let text: string | null = null;
+  for (const each of list) {
+    const item: string = (text === null ? '' : separator) + plainValue(each).text;
+    spend(40 + 2 * item.length);
+    text = limited((text ?? '') + item);
+  }
+  return text ?? '';
+}
+
+function bytesOf(value: unknown): Buffer {
+  const content = value instanceof Uint8Array ? limited(value) : plainValue(value).text;
+  spend(1000 + 2 * content.length);
+  return Buffer.from(content);
+}
 
 /** Where each part of a date is in a text of ISO 8601, counted from its end. */
 const dateParts: Readonly<Record<string, readonly [from: number, to: number]>> = {
@@ -142,8 +128,8 @@ const dateParts: Readonly<Record<string, readonly [from: number, to: number]>> =
 };
 const datePart = new RegExp(Object.keys(dateParts).join('|'), 'g');
 
-/** Always in UTC, so that all nodes agree. */
 function urlDecode(text: string): string {
+  spend(4 * text.length);
   try {
     return decodeURIComponent(text);
   } catch {
@@ -151,7 +137,10 @@ function urlDecode(text: string): string {
   }
 }
 
+/** Always in UTC, so that all nodes agree. */
 function formatDate(date: Date, format: string): string {
+  spend(1000 + 50 * format.length);
+  if (Number.isNaN(date.getTime())) throw new ExpressionFailure('the time of formatDate is out of range');
   const iso = date.toISOString();
   if (format === 'iso') return iso;
   if (format === 'http') return date.toUTCString();

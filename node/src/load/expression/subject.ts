@@ -1,5 +1,6 @@
 import type { Binding } from '../plan/used-variables.ts';
-import { ExpressionFailure, fromJson } from './values.ts';
+import { ExpressionFailure } from './budget.ts';
+import { double, fromJson } from './types.ts';
 
 /** What a step has received: a response, an event or a message. */
 export interface Subject {
@@ -35,13 +36,13 @@ export const fieldTypes: Readonly<Record<Binding, Readonly<Record<string, string
 
 export const bodyFields: readonly string[] = ['body', 'data', 'text', 'json'];
 
-/** Returns a function that reads a field other than the headers. `paths` lead to all that is used of its value. */
-export function fieldReader(field: string, paths: readonly (readonly string[])[]): (subject: Subject) => unknown {
+/** Returns a function that reads a field other than the headers. */
+export function fieldReader(field: string): (subject: Subject) => unknown {
   switch (field) {
     case 'status':
       return ({ response }) => BigInt(response!.status);
     case 'timeMs':
-      return ({ responseMs }) => responseMs;
+      return ({ responseMs }) => (responseMs === undefined ? undefined : double(responseMs));
     case 'cookies':
       return ({ cookies }) => cookies;
     case 'path':
@@ -49,30 +50,12 @@ export function fieldReader(field: string, paths: readonly (readonly string[])[]
     case 'type':
     case 'id':
       return (subject) => subject[field] ?? '';
-    case 'json': {
-      const convert = converterOf(paths);
+    case 'json':
       return ({ json }) => {
         if (json === null) throw new ExpressionFailure('what was received is not JSON');
-        return convert(json.exactValue);
+        return fromJson(json.exactValue);
       };
-    }
     default:
       return ({ body }) => body;
   }
-}
-
-/** Converts only the parts of a document that the paths lead to, which is often one value among thousands. */
-function converterOf(paths: readonly (readonly string[])[]): (value: unknown) => unknown {
-  if (paths.some(({ length }) => length === 0)) return fromJson;
-  const fields = [...new Set(paths.map(([key]) => key!))].map((key) => ({
-    key,
-    convert: converterOf(paths.filter(([first]) => first === key).map(([, ...rest]) => rest)),
-  }));
-  return (value) => {
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) return fromJson(value);
-    const map = new Map<string, unknown>();
-    for (const { key, convert } of fields)
-      if (Object.hasOwn(value, key)) map.set(key, convert((value as Record<string, unknown>)[key]));
-    return map;
-  };
 }

@@ -1,4 +1,17 @@
+import type * as cel from '@marcbachmann/cel-js';
 import type { ASTNode } from '@marcbachmann/cel-js';
+import { requirePackage } from '../../lib/require-package.ts';
+
+let loaded: cel.Environment | undefined;
+
+/** Loads the library at the first call. It parses expressions and checks their types, but evaluates nothing. */
+export function environment(): cel.Environment {
+  return (loaded ??= new (requirePackage('@marcbachmann/cel-js') as typeof cel).Environment({
+    unlistedVariablesAreDyn: true,
+    homogeneousAggregateLiterals: false,
+    limits: { maxDepth: 32 },
+  }));
+}
 
 export type Call = Extract<ASTNode, { op: 'call' | 'rcall' }>;
 
@@ -17,25 +30,36 @@ export interface Uses {
   readonly calls: Call[];
   /** How deep each loop such as `map` is nested, from 1 on. */
   readonly loopDepths: number[];
+  /** The keys of the maps that it builds. */
+  readonly keys: ASTNode[];
 }
 
-const loopNames = ['all', 'exists', 'exists_one', 'filter', 'map'];
+export const loopNames = ['all', 'exists', 'exists_one', 'filter', 'map'];
+
+/** Returns the variable of a loop such as `map`, or null if the node is none or has the wrong number of arguments. */
+export function loopVariableOf(node: ASTNode): string | null {
+  if (node.op !== 'rcall') return null;
+  const [name, , args] = node.args;
+  const isLoop = loopNames.includes(name) && (args.length === 2 || (args.length === 3 && name === 'map'));
+  return isLoop && args[0]?.op === 'id' ? args[0].args : null;
+}
 
 export function usesOf(root: ASTNode): Uses {
-  const uses: Uses = { references: [], calls: [], loopDepths: [] };
+  const uses: Uses = { references: [], calls: [], loopDepths: [], keys: [] };
   const visit = (node: ASTNode, ofLoops: readonly string[]): void => {
     const reference = referenceOf(node) ?? testOf(node);
     if (reference !== null) {
       if (!ofLoops.includes(reference.name)) uses.references.push(reference);
       return;
     }
+    if (node.op === 'map') uses.keys.push(...node.args.map(([key]) => key));
     if (node.op === 'call' || node.op === 'rcall') uses.calls.push(node);
-    if (node.op !== 'rcall' || !loopNames.includes(node.args[0]) || node.args[2][0]?.op !== 'id')
-      return childrenOf(node).forEach((child) => visit(child, ofLoops));
+    const variable = loopVariableOf(node);
+    if (node.op !== 'rcall' || variable === null) return childrenOf(node).forEach((child) => visit(child, ofLoops));
     const [, list, [, ...body]] = node.args;
     uses.loopDepths.push(ofLoops.length + 1);
     visit(list, ofLoops);
-    for (const child of body) visit(child, [...ofLoops, node.args[2][0].args]);
+    for (const child of body) visit(child, [...ofLoops, variable]);
   };
   visit(root, []);
   return uses;
@@ -50,7 +74,8 @@ export function referenceOf(node: ASTNode): Reference | null {
   return parent === null ? null : { ...parent, keys: [...parent.keys, key!], node };
 }
 
-function testOf(node: ASTNode): Reference | null {
+/** Returns null unless the node asks whether a reference exists. */
+export function testOf(node: ASTNode): Reference | null {
   if (node.op === 'call' && node.args[0] === 'has' && node.args[1].length === 1) {
     const tested = referenceOf(node.args[1][0]!);
     return tested === null ? null : { ...tested, isTest: true };

@@ -1,4 +1,7 @@
 import { parse } from 'lossless-json';
+import { ExpressionFailure, spend } from './budget.ts';
+import { dateOf, type Time } from './time.ts';
+import { Boxed, checkDepth, fromJson, keysOf, lookUp, numberOf, typeOf, type CelMap } from './types.ts';
 
 /** The value of a variable, as plain data. */
 export interface Value {
@@ -7,16 +10,6 @@ export interface Value {
   readonly isJson: boolean;
   /** It was computed from a secret, and is hidden like one. */
   readonly isSecret?: true;
-}
-
-/** Why an expression has no value, in words for the author of the plan. */
-export class ExpressionFailure extends Error {
-  readonly mayQuoteValues: boolean;
-
-  constructor(message: string, mayQuoteValues = false) {
-    super(message);
-    this.mayQuoteValues = mayQuoteValues;
-  }
 }
 
 /** Only a text with so many digits in a row can hold a whole number that JavaScript would round. */
@@ -31,17 +24,6 @@ export function parseExactly(json: string): unknown {
   });
 }
 
-/** Converts parsed JSON for CEL, in which whole numbers have a type of their own. */
-export function fromJson(value: unknown): unknown {
-  if (typeof value === 'number') return Number.isSafeInteger(value) ? BigInt(value) : value;
-  if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map(fromJson);
-  // The library would mistake an object with the key "constructor" for another type.
-  const map = new Map<string, unknown>();
-  for (const key of Object.keys(value)) map.set(key, fromJson((value as Record<string, unknown>)[key]));
-  return map;
-}
-
 /** Lists and maps are parsed once, however many expressions and iterations read them. */
 const parsed = new WeakMap<Value, unknown>();
 
@@ -50,7 +32,10 @@ export function typedValue(value: Value): unknown {
   const { text, isJson } = value;
   if (!isJson) return text;
   if (text[0] !== '[' && text[0] !== '{') return scalarOf(text);
-  if (!parsed.has(value)) parsed.set(value, fromJson(parseExactly(text)));
+  if (!parsed.has(value)) {
+    spend(20 * text.length);
+    parsed.set(value, parseExactly(text));
+  }
   return parsed.get(value);
 }
 
@@ -77,34 +62,62 @@ export function limited<Sized extends { readonly length: number }>(value: Sized)
   return value;
 }
 
-/**
- * Writes each item, and joins the texts. It fails as soon as they are too long, because a short list can refer to a
- * large value many times.
- */
-export function joined<Item>(items: Iterable<Item>, separator: string, write: (item: Item) => string): string {
-  let text: string | null = null;
-  for (const item of items) text = limited(text === null ? write(item) : text + separator + write(item));
-  return text ?? '';
-}
-
 function textOf(typed: unknown): string | null {
   if (typeof typed === 'string') return limited(typed);
-  if (typed instanceof Uint8Array) return limited(Buffer.from(limited(typed)).toString('hex'));
-  return typed instanceof Date ? typed.toISOString() : null;
+  if (typed instanceof Uint8Array) {
+    spend(4 * limited(typed).length);
+    return limited(Buffer.from(typed).toString('hex'));
+  }
+  return typed instanceof Boxed && typed.type === 'timestamp' ? dateOf(typed as Time).toISOString() : null;
 }
 
-/** Writes a value of CEL as JSON. Throws ExpressionFailure if JSON has no such value. */
-export function toJson(typed: unknown): string {
+/** Returns null for a list or a map. */
+function scalarToJson(typed: unknown): string | null {
   const text = textOf(typed);
   if (text !== null) return JSON.stringify(text);
-  if (typed === null || typeof typed === 'boolean' || typeof typed === 'bigint' || Number.isFinite(typed))
-    return String(typed);
-  if (Array.isArray(typed)) return `[${joined(typed, ',', toJson)}]`;
-  const isLiteral = typeof typed === 'object' && typed.constructor === Object;
-  if (!isLiteral && !(typed instanceof Map))
-    throw new ExpressionFailure('its value is not a text, a finite number, true, false, null, a time, a list or a map');
-  const entries: Iterable<readonly [unknown, unknown]> = isLiteral
-    ? Object.entries(typed)
-    : (typed as Map<string, unknown>);
-  return `{${joined(entries, ',', ([key, each]) => `${JSON.stringify(String(key))}:${toJson(each)}`)}}`;
+  if (typed === null || typeof typed === 'boolean') return String(typed);
+  const number = numberOf(typed);
+  if (typeof number === 'bigint' || Number.isFinite(number)) return String(number);
+  if (number === null && !(typed instanceof Boxed)) return null;
+  throw new ExpressionFailure('its value is not a text, a finite number, true, false, null, a time, a list or a map');
+}
+
+/**
+ * Writes a value of CEL as JSON. Throws ExpressionFailure if JSON has no such value, and as soon as the text is too long,
+ * because a short list can refer to a large value many times.
+ */
+export function toJson(typed: unknown): string {
+  const scalar = scalarToJson(typed);
+  if (scalar !== null) {
+    spend(2 * scalar.length);
+    return scalar;
+  }
+  let json = '';
+  const write = (text: string): void => {
+    spend(40 + 2 * text.length);
+    json = limited(json + text);
+  };
+  /** The lists and maps that are being written. The items of a map are its keys. */
+  const open: { readonly map: CelMap | null; readonly items: readonly unknown[]; next: number }[] = [];
+  const begin = (value: unknown): void => {
+    const map = typeOf(value) === 'map' ? (value as CelMap) : null;
+    write(map === null ? '[' : '{');
+    checkDepth(open.push({ map, items: map === null ? (value as unknown[]) : keysOf(map), next: 0 }));
+  };
+  begin(typed);
+  for (let top = open.at(-1); top !== undefined; top = open.at(-1)) {
+    const { map, items } = top;
+    if (top.next === items.length) {
+      write(map === null ? ']' : '}');
+      open.pop();
+      continue;
+    }
+    const item = items[top.next++];
+    const value = map === null ? item : lookUp(map, item);
+    const key = map === null ? '' : `${JSON.stringify(limited(String(numberOf(item) ?? item)))}:`;
+    const text = scalarToJson(value);
+    write((top.next === 1 ? '' : ',') + key + (text ?? ''));
+    if (text === null) begin(value);
+  }
+  return json;
 }

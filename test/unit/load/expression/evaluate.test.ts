@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
+import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { LoopBudget } from '../../../../node/src/load/expression/loop-budget.ts';
 import {
   compileCondition,
   compileList,
@@ -85,21 +85,75 @@ describe('a template', () => {
   });
 });
 
-describe('the budget of loops', () => {
-  afterEach(() => vi.restoreAllMocks());
+describe.each(['UTC', 'Europe/Berlin', 'America/St_Johns'])('on a machine in %s', (zone) => {
+  afterEach(() => vi.unstubAllEnvs());
 
-  it('ends them by their rounds, or by the memory that they keep', () => {
-    let nowMs = 0;
-    vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
-    const budget = new LoopBudget();
-    for (let round = 0; round < 100_000; round++) budget.countRound();
-    expect(() => budget.countRound()).toThrow('more than 100000 rounds');
-    budget.reset();
-    const kept: Uint8Array[] = [];
-    expect(() => {
-      for (; kept.push(new Uint8Array(20e6)) < 30; nowMs += 10) budget.countRound();
-    }).toThrow('more than 128 MiB of memory');
+  // These go beyond the cases of conformance.test.ts.
+  it('expressions have the values of the specification', () => {
+    vi.stubEnv('TZ', zone);
+    const values = {
+      'timestamp("2024-07-01T00:30:00Z").getDayOfYear()': '182',
+      'timestamp("2024-03-31T02:30:00Z").getHours("UTC")': '2',
+      'timestamp("2024-03-31T00:30:00Z").getHours("Africa/Cairo")': '2',
+      'timestamp("0050-12-31T23:30:00Z").getFullYear("Europe/Berlin")': '51',
+      'timestamp("1969-12-31T23:59:59.9999Z")': '1969-12-31T23:59:59.999Z',
+      'timestamp("2024-01-01T00:00:00.000002Z") > timestamp("2024-01-01T00:00:00.000001Z")': 'true',
+      '(duration("1h") + now()).getHours()': '23',
+      'duration("1s") - duration("1.5s") == duration("-500ms")': 'true',
+      'timestamp("Thu, 29 Feb 2024 22:13:20 GMT")': '2024-02-29T22:13:20.000Z',
+      'timestamp("31 Jan 2024 23:13:20 -0100")': '2024-02-01T00:13:20.000Z',
+      'timestamp("2024-07-01 02:30:00+02")': '2024-07-01T00:30:00.000Z',
+      'timestamp("2024-07-01 00:30:00 EST")': '2024-07-01T05:30:00.000Z',
+      'hex(b"€\\xff")': 'e282acff',
+      '"straße É".upperAscii() + "É".lowerAscii()': 'STRAßE ÉÉ',
+      '"\\uffff" < "😀"': 'true',
+      '{"constructor": 1, "__proto__": 2}': '{"constructor":1,"__proto__":2}',
+      '[1 in {"1": 0}, "toString" in odd, [1u] == dyn([1.0]), [].all(e, e > 0)]': '[false,false,true,true]',
+      '[type(ids[0]) == int, type([2.0][0]) == double, type(price) == double]': '[true,true,true]',
+    };
+    for (const [source, value] of Object.entries(values)) expect(render(`\${${source}}`), source).toBe(value);
+    const failing = [
+      ...['""', '"0b1"', '"0X1"', '1e20'].map((value) => `int(${value})`),
+      ...['"0x10"', '"1e999"'].map((value) => `double(${value})`),
+      ...[
+        '2024-02-30T00:00:00Z',
+        '2023-02-29 00:00:00Z',
+        '2024-07-01T00:30:00.000',
+        '30 Feb 2024 00:00:00 GMT',
+        'July 1, 2024 00:30:00',
+      ].map((text) => `timestamp("${text}")`),
+      'duration("s") > duration("0s")',
+      'now().getMilliseconds("Nowhere")',
+    ];
+    for (const source of failing) expect(render(`\${${source}}`)).toContain(`${source} failed: `);
   });
+});
+
+it('the methods of texts count in code points', () => {
+  const text = (maxLength: number): fc.Arbitrary<string> =>
+    fc.string({ unit: fc.constantFrom('a', 'b', '😀', 'a'.repeat(33)), maxLength });
+  fc.assert(
+    fc.property(text(12), text(3), fc.nat(), (whole, part, position) => {
+      const points = Array.from(whole);
+      const at = position % (points.length + 1);
+      const starts = [...points.keys(), points.length].filter((each) => points.slice(each).join('').startsWith(part));
+      const variables = variablesOf();
+      variables.set('a', whole);
+      variables.set('b', part);
+      variables.set('i', String(at), true);
+      const source = 'size(a), a.indexOf(b, i), a.lastIndexOf(b, i), a.substring(i), a.split(b), a.split(b, 2).join(b)';
+      expect(JSON.parse(render(`\${[${source}, a.endsWith(b)]}`, variables))).toEqual([
+        points.length,
+        starts.find((each) => each >= at) ?? -1,
+        starts.findLast((each) => each <= at) ?? -1,
+        points.slice(at).join(''),
+        part === '' ? points : whole.split(part),
+        whole,
+        whole.endsWith(part),
+      ]);
+    }),
+    { numRuns: 500 },
+  );
 });
 
 describe('random values', () => {

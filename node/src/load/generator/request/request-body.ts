@@ -1,11 +1,12 @@
 import { unpack } from '../../../lib/packed.ts';
+import { convertInPieces } from '../../expression/budget.ts';
 import type { NameValue, Part, Plan, Step } from '../../plan/plan.ts';
 import { parseTemplate, type Template } from '../../plan/template.ts';
 import type { StreamedBody } from '../http/request.ts';
 import { JsonTemplate } from '../scenario/json-template.ts';
 import { alphanumericBytes, type Random } from '../scenario/random.ts';
 import { joined, streamedFile } from './streamed-body.ts';
-import { isStatic, type Variables } from '../scenario/variables.ts';
+import { checkLength, isStatic, maxBodyLength, type Variables } from '../scenario/variables.ts';
 
 /** The body of a step's requests, ready to be rendered. */
 export interface RequestBody {
@@ -13,7 +14,7 @@ export interface RequestBody {
   readonly isFixed: boolean;
   /** Describes the body, unless the step has a Content-Type of its own. */
   readonly contentType: string | null;
-  /** Returns null if a variable is not set. The parameters may be null if `isFixed`. */
+  /** Returns null if a value is missing, or if it exceeds a limit. The parameters may be null if `isFixed`. */
   render(variables: Variables | null, random: Random | null): Buffer | StreamedBody | null;
 }
 
@@ -50,7 +51,7 @@ function textBody(template: Template): RequestBody {
   return {
     isFixed: isStatic(template),
     contentType: null,
-    render: (variables) => bytesOf(renderWith(variables, template)),
+    render: (variables) => bytesOf(renderWith(variables, template, maxBodyLength)),
   };
 }
 
@@ -59,16 +60,30 @@ function formBody(fields: readonly NameValue[]): RequestBody {
   return {
     isFixed: templates.flat().every(isStatic),
     contentType: 'application/x-www-form-urlencoded',
-    render(variables) {
-      const form = new URLSearchParams();
+    render: bounded((variables) => {
+      const pieces: string[] = [];
+      let length = 0;
       for (const pair of templates) {
-        const [name, value] = pair.map((template) => renderWith(variables, template));
+        const [name, value] = pair.map((template) => renderWith(variables, template, maxBodyLength));
         if (typeof name !== 'string' || typeof value !== 'string') return null;
-        form.append(name, value);
+        const field = `${convertInPieces(name, formEncoded)}=${convertInPieces(value, formEncoded)}`;
+        checkLength((length += field.length), maxBodyLength);
+        pieces.push(field);
       }
-      return Buffer.from(form.toString());
-    },
+      return Buffer.from(pieces.join('&'));
+    }),
   };
+}
+
+/** Encodes as URLSearchParams does, which keeps an object for each encoded character until the text is read. */
+const formEncoded = (text: string): string =>
+  encodeURIComponent(text.toWellFormed()).replace(/%20|[!'()~]/g, (found) =>
+    found === '%20' ? '+' : percentEncoded(found),
+  );
+
+/** Gives all templates of a body one budget. */
+function bounded(render: (variables: Variables | null) => Buffer | StreamedBody | null): RequestBody['render'] {
+  return (variables) => (variables === null ? render(null) : variables.bounded(() => render(variables)));
 }
 
 /** Nobody writes this text by accident. A body that contains it all the same is not sent, but large files are not searched. */
@@ -86,11 +101,12 @@ function multipartBody(parts: readonly Part[], files: Files): RequestBody {
   return {
     isFixed: compiled.every(({ name, value, filename }) => [name, value, filename ?? []].every(isStatic)),
     contentType: `multipart/form-data; boundary=${boundary}`,
-    render(variables) {
+    render: bounded((variables) => {
       const pieces: (Buffer | StreamedBody)[] = [];
+      let length = 0;
       for (const part of compiled) {
         const name = renderWith(variables, part.name);
-        const value = part.content ?? bytesOf(renderWith(variables, part.value));
+        const value = part.content ?? bytesOf(renderWith(variables, part.value, maxBodyLength));
         const filename = part.filename === null ? undefined : renderWith(variables, part.filename);
         if (name === null || value === null || filename === null) return null;
         if (Buffer.isBuffer(value) && value.includes(boundary))
@@ -101,10 +117,11 @@ function multipartBody(parts: readonly Part[], files: Files): RequestBody {
         const type = part.contentType ?? (filename === undefined ? undefined : fileType);
         const head = `--${boundary}\r\nContent-Disposition: form-data; name="${inQuotes(name)}"${file}\r\n`;
         const typeLine = type === undefined ? '' : `Content-Type: ${type}\r\n`;
+        checkLength((length += head.length + (part.content === null ? value.length : 0)), maxBodyLength);
         pieces.push(Buffer.from(`${head}${typeLine}\r\n`), value, Buffer.from('\r\n'));
       }
       return joined([...pieces, Buffer.from(`--${boundary}--\r\n`)]);
-    },
+    }),
   };
 }
 
@@ -115,15 +132,16 @@ function contentOf({ files, largeFiles }: Files, position: number): Buffer | Str
   return large === undefined ? unpack(content) : streamedFile(largeFiles![large]!);
 }
 
-const inQuotes = (text: string): string =>
-  text.replace(/["\r\n]/g, (character) => `%${character.charCodeAt(0).toString(16).padStart(2, '0').toUpperCase()}`);
+const percentEncoded = (ascii: string): string => `%${ascii.charCodeAt(0).toString(16).padStart(2, '0').toUpperCase()}`;
+
+const inQuotes = (text: string): string => convertInPieces(text, (piece) => piece.replace(/["\r\n]/g, percentEncoded));
 
 const bytesOf = (text: string | null): Buffer | null => (text === null ? null : Buffer.from(text));
 
 /** Renders a template. `variables` may be null if it has none. */
-export function renderWith(variables: Variables | null, template: Template): string | null {
+export function renderWith(variables: Variables | null, template: Template, maxLength?: number): string | null {
   if (template.length === 0) return '';
   const [first] = template;
   if (template.length === 1 && typeof first === 'string') return first;
-  return variables === null ? null : variables.render(template);
+  return variables === null ? null : variables.render(template, undefined, maxLength);
 }

@@ -4,7 +4,7 @@ import type { Random } from '../scenario/random.ts';
 import { compileBody, renderWith, type RequestBody } from './request-body.ts';
 import { compileHeaders, type HeaderTemplate } from './request-headers.ts';
 import { compileTarget, type OriginOf, type Target } from './target.ts';
-import type { Variables } from '../scenario/variables.ts';
+import { checkLength, maxTextLength, type Variables } from '../scenario/variables.ts';
 
 /** The request of a step. A request without variables is rendered only once, when the plan is compiled. */
 export class RequestTemplate {
@@ -31,9 +31,9 @@ export class RequestTemplate {
     this.#fixed = isFixed ? this.#render(null, null) : null;
   }
 
-  /** Returns null if a variable is not set, or if its value is not allowed where the template uses it. */
+  /** Returns null if a variable is not set, its value is not allowed in its place, or the request exceeds a limit. */
   render(variables: Variables, random: Random): HttpRequest | null {
-    return this.#fixed ?? this.#render(variables, random);
+    return this.#fixed ?? variables.bounded(() => this.#render(variables, random));
   }
 
   /** Says why `render` has just returned null. */
@@ -46,9 +46,11 @@ export class RequestTemplate {
     if (target === null) return null;
     const { origin, path } = target;
     const headers = this.#hasHost ? [] : [{ name: 'Host', value: origin.authority }];
+    let length = path.length;
     for (const header of this.#headers) {
       const rendered = isRendered(header) ? header : renderHeader(header, variables);
       if (rendered === null) return null;
+      checkLength((length += rendered.value.length), maxTextLength);
       headers.push(rendered);
     }
     const body = this.#body?.render(variables, random) ?? null;

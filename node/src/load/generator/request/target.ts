@@ -1,7 +1,8 @@
+import { convertInPieces } from '../../expression/budget.ts';
 import type { Step } from '../../plan/plan.ts';
 import { parseTemplate, type Template } from '../../plan/template.ts';
 import type { Origin } from '../http/origin.ts';
-import { isStatic, type Variables } from '../scenario/variables.ts';
+import { checkLength, isStatic, maxTextLength, type Variables } from '../scenario/variables.ts';
 
 /** `dynamic` means that the URL comes from a variable. */
 export type OriginOf = (url: URL, dynamic: boolean) => Origin;
@@ -9,7 +10,10 @@ export type OriginOf = (url: URL, dynamic: boolean) => Origin;
 /** The destination of a request: its origin, and the path with the query. */
 export interface Target {
   readonly isFixed: boolean;
-  /** Returns null if a variable is not set or the result is not a valid URL. `variables` may be null if `isFixed`. */
+  /**
+   * Returns null if a variable is not set or the result is not a valid URL. `variables` may be null if `isFixed`. Call it
+   * within `variables.bounded`, because it throws for a text that is too long.
+   */
   render(variables: Variables | null): { readonly origin: Origin; readonly path: string } | null;
 }
 
@@ -60,6 +64,7 @@ function renderQuery(
     const rendered = renderTemplate(variables, value);
     if (rendered === null) return null;
     text += `${text === '' && !hasQuery ? '?' : '&'}${name}=${encodeURIComponent(rendered.toWellFormed())}`;
+    checkLength(text.length, maxTextLength);
   }
   return text;
 }
@@ -70,5 +75,5 @@ function renderQuery(
  */
 function encodePath(path: string): string {
   if (/^[!-"$-~]*$/.test(path)) return path;
-  return path.toWellFormed().replace(/[^!-"$-~]/gu, (character) => encodeURIComponent(character));
+  return convertInPieces(path, (piece) => piece.toWellFormed().replace(/[^!-"$-~]+/g, encodeURIComponent));
 }

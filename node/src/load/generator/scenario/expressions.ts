@@ -1,6 +1,7 @@
+import { ExpressionFailure, spend } from '../../expression/budget.ts';
 import { compileProgram, programOf } from '../../expression/program.ts';
 import type { Subject } from '../../expression/subject.ts';
-import { ExpressionFailure, maxValueLength, plainValue } from '../../expression/values.ts';
+import { maxValueLength, plainValue } from '../../expression/values.ts';
 import type { NameValue, Plan } from '../../plan/plan.ts';
 import { templateExpressions, type Binding } from '../../plan/used-variables.ts';
 import { JsonDocument } from './json-document.ts';
@@ -46,6 +47,7 @@ export function compileList(source: string, max = Infinity): (variables: Variabl
   const program = compileProgram(source);
   const asList = (typed: unknown): readonly Value[] => {
     if (!Array.isArray(typed)) throw new ExpressionFailure('its value is not a list');
+    spend(50 * Math.min(typed.length, max));
     return typed.slice(0, max).map(plainValue);
   };
   return (variables) => {
@@ -60,12 +62,8 @@ export function compileValue(json: string): (variables: Variables) => Value | nu
   const template = new JsonTemplate(json);
   return (variables) => {
     const reads = variables.secretReads;
-    const text = template.render(variables);
+    const text = template.render(variables, maxValueLength);
     if (text === null) return null;
-    if (text.length > maxValueLength) {
-      variables.problem = 'the value of a variable would be longer than 10 MiB';
-      return null;
-    }
     const value = text.startsWith('"') ? { text: JSON.parse(text) as string, isJson: false } : { text, isJson: true };
     return reads === variables.secretReads ? value : variables.asSecret(value);
   };

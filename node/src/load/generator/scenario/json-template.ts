@@ -1,6 +1,7 @@
+import { spend } from '../../expression/budget.ts';
 import { parseTemplate } from '../../plan/template.ts';
 import { jsonTemplateToken } from '../../plan/used-variables.ts';
-import type { Variables } from './variables.ts';
+import { checkLength, maxBodyLength, type Value, type Variables } from './variables.ts';
 
 /** How a value is written into JSON. */
 type Place =
@@ -34,19 +35,20 @@ export class JsonTemplate {
     return this.#pieces.every((piece) => typeof piece === 'string');
   }
 
-  /** Returns null if a variable is not set. `variables` may be null if `isFixed`. */
-  render(variables: Variables | null): string | null {
-    let text = '';
-    for (const piece of this.#pieces) {
-      if (typeof piece === 'string') {
-        text += piece;
-        continue;
+  /** Returns null if a value is missing, or if it exceeds a limit. `variables` may be null if `isFixed`. */
+  render(variables: Variables | null, maxLength = maxBodyLength): string | null {
+    const render = (): string | null => {
+      let text = '';
+      for (const piece of this.#pieces) {
+        const part = typeof piece === 'string' ? piece : written(variables?.lookUp(piece.variable), piece.place);
+        if (part === null) return null;
+        spend(3 * part.length);
+        checkLength(text.length + part.length, maxLength);
+        text += part;
       }
-      const value = variables?.lookUp(piece.variable);
-      if (value === undefined) return null;
-      text += written(value.text, piece.place, value.isJson);
-    }
-    return text;
+      return text;
+    };
+    return variables === null ? render() : variables.bounded(render);
   }
 }
 
@@ -62,9 +64,11 @@ function piecesOf(token: string, isName: boolean): readonly Piece[] {
   return ['"', ...inside, '"'];
 }
 
-function written(value: string, place: Place, isJson: boolean): string {
-  if (place === 'in text') return escaped(value);
-  return isJson || (place === 'value' && isScalar.test(value)) ? value : JSON.stringify(value);
+function written(value: Value | undefined, place: Place): string | null {
+  if (value === undefined) return null;
+  const { text, isJson } = value;
+  if (place === 'in text') return escaped(text);
+  return isJson || (place === 'value' && isScalar.test(text)) ? text : JSON.stringify(text);
 }
 
 const escaped = (text: string): string => JSON.stringify(text).slice(1, -1);

@@ -1,6 +1,7 @@
+import { convertInPieces, ExpressionFailure, spend, withBudget } from '../../expression/budget.ts';
 import { programOf, type Program, type Scope } from '../../expression/program.ts';
 import type { Subject } from '../../expression/subject.ts';
-import { ExpressionFailure, plainValue, typedValue, type Value } from '../../expression/values.ts';
+import { plainValue, typedValue, type Value } from '../../expression/values.ts';
 import { withoutCredentials } from '../../plan/expression-text.ts';
 import { hideSecrets, type SecretValues } from '../../plan/secrets.ts';
 import { isExpression, placeholdersOf, type Template } from '../../plan/template.ts';
@@ -23,6 +24,16 @@ export interface VariableSources {
   readonly seed?: number;
   /** What each iteration starts with: `variables` of the plan, then those of the setup. To change them, replace the list. */
   readonly shared?: readonly NamedValue[];
+}
+
+/** The longest body from a template, just below the longest text that JavaScript can hold. */
+export const maxBodyLength = 500 * 1024 * 1024;
+/** The longest other text from a template. It may still be encoded, which makes it up to nine times as long. */
+export const maxTextLength = 50 * 1024 * 1024;
+
+/** Throws ExpressionFailure if a text that is being rendered would be longer than `maxLength`. */
+export function checkLength(length: number, maxLength: number): void {
+  if (length > maxLength) throw new ExpressionFailure(`its text would be longer than ${maxLength / 1024 / 1024} MiB`);
 }
 
 const sharedByName = new WeakMap<readonly NamedValue[], ReadonlyMap<string, Value>>();
@@ -125,15 +136,34 @@ export class Variables implements Scope {
     return this.lookUp(text)?.text;
   }
 
-  /** Renders a template. Returns null if one of its values is missing. `write` changes the values on the way. */
-  render(template: Template, write?: (value: string) => string): string | null {
-    let text = '';
-    for (const part of template) {
-      const value = typeof part === 'string' ? part : this.get(part.variable);
-      if (value === undefined) return null;
-      text += write === undefined || typeof part === 'string' ? value : write(value);
+  /**
+   * Renders a template. Returns null if one of its values is missing, or if it exceeds a limit. `write` replaces
+   * characters of the values on the way.
+   */
+  render(template: Template, write?: (value: string) => string, maxLength = maxTextLength): string | null {
+    return this.bounded(() => {
+      let text = '';
+      for (const part of template) {
+        let value = typeof part === 'string' ? part : this.get(part.variable);
+        if (value === undefined) return null;
+        spend(value.length);
+        if (write !== undefined && typeof part !== 'string') value = convertInPieces(value, write);
+        checkLength(text.length + value.length, maxLength);
+        text += value;
+      }
+      return text;
+    });
+  }
+
+  /** Gives all templates that `render` renders one budget. Returns null if it throws ExpressionFailure, or exceeds a limit. */
+  bounded<Result>(render: () => Result): Result | null {
+    try {
+      return withBudget(render);
+    } catch (error) {
+      if (!(error instanceof ExpressionFailure)) throw error;
+      this.problem = `a template failed: ${error.message}`;
+      return null;
     }
-    return text;
   }
 
   /** Evaluates the program of `source`. Returns null if it fails, or if `convert` refuses its value by ExpressionFailure. */
@@ -145,7 +175,7 @@ export class Variables implements Scope {
   ): Result | null {
     const reads = this.secretReads;
     try {
-      return convert(program.evaluate(this, subject));
+      return withBudget(() => convert(program.evaluate(this, subject)));
     } catch (error) {
       if (!(error instanceof ExpressionFailure)) throw error;
       // The library quotes values, and nobody knows what this expression has made of a secret on the way.

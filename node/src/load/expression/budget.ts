@@ -1,0 +1,97 @@
+import { getHeapStatistics } from 'node:v8';
+import { LimitExceeded, maxWorkUnits, spendWork, withWorkLimit } from '../../lib/work-limit.ts';
+
+/** Why an expression or a template has no value, in words for the author of the plan. */
+export class ExpressionFailure extends Error {
+  readonly mayQuoteValues: boolean;
+
+  constructor(message: string, mayQuoteValues = false) {
+    super(message);
+    this.mayQuoteValues = mayQuoteValues;
+  }
+}
+
+/**
+ * The work limit applies to one evaluation, but a generator may do hundreds before it gets to send its measurements. So
+ * their time is limited too, below the ten seconds after which a silent generator is killed (run/stall-detector.ts).
+ */
+const maxBlockedMs = 7_000;
+/** Most evaluations cost less than this, and never pay for a look at the clock. */
+const firstCheckAt = 10_000;
+const checkEvery = 1_000_000;
+
+/** The evaluation in progress. Evaluations never overlap. */
+const budget = { isOpen: false, cost: 0, nextCheckAt: 0, beganMs: null as number | null };
+/** How long evaluations have taken since the event loop last ran its timers. */
+let blockedMs = 0;
+
+/**
+ * Runs an evaluation with a budget of its own, unless it is part of another evaluation. Throws ExpressionFailure if the
+ * budget is spent, or if a value is too large or too deep for JavaScript.
+ */
+export function withBudget<Result>(evaluate: () => Result): Result {
+  const isOutermost = !budget.isOpen;
+  if (isOutermost) {
+    budget.isOpen = true;
+    budget.cost = 0;
+    budget.nextCheckAt = firstCheckAt;
+    budget.beganMs = null;
+  }
+  try {
+    // A regular expression never calls `spend`, so it gets less work once the generator has been blocked for a second.
+    return withWorkLimit(evaluate, maxWorkUnits / Math.max(1, blockedMs / 1000));
+  } catch (error) {
+    if (error instanceof LimitExceeded) throw new ExpressionFailure(error.message);
+    const isTooLarge = error instanceof RangeError || (error as { code?: unknown }).code === 'ERR_STRING_TOO_LONG';
+    throw isTooLarge ? new ExpressionFailure('a value is too large or nested too deeply') : error;
+  } finally {
+    if (isOutermost) close();
+  }
+}
+
+function close(): void {
+  budget.isOpen = false;
+  if (budget.beganMs === null) return;
+  if (blockedMs === 0) setTimeout(() => (blockedMs = 0)).unref();
+  blockedMs += performance.now() - budget.beganMs;
+}
+
+/**
+ * Counts work, if possible before it is done. A cost of 1 stands for about a nanosecond with favourable input, and for at
+ * most one allocated byte. Throws from the moment when the budget is spent.
+ */
+export function spend(cost: number): void {
+  spendWork(cost / 8, 'it');
+  if ((budget.cost += cost) > budget.nextCheckAt && budget.isOpen) check(cost);
+}
+
+function check(cost: number): void {
+  const nowMs = performance.now();
+  if (blockedMs + nowMs - (budget.beganMs ??= nowMs) > maxBlockedMs)
+    throw new LimitExceeded(`expressions have blocked the generator for ${maxBlockedMs / 1000} seconds`);
+  if (budget.cost > checkEvery) {
+    // Values outlive their evaluation in the variables of many users, and V8 ends a process whose heap is full.
+    const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
+    if (usedBytes + cost / 2 > 0.75 * limitBytes) throw new LimitExceeded('the generator is short of memory');
+  }
+  budget.nextCheckAt = budget.cost + checkEvery;
+}
+
+const pieceLength = 65_536;
+
+/**
+ * Applies a function that replaces single characters, such as an encoding. These are slow where they replace much, so a
+ * long text is converted piece by piece, and each piece is counted.
+ */
+export function convertInPieces(text: string, convert: (piece: string) => string): string {
+  if (text.length < 1000) return convert(text);
+  let converted = '';
+  for (let from = 0, to = 0; from < text.length; from = to) {
+    to = from + pieceLength + (text.codePointAt(from + pieceLength - 1)! > 0xffff ? 1 : 0);
+    const piece = text.slice(from, to);
+    const result = convert(piece);
+    spend(3 * piece.length + 10 * Math.abs(result.length - piece.length));
+    converted += result;
+  }
+  return converted;
+}
