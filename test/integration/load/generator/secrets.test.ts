@@ -1,4 +1,8 @@
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { createServer as createHttp2Server } from 'node:http2';
 import { expect, it, onTestFinished } from 'vitest';
+import { WebSocketServer } from 'ws';
 import { createEngine } from '../../../../node/src/load/generator/create-engine.ts';
 import { runOnce } from '../../../../node/src/load/generator/run-once.ts';
 import { withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
@@ -13,6 +17,8 @@ import { monotonicMs } from '../../../../node/src/lib/clock.ts';
 import { byDepth } from '../../../support/depth.ts';
 import { plantSecrets } from '../../../support/planted-secrets.ts';
 import { planOf } from '../../../unit/load/plan/a-plan.ts';
+import { iterate, planWith } from '../sockets/run-steps.ts';
+import { closeAll, listen } from './a-client.ts';
 
 const seeds = Array.from({ length: byDepth({ quick: 2, all: 8, soak: 50 }) }, (_, at) => at + 1);
 
@@ -68,4 +74,38 @@ it.each(seeds)('no secret leaves a generator, whatever its origin, form and plac
     );
   expect(failed[0]!.examples![0]!.body).toContain('{"code":4012,"text":"said ***');
   expect(teardown).toMatchObject({ message: expect.stringContaining('"said ***, said ***","code":4012') as string });
+});
+
+it('no secret leaves in the message of a WebSocket, its close reason, or the status of a gRPC call', async () => {
+  onTestFinished(closeAll);
+  const said = `said ${encodeURIComponent('open & sesame')}`;
+  const web = createServer();
+  new WebSocketServer({ server: web }).on('connection', (socket) => {
+    socket.send(JSON.stringify({ text: said }));
+    socket.close(4000, said);
+  });
+  const grpc = createHttp2Server().on('stream', (stream) =>
+    stream.respond(
+      { 'content-type': 'application/grpc', 'grpc-status': '7', 'grpc-message': said },
+      { endStream: true },
+    ),
+  );
+  const expecting = (path: string): string =>
+    `assertions: [{ type: jsonPath, path: ${path}, expected: ok }], onFailure: continue`;
+  const files = { 'a.proto': readFileSync('examples/data/catalog.proto', 'base64') };
+  const config = 'customHeaders: "X-Api-Key: open & sesame"';
+  const socket = `- { websocket: { path: / }, steps: [{ receive: {}, ${expecting('$.text')} }, { receive: {} }] }`;
+  const call = `- { grpc: { proto: a.proto, method: shop.Catalog/Get }, ${expecting('$.message')} }`;
+  const outcomes = [
+    await iterate(planWith(`http://127.0.0.1:${await listen(web)}`, socket, config)),
+    await iterate(planWith(`http://127.0.0.1:${await listen(grpc)}`, call, config, files)),
+  ];
+  const texts = outcomes.map(({ steps, failure }) => [
+    ...steps.flatMap(({ failedAssertions }) => [...failedAssertions.values()].map(({ example }) => example)),
+    failure,
+  ]);
+  expect(texts).toEqual([
+    ['"said ***"', 'reset_error: the target closed the WebSocket with code 4000'],
+    ['"said ***"', ''],
+  ]);
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { RunSecrets } from '../../../../node/src/load/results/secrets/run-secrets.ts';
 import { SecretMask } from '../../../../node/src/load/results/secrets/secret-mask.ts';
-import { minimal, planOf } from '../plan/a-plan.ts';
+import { inStep, planOf } from '../plan/a-plan.ts';
 
 it.each([
   ['Authorization: Bearer abc.def', 'Authorization: Bearer ***'],
@@ -80,9 +80,12 @@ it('an excerpt is short whatever the text, and goes on after a long token', () =
 
 it('a run hides the values of its machine and its setup, except those that cannot be secret', () => {
   const host = 'shop-k3j9x2m7p4v8n1-uc.example';
-  const plan = { ...planOf(minimal), baseUrl: `https://${host}` };
+  const plan = {
+    ...planOf(inStep('extract: [{ type: jsonPath, name: order, jsonPath: $.orderId }]')),
+    baseUrl: `https://${host}`,
+  };
   const secrets = new RunSecrets(plan, { 'env.HOST': host, 'env.LOGIN': 'https://kim:letmein@id.example/in/here' });
-  const values = { t: 'made-up-7f3a9c', state: 'delivered', orderId: 'ord-7b21c9d4', day: '2026-01-05T10:00:00Z' };
+  const values = { t: 'made-up-7f3a9c', state: 'delivered', order: 'ord-7b21c9d4', day: '2026-01-05T10:00:00Z' };
   secrets.share(Object.entries(values).map(([name, text]) => ({ name, text })));
   const readable = `https://${host}/ https://id.example delivered ord-7b21c9d4 ${values.day}`;
   expect(secrets.mask.excerpt(`${readable} letmein /in/here made-up-7f3a9c`)).toBe(`${readable} *** *** ***`);

@@ -1,8 +1,7 @@
 import type { Auth, Extraction, NameValue, Plan, Step } from '../../plan/plan.ts';
 import type { SecretValues } from '../../plan/secrets.ts';
 import { scanTemplate, variablesOf } from '../../plan/template.ts';
-import { namesCredential } from './mask-values.ts';
-import { isCredentialName, SecretMask } from './secret-mask.ts';
+import { harmlessName, isCredentialHeader, isCredentialName, SecretMask } from './secret-mask.ts';
 
 interface Variable {
   readonly name: string;
@@ -32,8 +31,8 @@ export class RunSecrets {
   readonly #ofMachine: ReadonlySet<string>;
   /** The variables that the plan takes from a credential or sends as one, whatever their names. */
   readonly #credentials = new Set<string>();
-  /** The variables that people have written: those of the plan, and the columns of its data. */
-  readonly #written: ReadonlySet<string>;
+  /** The variables whose looks say nothing: those of the plan, the columns of its data, and the ids that it extracts. */
+  readonly #harmless: Set<string>;
 
   /** The plan must have its base URL filled in. With `lasting`, that mask serves all iterations, and forgets nothing. */
   constructor(plan: Plan, secrets: SecretValues = {}, lasting?: SecretMask) {
@@ -42,7 +41,7 @@ export class RunSecrets {
     this.mask.host = URL.parse(baseUrl)?.host ?? '';
     this.#isLasting = lasting !== undefined;
     this.#ofMachine = new Set(Object.values(secrets));
-    this.#written = new Set([...variables.map(({ name }) => name), ...tables.flatMap(({ columns }) => columns)]);
+    this.#harmless = new Set([...variables.map(({ name }) => name), ...tables.flatMap(({ columns }) => columns)]);
     this.#learnPlan(plan);
     this.share(variables);
     for (const [name, value] of Object.entries(secrets)) {
@@ -62,7 +61,8 @@ export class RunSecrets {
     const mask = this.#isLasting ? this.mask : new SecretMask(this.mask);
     const derived = secrets.filter((each) => !this.#ofMachine.has(each));
     for (const secret of withinLimit(derived)) mask.learn(secret);
-    for (const line of withinLimit(headers)) if (namesCredential(line.slice(0, line.indexOf(':')))) mask.header(line);
+    for (const line of withinLimit(headers))
+      if (isCredentialHeader(line.slice(0, line.indexOf(':')))) mask.header(line);
     for (const text of withinLimit(sent)) mask.sent(text);
     const texts = withinLimit(variables.map(({ text }) => text));
     variables.forEach((variable, at) => this.#learnVariable(mask, { ...variable, text: texts[at]! }));
@@ -71,7 +71,7 @@ export class RunSecrets {
 
   #learnVariable(mask: SecretMask, { name, text, isSecret }: Variable): void {
     if (isSecret === true || this.#credentials.has(name)) mask.learn(text);
-    else mask.learnVariable(name, text, !this.#written.has(name));
+    else mask.learnVariable(name, text, !this.#harmless.has(name));
   }
 
   /** Masks the requests of the plan with marks in the place of their variables, and looks at what was hidden. */
@@ -102,8 +102,11 @@ export class RunSecrets {
       for (const name of variablesOf(used)) this.#credentials.add(name);
       if (used.length === 0) this.mask.learn(value);
     }
-    for (const each of steps.flatMap(({ extract }) => extract))
-      if (takesCredential(each)) this.#credentials.add(each.name);
+    for (const each of steps.flatMap(({ extract }) => extract)) {
+      const source = sourceOf(each);
+      if (isCredentialName(source)) this.#credentials.add(each.name);
+      else if (harmlessName.test(source)) this.#harmless.add(each.name);
+    }
   }
 }
 
@@ -129,7 +132,9 @@ function credentialsOf(auth: Auth | undefined): readonly string[] {
   return [auth.password ?? '', auth.type === 'oauth2' ? (auth.clientSecret ?? '') : ''];
 }
 
-function takesCredential(extraction: Extraction): boolean {
-  if (extraction.type === 'jsonPath') return isCredentialName(/(\w*)\W*$/.exec(extraction.jsonPath)![1]!);
-  return extraction.type === 'cookie' || (extraction.type === 'header' && namesCredential(extraction.header));
+/** Returns the name of the field or the header that an extraction reads, if it has one. */
+function sourceOf(extraction: Extraction): string {
+  if (extraction.type === 'jsonPath') return /(\w*)\W*$/.exec(extraction.jsonPath)![1]!;
+  if (extraction.type === 'header') return isCredentialHeader(extraction.header) ? 'secret' : extraction.header;
+  return extraction.type === 'cookie' ? 'secret' : '';
 }

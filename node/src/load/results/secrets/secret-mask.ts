@@ -14,11 +14,15 @@ const otherCredential =
   /[cx]srf|jwt|sessid|signature|(?:access|private).?key|(?:^|[_.-])(?:pin|otp|cv[cv]|sid|pwd?|pass)$/i;
 /** Fields such as `token_type` are about a secret, but hold none. */
 const aboutCredential = /(?:type|ur[il]|endpoint|expires(?:.?(?:in|at))?|(?<!ac)count|length)$/i;
-const harmlessName = /(?:^|[_-]|(?=[A-Z]))(?:[Ii][Dd]|[Ss]ku|[Nn]ame|[Ee]mail|[Nn]umber|[Ss]lug)s?$/;
+/** The values of such fields look random, but a person needs them to find an order or a user. */
+export const harmlessName = /(?:^|[_-]|(?=[A-Z]))(?:[Ii][Dd]|[Ss]ku|[Nn]ame|[Ee]mail|[Nn]umber|[Ss]lug)s?$/;
 
 /** Returns whether a field or a variable holds a credential. `code` does only where it is sent. */
 export const isCredentialName = (name: string): boolean =>
   !/^code$/i.test(name) && !aboutCredential.test(name) && (credentialField.test(name) || otherCredential.test(name));
+
+export const isCredentialHeader = (name: string): boolean =>
+  credentialHeader.test(name.toLowerCase()) || isCredentialName(name);
 
 /**
  * The name of a field in JSON, a URL or a form, up to its value. Names are matched from their start, so that long texts
@@ -84,7 +88,7 @@ export class SecretMask {
   header(line: string): string {
     const colon = line.indexOf(':');
     const name = line.slice(0, colon).toLowerCase();
-    if (!credentialHeader.test(name) && !isCredentialName(name)) return this.text(line);
+    if (!isCredentialHeader(name)) return this.text(line);
     const value = line.slice(colon + 1).trim();
     const hide = (secret: string): string => {
       this.#add(secret);
@@ -97,7 +101,7 @@ export class SecretMask {
       );
       return `${line.slice(0, colon)}: ${shown}`;
     }
-    const [scheme = ''] = /^[a-z]{1,12}(?:\d?-[A-Z\d-]+)? +(?=\S)/i.exec(value) ?? [];
+    const [scheme = ''] = (name.endsWith('authorization') ? /^[\w-]+ +(?=\S)/ : /^Bearer +/).exec(value) ?? [];
     if (/^basic /i.test(scheme)) this.#add(/:(.*)/s.exec(fromBase64(value.slice(scheme.length)))?.[1] ?? '', 4);
     return `${line.slice(0, colon)}: ${scheme}${hide(value.slice(scheme.length))}`;
   }
