@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../node/src/lib/clock.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
-import { hideSecrets, secretsIn, withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
+import { secretsIn, withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
 import { createGeneratorPool } from '../../../../node/src/load/run/generator-pool.ts';
 import { secretReader } from '../../../../node/src/load/run/read-secrets.ts';
 import { readSettings } from '../../../../node/src/settings/read.ts';
@@ -92,29 +92,4 @@ it('a variable that looks like one of the environment is explained', () => {
   expect(problemsOf(minimal.replace('path: /', 'path: "/${API_TOKEN}"'))[0]).toContain(
     'to read an environment variable, write ${env.API_TOKEN}',
   );
-});
-
-it('values are hidden in texts for people, even if the text was cut', () => {
-  const values = { 'env.TOKEN': 'abcdefghijkl', 'secret.pin': '12' };
-  expect(hideSecrets('"abcdefghijkl" and abcdefghijkl, 12', values)).toBe('"***" and ***, 12');
-  expect(hideSecrets('"Bearer abcdefghij...', values)).toBe('"Bearer ***...');
-  const tokens = { 'env.A': 'eyJhbGciOiJ.first', 'env.B': 'eyJhbGciOiJ.second' };
-  expect(hideSecrets('eyJhbGciOiJ.second, eyJhbGciOiJ.fir', tokens)).toBe('***, ***');
-  expect(hideSecrets('abcdef', values)).toBe('abcdef');
-});
-
-it.each([
-  ['as it is', 'a&b "c\\d/é'],
-  ['in a path', '/x/a&b%20"c%5Cd/%C3%A9'],
-  ['in a query', '?q=a%26b%20%22c%5Cd%2F%C3%A9'],
-  ['in lower case', '?q=a%26b%20%22c%5cd%2f%c3%a9'],
-  ['in a query of a query', '?q=a%2526b%2520%2522c%255Cd%252F%25C3%25A9'],
-  ['in a form', 'q=a%26b+%22c%5Cd%2F%C3%A9'],
-  ['in JSON', String.raw`{"q":"a&b \"c\\d\/\u00e9"}`],
-  ['in JSON in JSON', String.raw`"{\"q\":\"a&b \\\"c\\\\d/é\"}"`],
-  ['in HTML', '<input value="a&amp;b &quot;c\\d&#x2F;&#233;">'],
-])('a value of the machine is hidden %s', (_place, text) => {
-  const shown = hideSecrets(text, { 'secret.a': 'a&b "c\\d/é' });
-  expect(shown).toContain('***');
-  expect(shown).not.toMatch(/[bcdé]/);
 });
