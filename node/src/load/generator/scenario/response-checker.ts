@@ -1,10 +1,9 @@
 import type { Step } from '../../plan/plan.ts';
 import { acceptsStatus, failureOfStatus, type ExpectedStatus } from '../../plan/statuses.ts';
 import { bindingOf } from '../../plan/used-variables.ts';
-import type { ErrorCategory } from '../../results/measurements.ts';
+import type { ErrorCategory, StepMeasurements } from '../../results/measurements.ts';
 import type { SecretMask } from '../../results/secrets/secret-mask.ts';
 import { compileAssertion, type CompiledAssertion } from './assertion.ts';
-import type { StepContext } from './protocol.ts';
 import type { ResponseView } from './response-view.ts';
 
 /** Checks the responses of a step against its assertions, and decides whether the step succeeded. */
@@ -34,7 +33,7 @@ export class ResponseChecker {
   }
 
   /** Counts which assertions the response meets, with one example for each that fails. Returns how many fail. */
-  check(view: ResponseView, step: Pick<StepContext, 'measured' | 'mask'>): number {
+  check(view: ResponseView, step: { readonly measured: StepMeasurements; mask(): SecretMask }): number {
     const { measured } = step;
     let mask: SecretMask | undefined;
     let failed = 0;
