@@ -6,7 +6,7 @@
 /** A unit is about one step of a regular expression, or 10 to 20 ns. */
 export const maxWorkUnits = 300_000_000;
 /** Only a slow or busy machine reaches this before it has counted all units. */
-const maxWorkMs = 8_000;
+export const maxWorkMs = 8_000;
 const unitsBetweenChecks = 1_000_000;
 
 /** An evaluation has reached a limit on its work, its depth or its result. The message names the limit. */
@@ -37,18 +37,30 @@ export function withWorkLimit<Result>(evaluate: () => Result, units = maxWorkUni
  * Does nothing outside `withWorkLimit`.
  */
 export function spendWork(units: number, subject: string): void {
-  if ((budget.untilCheck -= units) < 0) check(subject);
+  if ((budget.untilCheck -= units) < 0) checkWork(subject);
 }
 
-function check(subject: string): void {
+/** Throws LimitExceeded if the budget or its time is spent. Call it between pieces of work that are not counted. */
+export function checkWork(subject: string): void {
   if (budget.isOpen) {
     const nowMs = performance.now();
     budget.deadlineMs = Math.min(budget.deadlineMs, nowMs + maxWorkMs);
     budget.reserve += budget.untilCheck;
     budget.untilCheck = 0;
     if (budget.reserve < 0 || nowMs > budget.deadlineMs)
-      throw new LimitExceeded(`${subject} takes too much work on a value of this size; simplify it`);
+      throw new LimitExceeded(`${subject} takes too much work on a value of this size`);
   }
   budget.untilCheck = budget.isOpen ? Math.min(budget.reserve, unitsBetweenChecks) : unitsBetweenChecks;
   budget.reserve -= budget.untilCheck;
 }
+
+/** Says why an evaluation has thrown. The messages of other errors may quote a secret, so only their names are given. */
+export function whyEvaluationFailed(thrown: unknown): string {
+  if (thrown instanceof LimitExceeded) return thrown.message;
+  if (isStackOverflow(thrown)) return 'a value is nested too deeply';
+  if (thrown instanceof RangeError) return 'a value is too large or out of range (RangeError)';
+  return `tutti cannot process a value (${thrown instanceof Error ? thrown.name : typeof thrown})`;
+}
+
+export const isStackOverflow = (thrown: unknown): boolean =>
+  thrown instanceof RangeError && thrown.message.includes('call stack');

@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib';
 import type { Type } from 'protobufjs';
-import { messageToJson } from '../../plan/grpc/json-mapping.ts';
+import { checkWork, LimitExceeded, whyEvaluationFailed, withWorkLimit } from '../../../lib/work-limit.ts';
 import { nameOf } from '../../plan/grpc/protobuf.ts';
 import { clip } from '../../plan/units.ts';
 import { countExtra, recordExtra } from '../../results/extras.ts';
@@ -10,6 +10,7 @@ import type { Reading, ResponseReader } from '../request/call.ts';
 import { keptBodyBytes, type Response } from '../response.ts';
 import { Message, type Condition } from '../scenario/expressions.ts';
 import type { StepContext } from '../scenario/protocol.ts';
+import { decodeMessage } from './decode.ts';
 import { FrameSplitter, type Frame } from './framing.ts';
 
 /** What the calls of one step have in common. */
@@ -51,8 +52,8 @@ export class CallReader implements ResponseReader {
   #latestMs = 0;
   /** The message of a unary call. It is decoded at the end, so that this delays the reading of no other response. */
   #answer: Frame | null = null;
-  /** The latest message, and its JSON once that was needed. */
-  #message: object | null = null;
+  /** Converts the latest message, and its JSON once that was needed. */
+  #convert: (() => string) | null = null;
   #json: MessageJson | null = null;
   /** How the response breaks the protocol. */
   #problem: string | null = null;
@@ -66,6 +67,15 @@ export class CallReader implements ResponseReader {
   onData(bytes: Buffer, response: Response, nowMs: number): boolean {
     if (!isGrpc(response)) return false;
     this.#frames.push(bytes);
+    try {
+      return withWorkLimit(() => this.#takeFrames(response, nowMs));
+    } catch (error) {
+      this.#problem = whyEvaluationFailed(error);
+      return false;
+    }
+  }
+
+  #takeFrames(response: Response, nowMs: number): boolean {
     for (let frame = this.#frames.next(); frame !== null; frame = this.#frames.next()) {
       this.#take(frame, response, nowMs);
       if (this.#problem !== null || this.#hasMetCondition) return false;
@@ -129,6 +139,7 @@ export class CallReader implements ResponseReader {
     const { isStream, until } = this.#step;
     this.#count++;
     if (isStream) {
+      checkWork('reading the stream');
       this.#decode(frame, response);
       if (this.#problem !== null) return;
       this.#recordEvent(nowMs);
@@ -144,9 +155,13 @@ export class CallReader implements ResponseReader {
       return;
     }
     try {
-      this.#message = responseType.decode(isCompressed ? gunzipSync(bytes, { maxOutputLength: keptBodyBytes }) : bytes);
-    } catch {
-      this.#problem = `the target sent a message that is not a ${nameOf(responseType)}; check the .proto file`;
+      const plain = isCompressed ? gunzipSync(bytes, { maxOutputLength: keptBodyBytes }) : bytes;
+      this.#convert = withWorkLimit(() => decodeMessage(responseType, plain));
+    } catch (error) {
+      this.#problem =
+        error instanceof LimitExceeded
+          ? error.message
+          : `the target sent a message that is not a ${nameOf(responseType)}; check the .proto file`;
       return;
     }
     this.#json = null;
@@ -163,9 +178,8 @@ export class CallReader implements ResponseReader {
 
   #toJson(): MessageJson {
     try {
-      const { responseType } = this.#step;
       return (this.#json ??= {
-        text: this.#message === null ? '' : messageToJson(responseType, this.#message),
+        text: this.#convert === null ? '' : withWorkLimit(this.#convert),
         problem: null,
       });
     } catch (error) {

@@ -1,5 +1,6 @@
 import { parse } from 'lossless-json';
 import type { Root, Type } from 'protobufjs';
+import { isStackOverflow, LimitExceeded } from '../../../lib/work-limit.ts';
 import { encodeMessage } from '../../plan/grpc/json-mapping.ts';
 import { messageFindings } from '../../plan/grpc/message-rules.ts';
 import { methodsOf, nameOf, protoJson, unpackDefinitions } from '../../plan/grpc/protobuf.ts';
@@ -13,12 +14,14 @@ import { RequestTemplate } from '../request/request-template.ts';
 import { compileCondition } from '../scenario/expressions.ts';
 import type { Protocol, StartStep, StepNeeds } from '../scenario/protocol.ts';
 import { CallReader, grpcHeaders } from './call-reader.ts';
+import { countDecoding } from './decode.ts';
 import { frameOf } from './framing.ts';
 
 /** Carries out the steps `grpc`. A call is an HTTP/2 request, so the request protocol watches over it. */
 export function createProtocol(parts: ProtocolParts): Protocol {
   const sender = new RequestSender(parts.plan, parts.client, parts.examples);
   const roots = parts.plan.protos!.map(unpackDefinitions);
+  roots.forEach(countDecoding);
   return {
     compile: (step, _checker, _extractor, needs) => compileCall(step, needs, roots[step.proto!]!, sender, parts),
     expire: () => undefined,
@@ -76,13 +79,14 @@ function compileCall(step: Step, needs: StepNeeds, root: Root, sender: RequestSe
   };
 }
 
-/** Returns the body of a call, or why the values of its variables do not fit. */
+/** Returns the body of a call, or why the values of its variables do not fit. Throws if they are too large or too deep. */
 function encode(type: Type, text: Buffer): Buffer | string {
   let json: unknown;
   try {
     json = parse(text.toString());
     return frameOf(encodeMessage(type, json));
-  } catch {
+  } catch (error) {
+    if (error instanceof LimitExceeded || isStackOverflow(error)) throw error;
     // The library's message quotes the value, which may be a secret.
     const [finding] = messageFindings(type, json, ['message'], { sourceOf: () => null });
     return finding === undefined

@@ -1,4 +1,4 @@
-import { Cookie, CookieJar as CookieStore } from 'tough-cookie';
+import { Cookie, CookieJar as CookieStore, type MemoryCookieStore } from 'tough-cookie';
 
 /** The site of a request. The same site is always the same object. */
 export interface Origin {
@@ -20,6 +20,8 @@ export interface ReceivedCookies {
 
 /** Browsers keep about as many for a site. Without a limit, a target that names every cookie anew would fill the memory. */
 const maxCookies = 180;
+/** The same for all sites and paths together. */
+const maxCookiesInAll = 3_000;
 
 interface Found {
   readonly origin: Origin;
@@ -39,6 +41,7 @@ export class CookieJar {
   /** Whether all cookies are for every path, so that one result applies to the whole origin. */
   #isForAllPaths = true;
   #found: Found | null = null;
+  #setCount = 0;
 
   /** Takes the cookies of a response. Returns how many it refused. */
   receive({ headers, origin, path, host, unixMs }: ReceivedCookies): number {
@@ -70,6 +73,7 @@ export class CookieJar {
     if (cookie.path !== null) cookie.path = asInRequests(cookie.path);
     const kept = this.#store.setCookieSync(cookie, urlOf(origin, path), { ignoreError: true });
     if (kept === undefined) return false;
+    if (++this.#setCount % maxCookiesInAll === 0) this.#withoutSurplus(this.#all(), maxCookiesInAll);
     this.#found = null;
     this.#isForAllPaths &&= kept.path === '/';
     return true;
@@ -96,18 +100,27 @@ export class CookieJar {
 
   /** Returns the values of the cookies for all sites by their names, without those that are empty or have expired. */
   values(): ReadonlyMap<string, string> {
-    let all: readonly Cookie[] = [];
-    // A store in memory calls back at once.
-    this.#store.store.getAllCookies((_, cookies = []) => void (all = cookies));
-    const live = all.filter((cookie) => cookie.value !== '' && (cookie.expiryTime() ?? Infinity) > Date.now());
+    const live = this.#all().filter((cookie) => cookie.value !== '' && (cookie.expiryTime() ?? Infinity) > Date.now());
     return new Map(live.map(({ key, value }) => [key, value]));
   }
 
+  #all(): readonly Cookie[] {
+    let all: readonly Cookie[] = [];
+    // A store in memory calls back at once.
+    this.#store.store.getAllCookies((_, cookies = []) => void (all = cookies));
+    return all;
+  }
+
   /** Removes the oldest cookies beyond the limit. */
-  #withoutSurplus(cookies: readonly Cookie[]): readonly Cookie[] {
-    if (cookies.length <= maxCookies) return cookies;
-    const surplus = new Set(cookies.toSorted((a, b) => a.creationIndex - b.creationIndex).slice(0, -maxCookies));
-    for (const { domain, path, key } of surplus) void this.#store.store.removeCookie(domain, path, key);
+  #withoutSurplus(cookies: readonly Cookie[], max = maxCookies): readonly Cookie[] {
+    if (cookies.length <= max) return cookies;
+    const surplus = new Set(cookies.toSorted((a, b) => a.creationIndex - b.creationIndex).slice(0, -max));
+    const { idx } = this.#store.store as MemoryCookieStore;
+    for (const { domain, path, key } of surplus) {
+      void this.#store.store.removeCookie(domain, path, key);
+      // The library keeps the empty entry of the path, and looks at each entry for every request.
+      if (Object.keys(idx[domain!]![path!]!).length === 0) Reflect.deleteProperty(idx[domain!]!, path!);
+    }
     return cookies.filter((cookie) => !surplus.has(cookie));
   }
 }

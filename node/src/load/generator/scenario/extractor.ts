@@ -1,3 +1,4 @@
+import { LimitExceeded, spendWork, whyEvaluationFailed } from '../../../lib/work-limit.ts';
 import type { Extraction } from '../../plan/plan.ts';
 import { parseTemplate } from '../../plan/template.ts';
 import { notJson } from './assertion.ts';
@@ -38,7 +39,10 @@ export class Extractor {
     return this.neededHeaders.some((name) => name.toLowerCase() === 'location');
   }
 
-  /** Returns the number of values that the response does not have. Their variables keep their earlier values. */
+  /**
+   * Returns the number of values that the response does not have. Their variables keep their earlier values. Throws if an
+   * extraction reaches a limit.
+   */
   extract(view: ResponseView, variables: Variables): number {
     let failed = 0;
     for (const { name, find } of this.#extractions) {
@@ -58,8 +62,12 @@ export class Extractor {
 export function whyMissing(extraction: Extraction, view: ResponseView): string | null {
   if (extraction.type !== 'jsonPath') return null;
   if (view.json === null) return `found ${notJson(view)}`;
-  const count = compileJsonPath(extraction.jsonPath)(view.json.value, view.variables)?.length ?? 0;
-  return count > 0 ? `found ${describeMatches(count)}` : null;
+  try {
+    const count = compileJsonPath(extraction.jsonPath)(view.json.value, view.variables)?.length ?? 0;
+    return count > 0 ? `found ${describeMatches(count)}` : null;
+  } catch (error) {
+    return `found that ${whyEvaluationFailed(error)}`;
+  }
 }
 
 function withDefault(extraction: Extraction, find: Find): Find {
@@ -86,7 +94,7 @@ function compileExtraction(extraction: Extraction): Find {
   ): Value | null => {
     const { length } = matches;
     if (length === 0 && isEmptyMissing) return null;
-    if (pick === 'all') return asList(matches.map(valueOf));
+    if (pick === 'all') return asList(matches, valueOf);
     return valueOf(
       matches[pick === 'last' ? length - 1 : pick === 'random' ? Math.floor(variables.random() * length) : 0]!,
     );
@@ -110,13 +118,7 @@ function compileExtraction(extraction: Extraction): Find {
       return ({ body, variables }) => {
         const regex = regexFor(variables);
         if (regex?.ok !== true) return null;
-        const matcher = regex.value.matcher(body);
-        const texts: string[] = [];
-        for (let left = takesAll ? maxMatches : 1; left > 0 && matcher.find(); left--) {
-          const text = matcher.group(Math.min(1, matcher.groupCount()));
-          if (text !== null) texts.push(text);
-        }
-        return choose(texts, asText, variables);
+        return choose(regex.value.find(body, takesAll ? maxMatches : 1), asText, variables);
       };
     }
     case 'css': {
@@ -142,11 +144,26 @@ const maxMatches = 10_000;
 
 const asText = (text: string): Value => ({ text, isJson: false });
 
-const asList = (values: readonly Value[]): Value => ({
-  text: `[${values.map(({ text, isJson }) => (isJson ? text : JSON.stringify(text))).join(',')}]`,
-  isJson: true,
-});
+/** Matches inside each other repeat the same text, so a list can be far longer than its body. */
+const maxListLength = 64 * 1024 * 1024;
+
+function asList<Match>(matches: readonly Match[], valueOf: (match: Match) => Value): Value {
+  let length = 0;
+  const items = matches.map((match) => {
+    const { text, isJson } = valueOf(match);
+    const item = isJson ? text : JSON.stringify(text);
+    spendWork(4 + (item.length >> 2), 'an extraction');
+    if ((length += item.length + 1) > maxListLength)
+      throw new LimitExceeded(`the values of an extraction are longer than ${maxListLength / 2 ** 20} MiB; narrow it`);
+    return item;
+  });
+  return { text: `[${items.join(',')}]`, isJson: true };
+}
 
 /** Escapes a value so that a selector takes it literally, in quotes and outside of them. */
-const cssEscape = (value: string): string =>
-  value.toWellFormed().replace(/[^A-Za-z\u0080-\uffff]/g, (character) => `\\${character.charCodeAt(0).toString(16)} `);
+function cssEscape(value: string): string {
+  spendWork(value.length * 50, 'a CSS selector');
+  return value
+    .toWellFormed()
+    .replace(/[^A-Za-z\u0080-\uffff]/g, (character) => `\\${character.charCodeAt(0).toString(16)} `);
+}

@@ -1,4 +1,5 @@
 import { isLosslessNumber, parse, stringify } from 'lossless-json';
+import { spendWork } from '../../../lib/work-limit.ts';
 import { hasLongNumber, parseExactly } from '../../expression/values.ts';
 import { nodeAt, type JsonNode } from './json-path.ts';
 
@@ -33,16 +34,23 @@ export class JsonDocument {
 
   /**
    * Converts a node of the document to text: strings unchanged, numbers as they are in the document, everything else as
-   * JSON.
+   * JSON. Throws if the node is nested too deeply, or if the work limit is reached.
    */
-  textOf({ value, path }: JsonNode): string {
+  textOf(node: JsonNode): string {
+    const text = this.#write(node);
+    spendWork(typeof node.value === 'string' ? 1 : text.length, 'a JSONPath');
+    return text;
+  }
+
+  #write(node: JsonNode): string {
+    const { value } = node;
     if (typeof value === 'string') return value;
     if (typeof value === 'boolean' || value === null) return String(value);
     // Ids are whole numbers, and a price such as 10.50 beside them is no reason to parse the text again.
     if (Number.isSafeInteger(value) && (this.#hasPlainIntegers ??= !mayHideInteger.test(this.#text)))
       return JSON.stringify(value);
     if (this.#exact === undefined) this.#exact = exactly(this.#text);
-    const exact = this.#exact === null ? null : nodeAt(this.#exact.value, path);
+    const exact = this.#exact === null ? null : nodeAt(this.#exact.value, node.path);
     if (exact === null) return JSON.stringify(value);
     return isLosslessNumber(exact.value) ? exact.value.value : (stringify(exact.value) ?? '');
   }

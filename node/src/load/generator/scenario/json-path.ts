@@ -1,6 +1,8 @@
-import { exec } from 'jsonpath-rfc9535';
+import parse from 'jsonpath-rfc9535/parser';
 import { unicodeEscape } from '../../../lib/escape/terminal.ts';
+import { spendWork, withWorkLimit } from '../../../lib/work-limit.ts';
 import { parseTemplate, type Template } from '../../plan/template.ts';
+import { queryJson } from './json-query.ts';
 import { isStatic, type Variables } from './variables.ts';
 
 /** A value in a JSON document, and the names and indexes that lead to it. */
@@ -9,12 +11,15 @@ export interface JsonNode {
   readonly path: readonly (string | number)[];
 }
 
-/** Returns the nodes of a document that match, or null if the path lacks a value; `problem` of the variables says why. */
+/**
+ * Returns the nodes of a document that match, or null if the path lacks a value; `problem` of the variables says why.
+ * Throws LimitExceeded if that takes too much work.
+ */
 export type JsonPath = (document: unknown, variables: Variables) => readonly JsonNode[] | null;
 
 /**
  * Compiles a JSONPath (RFC 9535), which may contain variables. Most paths consist only of names and indexes and are
- * evaluated directly; the others use the library.
+ * evaluated directly; the others are parsed by the library.
  */
 export function compileJsonPath(text: string): JsonPath {
   const template = parseTemplate(text);
@@ -23,7 +28,13 @@ export function compileJsonPath(text: string): JsonPath {
   return (document, variables) => {
     const rendered = render(template, variables);
     if (rendered === null) return null;
-    if (last?.text !== rendered) last = { text: rendered, find: compileFixed(rendered) };
+    try {
+      if (last?.text !== rendered) last = { text: rendered, find: compileFixed(rendered) };
+    } catch (error) {
+      if ((error as Error).name !== 'SyntaxError') throw error;
+      // Such as an index of 1.5.
+      return variables.refuse(template, 'does not fit its place in the JSONPath');
+    }
     return last.find(document);
   };
 }
@@ -36,13 +47,8 @@ function compileFixed(text: string): (document: unknown) => readonly JsonNode[] 
       return node === null ? [] : [node];
     };
   }
-  return (document) => {
-    const nodes: JsonNode[] = [];
-    exec(document as Parameters<typeof exec>[0], text, (value, path) => {
-      nodes.push({ value, path: [...path] });
-    });
-    return nodes;
-  };
+  const query = parse(text);
+  return (document) => withWorkLimit(() => queryJson(query.segments, document));
 }
 
 /** Says why the nodes that match are of no use, and what to do if there are too many. */
@@ -60,6 +66,7 @@ function render(template: Template, variables: Variables): string | null {
   for (const part of template) {
     const value = typeof part === 'string' ? part : variables.get(part.variable);
     if (value === undefined) return null;
+    spendWork(value.length * parsingUnits, 'a JSONPath');
     if (typeof part === 'string') text += value;
     else if (endsInQuotes(text)) text += value.toWellFormed().replace(/['"\\\u0000-\u001f]/g, unicodeEscape);
     else if (/^(?:-?\d+(?:\.\d+)?|true|false|null)$/.test(value)) text += value;
@@ -67,6 +74,9 @@ function render(template: Template, variables: Variables): string | null {
   }
   return text;
 }
+
+/** What the parser takes for a character. */
+const parsingUnits = 300;
 
 const endsInQuotes = (path: string): boolean => /['"]/.test(path.replace(/'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"/g, ''));
 

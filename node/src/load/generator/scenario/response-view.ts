@@ -80,6 +80,10 @@ export class ResponseView {
 
 /** Returns the value of a cookie in a list of Set-Cookie headers, of which the last one counts, or null. */
 export function cookieIn(headers: readonly string[], name: string): string | null {
-  const pairs = headers.map((line) => /^\s*([^=;]*?)\s*=\s*([^;]*?)\s*(?:;|$)/.exec(line));
-  return pairs.findLast((pair) => pair?.[1] === name)?.[2] ?? null;
+  for (const line of headers.toReversed()) {
+    const pair = line.split(';', 1)[0]!;
+    const at = pair.indexOf('=');
+    if (at !== -1 && pair.slice(0, at).trim() === name) return pair.slice(at + 1).trim();
+  }
+  return null;
 }

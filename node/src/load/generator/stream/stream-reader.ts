@@ -1,3 +1,4 @@
+import { checkWork, spendWork, whyEvaluationFailed, withWorkLimit } from '../../../lib/work-limit.ts';
 import type { Step } from '../../plan/plan.ts';
 import { countExtra, recordExtra } from '../../results/extras.ts';
 import { KeptBody } from '../http/body/kept-body.ts';
@@ -45,6 +46,8 @@ export function compileStream(
   return (context) => new StreamReader(options, context);
 }
 
+const subject = 'reading the stream';
+const eventUnits = 20;
 const lineFeed = Buffer.from('\n');
 
 /** Reads one streamed response: times its events as they arrive, and leaves it at the one that `until` asks for. */
@@ -74,11 +77,10 @@ class StreamReader implements ResponseReader, EventListener {
 
   onData(bytes: Buffer, response: Response, nowMs: number): boolean {
     this.#nowMs = nowMs;
-    this.#text ??= new TextStream(response.headers('content-encoding'), (text) => {
+    const stream = (this.#text ??= new TextStream(response.headers('content-encoding'), (text) => {
       if (this.#isReading) this.#parser.write(text);
-    });
-    const problem = this.#text.write(bytes);
-    if (this.#isReading) this.#problem = problem;
+    }));
+    this.#read(() => stream.write(bytes));
     return this.#isReading;
   }
 
@@ -86,12 +88,14 @@ class StreamReader implements ResponseReader, EventListener {
     if (!this.#isReading) return;
     const { measured, plannedMs, variables } = this.#context;
     const { until, keptBytes } = this.#options;
+    spendWork(eventUnits, subject);
     countExtra(measured, 'events');
     if (this.#events++ > 0) recordExtra(measured, 'eventGap', (this.#nowMs - this.#latestMs) * 1000);
     else recordExtra(measured, 'firstEvent', ((this.#firstMs = this.#nowMs) - plannedMs) * 1000);
     this.#latestMs = this.#nowMs;
     if (keptBytes > 0) this.#keep(data);
     if (until === null) return;
+    checkWork(subject);
     const isMet = until.test(variables, new Message(data, type, id));
     if (isMet === null) this.#untilProblem = `; for an event, ${variables.problem}`;
     this.#isMet = isMet === true;
@@ -104,7 +108,11 @@ class StreamReader implements ResponseReader, EventListener {
   finish(head: Response, nowMs: number): Reading {
     if (head.status >= 300) return { response: head };
     this.#nowMs = nowMs;
-    if (this.#isReading) this.#parser.end();
+    if (this.#isReading)
+      this.#read(() => {
+        this.#parser.end();
+        return null;
+      });
     this.#close();
     const response = {
       status: head.status,
@@ -139,6 +147,17 @@ class StreamReader implements ResponseReader, EventListener {
 
   get #isReading(): boolean {
     return !this.#isMet && this.#problem === null;
+  }
+
+  /** All events of one read share a work limit, because a few compressed bytes can hold millions of them. */
+  #read(parse: () => string | null): void {
+    let problem: string | null;
+    try {
+      problem = withWorkLimit(parse);
+    } catch (error) {
+      problem = whyEvaluationFailed(error);
+    }
+    if (this.#isReading) this.#problem = problem;
   }
 
   #keep(data: string): void {

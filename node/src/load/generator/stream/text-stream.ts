@@ -1,6 +1,7 @@
 import { StringDecoder } from 'node:string_decoder';
+import { LimitExceeded, spendWork } from '../../../lib/work-limit.ts';
 import { createDecompressor, type Decompressor } from '../http/body/content-coding.ts';
-import { codingsOf } from '../http/body/decode-body.ts';
+import { codingsOf, maxCodings, tooManyCodings } from '../http/body/decode-body.ts';
 import { keptBodyBytes } from '../response.ts';
 
 /** Decompresses a body and decodes it as UTF-8 while it arrives. A character may be split between two writes. */
@@ -18,13 +19,14 @@ export class TextStream {
     this.#onText = onText;
   }
 
-  /** Returns why the body cannot be read, or null. */
+  /** Returns why the body cannot be read, or null. Throws LimitExceeded if the bytes expand to too much. */
   write(bytes: Buffer): string | null {
+    if (this.#codings.length > maxCodings) return `the stream has ${tooManyCodings}`;
     try {
       this.#write(bytes, 0);
       return null;
     } catch (error) {
-      if (this.#codings.length === 0) throw error;
+      if (this.#codings.length === 0 || error instanceof LimitExceeded) throw error;
       return `the stream is broken ${this.#codings.join(' or ')}`;
     }
   }
@@ -35,6 +37,7 @@ export class TextStream {
 
   #write(bytes: Buffer, stage: number): void {
     if (bytes.length === 0) return;
+    spendWork(bytes.length, 'reading the stream');
     if (stage === this.#codings.length) return this.#decode(bytes);
     const next = (expanded: Buffer): void => this.#write(expanded, stage + 1);
     const decompressor = (this.#decompressors[stage] ??= createDecompressor(

@@ -1,3 +1,4 @@
+import { maxWorkMs } from '../../../lib/work-limit.ts';
 import type { Step } from '../../plan/plan.ts';
 import { noStatus } from '../../results/statuses.ts';
 import { formatMs } from '../../results/text/format.ts';
@@ -34,6 +35,8 @@ class Receive extends SocketWait {
   #skipped = 0;
   /** Why the condition could not be evaluated for the latest message, or null. */
   #problem: string | null = null;
+  /** The time that the condition has taken for the messages that became available together, at `sinceMs`. */
+  #burst = { sinceMs: -Infinity, workMs: 0 };
 
   constructor(context: StepContext, socket: OpenSocket, step: ReceiveStep, nowMs: number) {
     super(context, socket, causeFor(step, socket, socket.cause), step, nowMs);
@@ -55,10 +58,11 @@ class Receive extends SocketWait {
     const { context } = this;
     const { until, transcript } = this.#step;
     transcript?.(context, entryOf('received', message));
+    const beganMs = performance.now();
     const isMet = until === null || until.test(context.variables, new Message(textOf(message)));
     // Messages of other kinds lack the fields that the condition reads, so an error only skips the message.
     if (isMet === true) this.#take(message);
-    else [this.#skipped, this.#problem] = [this.#skipped + 1, isMet === null ? context.variables.problem : null];
+    else this.#skip(message, isMet === null ? context.variables.problem : null, performance.now() - beganMs);
     return true;
   }
 
@@ -69,6 +73,16 @@ class Receive extends SocketWait {
       this.#skipped === 0 ? 'no message arrived' : `messages arrived, but none met "until"${why}`,
       nowMs,
     );
+  }
+
+  /** Thousands of messages may be tested without a break, which a slow condition must not turn into minutes. */
+  #skip({ atMs }: ReceivedMessage, problem: string | null, workMs: number): void {
+    this.#skipped++;
+    this.#problem = problem;
+    const sinceMs = Math.max(atMs, this.startedMs);
+    if (this.#burst.sinceMs !== sinceMs) this.#burst = { sinceMs, workMs: 0 };
+    if ((this.#burst.workMs += workMs) > maxWorkMs / 2)
+      this.fail('assertion_failed', '"until" takes too much work on so many messages', sinceMs);
   }
 
   #take(message: ReceivedMessage): void {

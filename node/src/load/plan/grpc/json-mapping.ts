@@ -1,11 +1,16 @@
 import { LosslessNumber } from 'lossless-json';
 import type { Field, Type } from 'protobufjs';
+import { spendWork } from '../../../lib/work-limit.ts';
 import { protobuf, protoJson } from './protobuf.ts';
 
 type JsonObject = Record<string, unknown>;
 
 export const isJsonObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof LosslessNumber);
+
+const subject = 'a gRPC message';
+/** What it takes to convert and encode one value. */
+const valueUnits = 40;
 
 const wrapper = /^\.google\.protobuf\.(?:Double|Float|U?Int(?:32|64)|Bool|String|Bytes)Value$/;
 const ownForm = /^\.google\.protobuf\.(?:Any|Duration|Timestamp|FieldMask|Struct|Value|ListValue)$/;
@@ -23,9 +28,19 @@ export function unwrapped(field: Field): Field {
   return type !== null && wrapper.test(type.fullName) ? type.fields['value']! : field;
 }
 
+const fieldsByName = new WeakMap<Type, ReadonlyMap<string, Field>>();
+
 /** Finds a field by its name in the .proto file or in JSON. */
-export const fieldNamed = (type: Type, name: string): Field | undefined =>
-  type.fieldsArray.find(({ protoName, jsonName }) => name === jsonName || name === protoName);
+export function fieldNamed(type: Type, name: string): Field | undefined {
+  if (!fieldsByName.has(type)) {
+    const entries = type.fieldsArray.flatMap((field) => [
+      [field.jsonName, field] as const,
+      [field.protoName, field] as const,
+    ]);
+    fieldsByName.set(type, new Map(entries.reverse()));
+  }
+  return fieldsByName.get(type)!.get(name);
+}
 
 /** Encodes a message from JSON, whose numbers may be `LosslessNumber`s. Throws if it does not fit the type. */
 export function encodeMessage(type: Type, json: unknown): Uint8Array {
@@ -55,6 +70,7 @@ const mapValues = (object: JsonObject, convert: (value: unknown, key: string) =>
  * number stays whole only as text.
  */
 function fitMessage(type: Type, json: unknown): unknown {
+  spendWork(valueUnits + type.fieldsArray.length, subject);
   if (wrapper.test(type.fullName)) return fitValue(type.fields['value']!, json);
   if (!isJsonObject(json) || !hasFieldsInJson(type)) return withPlainNumbers(json);
   return mapValues(json, (value, name) => {
@@ -66,6 +82,7 @@ function fitMessage(type: Type, json: unknown): unknown {
 function fitValue(field: Field, value: unknown): unknown {
   const type = messageTypeOf(field);
   if (type !== null) return fitMessage(type, value);
+  spendWork(valueUnits, subject);
   if (field.type === 'bool') return value === 'true' || value === 'false' ? value === 'true' : withPlainNumbers(value);
   const isEnum = field.resolvedType !== null;
   if (value instanceof LosslessNumber && !isEnum) return value.value;
@@ -73,6 +90,7 @@ function fitValue(field: Field, value: unknown): unknown {
 }
 
 function withPlainNumbers(json: unknown): unknown {
+  spendWork(valueUnits, subject);
   if (json instanceof LosslessNumber) return Number(json.value);
   if (Array.isArray(json)) return json.map(withPlainNumbers);
   return isJsonObject(json) ? mapValues(json, withPlainNumbers) : json;

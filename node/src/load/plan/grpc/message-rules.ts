@@ -1,6 +1,7 @@
 import { isNumber, LosslessNumber } from 'lossless-json';
 import type { Field, MapField, Type } from 'protobufjs';
 import { nearest } from '../../../lib/nearest.ts';
+import { LimitExceeded } from '../../../lib/work-limit.ts';
 import type { Finding, Path } from '../problems.ts';
 import { clip } from '../units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
@@ -61,7 +62,8 @@ function isEncodable(type: Type, json: unknown): boolean {
   try {
     encodeMessage(type, json);
     return true;
-  } catch {
+  } catch (error) {
+    if (error instanceof LimitExceeded) throw error;
     // The library's message quotes the value, which may be a secret.
     return false;
   }

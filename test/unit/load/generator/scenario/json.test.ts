@@ -27,7 +27,7 @@ describe('a JSONPath', () => {
   });
 
   it('must match exactly one node in the library, too', () => {
-    expect(find('$.a.b[?@ == 2]', document)).toEqual({ value: 2, path: ['a', 'b', 1] });
+    expect(find('$.a.b[?@ == 2]', document)).toMatchObject({ value: 2, path: ['a', 'b', 1] });
     expect(find('$.a.b[*]', document)).toBe(2);
     expect(find('$.a.b[?@ == 3]', document)).toBe(0);
     expect(find("$['x\\u002dy']", document)).toMatchObject({ value: true });

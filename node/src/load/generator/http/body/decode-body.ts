@@ -19,11 +19,17 @@ export interface EncodedBody {
   readonly contentType: string;
 }
 
+/** Each one may expand to the limit of a body, and a header has room for thousands. */
+export const maxCodings = 16;
+export const tooManyCodings = `more than ${maxCodings} codings in Content-Encoding`;
+
 /** Decompresses a body and decodes its text. Returns at most `limit` bytes of text. */
 export function decodeBody({ bytes, isCut, encodings, contentType }: EncodedBody, limit: number): DecodedBody {
   let body = { bytes, isCut };
   // The codings are listed in the order in which the server applied them.
-  for (const name of codingsOf(encodings).reverse()) {
+  const codings = codingsOf(encodings).reverse();
+  if (codings.length > maxCodings) return { text: '', isCut, problem: tooManyCodings };
+  for (const name of codings) {
     if (body.bytes.length === 0) break;
     try {
       const decompressed = decompress(name, body.bytes, body.isCut, limit);

@@ -1,3 +1,4 @@
+import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
 import { type Segment, tally } from '../../../results/during-load.ts';
 import { countExtra, recordGroup } from '../../../results/extras.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../results/measurements.ts';
@@ -48,6 +49,7 @@ export abstract class StepRunner implements StepContext {
   /** The credentials that the attempt has waited for. */
   #fetched: Credentials | null = null;
   #opened: Scope | null = null;
+  #endedAttempts = 0;
   /** What `judge` found: whether `until` holds, why it finally does not, and the result of `retryAfterMs`. */
   #holds = false;
   #unmet = '';
@@ -94,6 +96,15 @@ export abstract class StepRunner implements StepContext {
   }
 
   judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null {
+    try {
+      return withWorkLimit(() => this.#judge(response, responseMs, chain, nowMs));
+    } catch (error) {
+      this.#unmet = `the response cannot be checked: ${whyEvaluationFailed(error)}`;
+      return this.step!.checker.failureOf(response.status, 1);
+    }
+  }
+
+  #judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null {
     const { authorizer, cache, checker, extractor, repeat, retry } = this.step!;
     const byStatus = checker.failureOf(response.status, 0);
     if (byStatus !== null && unauthenticated.includes(response.status))
@@ -127,6 +138,7 @@ export abstract class StepRunner implements StepContext {
   }
 
   end(category: ErrorCategory | null, reason: string, nowMs: number): void {
+    this.#endedAttempts++;
     const step = this.step!;
     const { observer } = this.iteration.host;
     const wasSent = category !== 'template_error' && category !== 'auth_error';
@@ -197,9 +209,26 @@ export abstract class StepRunner implements StepContext {
     if (credentials !== null && typeof credentials !== 'string')
       return this.end(credentials.category, credentials.reason, nowMs);
     this.authorization = credentials;
-    step.start(this, nowMs);
+    const endedBefore = this.#endedAttempts;
+    try {
+      withWorkLimit(() => step.start(this, nowMs));
+    } catch (error) {
+      // After `end`, the error is one of the flow itself, whose counts can then no longer be trusted.
+      if (this.#endedAttempts !== endedBefore) throw error;
+      this.end('template_error', `the step cannot be sent: ${whyEvaluationFailed(error)}`, nowMs);
+    }
     // If the attempt has already ended, it has no segment any more, and this counts nothing.
     this.#tallyBegun();
+  }
+
+  /** Evaluates something between steps. Returns null if it throws, and `problem` of the variables then says why. */
+  protected evaluate<Result>(evaluate: (variables: Variables) => Result): Result | null {
+    try {
+      return withWorkLimit(() => evaluate(this.variables));
+    } catch (error) {
+      this.variables.problem = whyEvaluationFailed(error);
+      return null;
+    }
   }
 
   /** A clock that stands still while the user thinks. */

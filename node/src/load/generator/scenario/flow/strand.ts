@@ -27,6 +27,8 @@ interface Frame {
 
 /** After so many actions without a wait, an iteration lets the generator do its other work. */
 const maxActionsInARow = 64;
+/** It does so sooner if the actions are slow, so that many long evaluations in a row cannot silence the generator. */
+const maxMsInARow = 500;
 const noElements: readonly Value[] = [];
 
 /**
@@ -103,10 +105,12 @@ export class Strand extends StepRunner {
   }
 
   #run(nowMs: number): void {
+    const { host } = this.iteration;
     this.#nowMs = nowMs;
     do {
       this.#status = 'running';
-      if (this.iteration.actionsInARow++ >= maxActionsInARow) this.iteration.host.sleep(this, this.#nowMs);
+      const done = this.iteration.actionsInARow++;
+      if (done >= maxActionsInARow || (done > 0 && host.nowMs() - nowMs > maxMsInARow)) host.sleep(this, this.#nowMs);
       else this.#advance(this.#nowMs);
     } while (this.#is('ready'));
     if (this.#is('ended')) this.#onEnd(this.#nowMs);
@@ -135,18 +139,18 @@ export class Strand extends StepRunner {
       case 'pause':
         return this.#pause(drawThinkMs(action.thinkTime, this.random), nowMs);
       case 'set':
-        if (!action.assign(this.variables)) return this.#failToEvaluate(action, nowMs);
+        if (this.evaluate(action.assign) !== true) return this.#failToEvaluate(action, nowMs);
         this.#decided({ type: 'set', names: action.names });
         return this.proceed(nowMs);
       case 'if': {
-        const holds = action.condition.test(this.variables);
+        const holds = this.evaluate((variables) => action.condition.test(variables));
         if (holds === null) return this.#failToEvaluate(action, nowMs);
         this.#decided({ type: 'if', source: action.condition.source, holds });
         this.#enter(action, holds ? action.inner : action.otherwise);
         return this.proceed(nowMs);
       }
       case 'forEach': {
-        const list = action.list(this.variables);
+        const list = this.evaluate(action.list);
         if (list === null) return this.#failToEvaluate(action, nowMs);
         const elements = list.slice(0, action.max);
         this.#decided({
@@ -181,7 +185,7 @@ export class Strand extends StepRunner {
       this.#setElement(block, frame);
     } else if (block?.type === 'repeat') {
       const { until, max, row } = block;
-      const holds = until === null ? false : until.test(this.variables);
+      const holds = until === null ? false : this.evaluate((variables) => until.test(variables));
       if (holds === null) return this.#failBetweenSteps(this.#problemOf(block), 0, nowMs);
       // A single round without a condition only holds the actions of a branch together.
       if (max > 1 || until !== null)
