@@ -1,9 +1,25 @@
 import { arrivalsBefore } from '../../generator/schedule/arrivals.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { formatCount, formatCounted } from '../../results/text/format.ts';
+import { oddRows } from './odd-rows.ts';
+import { rowsOf } from './url-warnings.ts';
+
+/** Lists what is wrong with the test data of a plan. It quotes no value, since any may be a password. */
+export const dataWarnings = (plan: Plan): string[] => [...rowsThatAreNoData(plan), ...tooFewRows(plan)];
+
+function rowsThatAreNoData(plan: Plan): string[] {
+  return (plan.tables ?? []).flatMap((table) => {
+    const { name, rowCount } = table;
+    const rows = /\.json$/i.test(name) ? null : rowsOf(table, plan);
+    return (rows === null ? [] : oddRows({ rowCount, row: (index) => rows.row(index) })).map(
+      ({ place, looksLike }) =>
+        `the ${place} row of ${name}${place === 'first' ? ' below the names of the columns' : ''} is unlike the others and looks like ${looksLike}, but it is sent as data; remove it if it is no data`,
+    );
+  });
+}
 
 /** Names the data files whose rows are used only once and will not suffice. */
-export function dataWarnings(plan: Plan): string[] {
+function tooFewRows(plan: Plan): string[] {
   const { scenarios, tables = [] } = plan;
   return scenarios.flatMap((scenario) => {
     const { data, name } = scenario;

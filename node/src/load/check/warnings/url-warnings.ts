@@ -91,7 +91,8 @@ function usesInBody({ name, body, headers, withoutHeaders = [] }: Step, plan: Pl
   });
 }
 
-function rowsOf(table: DataTable, { largeFiles }: Plan): Pick<IndexedTable, 'row'> | null {
+/** Returns null for a large file that is not at hand. */
+export function rowsOf(table: DataTable, { largeFiles }: Plan): Pick<IndexedTable, 'row'> | null {
   if (table.large === undefined) return new TableRows(table);
   const { location } = largeFiles![table.large.file]!;
   const read = location === undefined ? null : indexTable(readFileSync(location), table.large, true);
