@@ -1,4 +1,5 @@
 import { TuttiError } from '../lib/errors.ts';
+import { isStackOverflow, LimitExceeded } from '../lib/work-limit.ts';
 import { parsePlan } from '../load/plan/parse.ts';
 import type { Plan } from '../load/plan/plan.ts';
 import { secretsIn, type SecretValues } from '../load/plan/secrets.ts';
@@ -17,6 +18,7 @@ import {
 import { withOrigin, withPlanHeaders } from './headers.ts';
 import { fixedIdsIn } from './id-names.ts';
 import { Omissions, tooLarge } from './omissions.ts';
+import { nestedTooDeeply } from './pasted/documents.ts';
 import { type Format, recognize } from './recognize.ts';
 import { hasStandIn } from './request.ts';
 import { Secrets } from './secrets.ts';
@@ -69,12 +71,12 @@ export type Importer = (lessons?: Lessons) => Imported;
  * PLAN_INVALID if the text is none of these, and with SETTINGS_INVALID for another format's option.
  */
 export async function openImport(text: string, options: ImportOptions = {}): Promise<Importer> {
-  const { format, content } = recognize(text);
+  const { format, content } = withinLimits(() => recognize(text));
   for (const [option, owner] of Object.entries(formatOfOption))
     if (option in options && owner !== format)
       throw new TuttiError('SETTINGS_INVALID', `--${option} is for ${owner}, but this is ${format}; leave it out`);
   const read = await readers[format]();
-  return (lessons = noLessons) => {
+  const write = (lessons: Lessons): Imported => {
     const parts = {
       options,
       lessons,
@@ -93,6 +95,17 @@ export async function openImport(text: string, options: ImportOptions = {}): Pro
       );
     return { format, omissions, secrets: secrets.values, ...valid };
   };
+  return (lessons = noLessons) => withinLimits(() => write(lessons));
+}
+
+/** The limit on a file's depth does not cover what its texts hold, such as a recorded body or nested commands. */
+function withinLimits<Result>(read: () => Result): Result {
+  try {
+    return read();
+  } catch (error) {
+    if (isStackOverflow(error)) throw nestedTooDeeply();
+    throw error instanceof LimitExceeded ? refuse(error.message) : error;
+  }
 }
 
 /** Does what all formats need: hides secrets, makes texts unique, and moves addresses to `--base-url`. */

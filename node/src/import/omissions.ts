@@ -1,3 +1,5 @@
+import { isStackOverflow } from '../lib/work-limit.ts';
+
 /** A recording can have thousands of images. */
 const maxListed = 10;
 
@@ -15,12 +17,16 @@ export class Omissions {
   /** Whether messages of a WebSocket are missing or may hold recorded ids, which no replay can see. */
   hasInexactMessages = false;
 
+  readonly #noted = new Set<string>();
+
   leaveOut(reason: string, source: string): void {
     add(this.leftOut, reason, source);
   }
 
   note(kind: string, what: string): void {
-    if (this.untranslated.get(kind)?.includes(what) !== true) add(this.untranslated, kind, what);
+    const key = `${kind}\n${what}`;
+    if (!this.#noted.has(key)) add(this.untranslated, kind, what);
+    this.#noted.add(key);
   }
 
   /** Returns lines that say what was left out, and why. */
@@ -44,7 +50,10 @@ export class Omissions {
     try {
       return read();
     } catch (error) {
-      this.leaveOut('cannot be read', `${source}: ${(error as Error).message}`);
+      this.leaveOut(
+        'cannot be read',
+        `${source}: ${isStackOverflow(error) ? 'it is nested too deeply' : (error as Error).message}`,
+      );
       return null;
     }
   }

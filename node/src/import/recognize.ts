@@ -1,4 +1,6 @@
 import { TuttiError } from '../lib/errors.ts';
+import { isNestedDeeper } from '../lib/json-depth.ts';
+import { planLimits } from '../load/plan/limits.ts';
 import { parseJsonAsMeant, parseYamlAsMeant } from './pasted/documents.ts';
 import { withoutWrapping } from './pasted/wrapping.ts';
 import { recordOf } from './texts.ts';
@@ -42,6 +44,8 @@ export function recognize(file: string): { readonly format: Format; readonly con
 }
 
 function parseDocument(text: string): unknown {
+  if (isJson(text) && isNestedDeeper(text, planLimits.jsonDepth))
+    throw refuse(`it is nested more than ${planLimits.jsonDepth} levels deep; remove the deepest part`);
   if (isJson(text)) return parseJsonAsMeant(text);
   if (text.length > maxYamlBytes)
     throw refuse(`it has more than ${maxYamlBytes / 1024 ** 2} MiB, the limit for YAML; convert it to JSON`);

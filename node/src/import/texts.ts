@@ -13,10 +13,12 @@ export const placeholder = (expression: string): string => `\${${expression}}`;
 
 /** Joins templates. A `$` at the end of one would turn the variable after it into text. */
 export const joined = (templates: readonly string[]): string =>
-  templates.reduce(
-    (text, next) => (text.endsWith('$') && /^\$?\{/.test(next) ? `${text.slice(0, -1)}\${'$'}` : text) + next,
-    '',
-  );
+  templates
+    .filter((template) => template !== '')
+    .map((text, at, all) =>
+      text.endsWith('$') && /^\$?\{/.test(all[at + 1] ?? '') ? `${text.slice(0, -1)}\${'$'}` : text,
+    )
+    .join('');
 
 /** Turns a text into a template. `replace` returns the template for a match of the global pattern, or null to keep it. */
 export function substitute(text: string, pattern: RegExp, replace: (match: RegExpExecArray) => string | null): string {
@@ -91,12 +93,17 @@ const reserved = new Set<string>([
 /** Gives out each name once. */
 export class Names {
   readonly #taken = new Set<string>();
+  /** Where the search for a free number goes on, so that thousands of equal names do not take quadratic time. */
+  readonly #nextNumbers = new Map<string, number>();
 
   /** Returns the name itself, or with a number in brackets or after `separator`. */
   unique(name: string, separator?: string): string {
     let free = name;
-    for (let number = 2; this.#taken.has(free); number++)
+    const key = JSON.stringify([name, separator]);
+    let number = this.#nextNumbers.get(key) ?? 2;
+    for (; this.#taken.has(free); number++)
       free = separator === undefined ? `${name} (${number})` : `${name}${separator}${number}`;
+    this.#nextNumbers.set(key, number);
     this.#taken.add(free);
     return free;
   }

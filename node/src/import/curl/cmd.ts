@@ -5,7 +5,7 @@ const variable = /%(?![\da-f]{2}(?:%|\w*%[\da-f]{2}))([a-z_]\w+)%/gi;
 
 /** Returns whether a text shows signs of Windows' cmd. A variable is one only if nothing points to bash. */
 export const isForCmd = (text: string): boolean =>
-  /^\s*curl(?:\.exe)?\s+(?:--?\S+\s+)*\^"|\s\^[^\S\n]*\n|^@?(?:set "?\w+=|echo off)/im.test(text) ||
+  /^[^\S\n]*curl(?:\.exe)?\s+(?:--?\S+\s+)*\^"|\s\^[^\S\n]*\n|^@?(?:set "?\w+=|echo off)/im.test(text) ||
   (!/\s['‘]|\\\n|\$/.test(text) && [...text.matchAll(variable)].some(([all]) => all === all.toUpperCase()));
 
 /** Splits a text into commands and their words, as cmd would. */

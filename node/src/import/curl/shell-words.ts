@@ -141,7 +141,7 @@ class BashReader {
     const [, quote, end] = this.#take(hereDocument) ?? [];
     if (end === undefined) return false;
     const start = `${this.#text}\n`.indexOf('\n', this.#at) + 1;
-    const closing = new RegExp(String.raw`^\s*${end}[ \t]*$`, 'm').exec(this.#text.slice(start));
+    const closing = new RegExp(String.raw`^[^\S\n]*${end}[ \t]*$`, 'm').exec(this.#text.slice(start));
     if (closing === null)
       throw new Error(`the <<${end} in line ${this.#lineAt(this.#at)} is not closed; copy the whole command`);
     const content = this.#text.slice(start, start + closing.index).trimEnd();

@@ -1,6 +1,7 @@
 import { unescape } from 'node:querystring';
 import { upgrade } from '@scalar/openapi-upgrader';
 import { TuttiError } from '../../lib/errors.ts';
+import { isStackOverflow } from '../../lib/work-limit.ts';
 import { listOf, recordOf, textOf } from '../texts.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -30,6 +31,7 @@ export class ApiDocument {
     try {
       if (major === '2') this.root = this.#upgraded();
     } catch (error) {
+      if (isStackOverflow(error)) throw error;
       throw new TuttiError('PLAN_INVALID', `it is not a valid OpenAPI document: ${(error as Error).message}`);
     }
     this.operations = this.#readOperations();

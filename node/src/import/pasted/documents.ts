@@ -44,9 +44,13 @@ export function parseYamlAsMeant(text: string): unknown {
   try {
     return parseYaml(meant, { uniqueKeys: false, merge: true, logLevel: 'error', maxAliasCount: 10_000 });
   } catch (error) {
+    if (/call stack/.test((error as Error).message)) throw nestedTooDeeply();
     throw notValid('YAML', meant, error instanceof YAMLParseError ? error.pos[0] : -1);
   }
 }
+
+export const nestedTooDeeply = (): TuttiError =>
+  new TuttiError('PLAN_INVALID', 'it is nested too deeply; remove the deepest part');
 
 /** Restores the values that are in plain quotes or in blocks. Both texts have the same positions. */
 function withValuesOf(original: string, typed: string): string {

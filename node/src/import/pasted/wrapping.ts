@@ -29,12 +29,12 @@ function codeIn(text: string, { isCommand, isDocument }: Tests): string {
   const blocks = [...text.matchAll(fenced)];
   const outside = text.replace(fenced, '');
   // The description in a document and the body of a command can have fences of their own.
-  if (blocks.length === 0 || isDocument(outside) || /^\s*(?:\$ )?curl\s.*['"\\]/m.test(outside)) return text;
+  if (blocks.length === 0 || isDocument(outside) || /^[^\S\n]*(?:\$ )?curl\s.*['"\\]/m.test(outside)) return text;
   const codeOf = (block: RegExpExecArray): string => withoutLeadingComments(block[2]!);
-  const commands = blocks.filter((block) => isCommand(codeOf(block)) && !isDocument(codeOf(block)));
+  const commands = new Set(blocks.filter((block) => isCommand(codeOf(block)) && !isDocument(codeOf(block))));
   const kept =
-    commands.length > 0
-      ? blocks.filter((block) => commands.includes(block) || /^\s*(?:export |set )?\w+=/.test(codeOf(block)))
+    commands.size > 0
+      ? blocks.filter((block) => commands.has(block) || /^\s*(?:export |set )?\w+=/.test(codeOf(block)))
       : blocks.filter((block) => isDocument(codeOf(block))).slice(0, 1);
   let [code, at] = ['', 0];
   for (const block of kept) {

@@ -89,7 +89,17 @@ function scriptsOf(items: readonly Item[], listen: 'prerequest' | 'test'): reado
   return items
     .flatMap(({ event }) => [event].flat().map(recordOf))
     .filter((event) => event.listen === listen && event.disabled !== true)
-    .map(({ script }) => readScript([recordOf(script).exec ?? script].flat().map(textOf).join('\n')));
+    .map(findingsOf);
+}
+
+/** The script of a folder applies to each of its requests, but is parsed only once. */
+const readScripts = new WeakMap<Item, ScriptFindings>();
+
+function findingsOf(event: Item): ScriptFindings {
+  const { script } = event;
+  if (!readScripts.has(event))
+    readScripts.set(event, readScript([recordOf(script).exec ?? script].flat().map(textOf).join('\n')));
+  return readScripts.get(event)!;
 }
 
 function noteUntranslated(

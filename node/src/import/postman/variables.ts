@@ -1,3 +1,4 @@
+import { LimitExceeded } from '../../lib/work-limit.ts';
 import type { Commented, ReaderParts } from '../draft.ts';
 import { isCredentialName, isSecret } from '../secrets.ts';
 import { listOf, literal, Names, placeholder, recordOf, substitute, textOf } from '../texts.ts';
@@ -37,6 +38,8 @@ const reference = /\{\{([^{}]+)\}\}/g;
 const nameBeforeValue = /([\w.-]+)\\?["']? ?[:=>] ?\\?["']?$/;
 /** Variables may refer to each other in a circle. */
 const maxDepth = 5;
+/** For one text. Values that each name many other variables multiply. */
+const maxExpanded = { length: 1024 * 1024, references: 2_000 };
 
 /** Translates Postman's `{{name}}`, in the order in which the requests run. */
 export class PostmanVariables {
@@ -48,6 +51,7 @@ export class PostmanVariables {
   readonly #names = new Names();
   readonly #planNames = new Map<string, string>();
   readonly #parts: ReaderParts;
+  #expansion = { length: 0, references: 0 };
 
   /** `lists` are lists of variables. A later one takes precedence. */
   constructor(lists: readonly unknown[], parts: ReaderParts) {
@@ -83,12 +87,12 @@ export class PostmanVariables {
 
   /** Replaces the variables at the start of an address by their values, because a base URL has none. */
   withAddress(url: string): string {
+    this.#expansion = { length: 0, references: 0 };
     let address = url;
     for (let depth = 0; depth < maxDepth; depth++)
       address = address.replace(/^(?:(?:[a-z]+|\{\{[^{}]+\}\}):\/\/)?[^/?]*/i, (start) =>
-        start.replace(
-          reference,
-          (all, name: string) => (this.isSetByScript(name) ? '' : this.#values.get(name)?.value) || all,
+        start.replace(reference, (all, name: string) =>
+          this.#expanded((this.isSetByScript(name) ? '' : this.#values.get(name)?.value) || all),
         ),
       );
     return address;
@@ -96,6 +100,7 @@ export class PostmanVariables {
 
   /** `field` is the name of what the text is the value of. */
   template(text: string, field = '', depth = 0): string {
+    if (depth === 0) this.#expansion = { length: 0, references: 0 };
     return substitute(text, reference, ({ 1: name = '', index }) => {
       if (Object.hasOwn(dynamic, name)) return placeholder(dynamic[name]!);
       if (this.isSetByScript(name)) return placeholder(this.#planName(name));
@@ -106,7 +111,7 @@ export class PostmanVariables {
       if (isMarkedSecret) return secrets.named(name, value);
       // Another variable in the value may be one that a script sets, as in `Bearer {{token}}`.
       if (value.includes('{{') && depth < maxDepth)
-        return this.template(value, saysSecret(name) ? name : field, depth + 1);
+        return this.template(this.#expanded(value), saysSecret(name) ? name : field, depth + 1);
       if ([name, field, label].some(saysSecret)) return secrets.named(name, value);
       // The variables of a plan cannot contain secrets, so such a value is written where it is used.
       const hidden = secrets.hideWithin(literal(value));
@@ -119,6 +124,15 @@ export class PostmanVariables {
       );
       return placeholder(this.#planName(name));
     });
+  }
+
+  /** Returns the value of a variable. Throws if the values for one text have become too long. */
+  #expanded(value: string): string {
+    const length = (this.#expansion.length += value.length);
+    const references = (this.#expansion.references += value.split('{{').length - 1);
+    if (length > maxExpanded.length || references > maxExpanded.references)
+      throw new LimitExceeded('its variables expand to more than 1 MiB or 2,000 other variables');
+    return value;
   }
 
   #planName(name: string): string {

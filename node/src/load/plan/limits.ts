@@ -20,12 +20,18 @@ export const planLimits = {
   rows: 10_000_000,
   /** The columns of a data file. */
   columns: 200,
+  /** Rows times columns, for a data file that is read as a whole: JSON, or CSV that travels with the plan. */
+  cells: 20_000_000,
+  /** Test data in JSON, and the files that `tutti import` reads. Their readers recurse. */
+  jsonDepth: 2_500,
   /** Recursive functions exhaust the stack only far beyond this limit. */
   nestingDepth: 64,
   /** YAML tokens. The parser takes about 10 µs per token, on the thread that also sends the leader's heartbeats. */
   lexemes: 150_000,
   /** Values in the document with all aliases expanded. This stops "billion laughs" documents before they are built. */
   values: 50_000,
+  /** The length of their texts. Each alias of a long text is one value, but is checked and stored whole. */
+  expandedLength: 32 * 1024 * 1024,
   /** More than anyone would fix at once. The list has to fit into an HTTP response. */
   problems: 100,
   scenarios: 100,

@@ -1,3 +1,4 @@
+import { planLimits } from '../../../load/plan/limits.ts';
 import type { Commented, DraftStep, ReaderParts } from '../../draft.ts';
 import { looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../id-names.ts';
 import { changesSomething, mapValues, outline, type Place, type Request } from '../../request.ts';
@@ -226,7 +227,7 @@ export class Correlator {
     const made = this.#made.known(value);
     if (made !== null) return made;
     const isRandom = isToken(value);
-    const sources = this.#sources.get(value) ?? [];
+    const sources = (this.#sources.get(value) ?? []).filter(({ giver }) => !isOverfull(giver));
     if (sources.some((source) => agrees(source, use))) context.offered.add(value);
     const held = this.variables
       .holding(value)
@@ -282,6 +283,7 @@ export class Correlator {
     // A list has been considered already, and a position in its text is no better.
     if (sources.some(({ isListed }) => isListed)) return null;
     for (const giver of this.#givers.slice(-searchedResponses).reverse()) {
+      if (isOverfull(giver)) continue;
       const text = giver.response.text();
       const at = text.indexOf(value);
       if (at === -1 || /[\w-]/.test((text[at + value.length] ?? '') + (text[at - 1] ?? ''))) continue;
@@ -302,6 +304,9 @@ export class Correlator {
     return null;
   }
 }
+
+/** No plan can hold such a step, and each further extraction would cost a search of its response. */
+const isOverfull = ({ step }: Giver): boolean => step.extract.length > planLimits.itemsPerList;
 
 /** An address is not random as a whole, unless it has a random part. Base64 may look like a path. */
 function isToken(value: string): boolean {

@@ -13,6 +13,14 @@ export function columnsOf(names: readonly string[]): ParseResult<readonly string
   return columns.every((name) => name === '') ? refused('has no names of columns') : { ok: true, value: columns };
 }
 
+/** Short rows are filled with empty values, so a small file can stand for a table that no memory holds. */
+export function cellsProblem(rows: number, columns: number): ReturnType<typeof refused> | null {
+  if (rows * columns <= planLimits.cells) return null;
+  return refused(
+    `has more than ${planLimits.cells / 1e6} million values, counting the empty ones; remove rows or columns`,
+  );
+}
+
 /** `First name` becomes `First_name`. */
 function variableName(name: string): string {
   if (name === '' || isVariableName(name)) return name;

@@ -1,6 +1,6 @@
 import { CsvError, parse } from 'csv-parse/sync';
 import type { ParseResult } from '../units.ts';
-import { columnsOf, refused } from './columns.ts';
+import { cellsProblem, columnsOf, refused } from './columns.ts';
 import {
   declaredSeparator,
   noHeader,
@@ -36,6 +36,8 @@ export function readCsv(text: string): ParseResult<ReadTable> {
   const columns = columnsOf(header.cells);
   if (!columns.ok) return columns;
   const used = columns.value.flatMap((name, index) => (name === '' ? [] : [index]));
+  const tooMany = cellsProblem(rows.length, used.length);
+  if (tooMany !== null) return tooMany;
   for (const [row, { cells, number }] of rows.entries()) {
     const unnamed = unnamedCell(cells, columns.value);
     if (unnamed !== -1) return refused(unnamedValue(number, unnamed, row, columns.value));
@@ -50,10 +52,14 @@ export function readCsv(text: string): ParseResult<ReadTable> {
 }
 
 function linesOf(text: string, separator: string): ParseResult<readonly Line[]> {
+  // The library creates an error for each row that is shorter than the first, and a million stack traces take half a minute.
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
   try {
     const records = parse(text, {
       delimiter: separator,
       relax_column_count: true,
+      skip_empty_lines: true,
       // Blanks around a value without quotes are not part of it.
       trim: true,
       info: true,
@@ -63,5 +69,7 @@ function linesOf(text: string, separator: string): ParseResult<readonly Line[]> 
     if (!(error instanceof CsvError)) throw error;
     const line = (error as unknown as { readonly lines?: number }).lines ?? 1;
     return refused(strayQuote(line));
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
   }
 }

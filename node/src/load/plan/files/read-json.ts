@@ -1,6 +1,8 @@
 import { isLosslessNumber, parse, stringify } from 'lossless-json';
+import { isNestedDeeper } from '../../../lib/json-depth.ts';
+import { planLimits } from '../limits.ts';
 import type { ParseResult } from '../units.ts';
-import { columnsOf } from './columns.ts';
+import { cellsProblem, columnsOf } from './columns.ts';
 import type { Cell, ReadTable } from './table.ts';
 
 /**
@@ -8,6 +10,8 @@ import type { Cell, ReadTable } from './table.ts';
  * empty text.
  */
 export function readJson(text: string): ParseResult<ReadTable> {
+  if (isNestedDeeper(text, planLimits.jsonDepth))
+    return { ok: false, message: `is nested more than ${planLimits.jsonDepth} levels deep; write fewer levels` };
   let value: unknown;
   try {
     value = parse(text);
@@ -24,6 +28,8 @@ export function readJson(text: string): ParseResult<ReadTable> {
   const columns = columnsOf(names);
   if (!columns.ok) return columns;
   const used = names.filter((_name, index) => columns.value[index] !== '');
+  const tooMany = cellsProblem(objects.length, used.length);
+  if (tooMany !== null) return tooMany;
   const rows = objects.map((object) => used.map((name) => cellOf(Object.hasOwn(object, name) ? object[name] : '')));
   return { ok: true, value: { columns: columns.value.filter((name) => name !== ''), rows } };
 }

@@ -1,7 +1,7 @@
 import { isNumber, LosslessNumber } from 'lossless-json';
 import type { Field, MapField, Type } from 'protobufjs';
 import { nearest } from '../../../lib/nearest.ts';
-import { LimitExceeded } from '../../../lib/work-limit.ts';
+import { LimitExceeded, spendWork } from '../../../lib/work-limit.ts';
 import type { Finding, Path } from '../problems.ts';
 import { clip } from '../units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
@@ -78,6 +78,7 @@ function exact(value: unknown, path: Path, document: Spellings): unknown {
 
 function unknownField(type: Type, key: string): string {
   const names = type.fieldsArray.map(({ name }) => name);
+  spendWork(names.length * (20 + key.length), 'a gRPC message');
   const near = nearest(key, names);
   const known = names.length === 0 ? 'it has no fields' : `its fields: ${clip(names.join(', '), 300)}`;
   return `${nameOf(type)} has no such field; ${near === null ? known : `did you mean "${near}"?`}`;

@@ -7,9 +7,26 @@ let library: typeof Protobuf | undefined;
 let jsonMapping: typeof ProtoJson | undefined;
 
 /** Only plans with gRPC steps load protobufjs. */
-export const protobuf = (): typeof Protobuf => (library ??= requirePackage('protobufjs') as typeof Protobuf);
+export const protobuf = (): typeof Protobuf =>
+  (library ??= withQuickAdd(requirePackage('protobufjs') as typeof Protobuf));
 export const protoJson = (): typeof ProtoJson =>
   (jsonMapping ??= requirePackage('protobufjs/ext/protojson.js') as typeof ProtoJson);
+
+/** The library rebuilds its index of a message's fields for each field that it adds, which takes quadratic time. */
+function withQuickAdd(loaded: typeof Protobuf): typeof Protobuf {
+  const { prototype } = loaded.Type;
+  const add = Reflect.get(prototype, 'add');
+  prototype.add = function (this: Protobuf.Type, object): Protobuf.Type {
+    const byId = this.fieldsById;
+    add.call(this, object);
+    if (object instanceof loaded.Field && this.fields[object.name] === object) {
+      byId[object.id] = object;
+      Reflect.set(this, '_fieldsById', byId);
+    }
+    return this;
+  };
+  return loaded;
+}
 
 /** Converts the definitions of a .proto file and its imports to the text that travels with the plan. */
 export const packDefinitions = (root: Protobuf.Root): string => pack(Buffer.from(JSON.stringify(root.toJSON())));

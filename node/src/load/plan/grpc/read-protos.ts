@@ -1,5 +1,6 @@
-import type { Root } from 'protobufjs';
+import type { Root, Type } from 'protobufjs';
 import { nearest } from '../../../lib/nearest.ts';
+import { LimitExceeded, withWorkLimit } from '../../../lib/work-limit.ts';
 import { fileAt, missingFileAt, type NamedFile, normalized, type PlanFiles } from '../files/plan-files.ts';
 import { planLimits } from '../limits.ts';
 import type { Finding, Path } from '../problems.ts';
@@ -71,9 +72,21 @@ function callFindings(root: Root, { value, path }: GrpcKey, document: PlanDocume
   }
   const message = at(value, 'message');
   const findings =
-    message == null ? [] : messageFindings(method.resolvedRequestType!, message, [...path, 'message'], document);
+    message == null ? [] : limitedFindings(method.resolvedRequestType!, message, [...path, 'message'], document);
   if (at(value, 'until') === undefined || method.responseStream === true) return findings;
   return [...findings, { path: [...path, 'until'], at: 'key', message: `${name} returns no stream; remove "until"` }];
+}
+
+/** Each value is checked within its whole message, so the work is the number of values times that of the fields. */
+const maxCheckUnits = 30_000_000;
+
+function limitedFindings(type: Type, message: unknown, path: Path, document: PlanDocument): readonly Finding[] {
+  try {
+    return withWorkLimit(() => messageFindings(type, message, path, document), maxCheckUnits);
+  } catch (error) {
+    if (!(error instanceof LimitExceeded)) throw error;
+    return [{ path, at: 'key', message: 'has too many values for a type with so many fields; set fewer of them' }];
+  }
 }
 
 function unknownMethod(name: string, known: readonly string[]): string {

@@ -56,6 +56,10 @@ export function readDocument(text: string): DocumentResult {
   }
   const reader = new DocumentReader(text);
   const value = reader.read(first.contents, []);
+  if (reader.textLength > planLimits.expandedLength) {
+    const limit = `${planLimits.expandedLength / 1024 / 1024} MiB`;
+    return fail(`the plan is larger than ${limit} once its aliases are expanded; make it shorter`);
+  }
   return { lines, document: documentOf(value, reader), findings: reader.findings };
 }
 
@@ -87,6 +91,8 @@ interface Origin {
 /** Converts nodes to values: expands aliases, finds duplicate keys, and enforces the limits. */
 class DocumentReader {
   readonly findings: Finding[] = [];
+  /** Of all texts that have been read. */
+  textLength = 0;
   readonly #text: string;
   #root: Origin = { key: null, value: null, children: new Map() };
   readonly #anchors = new Map<string, Node>();
@@ -126,6 +132,7 @@ class DocumentReader {
     }
     if (node === null || isScalar(node)) {
       const value = node?.value ?? null;
+      if (typeof value === 'string' && (this.textLength += value.length) > planLimits.expandedLength) return null;
       // YAML reads `! done` as the text "done" with an empty tag, which would turn a condition into its opposite.
       if (
         node?.tag === '!' &&
