@@ -44,14 +44,17 @@ export class ClusterClient {
     return this.#request<Body>({ method: 'GET', path, headers: {}, body: null });
   }
 
-  /** `timeoutMs` is how long one node may take. */
+  /**
+   * `timeoutMs` is how long one node may take. `neededMs` is how long a healthy node may need: it gets that long even if
+   * this leaves less of the patience to the other nodes.
+   */
   post<Body extends object>(
     path: string,
     headers: Record<string, string>,
     body: string | Buffer | null,
-    timeoutMs = changeTimeoutMs,
+    { timeoutMs = changeTimeoutMs, neededMs = 0 } = {},
   ): Promise<Body> {
-    return this.#request<Body>({ method: 'POST', path, headers, body }, timeoutMs);
+    return this.#request<Body>({ method: 'POST', path, headers, body }, timeoutMs, neededMs);
   }
 
   /** Sends a GET request to every node at once and returns the answers that arrive in time. */
@@ -72,7 +75,11 @@ export class ClusterClient {
     return this.#token === null ? {} : { authorization: `Bearer ${this.#token}` };
   }
 
-  async #request<Body extends object>(request: NodeRequest, postTimeoutMs = changeTimeoutMs): Promise<Body> {
+  async #request<Body extends object>(
+    request: NodeRequest,
+    postTimeoutMs = changeTimeoutMs,
+    neededMs = 0,
+  ): Promise<Body> {
     const authorized = { ...request, headers: { ...request.headers, ...this.#authorization() } };
     const givingUpAt = performance.now() + this.#patienceMs;
     const failures = new Map<string, TuttiError>();
@@ -81,7 +88,7 @@ export class ClusterClient {
         const leftMs = givingUpAt - performance.now();
         if (failures.has(node) && leftMs <= 0) throw await this.#givingUp(authorized, failures);
         // The nodes that have not been tried yet share the time that is left.
-        const share = leftMs / Math.max(1, this.#nodes.length - failures.size);
+        const share = Math.max(leftMs / Math.max(1, this.#nodes.length - failures.size), Math.min(neededMs, leftMs));
         const sendMs = (authorized.body?.length ?? 0) / slowestBytesPerMs;
         const longestMs = authorized.method === 'GET' ? readTimeoutMs : postTimeoutMs + sendMs;
         const timeoutMs = Math.round(Math.max(leastTimeoutMs, Math.min(longestMs, share)));

@@ -6,7 +6,8 @@ import { printJson, printLine } from './output.ts';
 
 /** A new member may take half a minute to catch up. The command may then still ask another node. */
 const patienceSeconds = 90;
-const answerTimeoutMs = 75_000;
+/** The leader refuses a change of members only after 30 s, and a node may have waited for an election before that. */
+const answerTimes = { timeoutMs: 75_000, neededMs: 40_000 };
 
 const addHelp = `
 The node becomes a voter once it has caught up with the log. If that takes over 30 s, it stays a learner until you
@@ -92,7 +93,7 @@ async function change(
   client: ClusterClient = clientOf(options),
 ): Promise<void> {
   const headers = { 'content-type': 'application/json' };
-  const changed = await client.post<Changed>(`/admin${path}`, headers, JSON.stringify(body), answerTimeoutMs);
+  const changed = await client.post<Changed>(`/admin${path}`, headers, JSON.stringify(body), answerTimes);
   if (options.json) return printJson(changed);
   printLine(changed.message);
 }

@@ -81,6 +81,13 @@ describe.concurrent('the cluster client', () => {
     expect(tried.slice(4, 7)).toEqual(['good', 'follower', 'hung']);
   });
 
+  it('gives a node the time that a change needs, although that is more than its share of the patience', async () => {
+    const slow = await serve((request, response) => void setTimeout(() => healthy(request, response), 1_500));
+    const others = Array.from({ length: 59 }, (_, at) => ({ url: `${slow.url}/${at}`, requests: [] }));
+    await clientOf(60_000, slow, ...others).post('/config', {}, null, { timeoutMs: 60_000, neededMs: 60_000 });
+    expect(slow.requests).toEqual(['POST /config']);
+  });
+
   it('tries every node at least once, even without any patience', async () => {
     const [hung, good] = [await serve(hanging), await serve(healthy)];
     expect(await clientOf(0, hung, good).get('/run')).toMatchObject({ runId: 'run-1' });
