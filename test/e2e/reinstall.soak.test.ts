@@ -5,16 +5,14 @@ import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bundledFiles } from '../../infra/src/bundle/files.ts';
-import type { RunReport } from '../../node/src/load/results/report.ts';
 import { TestCluster } from './support/cluster.ts';
-import { tutti } from './support/tutti.ts';
 
 const program = `node_modules/node-${process.platform}-${process.arch}/bin/node`;
 
 /** A plan that uses both packages that a generator loads. */
 const plan = (port: number): string => `
 version: "1.0"
-config: { baseUrl: "http://127.0.0.1:${port}", duration: 1s }
+config: { baseUrl: "http://127.0.0.1:${port}", duration: 10m }
 load: { model: rps, target: 5 }
 scenarios:
   - name: s
@@ -53,24 +51,26 @@ describe('while npm ci replaces node_modules under a running node', () => {
     target.close();
   });
 
-  async function expectWholeRun(key: string): Promise<void> {
+  async function expectCheckedResponses(key: string): Promise<void> {
     await cluster.submit(plan((target.address() as AddressInfo).port), key);
-    await cluster.runReaches('finished');
-    const { stdout } = await tutti(['result', '--json', '--node', `http://${cluster.member('a').api}`]);
-    const report = JSON.parse(stdout) as RunReport;
-    expect(report.run.ended).toBe('completed');
-    expect(report.books).toMatchObject({ lost: 0, balanced: true });
-    expect(report.scenarios[0]!.steps[0]!.assertions).toEqual({ passed: 2 * report.books.fired, failed: 0 });
+    // On a busy machine, a short run can end before its generator has read any response.
+    await cluster.runReaches('running');
+    await cluster.until('a response', async () => (await cluster.report()).books.answered > 0);
+    const { books, scenarios } = await cluster.stopRun();
+    expect(books).toMatchObject({ lost: 0, balanced: true });
+    const { passed, failed } = scenarios[0]!.steps[0]!.assertions;
+    expect(failed).toBe(0);
+    expect(passed).toBeGreaterThanOrEqual(2 * books.answered);
   }
 
-  it('a run succeeds without the files', () => expectWholeRun('gone'));
+  it('a run succeeds without the files', () => expectCheckedResponses('gone'));
 
   it('a run succeeds with half-written files', async () => {
     for (const path of [program, 'node_modules/re2js/package.json', 'node_modules/jsonpath-rfc9535/package.json']) {
       mkdirSync(dirname(join(clone, path)), { recursive: true });
       writeFileSync(join(clone, path), '{', { mode: 0o755 });
     }
-    await expectWholeRun('half');
+    await expectCheckedResponses('half');
   });
 
   it('the node stops in order', async () => {

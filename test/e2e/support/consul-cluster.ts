@@ -72,7 +72,8 @@ export class ConsulCluster {
     const clusterOf = async (id: string): Promise<string | null> => {
       const { cluster_formed: isFormed, cluster_id: cluster, members } = await this.nodes.health(id);
       const bound = members.filter((member) => member.bound && member.connected).map((member) => member.id);
-      return isFormed && bound.sort().join() === [...ids].sort().join() ? cluster : null;
+      if (isFormed && bound.sort().join() === [...ids].sort().join()) return cluster;
+      throw new Error(`${id} reports ${JSON.stringify({ isFormed, members })}`);
     };
     return this.nodes.until(`${ids.join(', ')} to be in one cluster of their own`, async () => {
       // A founder shows its own id until it learns that another founder has won (ADR 40).
