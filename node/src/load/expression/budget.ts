@@ -24,6 +24,7 @@ const checkEvery = 1_000_000;
 const budget = { isOpen: false, cost: 0, nextCheckAt: 0, beganMs: null as number | null };
 /** How long evaluations have taken since the event loop last ran its timers. */
 let blockedMs = 0;
+let resetTimer: NodeJS.Timeout | null = null;
 
 /**
  * Runs an evaluation with a budget of its own, unless it is part of another evaluation. Throws ExpressionFailure if the
@@ -51,9 +52,7 @@ export function withBudget<Result>(evaluate: () => Result): Result {
 
 function close(): void {
   budget.isOpen = false;
-  if (budget.beganMs === null) return;
-  if (blockedMs === 0) setTimeout(() => (blockedMs = 0)).unref();
-  blockedMs += performance.now() - budget.beganMs;
+  if (budget.beganMs !== null) blockedMs += performance.now() - budget.beganMs;
 }
 
 /**
@@ -66,6 +65,11 @@ export function spend(cost: number): void {
 }
 
 function check(cost: number): void {
+  // Set before the work, so that it is due as soon as a slow evaluation has ended.
+  resetTimer ??= setTimeout(() => {
+    resetTimer = null;
+    blockedMs = 0;
+  }).unref();
   const nowMs = performance.now();
   if (blockedMs + nowMs - (budget.beganMs ??= nowMs) > maxBlockedMs)
     throw new LimitExceeded(`expressions have blocked the generator for ${maxBlockedMs / 1000} seconds`);

@@ -60,10 +60,11 @@ function split(text: string, separator: string, limit = -1n): readonly string[] 
   if (separator === '') {
     spend(20 * Math.min(text.length, max));
     const { count, offset } = walk(text, max - 1);
-    if (count !== offset) spend(40 * count);
-    const parts = count === offset ? text.slice(0, offset).split('') : Array.from(text.slice(0, offset));
-    if (offset < text.length) parts.push(text.slice(offset));
-    return parts;
+    const [head, rest] = [text.slice(0, offset), text.slice(offset)];
+    // V8 has a shared string for each character of Latin-1, and must create all others.
+    if (/[^\0-\xff]/.test(head)) spend(60 * count);
+    const parts = count === offset ? head.split('') : Array.from(head);
+    return rest === '' ? parts : parts.concat(rest);
   }
   const parts: string[] = [];
   let start = 0;

@@ -51,7 +51,8 @@ const namesOfStep = ({ headers, withoutHeaders = [] }: Step): Set<string> =>
 /** Adds cookies to a request. The request's own Cookie header takes precedence over cookies with the same names. */
 export function withCookies(request: HttpRequest, cookies: readonly Cookie[]): HttpRequest {
   const own = request.headers.find(({ name }) => name.length === 6 && name.toLowerCase() === 'cookie');
-  const ownNames = own?.value.split(';').map((pair) => pair.split('=', 1)[0]!.trim()) ?? [];
+  // The header may come from a variable of any size, and no server takes more cookies than this.
+  const ownNames = own?.value.split(';', 10_000).map((pair) => pair.split('=', 1)[0]!.trim()) ?? [];
   const pairs = cookies.filter(({ key }) => !ownNames.includes(key)).map((cookie) => cookie.cookieString());
   if (pairs.length === 0) return request;
   if (own !== undefined && own.value !== '') pairs.unshift(own.value);
