@@ -83,19 +83,33 @@ function check(cost: number): void {
 
 const pieceLength = 65_536;
 
-/**
- * Applies a function that replaces single characters, such as an encoding. These are slow where they replace much, so a
- * long text is converted piece by piece, and each piece is counted.
- */
+/** Cuts a text between code points, so that slow work on it can be counted and ended on the way. */
+function* piecesOf(text: string): Generator<string> {
+  for (let from = 0, to = 0; from < text.length; from = to) {
+    to = from + pieceLength + ((text.codePointAt(from + pieceLength - 1) ?? 0) > 0xffff ? 1 : 0);
+    yield text.slice(from, to);
+  }
+}
+
+/** Applies a function that replaces single characters, such as an encoding. Throws once the budget is spent. */
 export function convertInPieces(text: string, convert: (piece: string) => string): string {
   if (text.length < 1000) return convert(text);
   let converted = '';
-  for (let from = 0, to = 0; from < text.length; from = to) {
-    to = from + pieceLength + (text.codePointAt(from + pieceLength - 1)! > 0xffff ? 1 : 0);
-    const piece = text.slice(from, to);
+  for (const piece of piecesOf(text)) {
     const result = convert(piece);
-    spend(3 * piece.length + 10 * Math.abs(result.length - piece.length));
+    spend(2 * piece.length + 20 * Math.abs(result.length - piece.length));
     converted += result;
   }
   return converted;
+}
+
+/** Encodes a text as UTF-8. Throws once the budget is spent. */
+export function utf8InPieces(text: string): Buffer {
+  if (text.length < 16 * pieceLength) return Buffer.from(text);
+  const buffers = Array.from(piecesOf(text), (piece) => {
+    const bytes = Buffer.from(piece);
+    spend(bytes.length + 10 * (bytes.length - piece.length));
+    return bytes;
+  });
+  return Buffer.concat(buffers);
 }

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { ExpressionFailure, spend } from './budget.ts';
+import { ExpressionFailure, spend, utf8InPieces } from './budget.ts';
 import {
   Boxed,
   double,
@@ -69,8 +69,8 @@ export const conversions: Overloads = {
   'string(bytes)': (bytes: Uint8Array) => encoded(bytes, 'utf8'),
   'bytes(bytes)': same,
   'bytes(string)': (text: string) => {
-    spend(4 * text.length);
-    return Buffer.from(text);
+    spend(2 * text.length);
+    return utf8InPieces(text);
   },
   'bytes.string()': (bytes: Uint8Array) => encoded(bytes, 'utf8'),
   'bytes.hex()': (bytes: Uint8Array) => encoded(bytes, 'hex'),

@@ -30,7 +30,7 @@ export const extensions: Overloads = {
   'randomInt(int, int): int': randomInt,
   'randomString(int): string': (length: bigint) => randomString(length, lettersAndDigits),
   'randomString(int, string): string': (length: bigint, from: string) => {
-    spend(40 * from.length);
+    spend(100 * from.length);
     return randomString(length, Array.from(from));
   },
   'randomElement(list): dyn': (list: readonly unknown[]) => fromJson(randomElement(list)),
@@ -129,7 +129,7 @@ const dateParts: Readonly<Record<string, readonly [from: number, to: number]>> =
 const datePart = new RegExp(Object.keys(dateParts).join('|'), 'g');
 
 function urlDecode(text: string): string {
-  spend(4 * text.length);
+  spend(20 * text.length);
   try {
     return decodeURIComponent(text);
   } catch {

@@ -32,14 +32,19 @@ function hasAt(text: string, part: string, offset: number): boolean {
   return text.slice(offset, offset + part.length) === part;
 }
 
+/** A search can be a hundred times slower than is counted, so it stops after this many characters to be checked. */
+const windowLength = 1_000_000;
+
 function find(text: string, part: string, from = 0): number {
   const head = part.slice(0, headLength);
-  for (let start = from; ;) {
-    const offset = text.indexOf(head, start);
-    spend(((offset === -1 ? text.length : offset) - start) / 8);
-    if (offset === -1 || head === part || hasAt(text, part, offset)) return offset;
-    start = offset + 1;
+  for (let start = from; start <= text.length;) {
+    const window = text.slice(start, start + windowLength + head.length);
+    const at = window.indexOf(head);
+    spend((at === -1 ? window.length : at) / 8);
+    if (at !== -1 && (head === part || hasAt(text, part, start + at))) return start + at;
+    start += at === -1 ? windowLength : at + 1;
   }
+  return -1;
 }
 
 function findLast(text: string, part: string, from = text.length): number {
@@ -96,6 +101,7 @@ function trim(text: string): string {
 function changeCase(text: string, change: (ascii: string) => string): string {
   spend(text.length);
   if (Buffer.byteLength(text) === text.length) return change(text);
+  spend(20 * text.length);
   return convertInPieces(text, (piece) => piece.replace(/[ -~]+/g, change));
 }
 

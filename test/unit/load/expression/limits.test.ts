@@ -49,6 +49,7 @@ describe('an expression', () => {
   it.each([
     [`size(${times('c', 12, '+')})`, '120000000'],
     ['size(c.split(""))', '10000000'],
+    ['(c.substring(9000001) + "bcd" + c).indexOf("bcd")', '999999'],
     ['c.matches("^a+b")', 'false'],
     ['xs.all(x, c.startsWith("a") && !c.substring(0, 99999).contains("b"))', 'true'],
     ['xs.filter(x, x in xs).size()', '1000'],
@@ -103,6 +104,11 @@ describe('a request', () => {
     ['multipart form', `path: /, multipart: [{ name: a, value: '${times('${c}', 60)}' }]`, '500 MiB'],
   ])('with too long a %s fails', (_part, request, limit) => {
     expect(render(request, variablesOf())).toContain(`longer than ${limit}`);
+  });
+
+  it('keeps a character whole where a long body is cut into pieces', () => {
+    const c = 'a😀'.repeat(400_000);
+    expect(render("path: /, body: '${c}'", someVariables({ c })) === c).toBe(true);
   });
 
   it('encodes a form of any length as browsers do', () => {

@@ -1,5 +1,5 @@
 import { unpack } from '../../../lib/packed.ts';
-import { convertInPieces } from '../../expression/budget.ts';
+import { convertInPieces, utf8InPieces } from '../../expression/budget.ts';
 import type { NameValue, Part, Plan, Step } from '../../plan/plan.ts';
 import { parseTemplate, type Template } from '../../plan/template.ts';
 import type { StreamedBody } from '../http/request.ts';
@@ -33,7 +33,7 @@ export function compileBody({ body, bodyBytes, content }: Step, files: Files = {
       return {
         isFixed: json.isFixed,
         contentType: 'application/json',
-        render: (variables) => bytesOf(json.render(variables)),
+        render: bounded((variables) => bytesOf(json.render(variables))),
       };
     }
     case 'form':
@@ -51,7 +51,7 @@ function textBody(template: Template): RequestBody {
   return {
     isFixed: isStatic(template),
     contentType: null,
-    render: (variables) => bytesOf(renderWith(variables, template, maxBodyLength)),
+    render: bounded((variables) => bytesOf(renderWith(variables, template, maxBodyLength))),
   };
 }
 
@@ -70,7 +70,7 @@ function formBody(fields: readonly NameValue[]): RequestBody {
         checkLength((length += field.length), maxBodyLength);
         pieces.push(field);
       }
-      return Buffer.from(pieces.join('&'));
+      return utf8InPieces(pieces.join('&'));
     }),
   };
 }
@@ -136,7 +136,7 @@ const percentEncoded = (ascii: string): string => `%${ascii.charCodeAt(0).toStri
 
 const inQuotes = (text: string): string => convertInPieces(text, (piece) => piece.replace(/["\r\n]/g, percentEncoded));
 
-const bytesOf = (text: string | null): Buffer | null => (text === null ? null : Buffer.from(text));
+const bytesOf = (text: string | null): Buffer | null => (text === null ? null : utf8InPieces(text));
 
 /** Renders a template. `variables` may be null if it has none. */
 export function renderWith(variables: Variables | null, template: Template, maxLength?: number): string | null {

@@ -1,4 +1,4 @@
-import { convertInPieces } from '../../expression/budget.ts';
+import { convertInPieces, spend } from '../../expression/budget.ts';
 import type { Step } from '../../plan/plan.ts';
 import { parseTemplate, type Template } from '../../plan/template.ts';
 import type { Origin } from '../http/origin.ts';
@@ -40,6 +40,7 @@ export function compileTarget(baseUrl: string, step: Step, originOf: OriginOf): 
       if (!isWholeUrl(text)) {
         return { origin: baseOrigin, path: encodePath(`${basePath}/${text.replace(/^\/+/, '')}${queryText}`) };
       }
+      spend(200 * text.length + 10 * queryText.length);
       const url = URL.parse(text + queryText);
       if (url === null) return variables === null ? null : variables.refuse(path, 'does not make a valid URL');
       return { origin: originOf(url, !isFixed), path: url.pathname + url.search };
@@ -63,7 +64,7 @@ function renderQuery(
   for (const { name, value } of query) {
     const rendered = renderTemplate(variables, value);
     if (rendered === null) return null;
-    text += `${text === '' && !hasQuery ? '?' : '&'}${name}=${encodeURIComponent(rendered.toWellFormed())}`;
+    text += `${text === '' && !hasQuery ? '?' : '&'}${name}=${convertInPieces(rendered.toWellFormed(), encodeURIComponent)}`;
     checkLength(text.length, maxTextLength);
   }
   return text;
