@@ -22,7 +22,7 @@ const checkEvery = 1_000_000;
 
 /** The evaluation in progress. Evaluations never overlap. */
 const budget = { isOpen: false, cost: 0, nextCheckAt: 0, beganMs: null as number | null };
-/** How long evaluations have taken since the event loop last ran its timers. */
+/** How long evaluations have taken since the event loop last had a short turn. */
 let blockedMs = 0;
 let resetTimer: NodeJS.Timeout | null = null;
 
@@ -50,6 +50,16 @@ export function withBudget<Result>(evaluate: () => Result): Result {
   }
 }
 
+/** Two long turns in a row also silence a generator, because it must read the new horizon before it can report. */
+function resetAfterShortTurn(): NodeJS.Timeout {
+  const beforeMs = blockedMs;
+  return setTimeout(() => {
+    const wasLong = blockedMs - beforeMs > 1000;
+    resetTimer = wasLong ? resetAfterShortTurn() : null;
+    if (!wasLong) blockedMs = 0;
+  }).unref();
+}
+
 function close(): void {
   budget.isOpen = false;
   if (budget.beganMs !== null) blockedMs += performance.now() - budget.beganMs;
@@ -65,11 +75,7 @@ export function spend(cost: number): void {
 }
 
 function check(cost: number): void {
-  // Set before the work, so that it is due as soon as a slow evaluation has ended.
-  resetTimer ??= setTimeout(() => {
-    resetTimer = null;
-    blockedMs = 0;
-  }).unref();
+  resetTimer ??= resetAfterShortTurn();
   const nowMs = performance.now();
   if (blockedMs + nowMs - (budget.beganMs ??= nowMs) > maxBlockedMs)
     throw new LimitExceeded(`expressions have blocked the generator for ${maxBlockedMs / 1000} seconds`);

@@ -20,14 +20,15 @@ import { changed, planOf, problemsOf } from '../plan/a-plan.ts';
 // The clock stands still, so only what is counted can end an evaluation.
 let nowMs = 0;
 let tickMs = 0;
+const twoTurns = (): Promise<void> => setTimeout(1).then(() => setTimeout(1));
 beforeEach(async () => {
-  await setTimeout(1);
+  await twoTurns();
   tickMs = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += tickMs));
 });
 afterEach(async () => {
   vi.restoreAllMocks();
-  await setTimeout(1);
+  await twoTurns();
 });
 
 const tenMillion = 10_000_000;
@@ -75,11 +76,14 @@ describe('an expression', () => {
     expect(valueOf('size(xs)', variables)).toBe('1000');
   });
 
-  it('fails once evaluations have blocked the generator for seconds, until its timers have run', async () => {
+  it('fails once evaluations have blocked the generator for seconds, until it has had a short turn', async () => {
     tickMs = 1000;
     const outcomes = Array.from({ length: 10 }, () => valueOf('size(c)', variables));
     expect([outcomes[0], outcomes[9]]).toEqual(['10000000', expect.stringContaining('blocked the generator')]);
     await setTimeout(1);
+    expect(valueOf('size(c)', variables)).toContain('blocked the generator');
+    tickMs = 0;
+    await twoTurns();
     expect(valueOf('size(c)', variables)).toBe('10000000');
   });
 });
