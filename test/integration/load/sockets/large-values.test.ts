@@ -63,6 +63,20 @@ it.each([
   expect((await iterate(plan)).failure).toBe(`template_error: ${prefix}: tutti cannot process a value (TypeError)`);
 });
 
+it('slow actions in a row let the generator do its other work in between', async () => {
+  const plan = planWith(await serve(''), `- set: { a: 1 }\n- set: { b: 1 }\n${get()}`);
+  const now = performance.now.bind(performance);
+  const events: string[] = [];
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + events.length * 1_000);
+  const slowSet = vi.spyOn(Variables.prototype, 'assign').mockImplementation((name) => {
+    events.push(name);
+    queueMicrotask(() => events.push('other work'));
+  });
+  onTestFinished(() => [clock, slowSet].forEach((spy) => spy.mockRestore()));
+  await iterate(plan);
+  expect(events).toEqual(['a', 'other work', 'b', 'other work']);
+});
+
 it('a stream whose first bytes expand to millions of events fails its step', async () => {
   const url = await serve(gzipSync(gzipSync('1\n'.repeat(4_000_000))), { 'content-encoding': 'gzip, gzip' });
   const plan = planWith(url, get('stream: { format: lines }'));

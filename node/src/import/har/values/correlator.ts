@@ -260,7 +260,7 @@ export class Correlator {
   #anew({ value, place }: Use, { entry, guesses }: Context): string | null {
     const time = this.#made.time(value, place, entry.startedMs);
     if (time !== null) return time;
-    const isOfSignOn = startsSignOn(entry.request) && /^(?:state|nonce)$/.test(place.name);
+    const isOfSignOn = /^(?:state|nonce)$/.test(place.name) && startsSignOn(entry.request);
     if (!isOfSignOn && !couldBeMade(value)) return null;
     const wasGiven = this.#wasGiven(value, entry);
     if (wasGiven === true) return null;

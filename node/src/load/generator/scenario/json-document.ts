@@ -1,4 +1,5 @@
 import { isLosslessNumber, parse, stringify } from 'lossless-json';
+import { isNestedDeeper } from '../../../lib/json-depth.ts';
 import { spendWork } from '../../../lib/work-limit.ts';
 import { hasLongNumber, parseExactly } from '../../expression/values.ts';
 import { nodeAt, type JsonNode } from './json-path.ts';
@@ -10,6 +11,7 @@ export class JsonDocument {
   /** The same document with exact numbers. Null if all numbers are exact anyway. Undefined until it is needed. */
   #exact: { readonly value: unknown } | null | undefined = undefined;
   #exactValue: unknown = undefined;
+  #isLargeAndDeep: boolean | undefined = undefined;
   #hasPlainIntegers: boolean | undefined = undefined;
 
   private constructor(text: string, value: unknown) {
@@ -51,7 +53,11 @@ export class JsonDocument {
       return JSON.stringify(value);
     if (this.#exact === undefined) this.#exact = exactly(this.#text);
     const exact = this.#exact === null ? null : nodeAt(this.#exact.value, node.path);
-    if (exact === null) return JSON.stringify(value);
+    if (exact === null) {
+      // JSON.stringify looks for cycles among all lists around each one, which takes quadratic time.
+      this.#isLargeAndDeep ??= this.#text.length > 1_000_000 && isNestedDeeper(this.#text, 500);
+      return this.#isLargeAndDeep ? stringify(value)! : JSON.stringify(value);
+    }
     return isLosslessNumber(exact.value) ? exact.value.value : (stringify(exact.value) ?? '');
   }
 }

@@ -76,7 +76,7 @@ function render(template: Template, variables: Variables): string | null {
 }
 
 /** What the parser takes for a character. */
-const parsingUnits = 300;
+const parsingUnits = 20;
 
 const endsInQuotes = (path: string): boolean => /['"]/.test(path.replace(/'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"/g, ''));
 

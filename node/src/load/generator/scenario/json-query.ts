@@ -14,8 +14,8 @@ type Key = string | number;
 
 const subject = 'a JSONPath';
 const nodeUnits = 8;
-/** More than the largest body has. Only a path that finds the same values many times gets here. */
-const maxNodes = 6_000_000;
+/** Nodes keep their parents in memory. Only a path that visits the values of a body many times gets here. */
+const maxNodes = 8_000_000;
 
 /** A value that the first `matched` segments of a path lead to. */
 class Node {
@@ -45,9 +45,11 @@ class Node {
 export function queryJson(segments: readonly Segment[], root: unknown, start = root): readonly Node[] {
   const found: Node[] = [];
   let next = [new Node(start, 0, null, '')];
+  let count = 0;
   const add = (parent: Node, key: Key, matched: number): void => {
-    if (found.length + next.push(new Node(childOf(parent.value, key), matched, parent, key)) > maxNodes)
-      throw new LimitExceeded(`${subject} finds more than ${maxNodes} values; narrow it`);
+    if (++count > maxNodes)
+      throw new LimitExceeded(`${subject} visits more than ${maxNodes / 1e6} million values; narrow it`);
+    next.push(new Node(childOf(parent.value, key), matched, parent, key));
   };
   while (next.length > 0) {
     const level = next;

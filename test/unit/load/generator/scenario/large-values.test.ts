@@ -91,6 +91,11 @@ describe('a JSONPath', () => {
     expect([holds('$[0].b..id'), holds('$[?@.a == @.b].n')]).toEqual([true, true]);
   });
 
+  it('extracts a document that is both large and deep as it is', () => {
+    const view = aResponse({ body: listOf(nested('[', `"${'x'.repeat(10_000)}"`, ']', 600), 100) });
+    expect(view.json!.textOf({ value: view.json!.value, path: [] }) === view.body).toBe(true);
+  });
+
   it('refuses a value that is no index', () => {
     const variables = someVariables({ at: '1.5' });
     expect(compileJsonPath('$[${at}]')([], variables)).toBeNull();
