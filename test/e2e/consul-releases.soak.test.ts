@@ -18,8 +18,6 @@ it('nodes of all releases and of today share their keys in Consul', { timeout },
   for (const [node, program] of Object.entries({ a: first, b: second, c: third })) {
     // These expect a fifth node, so only today's node can write the founders.
     cluster.start([node], { 'expect-nodes': '5' }, {}, program);
-    // On a busy machine, four starts at once would use up the whole wait for the cluster.
-    await cluster.nodes.until(`${node} to answer`, () => cluster.nodes.health(node));
   }
   cluster.start(['d']);
   const id = await cluster.formed();

@@ -68,7 +68,9 @@ export class ConsulCluster {
   /**
    * Waits until each of these nodes reports a cluster of exactly them, all connected. Returns the id of the cluster.
    */
-  formed(ids: readonly string[] = this.ids): Promise<string> {
+  async formed(ids: readonly string[] = this.ids): Promise<string> {
+    // On a busy machine, the start of several processes can take most of one wait.
+    for (const id of ids) await this.nodes.until(`${id} to answer`, () => this.nodes.health(id));
     const clusterOf = async (id: string): Promise<string | null> => {
       const { cluster_formed: isFormed, cluster_id: cluster, members } = await this.nodes.health(id);
       const bound = members.filter((member) => member.bound && member.connected).map((member) => member.id);

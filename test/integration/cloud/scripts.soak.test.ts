@@ -131,7 +131,8 @@ it(
     withStack(context, async ({ sandbox, stack }) => {
       const preview = (pack: string): Promise<string> =>
         stack.run('preview', '--stack', 'dev', '--non-interactive', '--policy-pack', pack);
-      expect(await preview(packIn(sandbox, 'ours', null))).toMatch(/tutti@v0\.1\.0/);
+      const { version } = JSON.parse(readFileSync(pathOf('infra/policy/package.json'), 'utf8')) as { version: string };
+      expect(await preview(packIn(sandbox, 'ours', null))).toContain(`tutti@v${version}`);
       const noDisks = `export const rules = [{ name: 'no-disks', description: 'None.', check: ({ type, props }) => type === 'gcp:compute/disk:Disk' && props.size === 10 ? 'is a disk' : null }];\n`;
       const failure: unknown = await preview(packIn(sandbox, 'strict', noDisks)).catch((thrown: unknown) => thrown);
       expect(failure).toBeInstanceOf(PulumiError);
