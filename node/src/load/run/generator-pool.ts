@@ -59,6 +59,9 @@ class GeneratorPool implements Generators {
   #settlePrepare: ((outcome: PrepareOutcome) => void) | null = null;
   #confirmation: { readonly awaited: Set<number>; readonly onConfirmed: () => void } | null = null;
   #once: OnceCall | null = null;
+  /** Runs the teardown if none of the other generators can. */
+  #replacement: GeneratorPool | null = null;
+  #values: SharedValues = [];
   #tokens: NodeTokens | null = null;
   #startMs = 0;
   #horizonMs = 0;
@@ -131,13 +134,26 @@ class GeneratorPool implements Generators {
   }
 
   runOnce(part: OncePart): Promise<OnceResult> {
-    const living = this.#processes.filter(({ isAlive }) => isAlive);
     // After the load, a generator that has not finished is stuck.
-    const generator =
-      this.#processes.find((each, index) => each.isAlive && this.#merger.isFinished(index)) ?? living[0];
-    if (generator === undefined) return Promise.resolve({ ok: false, message: 'no generator is left to run it' });
+    const isIdle = (index: number): boolean => this.#stallDetector === null || this.#merger.isFinished(index);
+    const generator = this.#processes.find((each, index) => each.isAlive && isIdle(index));
+    if (generator === undefined) return this.#runOnNewGenerator(part);
     this.#once = new OnceCall(generator, part, this.#options.clock);
     return this.#once.result;
+  }
+
+  async #runOnNewGenerator(part: OncePart): Promise<OnceResult> {
+    if (this.#closed) return { ok: false, message: 'no generator is left to run it' };
+    const listener = {
+      ...this.#listener,
+      onFault: (why: string) => this.#options.log.error({ why }, `the generator of the ${part} failed`),
+    };
+    const job = { ...this.#job, openWithinMs: 0 };
+    const pool = (this.#replacement = new GeneratorPool({ ...this.#options, count: 1 }, this.#launcher, job, listener));
+    const outcome = await pool.prepare();
+    if (!outcome.ok) return { ok: false, message: `no generator could be started for it: ${outcome.message}` };
+    pool.setValues(this.#values);
+    return pool.runOnce(part);
   }
 
   setValues(values: SharedValues): void {
@@ -202,7 +218,7 @@ class GeneratorPool implements Generators {
     this.#tokens?.close();
     this.#cancelCheck();
     this.#settlePrepare?.({ ok: false, step: 'prepare', message: endedEarly });
-    await Promise.all(this.#processes.map((each) => each.close()));
+    await Promise.all([...this.#processes.map((each) => each.close()), this.#replacement?.close()]);
   }
 
   #spawn(index: number): void {

@@ -15,7 +15,10 @@ export interface Generators {
   prepare(): Promise<PrepareOutcome>;
   /** Absent unless the plan has a fixed number of iterations. */
   readonly iterations?: IterationDispenser | undefined;
-  /** Runs the setup or the teardown on one prepared generator. It fails if that dies or is closed, and never rejects. */
+  /**
+   * Runs the setup or the teardown on one prepared generator, or on a new one if all have died or are stuck. It fails if
+   * that generator dies or is closed, and never rejects.
+   */
   runOnce(part: OncePart): Promise<OnceResult>;
   /** Gives the values of the setup to all iterations and to the teardown. Call it before `start`. */
   setValues(values: SharedValues): void;

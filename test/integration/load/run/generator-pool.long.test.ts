@@ -38,6 +38,8 @@ function pool(of: {
   niceCommand?: string;
   launcher?: GeneratorLauncher;
   seconds?: number;
+  /** Further keys of the plan. */
+  keys?: string;
   prepareTimeoutMs?: number;
   maxSilentChecks?: number;
   /** Called as soon as the first second is merged, so that the next one is a second away on any machine. */
@@ -57,7 +59,7 @@ function pool(of: {
     ...(niceCommand === undefined ? {} : { niceCommand }),
     ...(maxSilentChecks === undefined ? {} : { maxSilentChecks }),
   });
-  const { plan } = planFor(target.port, { seconds: of.seconds ?? 2 });
+  const { plan } = planFor(target.port, { seconds: of.seconds ?? 2, keys: of.keys ?? '' });
   const generators = create(
     { plan, seed: 1, slot: 'me', prepareTimeoutMs: of.prepareTimeoutMs ?? 60_000 },
     {
@@ -144,6 +146,23 @@ describe('the generator pool', () => {
     expect([25, 50, 75]).toContain(sum(running, 'lost'));
     expect(sum(running, 'fired', 'dropped', 'lost')).toBe(200);
     expect(sum(running, 'notFired')).toBe(0);
+  });
+
+  it.each(['SIGKILL', 'SIGSTOP'])('starts a generator for the teardown after a %s of the last one', async (signal) => {
+    const step = 'request: { method: GET, path: "/${ok}" }';
+    const setup =
+      'setup: [{ request: { method: GET, path: / }, extract: [{ type: jsonPath, name: ok, jsonPath: $.ok }] }]';
+    const running = pool({ count: 1, keys: `${setup}\nteardown: [{ ${step} }]\n` });
+    const { generators } = running;
+    await generators.prepare();
+    const values = await generators.runOnce('setup');
+    generators.setValues(values.ok ? values.values : []);
+    process.kill(children()[0]!, signal);
+    start(running, 2);
+    expect(await generators.runOnce('teardown')).toMatchObject({ ok: true });
+    expect(target.requests()).toBe(2);
+    await generators.close();
+    expect(children()).toEqual([]);
   });
 
   it('kills a generator that hangs, because the intervals of the others wait for it', async () => {

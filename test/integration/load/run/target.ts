@@ -24,7 +24,7 @@ export async function openTarget(): Promise<{ readonly port: number; requests():
 
 export function planFor(
   port: number,
-  of: { seconds?: number; load?: string; workers?: number } = {},
+  of: { seconds?: number; load?: string; workers?: number; keys?: string } = {},
 ): { text: string; plan: Plan } {
   const text = `version: "1.0"
 config:
@@ -37,7 +37,7 @@ scenarios:
     steps:
       - name: one
         request: { method: GET, path: / }
-`;
+${of.keys ?? ''}`;
   const parsed = parsePlan(text);
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
   return { text, plan: parsed.plan };
