@@ -15,9 +15,9 @@ const onceMs = 600_000;
 /** Returns the time that the teardown of a plan may take, also after a stop. */
 export const teardownMsOf = ({ teardown }: Plan): number => (teardown === undefined ? 0 : onceMs);
 
-/** Returns the time to allow for a run, including its setup and its teardown. */
+/** Returns the time to allow for a run, including its setup, a `gracefulStop` of its own and its teardown. */
 export const allowedMsOf = (plan: Plan): number =>
-  (plan.setup === undefined ? 0 : onceMs) + plan.durationMs + teardownMsOf(plan);
+  (plan.setup === undefined ? 0 : onceMs) + plan.durationMs + (plan.gracefulStopMs ?? 0) + teardownMsOf(plan);
 
 /** A result in the results bucket. */
 export interface StoredResult {

@@ -119,6 +119,40 @@ describe('a fixed number of iterations', () => {
   });
 });
 
+describe('config.gracefulStop', () => {
+  async function withIterationsOf(iterationMs: number, gracefulStop: string): Promise<SimulatedCluster> {
+    const sim = await submitted(
+      closedPlanText(6, 2).replace('config:\n', `config:\n  gracefulStop: ${gracefulStop}\n`),
+    );
+    sim.target.iterationMs = () => iterationMs;
+    await runningAt(sim, 4_000);
+    return sim;
+  }
+
+  it.each([
+    [50_000, '1m', { answered: 6, unanswered: 0 }],
+    [20_000, '10s', { answered: 0, unanswered: 6 }],
+  ])('lets iterations of %i ms go on for %s', async (iterationMs, gracefulStop, books) => {
+    expect((await ended(await withIterationsOf(iterationMs, gracefulStop))).books).toMatchObject(books);
+  });
+
+  it('is shortened by a stop', async () => {
+    const sim = await withIterationsOf(50_000, '1h');
+    stop(sim);
+    const { books, run, nodes } = await ended(sim);
+    expect([books.unanswered, run.ended]).toEqual([6, 'completed']);
+    expect(nodes.map(({ state }) => state)).toEqual(['finished', 'finished', 'finished']);
+  });
+
+  it('does not keep a node that shuts down from reporting', async () => {
+    const sim = await withIterationsOf(50_000, '1m');
+    void sim.end(others(sim, sim.leader()!.id)[0]!);
+    const { books, nodes } = await ended(sim);
+    expect(books).toMatchObject({ answered: 4, unanswered: 2 });
+    expect(nodes.map(({ state }) => state)).toEqual(['finished', 'finished', 'finished']);
+  });
+});
+
 describe('setup and teardown', () => {
   const plan = closedPlanText(6, 12) + once;
 
@@ -143,6 +177,35 @@ describe('setup and teardown', () => {
     const runId = await sim.submit(closedPlanText(6, 1) + once);
     await sim.until(() => [...sim.nodes.keys()].every((id) => sim.run(id)!.id === runId));
     expect((await ended(sim)).setup!.state).toBe('succeeded');
+  });
+
+  it.each([
+    ['a duration', plan],
+    ['iterations', fixed(closedPlanText(6, 1), 400) + once],
+  ])('the teardown of a run with %s follows the death of every generator, and of the leader', async (_name, text) => {
+    const sim = await submitted(text);
+    await runningAt(sim, 500);
+    for (const { generators } of sim.nodes.values()) for (const index of [0, 1]) generators!.killGenerator(index);
+    await sim.until(() => sim.run(sim.leader()!.id)!.phase.name !== 'running');
+    sim.kill(sim.leader()!.id);
+    const { run, teardown } = await ended(sim);
+    expect([run.state, run.ended, teardown!.state]).toEqual([
+      'aborted',
+      'no node is left that can send load',
+      'succeeded',
+    ]);
+  });
+
+  it('beside an older member, a run without generators is aborted at once, and loses no 24 days', async () => {
+    const sim = new SimulatedCluster(1, 3);
+    sim.cluster.formats.set('n2', 22);
+    await sim.untilFormed();
+    await sim.submit(fixed(closedPlanText(6, 1), 400) + once);
+    await runningAt(sim, 500);
+    for (const { generators } of sim.nodes.values()) for (const index of [0, 1]) generators!.killGenerator(index);
+    const { run, teardown, nodes } = await ended(sim);
+    expect([run.state, teardown!.state]).toEqual(['aborted', 'skipped']);
+    expect(nodes.map(({ lost }) => lost!.toMs < 5_000)).toEqual([true, true, true]);
   });
 
   it('a failed setup aborts the run without load or teardown', async () => {

@@ -47,6 +47,7 @@ export class LocalRun {
   #isHeld = false;
   /** The run time from which the generators have been told to start nothing. */
   #drainAtMs = Infinity;
+  #deadlineMs = Infinity;
   /** Set while the process is shutting down: the time on this machine's clock at which its load ends. */
   #lastLoadAtMs: number | null = null;
   #hasLoweredHorizon = false;
@@ -162,11 +163,18 @@ export class LocalRun {
       generators.start(startMs);
     }
     const end = run.phase.name === 'draining' ? run.phase.stop : this.#ownEnd(run, runClock.runMs(nowMs));
-    if (end !== null && this.#drainAtMs === Infinity) {
-      this.#drainAtMs = end.atMs;
-      generators.drain(end.atMs, end.deadlineMs);
-    }
+    if (end !== null && this.#drainAtMs === Infinity) this.#drain(generators, end.atMs, end.deadlineMs);
     this.#lowerHorizon(generators);
+    // A stop, or the shutdown of this node, shortens the time to finish.
+    const ownMs = this.#lastLoadAtMs === null ? Infinity : this.#lastLoadAtMs - startMs + endingGraceMs;
+    const deadlineMs = Math.max(this.#drainAtMs, Math.min(end?.deadlineMs ?? Infinity, ownMs));
+    if (deadlineMs < this.#deadlineMs - minSlewMs) this.#drain(generators, this.#drainAtMs, deadlineMs);
+  }
+
+  #drain(generators: Generators, atMs: number, deadlineMs: number): void {
+    this.#drainAtMs = atMs;
+    this.#deadlineMs = deadlineMs;
+    generators.drain(atMs, deadlineMs);
   }
 
   /**
@@ -179,8 +187,7 @@ export class LocalRun {
     const untilMs = Math.max(0, Math.ceil(this.#runMs() + leftMs));
     if (untilMs >= Math.min(this.#horizonGivenMs, this.#drainAtMs)) return;
     this.#hasLoweredHorizon = true;
-    this.#drainAtMs = untilMs;
-    generators.drain(untilMs, untilMs + endingGraceMs);
+    this.#drain(generators, untilMs, untilMs + endingGraceMs);
     generators.confirm(() => {
       if (this.#runMs() + promiseMarginMs < untilMs) this.#sender.promise(untilMs);
       this.#context.scheduleReconcile();

@@ -5,7 +5,7 @@ import type { Controller, LeaderContext } from './context.ts';
 import { FinishController } from './controllers/finish.ts';
 import { HandOverController } from './controllers/hand-over.ts';
 import { HorizonController } from './controllers/horizon.ts';
-import { IntervalCollector } from './controllers/interval-collector.ts';
+import { IntervalCollector, type WhyNotFiring } from './controllers/interval-collector.ts';
 import { IntervalController } from './controllers/intervals.ts';
 import { OnceController } from './controllers/once.ts';
 import { PrepareController } from './controllers/prepare.ts';
@@ -35,7 +35,7 @@ export class LeaderControllers {
     this.context = context;
     this.slices = new WorkSlices(context.clock);
     this.#onBug = onBug;
-    const whyNotFiring = (key: string): string | null => this.collector.whyNotFiring(key);
+    const whyNotFiring = (key: string): WhyNotFiring | null => this.collector.whyNotFiring(key);
     const lastHeardMs = (key: string): number | null => this.collector.lastHeardMs(key);
     const once = new OnceController(context, whyNotFiring);
     this.#controllers = Object.entries({

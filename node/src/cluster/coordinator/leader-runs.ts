@@ -18,7 +18,7 @@ import type { LiveRun } from '../../load/results/progress.ts';
 import type { RunReport } from '../../load/results/report.ts';
 import { skippedBaselines } from '../../load/results/thresholds/baseline.ts';
 import type { LeaderContext } from './context.ts';
-import { stopRun } from './controllers/finish.ts';
+import { hastenEnd, stopRun } from './controllers/finish.ts';
 import type { RunProgress, Submitted } from './run-service.ts';
 import { goneAfterMs } from './timings.ts';
 
@@ -178,7 +178,7 @@ export async function stopAsLeader(
     // A refusal means that the run is already running or has ended. `stopRun` checks the phase again.
     await context.propose({ kind: 'markRunning', runId });
   }
-  await stopRun(context, runId);
+  if (!(await stopRun(context, runId))) await hastenEnd(context, runId);
   return { runId };
 }
 

@@ -88,13 +88,6 @@ export const maxSteps = 2 * 86_400;
 /** How long to wait if a member cannot read wider steps yet. An upgrade takes minutes, and the series grow slowly. */
 export const widenAgainAfterMs = 600_000;
 
-/**
- * How long iterations in flight at the end of a run may take before they count as unanswered (k6 calls this
- * gracefulStop).
- */
-export const completedGraceMs = 30_000;
-/** The same for a stopped run, which the user wants to end soon. */
-export const stoppedGraceMs = 5_000;
 /** Agents report every second, so after five seconds of silence, an agent's last interval is no longer expected. */
 export const silentAfterMs = 5_000;
 /**

@@ -154,6 +154,7 @@ export const command = z.discriminatedUnion('kind', [
         atMs: runMs,
         deadlineMs: runMs,
         threshold: whole.exactOptional(),
+        abortReason: z.string().exactOptional(),
       })
       .refine((stop) => stop.deadlineMs >= stop.atMs, 'the deadline is before the end'),
   }),

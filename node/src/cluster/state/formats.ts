@@ -104,8 +104,11 @@ export const laterFormats: readonly Format[] = [
   {
     number: 23,
     feature:
-      'rates that leave out the time after the load, config.cookies, base64Url, or the path, url or cookies of a response',
-    isUsedBy: (command) => command.kind === 'submitRun' && (command.rules === 3 || hasNewerExpressions(command.plan)),
+      'rates that leave out the time after the load, config.cookies, config.gracefulStop, base64Url, or the path, ' +
+      'url or cookies of a response',
+    isUsedBy: (command) =>
+      (command.kind === 'submitRun' && (command.rules === 3 || hasNewerExpressions(command.plan))) ||
+      (command.kind === 'beginDraining' && command.stop.abortReason !== undefined),
   },
 ];
 

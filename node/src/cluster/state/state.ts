@@ -244,6 +244,8 @@ export interface DrainOrder {
   readonly deadlineMs: number;
   /** The position of the threshold that stopped the run, if one did. */
   readonly threshold?: number;
+  /** Present if the run drains only for its teardown, and is then aborted. */
+  readonly abortReason?: string;
 }
 
 export interface Acknowledgement {

@@ -180,12 +180,17 @@ function reportNode(run: Run, progress: AgentProgress, span: LostSpan | null): R
   const { agent, intervals, lastInterval, final, books, inFlight, start, usage } = progress;
   const isAborted = run.phase.name === 'aborted';
   const incomplete = isAborted ? 'aborted' : span === null ? 'running' : 'lost';
+  // The duration of a fixed number of iterations is only a cap, so no load was planned until then.
+  const capMs = run.plan.load.iterations === undefined ? Infinity : run.horizonMs;
   return {
     ...agent,
     intervals,
     lastInterval,
     state: final && span === null ? 'finished' : incomplete,
-    lost: span === null ? null : { fromMs: span.fromMs, toMs: span.toMs, arrivals: span.arrivals },
+    lost:
+      span === null
+        ? null
+        : { fromMs: span.fromMs, toMs: Math.max(span.fromMs, Math.min(span.toMs, capMs)), arrivals: span.arrivals },
     clockErrorMs: start?.clockErrorMs ?? null,
     startedLateMs: start?.startedLateMs ?? null,
     books,

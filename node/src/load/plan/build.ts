@@ -3,6 +3,7 @@ import type { PlanData } from './files/read-plan-data.ts';
 import { dataOf } from './files/read-tables.ts';
 import { buildSteps } from './build-flow.ts';
 import { jsonOf, pairs, textOf } from './build-request.ts';
+import { defaultGracefulStopMs } from './graceful-stop.ts';
 import type { PlanDocument } from './yaml/document.ts';
 import type { Path } from './problems.ts';
 import type { Auth, Plan, Scenario } from './plan.ts';
@@ -35,6 +36,7 @@ export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanDa
     baseUrl: config.baseUrl.trim(),
     timeoutMs: config.timeout,
     durationMs,
+    ...(config.gracefulStop !== defaultGracefulStopMs && { gracefulStopMs: config.gracefulStop }),
     workers,
     skipTlsVerify: config.skipTlsVerify,
     headers: buildGeneralHeaders(config.customHeaders, document),

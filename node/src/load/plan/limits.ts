@@ -42,6 +42,8 @@ export const planLimits = {
   itemsPerList: 100,
   /** Timers store milliseconds in 32 bits, which overflow after 24.8 days. */
   durationMs: 24 * 86_400_000,
+  /** Together with the longest duration, this still fits into a timer. */
+  gracefulStopMs: 12 * 3_600_000,
   timeoutMs: 3_600_000,
   thinkTimeMs: 86_400_000,
   cacheMs: 24 * 86_400_000,

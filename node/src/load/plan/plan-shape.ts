@@ -288,6 +288,8 @@ export const planShape = z.strictObject({
   /** The maximum time for one request, from connecting to the last byte of the response. */
   timeoutMs: z.number(),
   durationMs: z.number().positive(),
+  /** Absent for the default (graceful-stop.ts). */
+  gracefulStopMs: since(23, z.number()),
   /**
    * For `concurrent`, the virtual users of the whole cluster. For `rps`, the maximum number of iterations in flight in
    * the whole cluster; if null, the rate determines it.

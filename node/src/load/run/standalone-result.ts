@@ -172,7 +172,7 @@ export class StandaloneResult {
         tenant: metadata.tenant,
         state,
         startedAt: this.#startedAtUnixMs === null ? null : new Date(this.#startedAtUnixMs).toISOString(),
-        durationMs: state === 'finished' ? endMs : measuredMs,
+        durationMs: state === 'finished' && this.#isFinal ? endMs : measuredMs,
         plannedDurationMs: this.#plan.durationMs,
         ...describeRun(this.#plan, 3),
         ended: isOver ? ended : null,

@@ -9,6 +9,7 @@ import { planHash } from '../check/plan-hash.ts';
 import type { LoadChange } from '../generator/schedule/requested-change.ts';
 import { endOfIterations } from '../generator/schedule/fixed-iterations.ts';
 import { termsOf } from '../generator/schedule/load-changes.ts';
+import { stoppedGraceMs, timeToFinishMs } from '../plan/graceful-stop.ts';
 import { describeThreshold } from '../plan/thresholds.ts';
 import { buildReport } from '../results/build-report.ts';
 import { buildLiveRun } from '../results/live-run.ts';
@@ -35,12 +36,6 @@ const startLeadMs = 25;
  */
 const horizonLengthMs = 1_000;
 const extendEveryMs = 100;
-/**
- * How long iterations in flight may continue after the end of the plan or a stop, as in a cluster
- * (cluster/coordinator/timings.ts).
- */
-const completedGraceMs = 30_000;
-const stoppedGraceMs = 5_000;
 /**
  * Generators send their last interval at the deadline. One that has not sent it after this time is stuck, and its
  * remaining arrivals count as lost.
@@ -235,7 +230,9 @@ class StandaloneRun implements RunControls {
         const living = generators.aliveCount();
         log.error({ why: message, living }, 'a generator failed');
         if (living > 0 || this.#status.state === 'preparing') return;
-        this.#status = { ...this.#status, ended: 'every generator failed' };
+        // The duration of a fixed number of iterations is only a cap, so no load was planned until then.
+        const endMs = Math.min(this.#status.endMs, plan.load.iterations === undefined ? Infinity : this.#horizonMs);
+        this.#status = { ...this.#status, state: 'draining', ended: 'every generator failed', endMs };
         this.#ended.resolve(undefined);
       },
     });
@@ -246,7 +243,7 @@ class StandaloneRun implements RunControls {
     const lastEndMs = this.#result.deal(generators.iterations!);
     if (lastEndMs === null || this.#status.state !== 'running' || generators.aliveCount() === 0) return;
     const atMs = Math.min(this.#status.endMs, endOfIterations(this.#result.load, lastEndMs));
-    this.#drain(generators, 'completed', atMs, completedGraceMs);
+    this.#drain(generators, 'completed', atMs);
   }
 
   #start(generators: Generators): void {
@@ -264,7 +261,7 @@ class StandaloneRun implements RunControls {
   #planEnd(generators: Generators): void {
     const { durationMs: endMs } = this.#result.terms;
     this.#status = { state: 'running', ended: null, endMs };
-    this.#at('end', this.#startMs! + endMs, () => this.#drain(generators, 'completed', endMs, completedGraceMs));
+    this.#at('end', this.#startMs! + endMs, () => this.#drain(generators, 'completed', endMs));
   }
 
   #stop(generators: Generators): void {
@@ -275,8 +272,11 @@ class StandaloneRun implements RunControls {
       else void generators.close();
       return;
     }
-    if (this.#status.state !== 'running' || this.#startMs === null) return;
-    this.#drain(generators, 'stopped', this.#horizonMs, stoppedGraceMs);
+    if (this.#status.state === 'running') return this.#drain(generators, 'stopped', this.#horizonMs);
+    // The load is complete, so the stop only shortens the time to finish.
+    const { deadlineMs = 0, endMs } = this.#status;
+    const soonerMs = Math.max(endMs, this.#clock.nowMs() - this.#startMs!) + stoppedGraceMs;
+    if (soonerMs < deadlineMs) this.#setDeadline(generators, soonerMs);
   }
 
   #stopAtThreshold(generators: Generators): void {
@@ -299,14 +299,19 @@ class StandaloneRun implements RunControls {
     }
   }
 
-  #drain(generators: Generators, ended: string, atMs: number, graceMs: number): void {
+  #drain(generators: Generators, ended: 'completed' | 'stopped', atMs: number): void {
     for (const name of ['end', 'horizon']) this.#timers.get(name)?.();
     // After a pause of this process, the horizon may not have reached the end yet, but the generators need it there to
     // settle the last arrivals.
     if (this.#horizonMs < atMs) generators.setHorizon(atMs);
-    this.#status = { state: 'draining', ended, endMs: atMs, deadlineMs: atMs + graceMs };
-    generators.drain(atMs, atMs + graceMs);
-    this.#at('deadline', this.#startMs! + atMs + graceMs + lastCutMs, () => {
+    this.#status = { state: 'draining', ended, endMs: atMs };
+    this.#setDeadline(generators, atMs + timeToFinishMs(this.#options.plan, ended));
+  }
+
+  #setDeadline(generators: Generators, deadlineMs: number): void {
+    this.#status = { ...this.#status, deadlineMs };
+    generators.drain(this.#status.endMs, deadlineMs);
+    this.#at('deadline', this.#startMs! + deadlineMs + lastCutMs, () => {
       this.#options.log.error({}, 'generators did not send their last measurements in time; the rest counts as lost');
       this.#ended.resolve(undefined);
     });

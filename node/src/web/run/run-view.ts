@@ -1,6 +1,7 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { visibleText } from '../../lib/escape/terminal.ts';
+import { defaultGracefulStopMs } from '../../load/plan/graceful-stop.ts';
 import { isStoppable, type LiveRun, type LiveView, type RunProgress } from '../../load/results/progress.ts';
 import { httpVersionsText } from '../../load/results/text/feature-text.ts';
 import { capitalized, formatCounted, formatRate, formatRunTime } from '../../load/results/text/format.ts';
@@ -97,7 +98,9 @@ function Heading(props: RunViewProps): ComponentChild {
   const [isStopping, setStopping] = useState(false);
   const hasEnded = report.run.ended !== null;
   const canChange = progress.state === 'running' && progress.plannedIterations === undefined;
-  const canStop = isStoppable(progress) && progress.state !== 'draining';
+  // A stop shortens only a time to finish that the plan has set.
+  const isEnding = progress.state === 'draining' && (progress.draining?.remainingMs ?? 0) <= defaultGracefulStopMs;
+  const canStop = isStoppable(progress) && !isEnding;
   const closeLoad = (): void => controls.edit({ form: null, amount: '', duration: '' });
   useEffect(() => {
     // Otherwise the next run would open with the form of this one.

@@ -58,28 +58,39 @@ describe('the horizon of a standalone run', () => {
    * Runs a plan by a clock that the test controls, and returns the horizons and drain orders that the generators
    * received.
    */
-  async function follow(seconds: number, stopAtMs: number | null) {
+  async function follow(seconds: number, stopAtMs: number | null, keys = {}) {
     const clock = new VirtualClock();
     const stop = new AbortController();
     const horizons: { readonly atMs: number; readonly horizonMs: number }[] = [];
     const drains: { readonly atMs: number }[] = [];
+    const deadlinesMs: number[] = [];
     const started = Promise.withResolvers<number>();
     const create = scripted({
       start: (startMs) => started.resolve(startMs),
       setHorizon: (horizonMs) => horizons.push({ atMs: clock.nowMs(), horizonMs }),
-      drain: (atMs) => drains.push({ atMs }),
+      drain: (atMs, deadlineMs) => void (drains.push({ atMs }), deadlinesMs.push(deadlineMs)),
     });
-    const running = runStandalone({ ...options(create, stop.signal), clock });
+    const running = runStandalone({ ...options(create, stop.signal), plan: { ...plan, ...keys }, clock });
     const startMs = await started.promise;
     if (stopAtMs !== null) {
       clock.advanceTo(startMs + stopAtMs);
       stop.abort();
     }
-    clock.advanceTo(startMs + seconds * 1_000);
+    clock.advanceTo(startMs + Math.max(stopAtMs ?? 0, seconds * 1_000));
     clock.advanceTo(startMs + 120_000);
     await running;
-    return { startMs, horizons, drains };
+    return { startMs, horizons, drains, deadlinesMs };
   }
+
+  it.each([
+    ['30 s by default', {}, null, [40_000]],
+    ['gracefulStop', { gracefulStopMs: 90_000 }, null, [100_000]],
+    ['5 s after a stop', { gracefulStopMs: 90_000 }, 9_500, [15_000]],
+    ['no more after a stop than without', { gracefulStopMs: 0 }, 9_500, [10_000]],
+    ['5 s after a stop while they finish', { gracefulStopMs: 90_000 }, 20_000, [100_000, 25_000]],
+  ])('leaves iterations in flight %s', async (_name, keys, stopAtMs, deadlinesMs) => {
+    expect((await follow(10, stopAtMs, keys)).deadlinesMs).toEqual(deadlinesMs);
+  });
 
   it('stays a second ahead of the run, so that generators stop if this process pauses', async () => {
     const { startMs, horizons } = await follow(10, null);
@@ -134,7 +145,19 @@ describe('a standalone run whose generators fail', () => {
     );
     expect(report.books).toMatchObject({ planned: 400, fired: 40, lost: 360, unanswered: 2, balanced: true });
     expect(report.nodes[0]).toMatchObject({ state: 'lost', lost: { fromMs: 1_000, toMs: 10_000, arrivals: 360 } });
+    expect(report.run.durationMs).toBe(1_000);
     expect(exitCodeOf(report)).toBe(121);
+  });
+
+  it('does not take the cap of a fixed number of iterations for its duration', async () => {
+    const fixed = parsePlan(text.replace(', duration: 10s', '').replace('target: 40', 'target: 40, iterations: 400'));
+    if (!fixed.ok) throw new Error(JSON.stringify(fixed.problems));
+    const dying = scripted({
+      aliveCount: () => 0,
+      onStart: (listener) => setImmediate(() => listener.onFault('generator 1 of 1 ended')),
+    });
+    const report = await runStandalone({ ...options(dying), plan: fixed.plan, clock: new VirtualClock() });
+    expect([report.run.durationMs, report.nodes[0]!.lost!.toMs, exitCodeOf(report)]).toEqual([0, 1_000, 121]);
   });
 
   it('names the step that failed during preparation', async () => {

@@ -1,10 +1,12 @@
 import { dealsIterations, endOfIterations } from '../../../load/generator/schedule/fixed-iterations.ts';
+import { stoppedGraceMs, timeToFinishMs } from '../../../load/plan/graceful-stop.ts';
 import { byAgent, everAssigned } from '../../state/by-agent.ts';
 import { iterationsOf } from '../../state/reducer/iterations.ts';
 import { awaitsTeardown } from '../../state/reducer/once.ts';
+import { shortensDrain } from '../../state/reducer/transitions.ts';
 import { agentKey, type DrainOrder, type Run } from '../../state/state.ts';
 import type { Controller, LeaderContext } from '../context.ts';
-import { completedGraceMs, finishAfterDeadlineMs, silentAfterMs, stoppedGraceMs, stuckAfterMs } from '../timings.ts';
+import { finishAfterDeadlineMs, silentAfterMs, stuckAfterMs } from '../timings.ts';
 
 /**
  * Ends the load at the end of the plan or of its iterations. Once every agent's last interval has arrived or can no
@@ -36,7 +38,7 @@ export class FinishController implements Controller {
     // After an election the horizon may still lag behind. It must reach the end first, so that generators account for
     // all arrivals.
     if (run.phase.name === 'running' && runMs !== null && runMs >= durationMs && run.horizonMs >= durationMs) {
-      const deadlineMs = durationMs + completedGraceMs;
+      const deadlineMs = durationMs + timeToFinishMs(run.plan, 'completed');
       await beginDraining(this.#context, run.id, () => ({ reason: 'completed', atMs: durationMs, deadlineMs }));
     } else if (run.phase.name === 'running' && runMs !== null && run.plan.load.iterations !== undefined) {
       await this.#endWithIterations(run, runMs);
@@ -91,7 +93,8 @@ export class FinishController implements Controller {
     if (awaitsTeardown(run)) return this.#beginTeardown(run);
     if (open.length > 0)
       log.warn({ run: run.id, agents: open }, 'finishing the run without the last intervals of some nodes');
-    await propose({ kind: 'finishRun', runId: run.id });
+    if (stop.abortReason === undefined) await propose({ kind: 'finishRun', runId: run.id });
+    else await propose({ kind: 'abortRun', runId: run.id, reason: stop.abortReason });
   }
 
   /**
@@ -122,10 +125,19 @@ export function stopRun(context: LeaderContext, runId: string, threshold?: numbe
     const atMs = Math.min(durationMs, run.horizonMs);
     // If the planned end has already passed, as it may if there was no leader for a while, the run is complete.
     const isOver = atMs === durationMs && (context.runMs(runId) ?? 0) >= durationMs;
-    const deadlineMs = atMs + stoppedGraceMs;
+    const deadlineMs = atMs + timeToFinishMs(run.plan, 'stopped');
     if (isOver) return { reason: 'completed', atMs, deadlineMs };
     return { reason: 'stopped', atMs, deadlineMs, ...(threshold !== undefined && { threshold }) };
   });
+}
+
+/** Gives the iterations of a draining run no more time than a stop would, if the plan has its own `gracefulStop`. */
+export async function hastenEnd(context: LeaderContext, runId: string): Promise<void> {
+  const { run } = context.state();
+  if (run?.id !== runId || run.phase.name !== 'draining') return;
+  const deadlineMs = Math.max(run.phase.stop.atMs, context.runMs(runId) ?? 0) + stoppedGraceMs;
+  const stop = { ...run.phase.stop, deadlineMs };
+  if (shortensDrain(run, stop)) await context.propose({ kind: 'beginDraining', runId, stop });
 }
 
 /** Orders the end of the load. Returns false if the run is not running. */

@@ -1,4 +1,6 @@
+import { TuttiError } from '../../../lib/errors.ts';
 import { byAgent } from '../../state/by-agent.ts';
+import { awaitsTeardown } from '../../state/reducer/once.ts';
 import type { Run } from '../../state/state.ts';
 import { assignedAgents, maxAgents, readyAgents, type Controller, type LeaderContext } from '../context.ts';
 import {
@@ -9,6 +11,7 @@ import {
   minRemainingToJoinMs,
   stableBeforeJoinMs,
 } from '../timings.ts';
+import type { WhyNotFiring } from './interval-collector.ts';
 
 /**
  * Keeps the horizon ahead of the run, and assigns the stripes to agents that can send load. It takes stripes from lost
@@ -16,16 +19,13 @@ import {
  */
 export class HorizonController implements Controller {
   readonly #context: LeaderContext;
-  /**
-   * Returns why a connected agent cannot send load: it has no generators left, or it is shutting down. Returns null if
-   * it can.
-   */
-  readonly #whyNotFiring: (key: string) => string | null;
+  /** Returns why a connected agent cannot send load, or null if it can. */
+  readonly #whyNotFiring: (key: string) => WhyNotFiring | null;
   readonly #leaderSinceMs: number;
   #extendedAtMs = -Infinity;
   #runTimeUnknownSinceMs: number | null = null;
 
-  constructor(context: LeaderContext, whyNotFiring: (key: string) => string | null) {
+  constructor(context: LeaderContext, whyNotFiring: (key: string) => WhyNotFiring | null) {
     this.#context = context;
     this.#whyNotFiring = whyNotFiring;
     this.#leaderSinceMs = context.clock.nowMs();
@@ -44,10 +44,7 @@ export class HorizonController implements Controller {
       const latest = state().run;
       if (latest?.id !== run.id || latest.phase.name !== 'running') return;
       const assignment = this.#nextAssignment(latest, runMs);
-      if (assignment === null) {
-        await propose({ kind: 'abortRun', runId: run.id, reason: 'no node is left that can send load' });
-        return;
-      }
+      if (assignment === null) return this.#abortWithoutAgents(latest);
       if (assignment.reason !== null) {
         this.#context.log.warn(
           { run: run.id, reason: assignment.reason, nodes: assignment.next.length },
@@ -61,6 +58,24 @@ export class HorizonController implements Controller {
       if (horizonMs > latest.horizonMs)
         await propose({ kind: 'extendHorizon', runId: run.id, horizonMs, runMs: nowRunMs });
     });
+  }
+
+  /** Aborts the run. A node that has lost its generators can start one for the teardown, so the run drains first. */
+  async #abortWithoutAgents(run: Run): Promise<void> {
+    const { log, propose } = this.#context;
+    const { horizonMs: atMs, id: runId } = run;
+    const reason = 'no node is left that can send load';
+    if (awaitsTeardown(run) && readyAgents(run).some((key) => this.#whyNotFiring(key) === 'has no generator left')) {
+      const stop = { reason: 'stopped', atMs, deadlineMs: atMs, abortReason: reason } as const;
+      try {
+        await propose({ kind: 'beginDraining', runId, stop });
+        return;
+      } catch (thrown) {
+        if (TuttiError.from(thrown).code !== 'UPGRADE_NEEDED') throw thrown;
+        log.warn({ run: runId }, 'skipping the teardown, because not every member is upgraded');
+      }
+    }
+    await propose({ kind: 'abortRun', runId, reason });
   }
 
   /**

@@ -4,6 +4,8 @@ import { agentKey, type AgentRef, type Run, type StartQuality } from '../../stat
 import { TuttiError } from '../../../lib/errors.ts';
 import { maxCollectedBytes, maxCollectedPerAgent } from '../timings.ts';
 
+export type WhyNotFiring = 'is shutting down' | 'has no generator left';
+
 export interface CollectedInterval {
   readonly agent: AgentRef;
   readonly start: StartQuality | null;
@@ -83,7 +85,7 @@ export class IntervalCollector {
   }
 
   /** Returns why the agent cannot send load, as it reported itself, or null if it can. */
-  whyNotFiring(key: string): string | null {
+  whyNotFiring(key: string): WhyNotFiring | null {
     const known = this.#agents.get(key);
     if (known?.isEnding === true) return 'is shutting down';
     return known?.generators === 0 ? 'has no generator left' : null;

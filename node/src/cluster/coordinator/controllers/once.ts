@@ -1,7 +1,9 @@
+import { stoppedGraceMs } from '../../../load/plan/graceful-stop.ts';
 import type { OncePart } from '../../../load/results/once-reports.ts';
 import { agentKey, type AgentRef, type OnceOutcome, type Run } from '../../state/state.ts';
 import type { Controller, LeaderContext } from '../context.ts';
-import { silentAfterMs, stoppedGraceMs } from '../timings.ts';
+import { silentAfterMs } from '../timings.ts';
+import type { WhyNotFiring } from './interval-collector.ts';
 
 /**
  * Chooses the agents that run the setup and the teardown, and gives up on one that is lost. It never chooses a second
@@ -9,12 +11,12 @@ import { silentAfterMs, stoppedGraceMs } from '../timings.ts';
  */
 export class OnceController implements Controller {
   readonly #context: LeaderContext;
-  readonly #whyNotFiring: (key: string) => string | null;
+  readonly #whyNotFiring: (key: string) => WhyNotFiring | null;
   readonly #leadingSinceMs: number;
   #waitingFor = '';
   #waitingSinceMs = 0;
 
-  constructor(context: LeaderContext, whyNotFiring: (key: string) => string | null) {
+  constructor(context: LeaderContext, whyNotFiring: (key: string) => WhyNotFiring | null) {
     this.#context = context;
     this.#whyNotFiring = whyNotFiring;
     this.#leadingSinceMs = context.clock.nowMs();
@@ -43,14 +45,19 @@ export class OnceController implements Controller {
       await this.#end(run, part, { state: 'skipped', reason: 'no prepared node is left' });
   }
 
-  /** Every candidate has the values of the setup, if that has succeeded. The leader itself is surely still there. */
+  /**
+   * Every candidate has the values of the setup, if that has succeeded. The leader itself is surely still there. An
+   * agent whose generators have died comes last, because it has to start a new one.
+   */
   #choose({ acknowledgements, setup }: Run): AgentRef | undefined {
     const { presence, self } = this.#context;
     const prepared = acknowledgements.filter(({ outcome }) => outcome.ok).map(({ agent }) => agent);
-    const able = [...prepared, ...(setup?.agent === undefined ? [] : [setup.agent])].filter(
-      (agent) => presence.downForMs(agentKey(agent)) === 0 && this.#whyNotFiring(agentKey(agent)) === null,
+    const staying = [...prepared, ...(setup?.agent === undefined ? [] : [setup.agent])].filter(
+      (agent) =>
+        presence.downForMs(agentKey(agent)) === 0 && this.#whyNotFiring(agentKey(agent)) !== 'is shutting down',
     );
-    return able.find((agent) => agentKey(agent) === agentKey(self)) ?? able[0];
+    const able = staying.filter((agent) => this.#whyNotFiring(agentKey(agent)) === null);
+    return able.find((agent) => agentKey(agent) === agentKey(self)) ?? able[0] ?? staying[0];
   }
 
   async #watch(run: Run, part: OncePart): Promise<void> {

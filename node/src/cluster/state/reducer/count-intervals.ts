@@ -10,9 +10,7 @@ import { byAgent, isReady } from '../by-agent.ts';
 import { agentKey, type AgentProgress, type Run } from '../state.ts';
 import { countConnections, countSeconds } from './count-seconds.ts';
 
-/**
- * One hour, far longer than any run drains. The limit keeps an interval with an absurd number from filling the memory.
- */
+/** One hour beyond the time to finish. The limit keeps an interval with an absurd number from filling the memory. */
 const maxSecondsAfterPlan = 3_600;
 
 type CountIntervals = Extract<CommandBody, { kind: 'countIntervals' }>;
@@ -50,7 +48,7 @@ export function countIntervals(run: Run, command: CountIntervals): Counted {
 }
 
 function refusal(run: Run, known: AgentProgress | undefined, interval: CountedInterval): string | null {
-  if (interval.number > run.plan.durationMs / 1_000 + maxSecondsAfterPlan)
+  if (interval.number > (run.plan.durationMs + (run.plan.gracefulStopMs ?? 0)) / 1_000 + maxSecondsAfterPlan)
     return 'it is far beyond the end of the plan';
   if (known === undefined)
     return isReady(run, agentKey(interval.agent)) ? null : 'the agent has not acknowledged the run';

@@ -13,7 +13,7 @@ import { firstFormat } from '../formats.ts';
 import type { ClusterState, DrainOrder, LostSpan, Run } from '../state.ts';
 import { standbyOf } from '../standby.ts';
 import { submitRun } from './submissions.ts';
-import { isOver } from './transitions.ts';
+import { isOver, shortensDrain } from './transitions.ts';
 import { widenSteps } from './widen-steps.ts';
 
 export type { ApplyResult } from './apply-result.ts';
@@ -102,6 +102,8 @@ function applyToRun(run: Run, command: RunCommand): RunOrRefusal {
     case 'dealIterations':
       return dealIterations(run, command);
     case 'beginDraining':
+      if (run.phase.name === 'draining' && shortensDrain(run, command.stop))
+        return { ...run, phase: { ...run.phase, stop: { ...run.phase.stop, deadlineMs: command.stop.deadlineMs } } };
       // Agents may already have started every arrival up to the horizon, so the run cannot end earlier.
       if (command.stop.atMs < Math.min(run.horizonMs, run.plan.durationMs) && !endsWithIterations(run, command.stop)) {
         return `the end at ${command.stop.atMs} ms is before the horizon at ${run.horizonMs} ms`;

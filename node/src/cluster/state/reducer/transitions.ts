@@ -1,4 +1,4 @@
-import type { DrainOrder, LostSpan, RunPhase, StartInstant } from '../state.ts';
+import type { DrainOrder, LostSpan, Run, RunPhase, StartInstant } from '../state.ts';
 
 /** An event that moves a run to its next phase. Only commands cause events, because the reducer has no clock. */
 export type PhaseEvent =
@@ -38,6 +38,14 @@ export function transition(phase: RunPhase, event: PhaseEvent): RunPhase | null 
       if (isOver(phase)) return null;
       return { name: 'aborted', reason: event.reason, endMs: event.endMs, lostSpans: event.lostSpans };
   }
+}
+
+/**
+ * Returns whether the order moves the deadline of a draining run forward. Older nodes refuse a second order, so it is
+ * allowed only for plans with a key that those nodes cannot read.
+ */
+export function shortensDrain({ phase, plan }: Run, { deadlineMs }: DrainOrder): boolean {
+  return phase.name === 'draining' && plan.gracefulStopMs !== undefined && deadlineMs < phase.stop.deadlineMs;
 }
 
 /** Returns whether the run has ended. Such a run accepts no more commands. */

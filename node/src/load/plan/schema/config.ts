@@ -1,7 +1,9 @@
 import * as z from 'zod';
 import { baseUrlProblem, parseResolveTarget, proxyProblem } from '../addresses.ts';
 import { parseCustomHeaders } from '../headers.ts';
+import { defaultGracefulStopMs } from '../graceful-stop.ts';
 import { planLimits } from '../limits.ts';
+import { formatDurationMs } from '../units.ts';
 import { authSchema } from './auth.ts';
 import { checkedText, duration, parsedText, scalarText, wholeNumber } from './fields.ts';
 
@@ -43,6 +45,10 @@ export const configSchema = z
       minMs: 1,
       maxMs: planLimits.durationMs,
     }).optional(),
+    gracefulStop: duration('How long iterations in flight may go on after the load has ended.', {
+      minMs: 0,
+      maxMs: planLimits.gracefulStopMs,
+    }).prefault(formatDurationMs(defaultGracefulStopMs)),
     skipTlsVerify: z
       .boolean()
       .meta({ title: 'true or false', description: 'Accepts any certificate for any host name.', mask: 'prose' })
