@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../lib/errors.ts';
+import { hasLoadRates } from '../load/results/rates.ts';
 import { exitCodeOf } from '../load/results/verdict.ts';
 import type { PlanFiles } from '../load/plan/files/plan-files.ts';
 import type { ClusterClient } from './client.ts';
@@ -24,7 +25,8 @@ export async function submit(
 ): Promise<void> {
   if (options.out !== undefined && options.wait !== true)
     throw new TuttiError('SETTINGS_INVALID', '--out needs --wait, because there is no result before the run has ended');
-  const loaded = await withBaseline(await loadPlanOrUrl(file, options), { ...options, node: nodesOf(options) });
+  const written = await loadPlanOrUrl(file, options);
+  const loaded = await withBaseline(written, { ...options, node: nodesOf(options) });
   await checkOutputFiles(options.out);
   const client = clientOf(options);
   const accepted = await sendPlan(client, loaded, options.idempotencyKey ?? randomUUID());
@@ -34,9 +36,18 @@ export async function submit(
     return printLine(`${accepted.created ? 'accepted as' : 'already accepted as'} ${accepted.run_id}`);
   }
   const report = await followRun(client, accepted.run_id, progressLine(options), options);
+  // Only the result tells by which rules the cluster has counted.
+  if (rateLimitsIn(loaded) > rateLimitsIn(written) && !hasLoadRates(report.run))
+    printNote(
+      'warning: the rates of this run cannot be compared with the baseline, because the cluster counted them by the rules ' +
+        'of an earlier release; upgrade and start all its nodes',
+    );
   await printReport(report, { ...options, plan: { text: loaded.text } });
   process.exitCode = exitCodeOf(report);
 }
+
+const rateLimitsIn = ({ plan: { thresholds = [] } }: LoadedPlan): number =>
+  thresholds.filter(({ statistic }) => statistic === 'perSecond').length;
 
 export function missingNodesText(missing: readonly string[]): string {
   return `the run starts without nodes that are not connected: ${missing.join(', ')}`;

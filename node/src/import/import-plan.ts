@@ -1,5 +1,8 @@
 import { TuttiError } from '../lib/errors.ts';
 import { isStackOverflow, LimitExceeded } from '../lib/work-limit.ts';
+import { gracefulStopFor, journeyMs } from '../load/check/extent.ts';
+import { defaultGracefulStopMs } from '../load/plan/graceful-stop.ts';
+import { formatDurationMs } from '../load/plan/units.ts';
 import { parsePlan } from '../load/plan/parse.ts';
 import type { Plan } from '../load/plan/plan.ts';
 import { secretsIn, type SecretValues } from '../load/plan/secrets.ts';
@@ -170,6 +173,11 @@ function validPlan(
     if (steps.length === 0) throw refuse(['it has no request to import', ...omissions.describeLeftOut()].join('\n'));
     const written = writePlan(draft, baseUrl);
     const parsed = parsePlan(written.text);
+    const longer = parsed.ok ? timesFor(parsed.plan) : null;
+    if (longer !== null) {
+      draft = { ...draft, config: { ...draft.config, ...longer } };
+      continue;
+    }
     if (parsed.ok) {
       const needs = secretsIn(parsed.plan);
       return {
@@ -187,6 +195,16 @@ function validPlan(
     // Problems that belong to no step are about the size of the whole plan.
     draft = without(draft, refusals.length > 0 ? refusals : stepsAfter(draft, Math.floor(steps.length * 0.9)));
   }
+}
+
+/** Returns times that let a long journey reach a steady load and finish, or null if those of the plan do. */
+function timesFor({ durationMs, scenarios }: Plan): Readonly<Record<string, string>> | null {
+  const finishMs = Math.max(...scenarios.map(gracefulStopFor));
+  if (2 * Math.max(...scenarios.map(journeyMs)) <= durationMs || 2 * finishMs <= durationMs) return null;
+  return {
+    duration: formatDurationMs(2 * finishMs),
+    ...(finishMs > defaultGracefulStopMs && { gracefulStop: formatDurationMs(finishMs) }),
+  };
 }
 
 /** A step that cannot stay. Without a problem of its own, the plan has no room for it. */

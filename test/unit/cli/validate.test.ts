@@ -63,8 +63,13 @@ setup: [{ ${get} }]`;
     ],
     [
       'iterations that are longer than the run',
-      thinking(minimal, '1m'),
-      'an iteration of "look" has 1m of think time, so none can finish in a run of 10s, which is too short to reach a steady load; set config.duration to at least 2m',
+      thinking(minimal, '20s'),
+      'an iteration of "look" has 20s of think time, so a run of 10s is too short to reach a steady load; set config.duration to at least 40s',
+    ],
+    [
+      'iterations that are longer than the time to finish',
+      thinking(minimal.replace('duration: 10s', 'duration: 10m'), '35s'),
+      'an iteration of "look" has 35s of think time, but gets only 30s to finish after the load, so the last ones are cut short; set config.gracefulStop to 40s',
     ],
     [
       'Basic credentials that are not encoded',

@@ -72,7 +72,7 @@ function encodeRun({ secondsPerStep, regions, timeline, elections, ...run }: Run
 
 function encodeStep(step: StepMeasurements): EncodedStep {
   const [scenario] = encodeMeasurements({
-    scenarios: [{ succeeded: 0, failed: 0, durationUs: noDurations, steps: [step] }],
+    scenarios: [{ succeeded: 0, failed: 0, cutShort: 0, durationUs: noDurations, steps: [step] }],
   });
   return scenario!.steps[0]!;
 }

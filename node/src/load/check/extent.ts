@@ -1,4 +1,5 @@
 import { flowOf } from '../plan/flow.ts';
+import { planLimits } from '../plan/limits.ts';
 import type { FlowNode, Plan, Scenario } from '../plan/plan.ts';
 
 /** How much one iteration does, at least and at most, if all its steps succeed at the first attempt. */
@@ -17,6 +18,16 @@ export function leastThinkMs(scenario: Scenario, limit: 'minMs' | 'maxMs'): numb
   const pause: Costs['pause'] = (time) => Math.max(time.minMs, time[limit]);
   const step = (index: number): number => pause(scenario.steps[index]!.thinkTime ?? { minMs: 0, maxMs: 0 });
   return extentOf(flowOf(scenario), { step, pause, parallel: (times) => Math.max(...times) }).least;
+}
+
+/** Returns the mean time that an iteration pauses, on the shortest way through its flow. */
+export function journeyMs(scenario: Scenario): number {
+  return Math.round((leastThinkMs(scenario, 'minMs') + leastThinkMs(scenario, 'maxMs')) / 2);
+}
+
+/** Suggests a time to finish: the longest think times and a few seconds for the responses, rounded up to ten seconds. */
+export function gracefulStopFor(scenario: Scenario): number {
+  return Math.min(planLimits.gracefulStopMs, Math.ceil((leastThinkMs(scenario, 'maxMs') + 5_000) / 10_000) * 10_000);
 }
 
 /** Averages a figure of each scenario by their weights. */

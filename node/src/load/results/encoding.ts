@@ -29,6 +29,7 @@ export function encodeMeasurements(measurements: Measurements): EncodedMeasureme
   return measurements.scenarios.map((scenario) => ({
     ok: scenario.succeeded,
     failed: scenario.failed,
+    ...(scenario.cutShort > 0 && { cutShort: scenario.cutShort }),
     duration: encodeHistogram(scenario.durationUs),
     steps: scenario.steps.map(encodeStep),
     ...encodeExtras(scenario),
@@ -92,6 +93,7 @@ export function decodeMeasurements(encoded: unknown, rules: 1 | 2 | 3 = 3): Meas
       return {
         succeeded: count(scenario.ok, at),
         failed: count(scenario.failed, at),
+        cutShort: rules >= 3 ? count(scenario.cutShort ?? 0, at) : 0,
         durationUs: histogram(scenario.duration, at),
         steps: list(scenario.steps, at).map((step, position) => decodeStep(step, `${at}, step ${position}`, rules)),
         ...(scenario.extras !== undefined && { extras: decodeExtras(scenario.extras, at) }),

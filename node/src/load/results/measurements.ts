@@ -25,6 +25,8 @@ export interface ScenarioMeasurements extends HasExtras, HasTallies {
   /** The number of iterations in which every step succeeded. */
   succeeded: number;
   failed: number;
+  /** Iterations in flight at the end that the target had not left waiting. Kept from the third rules on. */
+  cutShort: number;
   /** The durations of finished iterations, including think time. */
   readonly durationUs: Histogram;
   readonly steps: readonly StepMeasurements[];
@@ -122,6 +124,7 @@ export type EncodedMeasurements = readonly EncodedScenario[];
 export interface EncodedScenario extends EncodedTallies {
   readonly ok: number;
   readonly failed: number;
+  readonly cutShort?: number;
   readonly duration: string;
   readonly steps: readonly EncodedStep[];
   /** Omitted if empty. */

@@ -31,6 +31,7 @@ export function createMeasurements(plan: MeasuredPlan): Measurements {
     scenarios: plan.scenarios.map((scenario) => ({
       succeeded: 0,
       failed: 0,
+      cutShort: 0,
       durationUs: new Histogram(),
       steps: scenario.steps.map(createStep),
     })),
@@ -77,7 +78,7 @@ export function createStep(): StepMeasurements {
 /** Leaves `waiting` as it is, because those requests go on waiting in the next interval. */
 export function clearMeasurements({ scenarios }: Measurements): void {
   for (const scenario of scenarios) {
-    scenario.succeeded = scenario.failed = 0;
+    scenario.succeeded = scenario.failed = scenario.cutShort = 0;
     scenario.durationUs.reset();
     clearExtras(scenario);
     scenario.duringLoad?.clear();
@@ -116,6 +117,7 @@ export function addMeasurements(into: Measurements, from: Measurements): void {
 function addScenario(into: ScenarioMeasurements, from: ScenarioMeasurements): void {
   into.succeeded += from.succeeded;
   into.failed += from.failed;
+  into.cutShort += from.cutShort;
   into.durationUs.add(from.durationUs);
   addExtras(into, from);
   addTallies(into, from);

@@ -40,7 +40,7 @@ export function formatOfMeasurements(measurements: EncodedMeasurements): number 
 
 /** Returns the measurements as version 0.1.0 writes them. */
 export function withoutNewerFields(measurements: EncodedMeasurements): EncodedMeasurements {
-  return measurements.map(({ extras: _extras, duringLoad: _duringLoad, ...scenario }) => ({
+  return measurements.map(({ extras: _extras, duringLoad: _duringLoad, cutShort: _cutShort, ...scenario }) => ({
     ...scenario,
     steps: scenario.steps.map((step) =>
       Object.fromEntries(Object.entries(step).filter(([field]) => !newerFields.has(field))),

@@ -177,7 +177,8 @@ function missingReasons(judged: VerdictInput): readonly string[] {
         '(template_error); `tutti try` shows why',
     );
   }
-  const givenUp = settled ? nodes.reduce((sum, node) => sum + (node.lost === null ? node.inFlight : 0), 0) : 0;
+  const inFlight = nodes.reduce((sum, node) => sum + (node.lost === null ? node.inFlight : 0), 0);
+  const givenUp = settled ? inFlight - (books.cutShort ?? 0) : 0;
   if (givenUp > books.fired * maxMissingShare) {
     const effect =
       run.rules === undefined
@@ -185,7 +186,7 @@ function missingReasons(judged: VerdictInput): readonly string[] {
         : 'their open requests count with the time that they had waited';
     reasons.push(
       `${ofAll(givenUp, books.fired)} iterations were still unanswered when the time to finish them ran out: ` +
-        `${effect} (the target hangs, an iteration takes longer than that, or its node was stopped)`,
+        `${effect} (the target hangs, config.gracefulStop is too short, or their node was stopped)`,
     );
   }
   if (settled && !books.balanced)

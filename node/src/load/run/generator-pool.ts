@@ -61,7 +61,6 @@ class GeneratorPool implements Generators {
   #once: OnceCall | null = null;
   /** Runs the teardown if none of the other generators can. */
   #replacement: GeneratorPool | null = null;
-  #values: SharedValues = [];
   #tokens: NodeTokens | null = null;
   #startMs = 0;
   #horizonMs = 0;

@@ -164,6 +164,7 @@ export const resultShape = object({
   books: books.extend({
     ...each(amount.nullable(), 'planned', 'plannedUserMs'),
     unanswered: amount,
+    cutShort: amount.optional(),
     balanced: z.boolean(),
   }),
   nodes: z.array(node),

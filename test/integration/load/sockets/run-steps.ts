@@ -42,8 +42,11 @@ export async function iterate(plan: Plan, platform: HttpPlatform = {}): Promise<
   };
 }
 
-/** Starts a plan in a real engine. `end` puts the clock forward by `afterMs`, and cuts off what still runs. */
-export async function startEngine(plan: Plan): Promise<{ end(afterMs: number): Promise<readonly StepMeasurements[]> }> {
+/**
+ * Starts a plan in a real engine. `end` ends the load, calls `meanwhile`, puts the clock forward by `afterMs`, and cuts
+ * off what still runs.
+ */
+export async function startEngine(plan: Plan) {
   const clock = new ShiftedClock();
   const measurements = createMeasurements(plan);
   let finish = (): void => undefined;
@@ -67,12 +70,13 @@ export async function startEngine(plan: Plan): Promise<{ end(afterMs: number): P
   engine.extendHorizon(plan.durationMs);
   engine.start(startMs, startMs);
   return {
-    async end(afterMs) {
+    async end(afterMs: number, meanwhile = (): unknown => undefined) {
       const runMs = Math.ceil(clock.nowMs() - startMs);
       engine.drain(runMs, runMs + afterMs);
+      await meanwhile();
       clock.shiftMs += afterMs;
       await finished;
-      return measurements.scenarios[0]!.steps;
+      return measurements.scenarios[0]!;
     },
   };
 }

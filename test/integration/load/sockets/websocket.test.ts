@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';
@@ -245,12 +246,28 @@ it('the end of a run fails a step that still waits, and closes its socket', asyn
   const url = await serve((socket) => socket.on('message', () => onMessage(socket)));
   const engine = await startEngine(planWith(url, inSocket('{ send: { text: hi } }', '{ receive: {} }')));
   const closed = once(await arrived, 'close');
-  const [opening, , receive] = await engine.end(5_000);
+  const { steps, cutShort } = await engine.end(5_000);
+  const [opening, , receive] = steps;
+  expect(cutShort).toBe(0);
   expect([...receive!.errors]).toEqual([['timeout_error', 1]]);
   expect(receive!.unanswered!.responseUs.sum).toBeGreaterThanOrEqual(5e6);
   expect(receive!.examples).toMatchObject([{ error: 'timeout_error', unanswered: true }]);
   expect(extraCounts(opening!, 'closeCodes')).toEqual([[1001, 1]]);
   expect((await closed)[0]).toBe(1001);
+});
+
+it('the end of a run only cuts short a user who reads a feed that is alive', async () => {
+  const opened = Promise.withResolvers<WebSocket>();
+  const url = await serve(opened.resolve);
+  const engine = await startEngine(planWith(url, inSocket('{ receive: {}, repeat: { max: 9 } }')));
+  const socket = await opened.promise;
+  const { steps, cutShort } = await engine.end(20_000, async () => {
+    await delay(5);
+    socket.send('tick');
+    socket.ping();
+    await once(socket, 'pong');
+  });
+  expect([cutShort, steps[1]!.requests, steps[1]!.failed, steps[1]!.unanswered]).toEqual([1, 1, 0, null]);
 });
 
 it('a socket goes through the proxy, and never to a metadata address', async () => {

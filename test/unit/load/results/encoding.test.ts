@@ -84,6 +84,7 @@ const scenarioOf = (steps: number): fc.Arbitrary<Measurements['scenarios'][numbe
   fc.record({
     succeeded: amount,
     failed: amount,
+    cutShort: amount,
     durationUs: histogram,
     steps: fc.array(step, { minLength: steps, maxLength: steps }),
   });

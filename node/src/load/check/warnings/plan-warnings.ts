@@ -1,18 +1,19 @@
 import { inFlightLimit } from '../../generator/schedule/arrivals.ts';
 import { flowOf, sequencesOf } from '../../plan/flow.ts';
+import { timeToFinishMs } from '../../plan/graceful-stop.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { formatDurationMs } from '../../plan/units.ts';
 import { formatCount, formatCounted } from '../../results/text/format.ts';
 import { skippedBaselines } from '../../results/thresholds/baseline.ts';
-import { leastThinkMs, weightedMean } from '../extent.ts';
+import { gracefulStopFor, journeyMs, weightedMean } from '../extent.ts';
 import { dataWarnings } from './data-warnings.ts';
 import { requestWarnings } from './request-warnings.ts';
 import { urlWarnings } from './url-warnings.ts';
 
 /** Returns the average time that an iteration of the plan spends between its requests, on the shortest way through its flow. */
 export function meanThinkMs(plan: Plan): number {
-  return weightedMean(plan, (each) => (leastThinkMs(each, 'minMs') + leastThinkMs(each, 'maxMs')) / 2);
+  return weightedMean(plan, journeyMs);
 }
 
 /**
@@ -25,6 +26,7 @@ export function planWarnings(plan: Plan, maxRows = 10_000): readonly string[] {
     ...skippedBaselines(plan),
     ...tooFewWorkers(plan),
     ...longJourneys(plan),
+    ...cutShortJourneys(plan),
     ...typographicQuotes(plan),
     ...requestWarnings(plan),
     ...dataWarnings(plan),
@@ -54,20 +56,30 @@ function tooFewWorkers(plan: Plan): string[] {
 /** The report says the same of the iterations that it has measured (results/report/build-rates.ts). */
 function longJourneys({ durationMs, scenarios, load }: Plan): string[] {
   return scenarios.flatMap((scenario) => {
-    const leastMs = leastThinkMs(scenario, 'minMs');
-    const meanMs = Math.round((leastMs + leastThinkMs(scenario, 'maxMs')) / 2);
+    const meanMs = journeyMs(scenario);
     // Arrivals at a rate do not wait for each other, so a think time after the last request does not change their load.
     const spanMs = load.model === 'rps' ? meanMs - lastThinkMs(scenario) : meanMs;
-    const isUnsteady = load.iterations === undefined && spanMs > durationMs / 2;
-    const has = (ms: number): string => `an iteration of "${scenario.name}" has ${formatDurationMs(ms)} of think time`;
-    const run = `a run of ${formatDurationMs(durationMs)}`;
-    const remedy = `set config.duration to at least ${formatDurationMs(Math.ceil(meanMs / 500) * 1_000)}`;
-    if (leastMs >= durationMs) {
-      const unsteady = isUnsteady ? `, which is too short to reach a steady load; ${remedy}` : '';
-      return [`${has(leastMs)}, so none can finish in ${run}${unsteady}`];
-    }
-    return isUnsteady ? [`${has(meanMs)}, so ${run} is too short to reach a steady load; ${remedy}`] : [];
+    if (load.iterations !== undefined || spanMs <= durationMs / 2) return [];
+    return (
+      `an iteration of "${scenario.name}" has ${formatDurationMs(meanMs)} of think time, so a run of ` +
+      `${formatDurationMs(durationMs)} is too short to reach a steady load; ` +
+      `set config.duration to at least ${formatDurationMs(Math.ceil(meanMs / 500) * 1_000)}`
+    );
   });
+}
+
+function cutShortJourneys(plan: Plan): string[] {
+  // Without a duration, a fixed number of iterations all run to their end.
+  if (plan.load.iterations !== undefined && plan.durationMs === planLimits.durationMs) return [];
+  const allowedMs = timeToFinishMs(plan, 'completed');
+  return plan.scenarios
+    .filter((scenario) => journeyMs(scenario) > allowedMs)
+    .map(
+      (scenario) =>
+        `an iteration of "${scenario.name}" has ${formatDurationMs(journeyMs(scenario))} of think time, but gets only ` +
+        `${formatDurationMs(allowedMs)} to finish after the load, so the last ones are cut short; ` +
+        `set config.gracefulStop to ${formatDurationMs(gracefulStopFor(scenario))}`,
+    );
 }
 
 /** Returns the mean think time with which an iteration ends. */

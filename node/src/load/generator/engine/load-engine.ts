@@ -1,5 +1,6 @@
 import type { Clock } from '../../../lib/clock.ts';
 import { invariant } from '../../../lib/invariant.ts';
+import { defaultGracefulStopMs, timeToFinishMs } from '../../plan/graceful-stop.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Segment } from '../../results/during-load.ts';
 import type { Interval, Measurements } from '../../results/measurements.ts';
@@ -311,7 +312,9 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
   #finish(): void {
     this.#isOver = true;
     this.#disarm();
-    this.#runner.abandon(this.#nowMs - (this.#nowRunMs - this.#limits.endMs));
+    // A gracefulStop below the default must not turn slow requests into failed ones.
+    const shortenedMs = Math.max(0, defaultGracefulStopMs - timeToFinishMs(this.#options.plan, 'completed'));
+    this.#runner.abandon(this.#nowMs - (this.#nowRunMs - this.#limits.endMs) - shortenedMs);
     this.#loadModel!.settleRest(this.#limits.endMs);
     this.#supply?.close(0);
     this.#recorder.closeUntil(this.#nowRunMs);

@@ -30,7 +30,10 @@ export interface Runner {
   userLeft(user: number): void;
   /** Adds to the measurements how long requests have waited at this instant, which is the end of an interval. */
   noteLongWaits?(atMs: number): void;
-  /** Cancels all iterations without reporting their end. Requests that have waited since `loadEndMs` count as failed. */
+  /**
+   * Cancels all iterations without reporting their end. Requests that have waited since `loadEndMs` count as failed, and
+   * iterations that the target has not left waiting count as cut short.
+   */
   abandon(loadEndMs: number): void;
 }
 

@@ -64,6 +64,10 @@ export class CallReader implements ResponseReader {
     this.#context = context;
   }
 
+  get fedAtMs(): number | null {
+    return this.#step.isStream && this.#count > 0 ? this.#latestMs : null;
+  }
+
   onData(bytes: Buffer, response: Response, nowMs: number): boolean {
     if (!isGrpc(response)) return false;
     this.#frames.push(bytes);

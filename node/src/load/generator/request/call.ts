@@ -30,6 +30,8 @@ export interface ResponseReader extends Partial<BodyReader> {
   finish(response: Response, nowMs: number, exchange: Exchange): Reading;
   /** Called instead of `finish` after a timeout, or if the end of the run cuts the call off. */
   onUnanswered?(nowMs: number): void;
+  /** When the latest event or message of a stream arrived. Null before the first. */
+  readonly fedAtMs?: number | null;
   /** Explains a timeout. */
   whyUnfinished?(): string;
 }
@@ -76,6 +78,10 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
 
   protected get request(): HttpRequest {
     return this.#exchange.request ?? this.#request;
+  }
+
+  protected get fedAtMs(): number | null {
+    return this.#reader?.fedAtMs ?? null;
   }
 
   get lastRequest(): HttpRequest {

@@ -38,21 +38,23 @@ export abstract class TimedStep {
   protected abstract get phases(): PhaseClock;
   /** As it was last sent. Examples take its trace id. */
   protected abstract get request(): HttpRequest;
+  /** When the latest event or message arrived, if the step reads a feed. */
+  protected abstract get fedAtMs(): number | null;
 
   /**
    * Records a step that the end of the run has cut off. It has failed if it had all the time to finish. One that was sent
-   * later only counts with its wait, and one that has hardly waited is left out.
+   * later only counts with its wait. One that has hardly waited is left out, and so is a feed that is still alive.
    */
   giveUp(loadEndMs: number, nowMs: number): void {
-    if (this.#serviceUs(nowMs) < longWaitMs * 1000) return;
+    if (this.#serviceUs(nowMs) < longWaitMs * 1000 || (this.fedAtMs ?? -Infinity) > loadEndMs) return;
     const { measured, plannedMs, startedMs } = this.context;
     const failure = plannedMs <= loadEndMs ? 'timeout_error' : null;
     this.#recordWait(failure, nowMs);
     this.#offer(null, failure, nowMs);
+    this.context.giveUp((nowMs - plannedMs) * 1000, failure !== null);
     if (failure === null) return;
     measured.requests++;
     countFailure(measured, failure, nowMs - startedMs, 'givenUpUs');
-    this.context.tallyGivenUp();
   }
 
   /** Records how long the step has waited at this instant. */

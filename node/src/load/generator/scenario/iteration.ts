@@ -26,6 +26,7 @@ export class Iteration implements IterationState {
   startedMs = 0;
   segment: Segment = null;
   actionsInARow = 0;
+  isUnanswered = false;
   scenario!: RunnableScenario;
   state!: UserState;
   readonly #strand: Strand;

@@ -55,8 +55,8 @@ export interface StepContext {
   judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null;
   /** Counts the step and continues the iteration. `reason` explains a failure, unless its category says it all. */
   end(failure: ErrorCategory | null, reason: string, nowMs: number): void;
-  /** Adds the step and its iteration to the rates of failures, if the end of the run cuts it off as a timeout. */
-  tallyGivenUp(): void;
+  /** Reports that the end of the run has cut off a step that waited for the target, and whether that is a timeout. */
+  giveUp(waitedUs: number, hasFailed: boolean): void;
 }
 
 /** Starts one attempt at a step, which calls `context.end` exactly once, possibly before this returns. */

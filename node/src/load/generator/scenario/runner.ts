@@ -48,6 +48,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
   readonly #timers = new TimerHeap<Sleeper>();
   /** Finished iterations, kept for reuse. There are never more than the engine allows in flight at once. */
   readonly #free: Iteration[] = [];
+  readonly #all: Iteration[] = [];
   readonly #users: UserStates;
 
   constructor(parts: ScenarioRunnerParts, host: RunnerHost) {
@@ -63,6 +64,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
       hasNewVisitors: hasCookiesPerIteration && parts.isClosedModel,
       data: parts.data?.[index] ?? null,
       measured: parts.measurements.scenarios[index]!,
+      slowestUs: parts.measurements.scenarios[index]!.steps.map(() => 0),
     }));
     this.#protocols = [...new Set(Object.values(parts.protocols))].filter((each) => each !== undefined);
     this.#host = host;
@@ -72,8 +74,14 @@ export class ScenarioRunner implements Runner, IterationOwner {
 
   start(start: IterationStart): void {
     const scenario = this.#scenarios[start.scenario]!;
-    const iteration = this.#free.pop() ?? new Iteration(this);
+    const iteration = this.#free.pop() ?? this.#createIteration();
     iteration.begin(scenario, start, this.#users.take(scenario, start.user), this.nowMs());
+  }
+
+  #createIteration(): Iteration {
+    const iteration = new Iteration(this);
+    this.#all.push(iteration);
+    return iteration;
   }
 
   wake(nowMs: number): void {
@@ -109,11 +117,16 @@ export class ScenarioRunner implements Runner, IterationOwner {
 
   noteLongWaits(atMs: number): void {
     for (const protocol of this.#protocols) protocol.noteLongWaits(atMs);
+    for (const { measured, slowestUs } of this.#scenarios)
+      measured.steps.forEach(({ responseUs }, row) => (slowestUs[row] = Math.max(slowestUs[row]!, responseUs.max)));
   }
 
   abandon(loadEndMs = -Infinity): void {
     this.#timers.clear();
     for (const protocol of this.#protocols) protocol.close(loadEndMs);
+    const finished = new Set(this.#free);
+    for (const iteration of this.#all.splice(0))
+      if (!finished.has(iteration) && !iteration.isUnanswered) iteration.scenario.measured.cutShort++;
   }
 
   segmentOf(plannedMs: number, nowMs: number): Segment {

@@ -75,6 +75,10 @@ class StreamReader implements ResponseReader, EventListener {
     this.#parser = options.createParser(this);
   }
 
+  get fedAtMs(): number | null {
+    return this.#events === 0 ? null : this.#latestMs;
+  }
+
   onData(bytes: Buffer, response: Response, nowMs: number): boolean {
     this.#nowMs = nowMs;
     const stream = (this.#text ??= new TextStream(response.headers('content-encoding'), (text) => {

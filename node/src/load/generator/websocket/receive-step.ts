@@ -43,6 +43,10 @@ class Receive extends SocketWait {
     this.#step = step;
   }
 
+  protected override get fedAtMs(): number | null {
+    return this.socket.cause.readers.includes(this.#step) ? this.socket.lastTakenMs : null;
+  }
+
   /** Looks first at the messages that have already arrived. */
   override start(): void {
     super.start();

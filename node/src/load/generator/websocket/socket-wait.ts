@@ -58,6 +58,10 @@ export abstract class SocketWait extends TimedStep implements Waiter, Linked<Soc
     return this.socket.handshake;
   }
 
+  protected get fedAtMs(): number | null {
+    return null;
+  }
+
   onMessage(_message: ReceivedMessage): boolean {
     return false;
   }

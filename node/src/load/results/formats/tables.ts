@@ -267,6 +267,11 @@ export function accountingTable({ books }: RunReport): Table {
     ['Answered', books.answered, 'all steps succeeded'],
     ['Failed', books.failed, 'a step failed'],
     ['Unanswered', books.unanswered, 'still in flight at the last measurement'],
+    ...(books.cutShort
+      ? ([
+          ['Cut short', books.cutShort, 'part of unanswered: not left waiting, but longer than config.gracefulStop'],
+        ] as const)
+      : []),
   ] as const;
   return {
     columns: [...texts('Iterations'), ...figures('Count'), ...texts('Meaning')],

@@ -15,7 +15,15 @@ export const nodesOf = ({ nodes, run, plan, reportedSeconds }: ReportInput): rea
  * Adds up the iterations of all nodes. `unanswered` is counted separately instead of being derived from the other
  * counts, so that counting errors show up.
  */
-export function iterationsOf({ run, planned, users, settled, neverBegan, nodes }: ReportInput): IterationReport {
+export function iterationsOf({
+  run,
+  planned,
+  users,
+  settled,
+  neverBegan,
+  nodes,
+  regions,
+}: ReportInput): IterationReport {
   const books = zeroCounts();
   // No node was ever assigned any of the arrivals.
   if (neverBegan) books.notFired = planned ?? 0;
@@ -30,7 +38,9 @@ export function iterationsOf({ run, planned, users, settled, neverBegan, nodes }
     (planned === null || planned === accounted) &&
     books.fired === books.answered + books.failed + unanswered;
   const plannedUserMs = users === null ? null : users * run.durationMs;
-  return { ...books, planned, plannedUserMs, unanswered, balanced };
+  const scenarios = regions.flatMap(({ measurements }) => measurements.scenarios);
+  const cutShort = scenarios.reduce((sum, scenario) => sum + scenario.cutShort, 0);
+  return { ...books, planned, plannedUserMs, unanswered, ...((run.rules ?? 1) >= 3 && { cutShort }), balanced };
 }
 
 export function connectionsOf({ nodes, mostConnections = 0 }: ReportInput): Pick<RunReport['totals'], 'connections'> {

@@ -8,7 +8,13 @@ export interface IterationReport extends Readonly<IterationCounts> {
   readonly planned: number | null;
   /** The total time of all users, of which `heldUserMs` is a part: users times duration. Null for open load models. */
   readonly plannedUserMs: number | null;
+  /** The iterations that were in flight at the last measurement of their node. */
   readonly unanswered: number;
+  /**
+   * The part of `unanswered` that the target had not left waiting: the time to finish ran out while the user was
+   * thinking, holding a socket or a stream, or had only just sent a request. Omitted before the third rules.
+   */
+  readonly cutShort?: number;
   /** Whether the counts add up. If not, the run has not ended, or tutti has a bug. */
   readonly balanced: boolean;
 }

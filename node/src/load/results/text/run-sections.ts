@@ -57,6 +57,16 @@ export function iterationCounts({ run, verdict, books }: RunReport, colors: Colo
     ...(first === null ? wrap(closed, width, '    ') : countsLine(run, first, colors, width)),
     ...countsLine(run, second, colors, width),
     ...held,
+    ...cutShortNote(books).flatMap((note) => wrap(`  ${note}`, width, '    ')),
+  ];
+}
+
+/** Explains the unanswered iterations that are no fault of the target, if there are any. */
+function cutShortNote({ cutShort = 0, unanswered }: RunReport['books']): readonly string[] {
+  if (cutShort === 0) return [];
+  return [
+    `${formatCount(cutShort)} of ${formatCount(unanswered)} unanswered were only cut short by the end of the run; ` +
+      'config.gracefulStop sets the time to finish',
   ];
 }
 

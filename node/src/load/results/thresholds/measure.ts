@@ -50,7 +50,7 @@ export function measureStragglers(
       if (sum.failedIterationsUs !== null) durationUs.add(sum.failedIterationsUs);
       return sum;
     });
-    return { succeeded: 0, failed: durationUs.count, durationUs, steps };
+    return { succeeded: 0, failed: durationUs.count, cutShort: 0, durationUs, steps };
   });
   measure(into, threshold, plan, { scenarios });
 }

@@ -33,6 +33,8 @@ export interface RunnableScenario {
   readonly data: DataSource | null;
   readonly secrets: RunSecrets;
   readonly measured: ScenarioMeasurements;
+  /** For each step, the time of its slowest response in the earlier intervals. */
+  readonly slowestUs: number[];
 }
 
 /** What the strands of an iteration share. */
@@ -47,6 +49,8 @@ export interface IterationState {
   readonly segment: Segment;
   /** The actions since the iteration last waited for something. */
   actionsInARow: number;
+  /** Whether the end of the run has found one of its steps without an answer. */
+  isUnanswered: boolean;
   /** Takes a wait out of the duration of the iteration. */
   leaveOut(fromMs: number, toMs: number): void;
 }

@@ -174,7 +174,10 @@ export abstract class StepRunner implements StepContext {
     this.stepEnded(step, failure, opened, nowMs);
   }
 
-  tallyGivenUp(): void {
+  giveUp(waitedUs: number, hasFailed: boolean): void {
+    // A slow target is not a silent one: the response may have been on its way like those before it.
+    if (hasFailed || waitedUs > this.iteration.scenario.slowestUs[this.step!.row]!) this.iteration.isUnanswered = true;
+    if (!hasFailed) return;
     tally(this.measured, this.segment, 'failed');
     tally(this.measured, this.segment, 'timeout_error');
     tally(this.iteration.scenario.measured, this.iteration.segment, 'failed');
