@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { TuttiError } from '../../lib/errors.ts';
 import { countNames } from '../../load/results/merge.ts';
 import type { Interval, IterationCounts } from '../../load/results/measurements.ts';
-import { byUsageField, type NodeUsage } from '../../load/results/node-usage.ts';
+import { byUsageField, type NodeUsage, stallFields } from '../../load/results/node-usage.ts';
 import { iterationRequest, onceOutcome, oncePart } from './codec.ts';
 import type { CommandBody } from './commands.ts';
 import type { Acknowledgement, AgentRef, StartQuality } from './state.ts';
@@ -99,7 +99,12 @@ const interval = z.object({
   ),
   inFlight: count,
   measurements: z.unknown(),
-  usage: z.object(byUsageField(() => count)).exactOptional(),
+  usage: z
+    .object({
+      ...Object.fromEntries(stallFields.map((field) => [field, count.exactOptional()])),
+      ...byUsageField(() => count),
+    })
+    .exactOptional(),
 });
 const intervalMessage = z.object({
   runId: z.string().min(1),

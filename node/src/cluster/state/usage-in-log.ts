@@ -1,14 +1,25 @@
 import { z } from 'zod';
 import { invariant } from '../../lib/invariant.ts';
-import { byUsageField, usageFields } from '../../load/results/node-usage.ts';
+import { byUsageField, type NodeUsage, stallFields, stallUsage, usageFields } from '../../load/results/node-usage.ts';
 import type { Command } from './commands.ts';
 
 /**
  * Every run has usage, so a format for it would bar the way back to an older version after the first run. The log
  * therefore has it in the only place where older versions ignore what they do not know: inside the measurements. The
  * first scenario of a command gets `usage`, with an element for each interval: null, or the values of `usageFields`.
+ * After a stall, those of `stallFields` follow.
  */
 const packed = z.object({ usage: z.array(z.array(z.int().nonnegative()).min(usageFields.length).nullable()) });
+
+function valuesOf(usage: NodeUsage): readonly number[] {
+  const hasStall = stallFields.some((field) => field in usage);
+  return [...usageFields, ...(hasStall ? stallFields : [])].map((field) => usage[field] ?? 0);
+}
+
+const usageOf = (values: readonly number[]): NodeUsage => ({
+  ...byUsageField((_field, position) => values[position]!),
+  ...stallUsage((_field, position) => values[usageFields.length + position]),
+});
 
 /** Returns the command as the log has it. */
 export function packUsage(command: Command): Command {
@@ -16,7 +27,7 @@ export function packUsage(command: Command): Command {
   const [region, ...regions] = command.regions;
   const [scenario, ...scenarios] = region?.measurements ?? [];
   invariant(region !== undefined && scenario !== undefined, 'intervals with usage have no measurements');
-  const usage = command.intervals.map(({ usage: each }) => (each ? usageFields.map((field) => each[field]) : null));
+  const usage = command.intervals.map(({ usage: each }) => (each ? valuesOf(each) : null));
   const carrier = { ...scenario, usage };
   return {
     ...command,
@@ -34,7 +45,7 @@ export function unpackUsage(command: Command): Command {
   invariant(read.success, 'the usage in a command is damaged');
   const intervals = command.intervals.map((interval, at) => {
     const values = read.data.usage[at];
-    return values ? { ...interval, usage: byUsageField((_field, position) => values[position]!) } : interval;
+    return values ? { ...interval, usage: usageOf(values) } : interval;
   });
   return { ...command, intervals };
 }

@@ -1,4 +1,5 @@
 import { LoadEngine, type LoadEngineOptions } from './engine/load-engine.ts';
+import { StallWatch } from './engine/stall-watch.ts';
 import { UsageMeter } from './engine/usage-meter.ts';
 import { systemLoop } from './event-loop.ts';
 import { HttpClient, type HttpPlatform } from './http/client.ts';
@@ -41,10 +42,12 @@ export function createEngine(
   // (schedule/choose-scenario.ts).
   const random = seededRandom(hash(seed, hashText(share.node) + share.index));
   const isClosedModel = plan.load.model === 'concurrent';
+  // A stall calls for more connections only if arrivals go on, and would otherwise have shared the open ones.
+  const stalls = !isClosedModel && client.isShared ? new StallWatch(client) : null;
   const engine: LoadEngine = new LoadEngine({
     ...parts,
     clock: loop,
-    meter: new UsageMeter(loop, () => client.counts(), isClosedModel),
+    meter: new UsageMeter(loop, () => client.counts(), isClosedModel, stalls),
     runnerFor: (host, measurements) =>
       new ScenarioRunner({ scenarios, data, protocols, random, sources, nowMs, isClosedModel, measurements }, host),
   });

@@ -1,4 +1,5 @@
 import type { Threshold } from '../plan/thresholds.ts';
+import { responseTimesOf } from './breakdown.ts';
 import { heldLoadOf } from './capacity/held-load.ts';
 import type { StepMeasurements } from './measurements.ts';
 import { addMeasurements, createMeasurements, sumOfSteps } from './merge.ts';
@@ -30,6 +31,9 @@ export function buildReport(input: ReportInput): RunReport {
   const localErrors = { requests: allSteps.errors.get('local_error') ?? 0, of: allSteps.requests };
   const late = { requests: allSteps.latenessUs.countAbove(lateAboveMs * 1_000), of: allSteps.latenessUs.count };
   const hasThinkTime = input.plan.scenarios.some(({ steps }) => steps.some(({ thinkTime }) => thinkTime));
+  const thresholds = judgeThresholds(input.plan, samples, { ...input, durationMs: input.run.durationMs }).map(
+    (report, index) => ({ threshold: input.plan.thresholds![index]!, sample: samples[index]!, report }),
+  );
   return {
     schema: 'tutti.report/1',
     run: input.run,
@@ -37,6 +41,9 @@ export function buildReport(input: ReportInput): RunReport {
       ...input,
       books,
       late,
+      allSteps,
+      responseUs: responseTimesOf(allSteps),
+      thresholds,
       localErrors,
       hasThinkTime,
       unsent: unsentIterations(input, scenarios),
@@ -44,9 +51,8 @@ export function buildReport(input: ReportInput): RunReport {
     ...(input.setup && { setup: input.setup }),
     ...(input.teardown && { teardown: input.teardown }),
     ...(samples.length > 0 && {
-      thresholds: judgeThresholds(input.plan, samples, { ...input, durationMs: input.run.durationMs }).map(
-        (each, index) =>
-          judgesFailures(input.plan.thresholds![index]!, scenarios) ? { ...each, judgesFailures: true } : each,
+      thresholds: thresholds.map(({ threshold, report }) =>
+        judgesFailures(threshold, scenarios) ? { ...report, judgesFailures: true } : report,
       ),
     }),
     ...heldLoadOf(input, timed),

@@ -17,7 +17,7 @@ import {
   type StepMeasurements,
 } from './measurements.ts';
 import { countNames } from './merge.ts';
-import { usageFields } from './node-usage.ts';
+import { stallFields, usageFields } from './node-usage.ts';
 import { stepCounters, stepCounts } from './step-counters.ts';
 import { count, histogram, list, record, unreadable, type Unchecked } from './unchecked.ts';
 import { noUsage, type Usage } from './usage.ts';
@@ -204,7 +204,7 @@ export function intervalFromJson(encoded: unknown): Interval {
 /** The usage of a generator lacks the fields that only a node has. */
 function decodeUsage(encoded: unknown): Usage {
   const usage = record(encoded, 'usage');
-  const fields = usageFields.filter((field) => field in noUsage || field in usage);
+  const fields = [...usageFields, ...stallFields].filter((field) => field in noUsage || field in usage);
   return { ...noUsage, ...Object.fromEntries(fields.map((field) => [field, count(usage[field], `usage.${field}`)])) };
 }
 

@@ -1,5 +1,5 @@
 import type { UsageReport } from './report.ts';
-import type { Usage } from './usage.ts';
+import type { StallUsage, Usage } from './usage.ts';
 
 /** The usage of the generators of a node, with what their sums no longer tell. */
 export interface NodeUsage extends Usage {
@@ -15,9 +15,11 @@ export interface UsageSoFar {
   readonly latest: NodeUsage;
 }
 
+type UsageField = Exclude<keyof NodeUsage, keyof StallUsage>;
+
 /**
  * How the values of a field combine. A `level` adds up over the generators of one second, and its maximum counts over
- * time. The log lists the values in this order, so add new fields at the end.
+ * time. The log lists the values in this order, followed by those of `stallFields`.
  */
 const kinds = {
   elapsedMs: 'sum',
@@ -35,16 +37,23 @@ const kinds = {
   generators: 'level',
   peakDemandMs: 'level',
   usersNotStarted: 'sum',
-} as const satisfies Record<keyof NodeUsage, 'sum' | 'maximum' | 'level'>;
+} as const satisfies Record<UsageField, 'sum' | 'maximum' | 'level'>;
 
-export const usageFields = Object.keys(kinds) as readonly (keyof NodeUsage)[];
+export const usageFields = Object.keys(kinds) as readonly UsageField[];
+export const stallFields = ['lateAfterStall', 'shedAfterStall', 'saturatedAfterStallMs'] as const;
 
-/** Returns an object with a value for each field of a node's usage. */
+/** Returns an object with a value for each field that the usage of a node always has. */
 export function byUsageField<Value>(
-  valueOf: (field: keyof NodeUsage, position: number) => Value,
-): Record<keyof NodeUsage, Value> {
+  valueOf: (field: UsageField, position: number) => Value,
+): Record<UsageField, Value> {
   const entries = usageFields.map((field, position) => [field, valueOf(field, position)]);
-  return Object.fromEntries(entries) as Record<keyof NodeUsage, Value>;
+  return Object.fromEntries(entries) as Record<UsageField, Value>;
+}
+
+/** Returns the fields about stalls whose value is above 0. */
+export function stallUsage(valueOf: (field: keyof StallUsage, position: number) => number | undefined): StallUsage {
+  const entries = stallFields.map((field, position) => [field, valueOf(field, position) ?? 0] as const);
+  return Object.fromEntries(entries.filter(([, value]) => value > 0));
 }
 
 /** Completes the usage of one generator in one interval. That of a node stays as it is. */
@@ -55,11 +64,12 @@ export function asNodeUsage(usage: Usage): NodeUsage {
 }
 
 function combine(one: NodeUsage, other: NodeUsage, levels: 'sum' | 'maximum'): NodeUsage {
-  return byUsageField((field) =>
+  const always = byUsageField((field) =>
     (kinds[field] === 'level' ? levels : kinds[field]) === 'sum'
       ? one[field] + other[field]
       : Math.max(one[field], other[field]),
   );
+  return { ...always, ...stallUsage((field) => (one[field] ?? 0) + (other[field] ?? 0)) };
 }
 
 /** Merges what generators used in the same second. Returns undefined if none has reported it. */

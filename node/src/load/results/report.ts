@@ -195,6 +195,11 @@ export interface ThresholdReport {
 export interface Verdict {
   readonly kind: 'valid' | 'running' | 'generator-limited' | 'degraded' | 'aborted';
   readonly reasons: readonly string[];
-  /** Present if a run is generator-limited only because as many iterations as allowed were in flight. */
-  readonly limitedBy?: 'inFlight';
+  /**
+   * Present if a run is generator-limited only because as many iterations as allowed were in flight, or only because its
+   * target stalled.
+   */
+  readonly limitedBy?: 'inFlight' | 'stall';
+  /** Delays that do not count against the run. Omitted if there are none. */
+  readonly notes?: readonly string[];
 }

@@ -2,7 +2,7 @@
  * What generators used of their machine during an interval. All values are whole numbers. Times are added up over the
  * generators, so two busy generators use 2,000 ms of processor time a second.
  */
-export interface Usage {
+export interface Usage extends StallUsage {
   /** The time that passed. */
   readonly elapsedMs: number;
   /** Processor time, in user and kernel mode. */
@@ -29,6 +29,18 @@ export interface Usage {
   readonly connectionsOpened: number;
   /** The most connections that were open at once. */
   readonly mostConnections: number;
+}
+
+/**
+ * What a generator missed only because its target had stalled first, so that each arrival needed a new connection. A value
+ * of 0 is omitted, and nodes of earlier releases have none.
+ */
+export interface StallUsage {
+  /** Requests that were sent more than `lateAboveMs` late. */
+  readonly lateAfterStall?: number;
+  /** These are parts of `shed` and `saturatedMs`. */
+  readonly shedAfterStall?: number;
+  readonly saturatedAfterStallMs?: number;
 }
 
 export const noUsage: Usage = {

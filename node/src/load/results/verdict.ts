@@ -1,7 +1,11 @@
 import { exitCodes, type ExitCode } from '../../lib/exit-codes.ts';
-import type { UsageSoFar } from './node-usage.ts';
+import type { Histogram } from './histogram.ts';
+import { changesOutcome, changesPercentiles, type Delays, type JudgedThreshold } from './late-effect.ts';
+import type { StepMeasurements } from './measurements.ts';
+import type { NodeUsage, UsageSoFar } from './node-usage.ts';
+import { phases } from './phases.ts';
 import { isOftenSaturated, processorReasons } from './processor-limit.ts';
-import { formatCount, formatCounted } from './text/format.ts';
+import { formatCount, formatCounted, formatMs } from './text/format.ts';
 import type { IterationReport, NodeReport, RunReport, Verdict } from './report.ts';
 import { isTotalFailure } from './total-failure.ts';
 
@@ -15,6 +19,8 @@ export const lateAboveMs = 100;
  * late.
  */
 const maxLateShare = 0.01;
+/** One pause of the machine exceeds `maxLateShare` in a short run. Up to this share, what counts is the effect. */
+const maxHarmlessLateShare = 0.05;
 /**
  * Applies to planned arrivals, to the users' time, and to responses. With a lower limit, a single pause of the machine
  * would make a good run degraded.
@@ -40,6 +46,11 @@ export interface VerdictInput {
   readonly outOfContact?: readonly OutOfContact[];
   readonly books: IterationReport;
   readonly late: { readonly requests: number; readonly of: number };
+  /** The measurements of all steps together. */
+  readonly allSteps: StepMeasurements;
+  /** Their response times, with the waits of the requests that got no answer. */
+  readonly responseUs: Histogram;
+  readonly thresholds: readonly JudgedThreshold[];
   /** Requests that failed because the generating machine lacked a resource. */
   readonly localErrors: { readonly requests: number; readonly of: number };
   /** Iterations whose first request could not be built. The target cannot have caused that. */
@@ -58,57 +69,163 @@ export interface VerdictInput {
 export function verdictOf(judged: VerdictInput): Verdict {
   if (judged.neverBegan) return { kind: 'aborted', reasons: [abortReason(judged.run)] };
   const missing = missingReasons(judged);
-  const limited = limitedReasons(judged);
-  if (missing.length > 0) return { kind: 'degraded', reasons: [...missing, ...limited] };
-  const isInFlight = judged.run.rules !== undefined && limited.every((reason) => reason.endsWith(inFlightCause));
-  if (limited.length > 0)
-    return { kind: 'generator-limited', reasons: limited, ...(isInFlight && { limitedBy: 'inFlight' }) };
-  return { kind: judged.run.ended === null ? 'running' : 'valid', reasons: [] };
+  const delays = judgeDelays(judged);
+  const own = limitedReasons(judged, delays);
+  const limited = [...own, ...delays.stallReasons];
+  const notes = delays.notes.length > 0 && { notes: delays.notes };
+  if (missing.length > 0) return { kind: 'degraded', reasons: [...missing, ...limited], ...notes };
+  if (limited.length === 0) return { kind: judged.run.ended === null ? 'running' : 'valid', reasons: [], ...notes };
+  const isInFlight = judged.run.rules !== undefined && own.every((reason) => reason.endsWith(inFlightCause));
+  const limitedBy = own.length === 0 ? 'stall' : isInFlight ? 'inFlight' : null;
+  return { kind: 'generator-limited', reasons: limited, ...(limitedBy && { limitedBy }), ...notes };
 }
 
 function abortReason({ ended }: RunReport['run']): string {
   return ended === 'stopped' ? 'it was stopped' : (ended ?? 'no reason given');
 }
 
-function limitedReasons(judged: VerdictInput): readonly string[] {
-  const { books, late, localErrors, isStandalone = false, hasThinkTime } = judged;
-  const nodes = judged.nodes.flatMap(({ node, usage }) =>
-    usage === undefined ? [] : [{ name: isStandalone ? 'this machine' : `node ${node}`, usage: usage.total }],
+/** A node also reports its last run after an upgrade, so runs by earlier rules are judged as they were then. */
+const weighsDelays = ({ run }: VerdictInput): boolean => (run.rules ?? 1) >= 3;
+
+/** Returns the usage of each node, with how a sentence refers to the node. */
+function usagesOf(judged: VerdictInput): readonly { readonly name: string; readonly usage: NodeUsage }[] {
+  return judged.nodes.flatMap(({ node, usage }) =>
+    usage === undefined ? [] : [{ name: judged.isStandalone ? 'this machine' : `node ${node}`, usage: usage.total }],
   );
-  const sumOf = (field: 'readLate' | 'shed' | 'waitedForSocket' | 'usersNotStarted'): number =>
-    nodes.reduce((sum, { usage }) => sum + usage[field], 0);
-  const [readLate, waited] = [sumOf('readLate'), sumOf('waitedForSocket')];
-  const shed = Math.min(sumOf('shed'), books.dropped);
-  const due = plannedOf(books);
-  const isLate = late.requests > late.of * maxLateShare;
-  const isReadLate = readLate > late.of * maxLateShare;
-  const hasDropped = books.dropped > mayBeMissing(judged);
-  // If the two causes exceed the limit together, at least one of them exceeds half of it.
-  const isCause = (dropped: number): boolean => hasDropped && dropped > mayBeMissing(judged) / 2;
-  const held = isHeldByOverload(judged) ? heldReasons(judged) : [];
-  const notStarted = sumOf('usersNotStarted');
-  const lacksUsers = notStarted * judged.run.durationMs > (books.plannedUserMs ?? Infinity) * maxLateShare;
-  const fellBehind = (isLate && waited === 0) || isReadLate || isCause(shed) || held.length > 0 || lacksUsers;
-  return [
-    isLate &&
-      `${ofAll(late.requests, late.of)} requests were sent more than ${lateAboveMs} ms after their planned start`,
+}
+
+const sumOf = (judged: VerdictInput, field: keyof NodeUsage): number =>
+  usagesOf(judged).reduce((sum, { usage }) => sum + (usage[field] ?? 0), 0);
+
+const afterStall = (judged: VerdictInput, field: 'lateAfterStall' | 'shedAfterStall'): number =>
+  weighsDelays(judged) ? sumOf(judged, field) : 0;
+
+const longestLoopDelayMs = (judged: VerdictInput): number =>
+  Math.max(0, ...usagesOf(judged).map(({ usage }) => usage.maxLoopDelayUs / 1_000));
+
+/** If two causes of drops exceed the limit together, at least one of them exceeds half of it. */
+function isCauseOfDrops(judged: VerdictInput, dropped: number): boolean {
+  return judged.books.dropped > mayBeMissing(judged) && dropped > mayBeMissing(judged) / 2;
+}
+
+interface JudgedDelays {
+  /** Whether requests were sent late, or responses read late, through the fault of the generators and to an effect. */
+  readonly isLate: boolean;
+  readonly isReadLate: boolean;
+  readonly reasons: readonly string[];
+  readonly stallReasons: readonly string[];
+  readonly notes: readonly string[];
+}
+
+/** Sorts late requests and responses into those that a stall of the target caused, harmless ones, and the others. */
+function judgeDelays(judged: VerdictInput): JudgedDelays {
+  const { late, books, allSteps, thresholds } = judged;
+  const [stallLate, stallShed] = [afterStall(judged, 'lateAfterStall'), afterStall(judged, 'shedAfterStall')];
+  const [sent, read] = [Math.max(0, late.requests - stallLate), sumOf(judged, 'readLate')];
+  const [isLate, isReadLate] = [sent > late.of * maxLateShare, read > late.of * maxLateShare];
+  const latestMs = allSteps.latenessUs.max / 1_000;
+  const own = { sent, read, longestMs: latestMs + (read > 0 ? longestLoopDelayMs(judged) + lateAboveMs : 0) };
+  const decides = (delays: Delays): boolean => thresholds.some((each) => changesOutcome(delays, each));
+  const texts = [
+    isLate && `${ofAll(sent, late.of)} requests were sent more than ${lateAboveMs} ms after their planned start`,
     isReadLate &&
-      `${ofAll(readLate, late.of)} responses may have waited more than ${lateAboveMs} ms for a busy generator to ` +
+      `${ofAll(read, late.of)} responses may have waited more than ${lateAboveMs} ms for a busy generator to ` +
         'read them, so the target may be faster than the times say',
+  ].filter((text) => text !== false);
+  const isHarmless =
+    weighsDelays(judged) &&
+    texts.length > 0 &&
+    Math.max(sent, read) <= Math.max(1, late.of * maxHarmlessLateShare) &&
+    !changesPercentiles(own, judged.responseUs) &&
+    !decides(own);
+  const stallTexts = stallLate + stallShed > 0 ? [stallText(judged, stallLate, stallShed)] : [];
+  const stallMatters =
+    (stallShed > 0 && isCauseOfDrops(judged, Math.min(sumOf(judged, 'shed'), books.dropped))) ||
+    (stallLate > late.of * maxLateShare && decides({ sent: stallLate, read: 0, longestMs: latestMs }));
+  return {
+    isLate: isLate && !isHarmless,
+    isReadLate: isReadLate && !isHarmless,
+    reasons: isHarmless ? [] : texts,
+    stallReasons: stallMatters ? stallTexts : [],
+    notes: [
+      ...(isHarmless ? texts : []).map(
+        (text) => `${text}; this changes no threshold's outcome, and p50 and p95 by at most 5 % or 1 ms`,
+      ),
+      ...(stallMatters ? [] : stallTexts),
+    ],
+  };
+}
+
+function stallText({ late, books, allSteps }: VerdictInput, lateRequests: number, shed: number): string {
+  const effects = [
+    lateRequests > 0 &&
+      `${ofAll(lateRequests, late.of)} requests were sent up to ${formatMs(allSteps.latenessUs.max / 1_000)} late`,
+    shed > 0 && `${ofAll(shed, plannedOf(books))} planned iterations were dropped`,
+  ];
+  return (
+    'the target stalled first, so that each request needed a new connection, and these could not be opened as fast: ' +
+    effects.filter((effect) => effect !== false).join(', and ')
+  );
+}
+
+function limitedReasons(judged: VerdictInput, { isLate, isReadLate, reasons }: JudgedDelays): readonly string[] {
+  const { books, localErrors, hasThinkTime } = judged;
+  const nodes = usagesOf(judged).map(({ name, usage }) => {
+    const excusedMs = weighsDelays(judged) ? (usage.saturatedAfterStallMs ?? 0) : 0;
+    return { name, usage: { ...usage, saturatedMs: usage.saturatedMs - excusedMs } };
+  });
+  const waited = sumOf(judged, 'waitedForSocket');
+  const allShed = Math.min(sumOf(judged, 'shed'), books.dropped);
+  const shed = allShed - afterStall(judged, 'shedAfterStall');
+  const due = plannedOf(books);
+  const hasShed = isCauseOfDrops(judged, shed);
+  const held = isHeldByOverload(judged) ? heldReasons(judged) : [];
+  const notStarted = sumOf(judged, 'usersNotStarted');
+  const lacksUsers = notStarted * judged.run.durationMs > (books.plannedUserMs ?? Infinity) * maxLateShare;
+  const lacksSockets = (isLate || books.dropped > mayBeMissing(judged)) && waited > 0;
+  const wasSlow = (isLate && waited === 0) || isReadLate || hasShed || lacksUsers;
+  const processor = processorReasons({
+    nodes,
+    fellBehind: wasSlow || held.length > 0,
+    isUnpaced: books.plannedUserMs !== null && !hasThinkTime,
+  });
+  return [
+    ...reasons,
     localErrors.requests > localErrors.of * maxMissingShare &&
       `${ofAll(localErrors.requests, localErrors.of)} requests failed because a generating machine ran out of ` +
         'sockets, ports or memory (raise ulimit -n, or use more machines)',
-    isCause(shed) && `${ofAll(shed, due)} planned iterations were dropped because the generators could not keep up`,
-    isCause(books.dropped - shed) &&
-      `${ofAll(books.dropped - shed, due)} planned iterations were dropped ${inFlightCause}`,
+    hasShed && `${ofAll(shed, due)} planned iterations were dropped because the generators could not keep up`,
+    isCauseOfDrops(judged, books.dropped - allShed) &&
+      `${ofAll(books.dropped - allShed, due)} planned iterations were dropped ${inFlightCause}`,
     lacksUsers && `${formatCounted(notStarted, 'user')} never started because the generators could not keep up`,
     ...held,
-    (isLate || hasDropped) &&
-      waited > 0 &&
+    lacksSockets &&
       `${formatCounted(waited, 'request')} waited for a connection because a generating machine ran out of open ` +
         'files or ports (raise ulimit -n, set SOURCE_ADDRESSES, or use more generators or machines)',
-    ...processorReasons({ nodes, fellBehind, isUnpaced: books.plannedUserMs !== null && !hasThinkTime }),
+    ...processor,
+    ...(wasSlow && processor.length === 0 && !lacksSockets && weighsDelays(judged) ? briefCauses(judged) : []),
   ].filter((reason) => reason !== false);
+}
+
+/** Says why generators fell behind that were never saturated for a whole second. The result is never empty. */
+function briefCauses(judged: VerdictInput): readonly string[] {
+  const { phasesUs, failedPhasesUs } = judged.allSteps;
+  const blocked = [phasesUs, failedPhasesUs].reduce(
+    (sum, us) => sum + (us[phases.indexOf('blocked')]?.toHistogram().countAbove(lateAboveMs * 1_000) ?? 0),
+    0,
+  );
+  const pauseMs = longestLoopDelayMs(judged);
+  const paused = usagesOf(judged).find(({ usage }) => usage.maxLoopDelayUs / 1_000 === pauseMs);
+  const causes = [
+    blocked > afterStall(judged, 'lateAfterStall') &&
+      'requests needed new connections faster than a generator could open them (begin with a ramp, or add cores)',
+    pauseMs > lateAboveMs / 2 &&
+      `a generator on ${paused!.name} stood still for up to ${formatMs(pauseMs)}, because the machine was paused ` +
+        'or busy with other programs, or because a request or a response took that long to process',
+  ].filter((cause) => cause !== false);
+  return causes.length > 0
+    ? causes
+    : ['for moments, the generators had more work than processor time (add cores, or spread the load more evenly)'];
 }
 
 const ofAll = (part: number, whole: number): string => `${formatCount(part)} of ${formatCount(whole)}`;

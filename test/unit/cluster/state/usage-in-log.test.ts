@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { decodeInterval, encodeInterval } from '../../../../node/src/cluster/state/agent-messages.ts';
 import type { CountedInterval } from '../../../../node/src/cluster/state/commands.ts';
 import { firstFormat } from '../../../../node/src/cluster/state/formats.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../../../node/src/cluster/state/snapshot.ts';
@@ -23,6 +24,23 @@ it('keeps the usage of each node through the log and a snapshot, in the format t
   expect(nodes.map(({ usage }) => usage?.connections.mostOpen)).toEqual([9, undefined, 8]);
   expect(totals.connections).toEqual({ opened: 60, mostOpen: 7 + 5 });
   expect(script.state.format).toBe(firstFormat);
+});
+
+it('keeps what a stall of the target explains, which only some intervals have', () => {
+  const script = Script.running();
+  const stalled = (number: number): CountedInterval => {
+    const plain = withOpen(a, number, 1);
+    return { ...plain, usage: { ...plain.usage!, lateAfterStall: 40, saturatedAfterStallMs: 900 } };
+  };
+  const head = { runId: 'r', agent: a, start: null, generators: 1, isEnding: false };
+  const sent = encodeInterval(head, [JSON.stringify({ ...stalled(1), measurements: [] })]);
+  expect(decodeInterval(sent).cuts[0]!.usage).toEqual(stalled(1).usage);
+  script.count(withOpen(a, 0, 1), stalled(1));
+  script.state = decodeSnapshot(encodeSnapshot(script.state));
+  script.count(stalled(2), withOpen(a, 3, 1));
+  const { total, latest } = reportInput(script.run).nodes[0]!.usage!;
+  expect(total).toMatchObject({ lateAfterStall: 80, saturatedAfterStallMs: 1_800 });
+  expect(latest).toEqual(withOpen(a, 3, 1).usage);
 });
 
 it('lists the values in the order of the logs that exist', () => {

@@ -167,6 +167,6 @@ export function runAgainst(
     encoded: encodeMeasurements(measurements),
     steps: sumOfSteps(measurements),
     report: () => buildReport(result.reportInput({ state: 'finished', ended, endMs })),
-    total: (field) => intervals.reduce((sum, interval) => sum + interval[field], 0),
+    total: (field) => intervals.reduce((sum, interval) => sum + (interval[field] ?? 0), 0),
   };
 }

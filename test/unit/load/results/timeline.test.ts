@@ -145,6 +145,12 @@ describe('the figures of now', () => {
     expect(now([healthy(0), ...later, healthy(7)])).toMatchObject({ silentMs: 0 });
   });
 
+  it('do not take a stream that sends events for a silent target', () => {
+    const { run } = timelineOf([0, 1, 2].map((second) => ({ second, waiting: 1 })));
+    const streaming = run.map((span) => ({ ...span, events: 4 }));
+    expect([run, streaming].map((series) => recentFigures(series, 3)!.silentMs)).toEqual([2_000, 0]);
+  });
+
   it('do not take a pause of the load for a silent target', () => {
     expect(now([{ second: 0, responsesUs: [5] }, { second: 1 }, { second: 2, waiting: 1 }])).toMatchObject({
       silentMs: 0,

@@ -1,8 +1,10 @@
 import type { Interval } from '../../results/measurements.ts';
-import type { Usage } from '../../results/usage.ts';
+import type { StallUsage, Usage } from '../../results/usage.ts';
+import { lateAboveMs } from '../../results/verdict.ts';
 import type { EventLoop } from '../event-loop.ts';
 import type { LoadModel } from './load-model.ts';
 import { onTimeMs } from './load-shedder.ts';
+import type { StallWatch } from './stall-watch.ts';
 
 /** What a client has counted since it was created. `mostConnections` covers only the time since it was last asked. */
 export type ConnectionCounts = Pick<Usage, 'connectionsOpened' | 'mostConnections' | 'readLate' | 'waitedForSocket'>;
@@ -17,6 +19,7 @@ export class UsageMeter {
   readonly #loop: EventLoop;
   readonly #counts: () => ConnectionCounts;
   readonly #isClosedModel: boolean;
+  readonly #stalls: StallWatch | null;
   #countsBefore: ConnectionCounts = { connectionsOpened: 0, mostConnections: 0, readLate: 0, waitedForSocket: 0 };
   #since = { nowMs: 0, busyMs: 0, cpuMs: 0 };
   #sums = zeroSums();
@@ -25,10 +28,11 @@ export class UsageMeter {
   /** Since the start of the run. */
   readonly #totals = { cpuMs: 0, fired: 0 };
 
-  constructor(loop: EventLoop, counts: () => ConnectionCounts, isClosedModel: boolean) {
+  constructor(loop: EventLoop, counts: () => ConnectionCounts, isClosedModel: boolean, stalls: StallWatch | null) {
     this.#loop = loop;
     this.#counts = counts;
     this.#isClosedModel = isClosedModel;
+    this.#stalls = stalls;
     this.begin();
   }
 
@@ -53,7 +57,9 @@ export class UsageMeter {
   observe({ isBehind, usersNotStarted }: LoadModel, backlogMs: number): void {
     this.#usersNotStarted = usersNotStarted;
     const nowMs = this.#loop.nowMs();
-    if (isBehind || backlogMs > onTimeMs) this.#sums.behindMs += nowMs - this.#observedMs;
+    const isWaiting = isBehind || backlogMs > onTimeMs;
+    if (isWaiting) this.#sums.behindMs += nowMs - this.#observedMs;
+    this.#stalls?.observe(nowMs, isWaiting);
     this.#observedMs = nowMs;
   }
 
@@ -73,7 +79,7 @@ export class UsageMeter {
     this.#totals.fired += interval.books.fired;
     const isBehind = sums.shed > 0 || sums.behindMs > elapsedMs / 2;
     const isSaturated = busy > (isBehind ? busyShare : this.#isClosedModel ? fullShare : Infinity);
-    return {
+    const usage = {
       elapsedMs: Math.round(elapsedMs),
       cpuMs: Math.round(cpuMs),
       saturatedMs: isSaturated ? Math.round(elapsedMs) : 0,
@@ -87,6 +93,19 @@ export class UsageMeter {
       waitedForSocket: counts.waitedForSocket - before.waitedForSocket,
       connectionsOpened: counts.connectionsOpened - before.connectionsOpened,
       mostConnections: counts.mostConnections,
+    };
+    return { ...usage, ...this.#explainedByStall(usage, interval, since.nowMs) };
+  }
+
+  #explainedByStall(usage: Usage, { measurements }: Omit<Interval, 'number'>, fromMs: number): StallUsage {
+    if (this.#stalls === null) return {};
+    const { explainsLoad, explainsLateness } = this.#stalls.endInterval(fromMs, this.#since.nowMs);
+    const steps = explainsLateness ? measurements.scenarios.flatMap((scenario) => scenario.steps) : [];
+    const late = steps.reduce((sum, { latenessUs }) => sum + latenessUs.countAbove(lateAboveMs * 1_000), 0);
+    return {
+      ...(late > 0 && { lateAfterStall: late }),
+      ...(explainsLoad && usage.shed > 0 && { shedAfterStall: usage.shed }),
+      ...(explainsLoad && usage.saturatedMs > 0 && { saturatedAfterStallMs: usage.saturatedMs }),
     };
   }
 

@@ -89,6 +89,11 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     return Math.min(this.#pool.opener.waitingSinceMs, this.#answered.first?.answeredAtMs ?? Infinity);
   }
 
+  /** Whether any request may use any connection. */
+  get isShared(): boolean {
+    return this.#pool.isShared;
+  }
+
   get shortage(): 'processor' | 'sockets' | null {
     return this.#pool.opener.shortage;
   }

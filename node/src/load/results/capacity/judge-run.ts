@@ -97,6 +97,7 @@ function resultOf(report: RunReport, criteria: Criteria, stoppedFor: Overload | 
       overloadIn(report, { fromMs: criteria.warmUpMs, toMs: run.durationMs }, allowed)
     )?.text;
   if (verdict.kind !== 'generator-limited') return reason === undefined ? ['held'] : ['failed', reason];
+  if (verdict.limitedBy === 'stall') return ['failed', reason ?? 'the target stalled'];
   // An overloaded target also fills the limit on iterations in flight, and makes generators open many connections.
   const targetFailures = totals.failedRequests - (totals.errors.local_error ?? 0);
   const usualMs = criteria.usual?.service.p95 ?? Infinity;

@@ -12,13 +12,16 @@ export interface VerdictText {
   readonly meaning: string;
   /** The title and its meaning as one sentence, without a full stop. */
   readonly sentence: string;
+  /** The reasons, followed by the notes. */
   readonly reasons: readonly string[];
 }
 
 /** Puts the verdict of a report into the words that the terminal, the page and the report files share. */
 export function verdictText(report: RunReport): VerdictText {
   const [title, meaning] = wordsOf(report);
-  return { title, meaning, sentence: `${title}: ${meaning}`, reasons: report.verdict.reasons };
+  const { reasons, notes = [] } = report.verdict;
+  const marked = notes.map((note) => `note: ${note}`);
+  return { title, meaning, sentence: `${title}: ${meaning}`, reasons: [...reasons, ...marked] };
 }
 
 /** Returns how long the run took, such as "20.0 s", or "5.4 s of 20.0 s" if it has not reached its planned end. */
@@ -32,8 +35,7 @@ export function runTimeText({ durationMs, plannedDurationMs, plannedIterations }
 function wordsOf({ run, verdict: { kind, limitedBy } }: RunReport): readonly [title: string, meaning: string] {
   if (kind === 'aborted') return ['ABORTED before the start', meanings.aborted];
   const word = kind === 'running' ? 'VALID' : kind.toUpperCase();
-  const meaning =
-    limitedBy === 'inFlight' ? 'the target answers too slowly for this rate, or workers is too low' : meanings[kind];
+  const meaning = limitedBy === undefined ? meanings[kind] : limits[limitedBy];
   // While the run is in progress, the verdict can still change.
   if (run.ended === null) return [`${word} SO FAR`, meaning];
   if (run.ended !== 'stopped' || run.durationMs >= run.plannedDurationMs) return [word, meaning];
@@ -49,6 +51,11 @@ const meanings = {
   degraded: 'part of the load or of the measurements is missing',
   aborted: 'no load was sent',
 } as const satisfies Record<Verdict['kind'], string>;
+
+const limits = {
+  inFlight: 'the target answers too slowly for this rate, or workers is too low',
+  stall: 'a stall of the target kept the load from being sent as planned',
+} as const satisfies Record<NonNullable<Verdict['limitedBy']>, string>;
 
 /** Returns whether the verdict says that the figures do not describe the planned load. */
 export const isDoubtful = ({ kind }: Verdict): boolean => kind === 'degraded' || kind === 'generator-limited';

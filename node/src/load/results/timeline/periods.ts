@@ -93,11 +93,15 @@ function recentSpans(series: Series, until: number): Series {
 
 /**
  * A second is silent only if requests were waiting both at its start and at its end. Otherwise the load may merely have
- * paused, or the only request was sent just before the end.
+ * paused, or the only request was sent just before the end. The events of a stream count as responses.
  */
 function silentMs(series: Series, last: number): number {
   const isSilent = (at: number): boolean =>
-    at > 0 && series[at]!.responseUs.counts.length === 0 && series[at]!.waiting > 0 && series[at - 1]!.waiting > 0;
+    at > 0 &&
+    series[at]!.responseUs.counts.length === 0 &&
+    series[at]!.events === undefined &&
+    series[at]!.waiting > 0 &&
+    series[at - 1]!.waiting > 0;
   let first = last + 1;
   while (isSilent(first - 1)) first--;
   return first > last ? 0 : (series[last]!.to - series[first]!.from) * 1_000;

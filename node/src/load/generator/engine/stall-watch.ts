@@ -1,0 +1,84 @@
+import { lateAboveMs } from '../../results/verdict.ts';
+
+/** What the watch needs from a client whose requests share connections. */
+export interface WatchedClient {
+  /** What is lacking to open connections for the requests that wait. Null if none waits. */
+  readonly shortage: 'processor' | 'sockets' | null;
+  /** Lists the requests that had their turn up to this time and have no response yet. */
+  sentUntil(untilMs: number): readonly { readonly sentAtMs: number }[];
+}
+
+/** A look goes through all requests in flight. */
+const lookEveryMs = 100;
+/** The target has stalled if the requests that it holds are this many times as old as usual, plus `lateAboveMs`. */
+const minTimesUsual = 1.5;
+/** What is usual is the lowest of these, because the latest may already fall into the stall. */
+const usualSeconds = 3;
+/** How long a generator may take to catch up after a stall. */
+const catchUpMs = 2_000;
+/** A generator that stands still for this long is behind for a reason of its own. */
+const longPauseMs = 500;
+
+/**
+ * Tells whether a generator fell behind only because its target stalled. While a target holds its responses back, every
+ * arrival needs a new connection, and a TLS handshake costs as much processor time as dozens of requests.
+ */
+export class StallWatch {
+  readonly #client: WatchedClient;
+  /** The median age of the requests in flight, at the end of the last seconds without a stall. */
+  #usualAgesMs: readonly number[] = [];
+  #observedMs = Infinity;
+  #behindSinceMs = Infinity;
+  #nextLookMs = -Infinity;
+  /** Up to this time, a stall explains why the generator is behind. */
+  #explainedUntilMs = -Infinity;
+  /** Lateness is recorded when a request ends, which can be long after the stall. */
+  #explainsLateness = false;
+
+  constructor(client: WatchedClient) {
+    this.#client = client;
+  }
+
+  /** Call it every few milliseconds: a long gap is taken for a pause of the generator. */
+  observe(nowMs: number, isBehind: boolean): void {
+    const beforeMs = Math.min(this.#observedMs, nowMs);
+    this.#observedMs = nowMs;
+    const hasPaused = nowMs - beforeMs > lateAboveMs;
+    this.#behindSinceMs = isBehind || hasPaused ? Math.min(this.#behindSinceMs, beforeMs) : Infinity;
+    if (nowMs - beforeMs > longPauseMs) this.#explainedUntilMs = -Infinity;
+    // After a pause, requests seem old because their responses have not been read yet.
+    if (hasPaused) this.#nextLookMs = nowMs + lookEveryMs;
+    if (isBehind && nowMs >= this.#nextLookMs && this.#client.shortage === 'processor') this.#look(nowMs);
+    if (nowMs > this.#explainedUntilMs && nowMs - this.#behindSinceMs > lateAboveMs) this.#explainsLateness = false;
+  }
+
+  /** Ends an interval. Returns whether a stall explains its saturation and drops, and its late requests. */
+  endInterval(fromMs: number, nowMs: number): { readonly explainsLoad: boolean; readonly explainsLateness: boolean } {
+    const [explainsLoad, explainsLateness] = [this.#explainedUntilMs > fromMs, this.#explainsLateness];
+    const sentMs = this.#sentTimesMs();
+    if ((sentMs[0] ?? nowMs) > this.#explainedUntilMs) this.#explainsLateness = false;
+    if (!explainsLoad)
+      this.#usualAgesMs = [...this.#usualAgesMs, nowMs - (medianOf(sentMs) ?? nowMs)].slice(-usualSeconds);
+    return { explainsLoad, explainsLateness };
+  }
+
+  #look(nowMs: number): void {
+    this.#nextLookMs = nowMs + lookEveryMs;
+    const sentMs = medianOf(this.#sentTimesMs()) ?? nowMs;
+    const isStalled = nowMs - sentMs > Math.min(...this.#usualAgesMs) * minTimesUsual + lateAboveMs;
+    // The stall came first if the generator was not late yet when it sent the requests that the target holds.
+    const cameFirst = nowMs <= this.#explainedUntilMs || sentMs < this.#behindSinceMs + lateAboveMs;
+    if (!isStalled || !cameFirst) return;
+    this.#explainedUntilMs = nowMs + catchUpMs;
+    this.#explainsLateness = true;
+  }
+
+  #sentTimesMs(): readonly number[] {
+    return this.#client
+      .sentUntil(Infinity)
+      .map(({ sentAtMs }) => sentAtMs)
+      .sort((one, other) => one - other);
+  }
+}
+
+const medianOf = (ascending: readonly number[]): number | undefined => ascending[Math.floor(ascending.length / 2)];
