@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocketServer } from 'ws';
+import { planWarnings } from '../../../node/src/load/check/warnings/plan-warnings.ts';
 import { failuresOf } from './play.ts';
 import { importedHar, postJson, withoutGroups } from './recording.ts';
 import { openSite, type Site } from './site.ts';
@@ -23,6 +24,14 @@ function acceptSockets({ server }: Site, reply: (data: Buffer) => Buffer | strin
 }
 
 describe('the requests of a recording', () => {
+  it('get the time that a long journey needs to reach a steady load and to finish', async () => {
+    const { config, parsed } = await importedHar(
+      [0, 20, 40].map((second) => ({ url: `/${second}`, atMs: second * 1e3 })),
+    );
+    expect(config).toMatchObject({ duration: '2m', gracefulStop: '1m' });
+    expect(planWarnings(parsed)).toEqual([]);
+  });
+
   it('are one group for an action, parallel where they overlapped, and named by the route in their query', async () => {
     const { steps } = await importedHar([
       { url: '/board', headers: { accept: 'text/html' }, answer: '<title>Board</title>' },

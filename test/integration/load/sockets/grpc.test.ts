@@ -162,7 +162,7 @@ it('a failed call has an example with its message, and a silent stream fails at 
   const steps = `${call('Get', '', 'onFailure: continue')}\n${call('Search')}`;
   const engine = await startEngine(planWith(url, steps, 'showBodies: true', files));
   await searched;
-  const [get, search] = await engine.end(5_000);
+  const [get, search] = (await engine.end(5_000)).steps;
   expect(get!.examples).toMatchObject([{ status: 5, body: '{"code":"NOT_FOUND","message":"no café 100%"}' }]);
   expect([[...search!.errors], extraTimes(search!, 'noFirstEvent').count]).toEqual([[['timeout_error', 1]], 1]);
 });

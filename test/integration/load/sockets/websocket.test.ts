@@ -259,7 +259,7 @@ it('the end of a run fails a step that still waits, and closes its socket', asyn
 it('the end of a run only cuts short a user who reads a feed that is alive', async () => {
   const opened = Promise.withResolvers<WebSocket>();
   const url = await serve(opened.resolve);
-  const engine = await startEngine(planWith(url, inSocket('{ receive: {}, repeat: { max: 9 } }')));
+  const engine = await startEngine(planWith(url, inSocket('{ receive: {}, repeat: { times: 9 } }')));
   const socket = await opened.promise;
   const { steps, cutShort } = await engine.end(20_000, async () => {
     await delay(5);

@@ -3,6 +3,7 @@ import type { OnReadOpts, Socket } from 'node:net';
 import { createEngine } from '../../../../node/src/load/generator/create-engine.ts';
 import type { EventLoop } from '../../../../node/src/load/generator/event-loop.ts';
 import type { Network } from '../../../../node/src/load/generator/http/network.ts';
+import { timeToFinishMs } from '../../../../node/src/load/plan/graceful-stop.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import type {
   EncodedMeasurements,
@@ -156,7 +157,8 @@ export function runAgainst(
     if (stops(buildReport(result.reportInput({ state: 'running', ended: null, endMs })))) endMs = atMs + 1_000;
     else engine.extendHorizon(Math.min(endMs, atMs + 2_000));
   }
-  const [ended, graceMs] = endMs < plan.durationMs ? ['stopped', 5_000] : ['completed', 30_000];
+  const ended = endMs < plan.durationMs ? 'stopped' : 'completed';
+  const graceMs = timeToFinishMs(plan, ended);
   engine.drain(leavesAtMs ?? endMs, endMs + graceMs);
   machine.clock.advanceTo(endMs + graceMs + 1_000);
   return {

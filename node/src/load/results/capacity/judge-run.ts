@@ -1,3 +1,4 @@
+import { perSecondOf } from '../rates.ts';
 import type { Threshold } from '../../plan/thresholds.ts';
 import type { Overload, RunReport } from '../report.ts';
 import { formatMs, formatShare } from '../text/format.ts';
@@ -46,7 +47,9 @@ export function judgeRun(
   const [result, reason = null] =
     flawOf(report, stoppedFor) ??
     (planned.purpose === 'probe' ? recoveryOf(report, criteria) : resultOf(report, criteria, stoppedFor));
-  const { requestsPerSecond, response, service } = totals;
+  const { response, service } = totals;
+  // This is the rate once the journeys are under way. The run's own rate includes its start, when few of them are.
+  const requestsPerSecond = perSecondOf(totals.requests, run);
   const figures = { sentMs: run.durationMs, requestsPerSecond, failedShare: failedShareOf(report), response, service };
   return { ...planned, runId: run.id, result, reason, ...figures };
 }
