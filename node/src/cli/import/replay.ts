@@ -7,6 +7,7 @@ import { changesSomething } from '../../import/request.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
 import { scanTemplate } from '../../load/plan/template.ts';
+import { clip } from '../../load/plan/units.ts';
 import { SecretMask } from '../../load/results/secrets/secret-mask.ts';
 import { readSecretValues } from '../../load/run/read-secrets.ts';
 import { readSettings } from '../../settings/read.ts';
@@ -43,7 +44,7 @@ export async function replayImport(
   const asExpected = `answer as ${first.format === 'HAR' ? 'recorded' : first.format === 'OpenAPI' ? 'documented' : 'expected'}`;
   const count = ({ same, total }: PlayResult): string => `${same} of ${total} steps ${asExpected}`;
   const mask = new SecretMask();
-  const shown = (detail: string): string => mask.excerpt(detail);
+  const shown = (detail: string): string => clip(mask.excerpt(detail), 300);
   const inputs = { ...settings, mask };
   let plays = 0;
   const { imported, ...result } = await replay(importer, createPlay(origins, secretsOf, inputs), (played, next) => {

@@ -16,7 +16,7 @@ export interface PlayedStep {
 }
 
 export interface Difference {
-  /** Sentences that say how the step differs. They may quote the site. */
+  /** Sentences that say how the step differs. They may quote the site at any length, and are not masked yet. */
   readonly details: readonly string[];
   readonly cause: string;
   /** Whether the site may have counted it as a failed login. */
@@ -59,7 +59,7 @@ export function differenceOf(
   const said =
     played?.errors.find((error) => !known.includes(error)) ?? (response === undefined ? '' : plainTextOf(response));
   return {
-    details: [...details, ...(said ? [`the site says: ${said.length > 200 ? `${said.slice(0, 200)}...` : said}`] : [])],
+    details: [...details, ...(said ? [`the site says: ${said}`] : [])],
     cause: causeOf(step, played?.status ?? 0, isLogin, isLoggedOut),
     isRefusedLogin: isLogin || isLoggedOut,
     isDuplicate: played?.status === 409 || /unique|duplicate|already|taken|exists|in use/i.test(said),

@@ -1,7 +1,8 @@
 import { randomInt } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../load/plan/plan.ts';
-import { hideSecrets, type SecretValues, withBaseUrl } from '../../load/plan/secrets.ts';
+import { type SecretValues, withBaseUrl } from '../../load/plan/secrets.ts';
+import type { SecretMask } from '../../load/results/secrets/secret-mask.ts';
 import { NodeTokens } from '../../load/run/node-tokens.ts';
 import { type TriedStep, tryScenario } from '../../load/trial/try-scenario.ts';
 import type { Settings } from '../../settings/schema.ts';
@@ -24,12 +25,12 @@ export function locatedPlan({ parsed }: Imported, secrets: SecretValues): Plan {
 
 /**
  * Returns what plays a plan against its site, with the code of the generators. It sends nothing to other origins than
- * `origins`, and their https versions. `secretsOf` returns the values that a plan reads.
+ * `origins`, and their https versions. `secretsOf` returns the values that a plan reads. `mask` learns the secrets of each play.
  */
 export function createPlay(
   origins: readonly string[],
   secretsOf: (imported: Imported) => SecretValues,
-  settings: Settings,
+  settings: Settings & { readonly mask?: SecretMask },
 ): Play {
   const allowed = new Set(origins.flatMap((origin) => [origin, origin.replace(/^http:(?=[^:]*$)/, 'https:')]));
   return async (imported, keepsPace, goOn) => {
@@ -45,11 +46,11 @@ export function createPlay(
           if (!end.signal.aborted && !goOn(steps[row] ?? steps.at(-1)!, played)) end.abort();
         };
         const listener: Parameters<typeof tryScenario>[2] = {
-          onStep: (tried) => report(tried.row, playedOf(tried, scenario.steps[tried.row]!, secrets)),
+          onStep: (tried) => report(tried.row, playedOf(tried, scenario.steps[tried.row]!)),
           onDecision(decision) {
             if (decision.type !== 'failed') return;
             const { row, category, reason } = decision.failure;
-            report(row, { responses: [], failure: { kind: kindOf(category), reason: hideSecrets(reason, secrets) } });
+            report(row, { responses: [], failure: { kind: kindOf(category), reason } });
           },
           refusalOf({ url }) {
             const { origin } = new URL(url);
@@ -90,11 +91,7 @@ function kindOf(category: string): NonNullable<PlayedStep['failure']>['kind'] {
   return ['client_error', 'server_error', 'assertion_failed'].includes(category) ? 'judged' : 'unanswered';
 }
 
-function playedOf(
-  { exchanges, failure, failedAssertions }: TriedStep,
-  { assertions }: Step,
-  secrets: SecretValues,
-): PlayedStep {
+function playedOf({ exchanges, failure, failedAssertions }: TriedStep, { assertions }: Step): PlayedStep {
   const responses: Response[] = [];
   for (const { request, response } of exchanges) {
     if (response === null) continue;
@@ -125,5 +122,5 @@ function playedOf(
     .some(
       (each) => each.type !== 'statusCode' && !(each.type === 'expression' && each.expect.startsWith('response.path')),
     );
-  return { responses, failure: { kind, reason: hideSecrets(reason, secrets) }, failsOnContent };
+  return { responses, failure: { kind, reason }, failsOnContent };
 }

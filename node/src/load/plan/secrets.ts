@@ -1,4 +1,3 @@
-import { hidePlaces, KnownValues } from '../../lib/known-values.ts';
 import { baseUrlProblem, proxyProblem } from './addresses.ts';
 import type { Plan } from './plan.ts';
 import { isSecretName, scanTemplate, variablesOf } from './template.ts';
@@ -34,11 +33,4 @@ export function withBaseUrl(plan: Plan, values: SecretValues): ParseResult<Plan>
     filled = { ...filled, [key]: url };
   }
   return { ok: true, value: filled };
-}
-
-/** Replaces the values in a text that is shown to people, even if the text was cut in the middle of one. */
-export function hideSecrets(text: string, values: SecretValues | readonly string[]): string {
-  const known = new KnownValues();
-  for (const value of Object.values(values)) known.add(value);
-  return hidePlaces(text, known.placesIn(text));
 }

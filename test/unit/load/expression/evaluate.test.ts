@@ -10,6 +10,7 @@ import {
 import { JsonTemplate } from '../../../../node/src/load/generator/scenario/json-template.ts';
 import { Variables, type VariableSources } from '../../../../node/src/load/generator/scenario/variables.ts';
 import { parseTemplate } from '../../../../node/src/load/plan/template.ts';
+import { SecretMask } from '../../../../node/src/load/results/secrets/secret-mask.ts';
 import { aResponse } from '../generator/scenario/a-response.ts';
 
 function variablesOf(iteration = 17, sources: Partial<VariableSources> = {}): Variables {
@@ -208,7 +209,9 @@ describe('a value that is computed from a secret', () => {
     const variables = variablesOf(1, { shared: structuredClone(setup.export()) });
     const [element] = compileList('[sha256(b)]')(variables)!;
     const text = `${render('${a} ${b} ${sha256(a)} ${open}', variables)} ${element!.text}`;
-    expect(variables.withoutSecrets(text)).toBe('*** *** *** 6120622fc3a9 ***');
+    const mask = new SecretMask();
+    for (const secret of variables.secrets()) mask.learn(secret);
+    expect(mask.withoutKnown(text)).toBe('*** *** *** 6120622fc3a9 ***');
   });
 
   it('is not quoted when an expression fails', () => {

@@ -90,7 +90,7 @@ function compileCheck(assertion: Assertion, binding: Binding): Check {
       const fields = binding === 'response' ? responseFieldsIn(assertion.expect) : [];
       const found = (view: ResponseView, shorten: Shorten): string => {
         const value = holds(view);
-        if (value === null) return `that it cannot be evaluated: ${view.variables.expressionProblem}`;
+        if (value === null) return `that it cannot be evaluated: ${shorten(view.variables.expressionProblem)}`;
         return describeCondition(value, fields, view, shorten);
       };
       return { ...condition, holds, found };

@@ -3,7 +3,7 @@ import { programOf, type Program, type Scope } from '../../expression/program.ts
 import type { Subject } from '../../expression/subject.ts';
 import { plainValue, typedValue, type Value } from '../../expression/values.ts';
 import { withoutCredentials } from '../../plan/expression-text.ts';
-import { hideSecrets, type SecretValues } from '../../plan/secrets.ts';
+import type { SecretValues } from '../../plan/secrets.ts';
 import { isExpression, placeholdersOf, type Template } from '../../plan/template.ts';
 import { clip } from '../../plan/units.ts';
 import { IterationRandom } from './iteration-random.ts';
@@ -37,7 +37,7 @@ export function checkLength(length: number, maxLength: number): void {
 }
 
 const sharedByName = new WeakMap<readonly NamedValue[], ReadonlyMap<string, Value>>();
-/** Each takes a search through every text that is shown. A step computes far fewer. */
+/** A step computes far fewer. */
 const maxDerivedSecrets = 100;
 
 /**
@@ -49,7 +49,7 @@ const maxDerivedSecrets = 100;
 export class Variables implements Scope {
   iteration = 0;
   user = 0;
-  /** Why the last variable, expression or template that failed has no value. It contains no secrets. */
+  /** Why the last variable, expression or template that failed has no value. It is not masked yet. */
   problem = '';
   /** Why the last expression failed, without the expression itself. */
   expressionProblem = '';
@@ -180,9 +180,7 @@ export class Variables implements Scope {
       if (!(error instanceof ExpressionFailure)) throw error;
       // The library quotes values, and nobody knows what this expression has made of a secret on the way.
       const isSafe = reads === this.secretReads || !error.mayQuoteValues;
-      const why = isSafe
-        ? clip(this.withoutSecrets(error.message), 200)
-        : 'the reason is hidden, because it uses a secret';
+      const why = isSafe ? error.message : 'the reason is hidden, because it uses a secret';
       this.expressionProblem = why;
       this.problem = `the expression ${shown(source)} failed: ${why}`;
       return null;
@@ -209,11 +207,6 @@ export class Variables implements Scope {
     const values = [...(this.#shared?.values() ?? []), ...this.#values.values()];
     const marked = values.flatMap(({ text, isSecret }) => (isSecret ? [text] : []));
     return [...new Set([...Object.values(this.#sources.secrets ?? {}), ...marked, ...(this.#derivedSecrets ?? [])])];
-  }
-
-  /** Hides `secrets()` in a text that is shown to people. */
-  withoutSecrets(text: string): string {
-    return hideSecrets(text, this.secrets());
   }
 
   typed(name: string): unknown {

@@ -1,5 +1,6 @@
 import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
 import { type Segment, tally } from '../../../results/during-load.ts';
+import { clip } from '../../../plan/units.ts';
 import { countExtra, recordGroup } from '../../../results/extras.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../results/measurements.ts';
 import { maxHeldLength } from '../../../results/secrets/run-secrets.ts';
@@ -268,7 +269,7 @@ export abstract class StepRunner implements StepContext {
     tally(measured, segment, category);
     measured.errors.set(category, (measured.errors.get(category) ?? 0) + 1);
     if (reason !== '' && !measured.errorReasons.has(category))
-      measured.errorReasons.set(category, this.mask().excerpt(reason));
+      measured.errorReasons.set(category, clip(this.mask().excerpt(reason), 500));
   }
 
   #tallyBegun(): void {
