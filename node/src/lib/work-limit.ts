@@ -5,15 +5,35 @@
 
 /** A unit is about one step of a regular expression, or 10 to 20 ns. */
 export const maxWorkUnits = 300_000_000;
-/** Only a slow or busy machine reaches this before it has counted all units. */
-export const maxWorkMs = 8_000;
+/** One evaluation reaches this before it has counted all units only on a slow or busy machine, but many in a row do. */
+export const maxBlockedMs = 8_000;
+const shortTurnMs = 1_000;
 const unitsBetweenChecks = 1_000_000;
 
 /** An evaluation has reached a limit on its work, its depth or its result. The message names the limit. */
 export class LimitExceeded extends Error {}
 
 /** One for the process: evaluations are synchronous, and libraries cannot pass a budget on to their callbacks. */
-const budget = { untilCheck: unitsBetweenChecks, reserve: Infinity, deadlineMs: Infinity, isOpen: false };
+const budget = { untilCheck: unitsBetweenChecks, reserve: Infinity, isOpen: false };
+/** When the event loop last had a short turn. Infinity unless `limitBlocking` is in force. */
+let shortTurnAtMs = Infinity;
+
+/**
+ * Also ends large evaluations once the event loop has had no short turn for `maxBlockedMs`. Long turns in a row count
+ * together, because a generator must read the new horizon before it can report. Returns what lifts the limit.
+ */
+export function limitBlocking(): () => void {
+  let lastMs = (shortTurnAtMs = performance.now());
+  const timer = setInterval(() => {
+    const nowMs = performance.now();
+    if (nowMs - lastMs < shortTurnMs) shortTurnAtMs = nowMs;
+    lastMs = nowMs;
+  }, shortTurnMs / 10).unref();
+  return () => {
+    clearInterval(timer);
+    shortTurnAtMs = Infinity;
+  };
+}
 
 /**
  * Runs `evaluate` with a budget for `spendWork`. A call inside another shares the budget of the outer one, so that many
@@ -24,7 +44,6 @@ export function withWorkLimit<Result>(evaluate: () => Result, units = maxWorkUni
   budget.isOpen = true;
   budget.untilCheck = Math.min(units, unitsBetweenChecks);
   budget.reserve = units - budget.untilCheck;
-  budget.deadlineMs = Infinity;
   try {
     return evaluate();
   } finally {
@@ -40,15 +59,14 @@ export function spendWork(units: number, subject: string): void {
   if ((budget.untilCheck -= units) < 0) checkWork(subject);
 }
 
-/** Throws LimitExceeded if the budget or its time is spent. Call it between pieces of work that are not counted. */
+/** Throws LimitExceeded if the budget is spent, or the event loop is blocked for too long. Call it between pieces of work that are not counted. */
 export function checkWork(subject: string): void {
   if (budget.isOpen) {
-    const nowMs = performance.now();
-    budget.deadlineMs = Math.min(budget.deadlineMs, nowMs + maxWorkMs);
     budget.reserve += budget.untilCheck;
     budget.untilCheck = 0;
-    if (budget.reserve < 0 || nowMs > budget.deadlineMs)
-      throw new LimitExceeded(`${subject} takes too much work on a value of this size`);
+    if (budget.reserve < 0) throw new LimitExceeded(`${subject} takes too much work on a value of this size`);
+    if (performance.now() - shortTurnAtMs > maxBlockedMs)
+      throw new LimitExceeded(`large values have blocked the generator for ${maxBlockedMs / 1000} seconds`);
   }
   budget.untilCheck = budget.isOpen ? Math.min(budget.reserve, unitsBetweenChecks) : unitsBetweenChecks;
   budget.reserve -= budget.untilCheck;

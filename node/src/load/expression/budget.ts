@@ -1,5 +1,5 @@
 import { getHeapStatistics } from 'node:v8';
-import { LimitExceeded, maxWorkUnits, spendWork, withWorkLimit } from '../../lib/work-limit.ts';
+import { checkWork, LimitExceeded, spendWork, withWorkLimit } from '../../lib/work-limit.ts';
 
 /** Why an expression or a template has no value, in words for the author of the plan. */
 export class ExpressionFailure extends Error {
@@ -11,20 +11,12 @@ export class ExpressionFailure extends Error {
   }
 }
 
-/**
- * The work limit applies to one evaluation, but a generator may do hundreds before it gets to send its measurements. So
- * their time is limited too, below the ten seconds after which a silent generator is killed (run/stall-detector.ts).
- */
-const maxBlockedMs = 7_000;
 /** Most evaluations cost less than this, and never pay for a look at the clock. */
 const firstCheckAt = 10_000;
 const checkEvery = 1_000_000;
 
 /** The evaluation in progress. Evaluations never overlap. */
-const budget = { isOpen: false, cost: 0, nextCheckAt: 0, beganMs: null as number | null };
-/** How long evaluations have taken since the event loop last had a short turn. */
-let blockedMs = 0;
-let resetTimer: NodeJS.Timeout | null = null;
+const budget = { isOpen: false, cost: 0, nextCheckAt: 0 };
 
 /**
  * Runs an evaluation with a budget of its own, unless it is part of another evaluation. Throws ExpressionFailure if the
@@ -36,33 +28,16 @@ export function withBudget<Result>(evaluate: () => Result): Result {
     budget.isOpen = true;
     budget.cost = 0;
     budget.nextCheckAt = firstCheckAt;
-    budget.beganMs = null;
   }
   try {
-    // A regular expression never calls `spend`, so it gets less work once the generator has been blocked for a second.
-    return withWorkLimit(evaluate, maxWorkUnits / Math.max(1, blockedMs / 1000));
+    return withWorkLimit(evaluate);
   } catch (error) {
     if (error instanceof LimitExceeded) throw new ExpressionFailure(error.message);
     const isTooLarge = error instanceof RangeError || (error as { code?: unknown }).code === 'ERR_STRING_TOO_LONG';
     throw isTooLarge ? new ExpressionFailure('a value is too large or nested too deeply') : error;
   } finally {
-    if (isOutermost) close();
+    if (isOutermost) budget.isOpen = false;
   }
-}
-
-/** Two long turns in a row also silence a generator, because it must read the new horizon before it can report. */
-function resetAfterShortTurn(): NodeJS.Timeout {
-  const beforeMs = blockedMs;
-  return setTimeout(() => {
-    const wasLong = blockedMs - beforeMs > 1000;
-    resetTimer = wasLong ? resetAfterShortTurn() : null;
-    if (!wasLong) blockedMs = 0;
-  }).unref();
-}
-
-function close(): void {
-  budget.isOpen = false;
-  if (budget.beganMs !== null) blockedMs += performance.now() - budget.beganMs;
 }
 
 /**
@@ -75,10 +50,7 @@ export function spend(cost: number): void {
 }
 
 function check(cost: number): void {
-  resetTimer ??= resetAfterShortTurn();
-  const nowMs = performance.now();
-  if (blockedMs + nowMs - (budget.beganMs ??= nowMs) > maxBlockedMs)
-    throw new LimitExceeded(`expressions have blocked the generator for ${maxBlockedMs / 1000} seconds`);
+  checkWork('it');
   if (budget.cost > checkEvery) {
     // Values outlive their evaluation in the variables of many users, and V8 ends a process whose heap is full.
     const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();

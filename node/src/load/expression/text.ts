@@ -35,7 +35,8 @@ function hasAt(text: string, part: string, offset: number): boolean {
 /** A search can be a hundred times slower than is counted, so it stops after this many characters to be checked. */
 const windowLength = 1_000_000;
 
-function find(text: string, part: string, from = 0): number {
+/** Returns the offset of `part` in `text`, or -1. Throws once the work limit is reached. */
+export function find(text: string, part: string, from = 0): number {
   const head = part.slice(0, headLength);
   for (let start = from; start <= text.length;) {
     const window = text.slice(start, start + windowLength + head.length);

@@ -22,6 +22,8 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal
 const code = readFileSync(0, 'utf8');
 if (code !== '') loadGeneratorCode(code);
 const { MessageHandler } = await import('./message-handler.ts');
+const { limitBlocking } = await import('../../lib/work-limit.ts');
+limitBlocking();
 const generator = new MessageHandler((message) => send(message));
 
 function fault(thrown: unknown): void {

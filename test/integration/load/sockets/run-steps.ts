@@ -4,7 +4,7 @@ import { loadProtocols } from '../../../../node/src/load/generator/protocols.ts'
 import { iterateOnce } from '../../../../node/src/load/generator/run-once.ts';
 import type { PlanFiles } from '../../../../node/src/load/plan/files/plan-files.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
-import type { StepMeasurements } from '../../../../node/src/load/results/measurements.ts';
+import type { ScenarioMeasurements, StepMeasurements } from '../../../../node/src/load/results/measurements.ts';
 import { addMeasurements, createMeasurements } from '../../../../node/src/load/results/merge.ts';
 import { loopWith } from '../../../support/loop-with.ts';
 import { planOf } from '../../../unit/load/plan/a-plan.ts';
@@ -46,7 +46,9 @@ export async function iterate(plan: Plan, platform: HttpPlatform = {}): Promise<
  * Starts a plan in a real engine. `end` ends the load, calls `meanwhile`, puts the clock forward by `afterMs`, and cuts
  * off what still runs.
  */
-export async function startEngine(plan: Plan) {
+export async function startEngine(
+  plan: Plan,
+): Promise<{ end(afterMs: number, meanwhile?: () => unknown): Promise<ScenarioMeasurements> }> {
   const clock = new ShiftedClock();
   const measurements = createMeasurements(plan);
   let finish = (): void => undefined;
@@ -70,10 +72,10 @@ export async function startEngine(plan: Plan) {
   engine.extendHorizon(plan.durationMs);
   engine.start(startMs, startMs);
   return {
-    async end(afterMs: number, meanwhile = (): unknown => undefined) {
+    async end(afterMs, meanwhile) {
       const runMs = Math.ceil(clock.nowMs() - startMs);
       engine.drain(runMs, runMs + afterMs);
-      await meanwhile();
+      await meanwhile?.();
       clock.shiftMs += afterMs;
       await finished;
       return measurements.scenarios[0]!;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
-import { setTimeout } from 'node:timers/promises';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { limitBlocking } from '../../../../node/src/lib/work-limit.ts';
 import { checkExpression } from '../../../../node/src/load/expression/check.ts';
 import { compileProgram } from '../../../../node/src/load/expression/program.ts';
 import { Origin } from '../../../../node/src/load/generator/http/origin.ts';
@@ -16,20 +16,6 @@ import type { Random } from '../../../../node/src/load/generator/scenario/random
 import type { Variables } from '../../../../node/src/load/generator/scenario/variables.ts';
 import { someVariables } from '../generator/scenario/a-response.ts';
 import { changed, planOf, problemsOf } from '../plan/a-plan.ts';
-
-// The clock stands still, so only what is counted can end an evaluation.
-let nowMs = 0;
-let tickMs = 0;
-const twoTurns = (): Promise<void> => setTimeout(1).then(() => setTimeout(1));
-beforeEach(async () => {
-  await twoTurns();
-  tickMs = 0;
-  vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += tickMs));
-});
-afterEach(async () => {
-  vi.restoreAllMocks();
-  await twoTurns();
-});
 
 const tenMillion = 10_000_000;
 const times = (text: string, count: number, separator = ''): string => Array<string>(count).fill(text).join(separator);
@@ -76,15 +62,19 @@ describe('an expression', () => {
     expect(valueOf('size(xs)', variables)).toBe('1000');
   });
 
-  it('fails once evaluations have blocked the generator for seconds, until it has had a short turn', async () => {
-    tickMs = 1000;
-    const outcomes = Array.from({ length: 10 }, () => valueOf('size(c)', variables));
-    expect([outcomes[0], outcomes[9]]).toEqual(['10000000', expect.stringContaining('blocked the generator')]);
-    await setTimeout(1);
-    expect(valueOf('size(c)', variables)).toContain('blocked the generator');
-    tickMs = 0;
-    await twoTurns();
-    expect(valueOf('size(c)', variables)).toBe('10000000');
+  it('fails once the generator has been blocked for seconds, until it has had a short turn', () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    let nowMs = 0;
+    vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+    const lift = limitBlocking();
+    onTestFinished(() => void (lift(), vi.restoreAllMocks(), vi.useRealTimers()));
+    const afterTurnOf = (ms: number): string => {
+      nowMs += ms;
+      vi.advanceTimersToNextTimer();
+      return valueOf('size(c)', variables);
+    };
+    const blocked = expect.stringContaining('blocked the generator') as string;
+    expect([5_000, 5_000, 1_500, 100].map(afterTurnOf)).toEqual(['10000000', blocked, blocked, '10000000']);
   });
 });
 

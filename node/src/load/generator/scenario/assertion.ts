@@ -1,3 +1,4 @@
+import { find } from '../../expression/text.ts';
 import { responseFieldsIn } from '../../plan/expression-text.ts';
 import { isSameNumber } from '../../plan/numbers.ts';
 import type { Assertion } from '../../plan/plan.ts';
@@ -71,7 +72,7 @@ function compileCheck(assertion: Assertion, binding: Binding): Check {
       const text = parseTemplate(assertion.text);
       return bodyCheck(({ body, variables }) => {
         const rendered = variables.render(text);
-        return rendered === null ? variables.problem : body.includes(rendered);
+        return rendered === null ? variables.problem : find(body, rendered) >= 0;
       });
     }
     case 'bodyMatches': {

@@ -19,8 +19,9 @@ export class JsonDocument {
     this.value = value;
   }
 
-  /** Returns null if the text is not JSON. */
+  /** Returns null if the text is not JSON. Throws if the work limit is reached. */
   static parse(text: string): JsonDocument | null {
+    spendWork(text.length, 'reading JSON');
     try {
       return new JsonDocument(text, JSON.parse(text));
     } catch {

@@ -1,4 +1,4 @@
-import { maxWorkMs } from '../../../lib/work-limit.ts';
+import { maxBlockedMs } from '../../../lib/work-limit.ts';
 import type { Step } from '../../plan/plan.ts';
 import { noStatus } from '../../results/statuses.ts';
 import { formatMs } from '../../results/text/format.ts';
@@ -85,7 +85,7 @@ class Receive extends SocketWait {
     this.#problem = problem;
     const sinceMs = Math.max(atMs, this.startedMs);
     if (this.#burst.sinceMs !== sinceMs) this.#burst = { sinceMs, workMs: 0 };
-    if ((this.#burst.workMs += workMs) > maxWorkMs / 2)
+    if ((this.#burst.workMs += workMs) > maxBlockedMs / 2)
       this.fail('assertion_failed', '"until" takes too much work on so many messages', sinceMs);
   }
 

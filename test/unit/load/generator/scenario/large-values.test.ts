@@ -183,6 +183,11 @@ it('regular expressions of assertions and extractions count their work', () => {
   expect(outcomes.map((text) => text.startsWith('a regular expression takes too much work'))).toEqual([true, true]);
 });
 
+it('bodyContains counts its work', () => {
+  const check = compileAssertion({ type: 'bodyContains', text: `${'a'.repeat(5_000)}b${'a'.repeat(5_000)}` });
+  expect(outcomeOf(() => check.passes(aResponse({ body: 'a'.repeat(1_000_000) })))).toContain('takes too much work');
+});
+
 it('the list of an extraction has a limit on its length', () => {
   const jsonPath = `$[${Array.from({ length: 70 }, () => 0).join()}]`;
   expect(() => extractAll({ type: 'jsonPath', jsonPath }, `["${'x'.repeat(2 ** 20)}"]`)).toThrow(/longer than 64 MiB/);
