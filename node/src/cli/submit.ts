@@ -49,13 +49,10 @@ export async function submit(
 const rateLimitsIn = ({ plan: { thresholds = [] } }: LoadedPlan): number =>
   thresholds.filter(({ statistic }) => statistic === 'perSecond').length;
 
-export function missingNodesText(missing: readonly string[]): string {
-  return `the run starts without nodes that are not connected: ${missing.join(', ')}`;
-}
-
 /** Returns what the user should know about a run that the cluster has accepted. */
 export function notesOn({ missing, warning }: Pick<Accepted, 'missing' | 'warning'>): readonly string[] {
-  return [...(missing.length > 0 ? [missingNodesText(missing)] : []), ...(warning === undefined ? [] : [warning])];
+  const without = `the run starts without nodes that are not connected: ${missing.join(', ')}`;
+  return [...(missing.length > 0 ? [without] : []), ...(warning === undefined ? [] : [warning])];
 }
 
 export interface Accepted {

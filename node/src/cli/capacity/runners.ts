@@ -8,7 +8,7 @@ import { readSettings } from '../../settings/read.ts';
 import type { ClusterClient } from '../client.ts';
 import type { LoadedPlan } from '../plan-file.ts';
 import type { ProgressLine } from '../progress.ts';
-import { missingNodesText, sendPlan } from '../submit.ts';
+import { notesOn, sendPlan } from '../submit.ts';
 import { resultOf, showRun } from '../watch.ts';
 
 /** Runs a plan to its end, or until `signal` stops it, and returns its report. */
@@ -42,8 +42,9 @@ export function localRunner(generators: string | undefined): Runner {
 /** Sends the load from a cluster. The runner rejects as `sendPlan` and `showRun` do. */
 export function clusterRunner(client: ClusterClient): Runner {
   return async (plan, line, signal) => {
-    const { run_id: runId, missing } = await sendPlan(client, plan, randomUUID());
-    if (missing.length > 0) line.say(missingNodesText(missing));
+    const accepted = await sendPlan(client, plan, randomUUID());
+    for (const note of notesOn(accepted)) line.say(note);
+    const runId = accepted.run_id;
     const stop = (): void => {
       const body = JSON.stringify({ run_id: runId, tenant: null });
       client.post('/stop', { 'content-type': 'application/json' }, body).catch((thrown: unknown) => {
