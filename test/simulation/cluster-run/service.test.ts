@@ -165,6 +165,20 @@ describe('the service on any node', () => {
     checkFinished(sim);
   });
 
+  it('warns that a member of 0.3.0 keeps the earlier rates', async () => {
+    const sim = new SimulatedCluster(1, 3);
+    sim.cluster.formats.set('n2', 22);
+    await sim.untilFormed();
+    let warning: string | undefined;
+    const submission = { planText: planText(5, 3), submissionId: 'one' };
+    void sim
+      .leader()!
+      .runtime.runs.submit(submission)
+      .then((answer) => (warning = answer.warning ?? ''));
+    await sim.until(() => warning !== undefined);
+    expect(warning).toMatch(/its rates include .* upgrade node n2$/);
+  });
+
   it('refuses an invalid plan before it reaches the log', async () => {
     const sim = new SimulatedCluster(1, 3);
     await sim.untilFormed();

@@ -3,7 +3,7 @@ import type { CheckPlan } from '../../load/check/check-plan.ts';
 import { planWarnings } from '../../load/check/warnings/plan-warnings.ts';
 import { isStoppable } from '../../load/results/progress.ts';
 import type { RunReport } from '../../load/results/report.ts';
-import { firstRulesWarning } from './format-readers.ts';
+import { earlierRulesWarning } from './format-readers.ts';
 import type { LeaderCall, LeaderCalls } from './leader-calls.ts';
 import {
   adjustLoadAsLeader,
@@ -35,8 +35,8 @@ export function createRunService(options: RunServiceOptions): RunService {
     local: async (leader, { runId, ...submission }) => {
       const submitted = await submitAsLeader(leader, submission, runId);
       const { run } = leader.state();
-      const hasFirstRules = run?.id === runId && run.rules === undefined;
-      return hasFirstRules ? { ...submitted, warning: firstRulesWarning(leader.readers()) } : submitted;
+      if (run?.id !== runId || run.rules === 3) return submitted;
+      return { ...submitted, warning: earlierRulesWarning(run.rules, leader.readers()) };
     },
   };
   const stop: LeaderCall<{ readonly tenant: string | null; readonly runId: string }, { readonly runId: string }> = {

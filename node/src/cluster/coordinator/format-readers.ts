@@ -3,8 +3,8 @@ import type { CommandBody } from '../state/commands.ts';
 import type { ClusterState } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
 
-/** The format of a run that has `rules`. */
-const secondRulesFormat = 18;
+/** The format of a run that is counted by the newest rules. */
+const newestRulesFormat = 23;
 
 export interface FormatReader {
   readonly node: string;
@@ -32,11 +32,16 @@ export function checkAllCanRead(
   throw new TuttiError('UPGRADE_NEEDED', `${problem}: ${remedy}`);
 }
 
-/** Returns what a run loses by being counted by the first rules, and how to avoid that in the next run. */
-export function firstRulesWarning(readers: readonly FormatReader[]): string {
-  const effect =
-    'the run is counted by the rules of an earlier release, so its times leave out requests without an answer';
-  const { remedy } = nonReaders(secondRulesFormat, readers);
+/** Says what a run loses by being counted by earlier rules. */
+export const lossBy = (rules: 2 | undefined): string =>
+  rules === undefined
+    ? 'its times leave out requests without an answer'
+    : 'its rates include what begins after the end of the load';
+
+/** Warns that a run is counted by earlier rules, and says how to avoid that in the next run. */
+export function earlierRulesWarning(rules: 2 | undefined, readers: readonly FormatReader[]): string {
+  const effect = `the run is counted by the rules of an earlier release, so ${lossBy(rules)}`;
+  const { remedy } = nonReaders(newestRulesFormat, readers);
   return remedy === '' ? effect : `${effect}. Before the next run, ${remedy}`;
 }
 

@@ -19,6 +19,7 @@ import type { RunReport } from '../../load/results/report.ts';
 import { skippedBaselines } from '../../load/results/thresholds/baseline.ts';
 import type { LeaderContext } from './context.ts';
 import { hastenEnd, stopRun } from './controllers/finish.ts';
+import { lossBy } from './format-readers.ts';
 import type { RunProgress, Submitted } from './run-service.ts';
 import { goneAfterMs } from './timings.ts';
 
@@ -73,25 +74,19 @@ export async function submitAsLeader(
   return { runId: accepted, created, missing: created ? missing : [] };
 }
 
-/** The rules to fall back on, newest first, with what a run loses by them. */
-const earlierRules = [
-  { fields: { rules: 2 }, loss: 'its rates include what begins after the end of the load' },
-  { fields: {}, loss: 'its times leave out timeouts' },
-] as const;
-
 /** Fixes the rules by which the run is counted: the newest that every member knows. */
 function proposeRun(
   { log, propose }: LeaderContext,
   command: Extract<CommandBody, { kind: 'submitRun' }>,
 ): Promise<CommandResult> {
   let proposal = propose({ ...command, rules: 3 });
-  for (const { fields, loss } of earlierRules) {
+  for (const rules of [2, undefined] as const) {
     proposal = proposal.catch(async (thrown: unknown) => {
       const { code, message: why } = TuttiError.from(thrown);
       if (code !== 'UPGRADE_NEEDED') throw thrown;
-      const result = await propose({ ...command, ...fields });
+      const result = await propose({ ...command, ...(rules && { rules }) });
       if (result.ok && result.runId === command.runId)
-        log.warn({ run: command.runId, why }, `counting the run by the old rules: ${loss}`);
+        log.warn({ run: command.runId, why }, `counting the run by the old rules: ${lossBy(rules)}`);
       return result;
     });
   }
