@@ -61,6 +61,8 @@ const engineOf = (regex: RE2JS): Engine => regex.re2();
 const { prog, onepass } = engineOf(RE2JS.compile('^a$'));
 for (const program of [prog, onepass]) {
   Object.defineProperty(Object.getPrototypeOf(program), 'inst', {
+    // A process may load this file twice, but the library only once.
+    configurable: true,
     get(this: { instructions: unknown }): unknown {
       spendWork(stepUnits, subject);
       return this.instructions;

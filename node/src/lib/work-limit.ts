@@ -59,7 +59,10 @@ export function spendWork(units: number, subject: string): void {
   if ((budget.untilCheck -= units) < 0) checkWork(subject);
 }
 
-/** Throws LimitExceeded if the budget is spent, or the event loop is blocked for too long. Call it between pieces of work that are not counted. */
+/**
+ * Throws LimitExceeded if the budget is spent, or the event loop has been blocked for too long. Call it between pieces of
+ * work that are not counted.
+ */
 export function checkWork(subject: string): void {
   if (budget.isOpen) {
     budget.reserve += budget.untilCheck;

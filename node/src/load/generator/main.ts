@@ -3,9 +3,9 @@ import { loadGeneratorCode } from './module-code.ts';
 import type { ToGenerator } from './protocol.ts';
 
 /**
- * The main module of a generator process. An agent spawns it with an IPC channel in `advanced`
- * serialization. It loads its code from stdin, or from disk if stdin is empty. On an internal error it sends `fault`
- * and exits with 1. When the channel closes, it exits with 0 at once, even in the middle of a run.
+ * The main module of a generator process. An agent spawns it with an IPC channel in `advanced` serialization. It loads
+ * its code from stdin, or from disk if stdin is empty. On an internal error it sends `fault` and exits with 1. When the
+ * channel closes, it exits with 0 at once, even in the middle of a run.
  */
 const send = process.send?.bind(process);
 if (send === undefined) {

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { whyEvaluationFailed, withWorkLimit } from '../../../../node/src/lib/work-limit.ts';
+import { limitBlocking, whyEvaluationFailed, withWorkLimit } from '../../../../node/src/lib/work-limit.ts';
 import { countDecoding, decodeMessage } from '../../../../node/src/load/generator/grpc/decode.ts';
 import { frameOf } from '../../../../node/src/load/generator/grpc/framing.ts';
 import { RequestTemplate } from '../../../../node/src/load/generator/request/request-template.ts';
@@ -24,6 +24,7 @@ async function serve(body: string | Buffer, headers = {}): Promise<string> {
 
 /** Lets a second pass between two looks at the clock by the limits on work, as on a very slow machine. */
 function slowDown(): void {
+  onTestFinished(limitBlocking());
   const now = performance.now.bind(performance);
   let shiftMs = 0;
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => {
@@ -47,7 +48,7 @@ it('an evaluation that throws fails only its step, and the next step has a budge
     '0 of 1',
   ]);
   expect([...steps[0]!.errorReasons].join()).toBe(
-    'assertion_failed,the response cannot be checked: a JSONPath takes too much work on a value of this size',
+    'assertion_failed,the response cannot be checked: large values have blocked the generator for 8 seconds',
   );
 });
 
@@ -81,7 +82,7 @@ it('a stream whose first bytes expand to millions of events fails its step', asy
   const url = await serve(gzipSync(gzipSync('1\n'.repeat(4_000_000))), { 'content-encoding': 'gzip, gzip' });
   const plan = planWith(url, get('stream: { format: lines }'));
   slowDown();
-  expect((await iterate(plan)).failure).toMatch(/^protocol_error: reading the stream takes too much work/);
+  expect((await iterate(plan)).failure).toMatch(/^protocol_error: large values have blocked the generator/);
 });
 
 it('a slow condition gives up on a burst of WebSocket messages', async () => {

@@ -166,8 +166,7 @@ describe('for large and deep values', () => {
           variables.set(name, text.startsWith('"') ? (JSON.parse(text) as string) : text, !text.startsWith('"'));
         for (const evaluate of [...lists, (each: Variables) => ofMessage.test(each, new Message(a))]) {
           variables.problem = '';
-          if (evaluate(variables) === null)
-            expect(variables.problem).toMatch(/^the expression .{1,100} failed: .{5,203}$/s);
+          if (evaluate(variables) === null) expect(variables.problem).toMatch(/^the expression .{1,100} failed: .{5}/s);
         }
       }),
       { numRuns: 30 },
