@@ -1,5 +1,5 @@
 import { visibleText } from '../lib/escape/terminal.ts';
-import { requestsOf, weightedMean } from '../load/check/extent.ts';
+import { requestsOf, weightedMean } from '../load/plan/extent.ts';
 import { arrivalsBefore } from '../load/generator/schedule/arrivals.ts';
 import { totalAt } from '../load/generator/schedule/curve.ts';
 import { describeLoad } from '../load/plan/describe-load.ts';

@@ -1,6 +1,6 @@
 import { TuttiError } from '../lib/errors.ts';
 import { isStackOverflow, LimitExceeded } from '../lib/work-limit.ts';
-import { gracefulStopFor, journeyMs } from '../load/check/extent.ts';
+import { gracefulStopFor, journeyMs } from '../load/plan/extent.ts';
 import { defaultGracefulStopMs } from '../load/plan/graceful-stop.ts';
 import { formatDurationMs } from '../load/plan/units.ts';
 import { parsePlan } from '../load/plan/parse.ts';

@@ -15,7 +15,7 @@ const minPartLength = 12;
 const base64Run = /[\w+/-]{8,}={0,2}/g;
 
 /**
- * Finds values in texts: whole or in part, in the spellings of URLs, forms, JSON and HTML, and in base64. The time of a
+ * Finds values in texts: whole or in part, in any case, in the spellings of URLs, forms, JSON and HTML, and in base64. The time of a
  * search grows with the text, and not with the number of values.
  */
 export class KnownValues {
@@ -31,7 +31,7 @@ export class KnownValues {
   add(value: string): void {
     const [, user = '', rest = value] = /^\w+:\/\/(?:([^/]*)@)?[^/?#]*(.*)/s.exec(value) ?? [];
     const password = user.slice(user.indexOf(':') + 1);
-    for (const each of new Set([password, decoded(password).text, rest, decoded(rest).text])) {
+    for (const each of new Set([password, decoded(password).text, rest, decoded(rest).text].map(inLowerCase))) {
       if (each.length < minLength) continue;
       this.#starts.add(each.slice(0, minLength));
       if (each.length < minPartLength) {
@@ -69,7 +69,8 @@ export class KnownValues {
     else if (sequels.length < maxSequels && !sequels.includes(sequel)) sequels.push(sequel);
   }
 
-  #find(text: string): readonly Place[] {
+  #find(written: string): readonly Place[] {
+    const text = inLowerCase(written);
     const parts: { readonly from: number; to: number }[] = [];
     for (let from = 0; this.#blocks.size > 0 && from + blockLength <= text.length; from++) {
       const sequels = this.#blocks.get(text.slice(from, from + blockLength));
@@ -93,6 +94,9 @@ export class KnownValues {
     return places;
   }
 }
+
+/** Changes only ASCII, so that every character keeps its position. */
+const inLowerCase = (text: string): string => text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 
 function commonLength(start: string, text: string, from: number): number {
   let length = 0;

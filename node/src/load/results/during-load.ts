@@ -4,8 +4,11 @@ import { count, record, unreadable } from './unchecked.ts';
 /** `begun` and `ended` count requests or iterations. `failed` also counts the steps that could not be built. */
 export type Progress = 'begun' | 'ended' | 'succeeded' | 'failed';
 
-/** A number is the code of a status. The passes through a group are counted in its scenario, with its position. */
-export type TallyKey = Progress | `${Progress}${number}` | 'events' | ErrorCategory | number;
+/**
+ * A number is the code of a status. The passes through a group are counted in its scenario, with its position. `cutShort`
+ * counts the streams and feeds that were alive at the end of the run.
+ */
+export type TallyKey = Progress | `${Progress}${number}` | 'events' | 'cutShort' | ErrorCategory | number;
 
 export type Tally = Map<TallyKey, number>;
 

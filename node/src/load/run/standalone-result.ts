@@ -45,6 +45,8 @@ export const standaloneNode = 'standalone';
 
 /** Collects the measurements of a standalone run, and provides them as a report and as progress. */
 export class StandaloneResult {
+  /** Whether every generator failed before the load had ended. */
+  hasFailed = false;
   /** With the duration and the rate as they were changed. */
   #plan: Plan;
   #tables: readonly StripeTable[];
@@ -238,7 +240,10 @@ export class StandaloneResult {
   }
 
   #planned(state: RunStatus['state'], endMs: number): number | null {
-    const { load } = this.#plan;
+    const { durationMs, load } = this.#plan;
+    // If the generators fail, the rest of a fixed number is lost, however long it would have taken.
+    if (load.iterations !== undefined && this.hasFailed)
+      return load.model === 'rps' ? arrivalsBefore(load, durationMs) : load.iterations;
     if (load.model === 'rps') return arrivalsBefore(load, endMs);
     if (load.iterations === undefined) return null;
     return load.iterations - (state === 'finished' ? countOf(this.#undealt) : 0);

@@ -230,6 +230,7 @@ class StandaloneRun implements RunControls {
         const living = generators.aliveCount();
         log.error({ why: message, living }, 'a generator failed');
         if (living > 0 || this.#status.state === 'preparing') return;
+        this.#result.hasFailed ||= this.#status.state === 'running';
         // The duration of a fixed number of iterations is only a cap, so no load was planned until then.
         const endMs = Math.min(this.#status.endMs, plan.load.iterations === undefined ? Infinity : this.#horizonMs);
         this.#status = { ...this.#status, state: 'draining', ended: 'every generator failed', endMs };

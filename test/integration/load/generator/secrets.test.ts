@@ -76,6 +76,28 @@ it.each(seeds)('no secret leaves a generator, whatever its origin, form and plac
   expect(teardown).toMatchObject({ message: expect.stringContaining('"said ***, said ***","code":4012') as string });
 });
 
+it('no secret leaves in another case, or as what the plan has computed from it', async () => {
+  onTestFinished(closeAll);
+  const echo = createServer(({ url }, response) => response.end(JSON.stringify({ text: `said ${url!.slice(1)}` })));
+  const steps = ['${hex(a)}', '${a.upperAscii()}', 'kX7RT-4a9'].map(
+    (path) =>
+      `- { request: { method: GET, path: '/${path}' }, assertions: [{ type: jsonPath, path: $.text, expected: ok }] }`,
+  );
+  const url = `http://127.0.0.1:${await listen(echo)}`;
+  for (const step of steps) {
+    const plan = planOf(`version: '1.0'
+config: { baseUrl: '${url}', duration: 1s }
+load: { model: concurrent }
+setup: [{ request: { method: GET, path: / }, extract: [{ type: jsonPath, name: a, jsonPath: $.text }] }]
+scenarios: [{ name: a, steps: [{ request: { method: GET, path: / } }] }]
+teardown:
+  ${step}`);
+    const values = [{ name: 'a', text: 'Kx7rt-4A9', isJson: false }];
+    const { message } = (await runOnce(plan, 'teardown', { seed: 1, values })) as { message: string };
+    expect(message).toContain('found "said ***"');
+  }
+});
+
 it('no secret leaves in the message of a WebSocket, its close reason, or the status of a gRPC call', async () => {
   onTestFinished(closeAll);
   const said = `said ${encodeURIComponent('open & sesame')}`;

@@ -54,6 +54,8 @@ scenarios: [{ name: s, dataFile: { path: d.csv }, steps: [{ request: { method: G
     [`item,count,price / ${items} / Yhteensä,13,13.75`, 'last totals'],
     [`item,count,price / Total,13,13.75 / ${items}`, 'first totals'],
     [`item,count,price / ${items} / Source: the shop,,`, 'last a note'],
+    [`item,count,price / ${items} / (3 rows),,`, 'last a note'],
+    [`item,count,price / ----,-----,----- / ${items}`, 'first a dividing line'],
     ['item;price / ;€ / tea;1.000,50 / jam;2,25 / oil;3 / Summe;1.005,75', 'first units, last totals'],
   ])('is named in %s', (csv, expected) => {
     expect(found(csv)).toBe(expected);

@@ -14,6 +14,7 @@ import { sumOfSteps } from '../../../../node/src/load/results/merge.ts';
 import type { RunReport } from '../../../../node/src/load/results/report.ts';
 import { renderReport } from '../../../../node/src/load/results/text/render-report.ts';
 import { stepsOf } from '../../../../node/src/load/results/text/steps.ts';
+import { timeNotes } from '../../../../node/src/load/results/text/times.ts';
 import { baselineValue } from '../../../../node/src/load/results/thresholds/baseline.ts';
 import { runAgainst } from './simulated-site.ts';
 
@@ -162,6 +163,16 @@ describe('a rate', () => {
         planOf({ thresholds }),
       ).stopMs;
     expect([stopMs(200), stopMs(500)]).toEqual([null, 6_000]);
+  });
+
+  it('of earlier rules is marked if it is too high', () => {
+    const notesOf = (steps: string[]): string => {
+      const report = quickly(planOf({ ...users, duration: '2s', steps }));
+      return [report, { ...report, run: { ...report.run, rules: 2 as const } }]
+        .map((each) => timeNotes(each).length)
+        .join();
+    };
+    expect([notesOf(pages(8)), notesOf(pages(1))]).toEqual(['0,1', '0,0']);
   });
 
   it('is not compared with one of earlier rules', () => {

@@ -30,6 +30,8 @@ export interface Site {
   /** Whether the site resets the connection instead of sending the response. */
   readonly resets?: (atMs: number) => boolean;
   readonly downloadMs?: number;
+  /** Whether the response stays open after its body, as a stream does. */
+  readonly staysOpen?: boolean;
   readonly roundTripMs?: number;
   readonly handshakeCpuMs?: number;
   readonly sendCpuMs?: number;
@@ -78,7 +80,8 @@ class Machine implements EventLoop, Network {
         const resets = this.#site.resets?.(this.nowMs()) === true;
         after(responseMs(this.nowMs(), request), readCpuMs, () => {
           if (resets) return void socket.emit('close');
-          const head = [`HTTP/1.1 ${status} `, ...headers, `Content-Length: ${body.length}`, '\r\n'].join('\r\n');
+          const length = body.length + Number(this.#site.staysOpen ?? false);
+          const head = [`HTTP/1.1 ${status} `, ...headers, `Content-Length: ${length}`, '\r\n'].join('\r\n');
           onread.callback(buffer.write(head), buffer);
           if (body !== '') after(downloadMs, readCpuMs, () => onread.callback(buffer.write(body), buffer));
         });

@@ -91,6 +91,26 @@ describe('a request without an answer', () => {
     expect(verdict.kind).toBe(left === 0 ? 'valid' : 'degraded');
   });
 
+  it('is not what fails a limit on failed iterations, if all of them are only cut short', () => {
+    const scenarios = [[get('/', 'thinkTime: 1m')]];
+    const thresholds = ['failedIterations, expect: share < 1%'];
+    const report = reportOf({ responseMs: () => 20 }, { scenarios, thresholds, config: 'workers: 1000' });
+    expect([report.books.cutShort, passedOf(report), exitCodeOf(report)]).toEqual([500, [true], 0]);
+  });
+
+  it('is not a stream that has sent events and stays open', () => {
+    const report = reportOf(
+      { responseMs: () => 20, answer: () => ({ status: 200, body: 'tick\n' }), staysOpen: true },
+      {
+        scenarios: [[get('/', 'stream: { format: lines }')]],
+        config: 'gracefulStop: 2s, workers: 1000',
+        thresholds: ['failedRequests, expect: share < 1%'],
+      },
+    );
+    expect([report.stalls, report.books.cutShort, passedOf(report)]).toEqual([undefined, 500, [true]]);
+    expect(report.totals.bytesReceived).toBeGreaterThan(0);
+  });
+
   it('has not failed if it was sent just before that time ran out', () => {
     const scenarios = [[get('/', 'thinkTime: 30s'), get('/')]];
     const { totals } = reportOf({ responseMs: () => 200 }, { scenarios, duration: '1s' });

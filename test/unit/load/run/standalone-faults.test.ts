@@ -158,6 +158,7 @@ describe('a standalone run whose generators fail', () => {
     });
     const report = await runStandalone({ ...options(dying), plan: fixed.plan, clock: new VirtualClock() });
     expect([report.run.durationMs, report.nodes[0]!.lost!.toMs, exitCodeOf(report)]).toEqual([0, 1_000, 121]);
+    expect(report.books).toMatchObject({ planned: 400, lost: 400, balanced: true });
   });
 
   it('names the step that failed during preparation', async () => {

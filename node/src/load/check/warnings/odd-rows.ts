@@ -3,7 +3,7 @@ import type { IndexedTable } from '../../plan/files/table.ts';
 /** A first or last row of a table that is most likely no data. */
 export interface OddRow {
   readonly place: 'first' | 'last';
-  readonly looksLike: 'units' | 'totals' | 'a note';
+  readonly looksLike: 'units' | 'totals' | 'a note' | 'a dividing line';
 }
 
 /** The rows of a longer table are sampled evenly. */
@@ -79,6 +79,8 @@ function likenessOf(columns: readonly Comparison[], otherRows: number): OddRow['
     count((each) => each.isOnlyGap),
     count((each) => each.isSum),
   ];
+  if (otherRows >= 3 && gaps + breaks > 0 && columns.every(({ value }) => /^[-=]{3,}$/.test(value)))
+    return 'a dividing line';
   if (count((each) => each.isLabel) > 0 && breaks + gaps + sums + count((each) => each.isLargest) > 0) return 'totals';
   if (otherRows >= 3 && sums > 0 && sums + breaks + gaps >= 2) return 'totals';
   const units = count(({ breaksForm, value }) => breaksForm && unit.test(value));
@@ -87,7 +89,8 @@ function likenessOf(columns: readonly Comparison[], otherRows: number): OddRow['
   if (otherRows < 3 || fitting > 0) return null;
   const words = count(({ breaksForm, value }) => breaksForm && !/\d/.test(value));
   const values = columns.filter(({ value }) => !missing.test(value));
-  if (values.length === 1 && gaps > 0 && (breaks > 0 || /^[#*]|: |(?:\S+ ){3}/.test(values[0]!.value))) return 'a note';
+  if (values.length === 1 && gaps > 0 && (breaks > 0 || /^[#*(]|: |(?:\S+ ){3}/.test(values[0]!.value)))
+    return 'a note';
   return words > 0 && words + gaps >= 2 ? 'units' : null;
 }
 

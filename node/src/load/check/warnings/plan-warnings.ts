@@ -6,7 +6,7 @@ import type { Plan, Scenario } from '../../plan/plan.ts';
 import { formatDurationMs } from '../../plan/units.ts';
 import { formatCount, formatCounted } from '../../results/text/format.ts';
 import { skippedBaselines } from '../../results/thresholds/baseline.ts';
-import { gracefulStopFor, journeyMs, weightedMean } from '../extent.ts';
+import { gracefulStopFor, journeyMs, weightedMean } from '../../plan/extent.ts';
 import { dataWarnings } from './data-warnings.ts';
 import { requestWarnings } from './request-warnings.ts';
 import { urlWarnings } from './url-warnings.ts';

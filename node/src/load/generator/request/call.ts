@@ -139,6 +139,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
   override giveUp(loadEndMs: number, nowMs: number): void {
     this.#reader?.onUnanswered?.(nowMs);
     super.giveUp(loadEndMs, nowMs);
+    this.#countTransfer();
   }
 
   cookie(name: string): string | null {

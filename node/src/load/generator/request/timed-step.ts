@@ -46,8 +46,9 @@ export abstract class TimedStep {
    * later only counts with its wait. One that has hardly waited is left out, and so is a feed that is still alive.
    */
   giveUp(loadEndMs: number, nowMs: number): void {
-    if (this.#serviceUs(nowMs) < longWaitMs * 1000 || (this.fedAtMs ?? -Infinity) > loadEndMs) return;
-    const { measured, plannedMs, startedMs } = this.context;
+    const { measured, plannedMs, segment, startedMs } = this.context;
+    if ((this.fedAtMs ?? -Infinity) > loadEndMs) return tally(measured, segment, 'cutShort');
+    if (this.#serviceUs(nowMs) < longWaitMs * 1000) return;
     const failure = plannedMs <= loadEndMs ? 'timeout_error' : null;
     this.#recordWait(failure, nowMs);
     this.#offer(null, failure, nowMs);
@@ -59,7 +60,9 @@ export abstract class TimedStep {
 
   /** Records how long the step has waited at this instant. */
   noteWait(atMs: number): void {
-    (this.context.measured.longWaitsUs ??= new SparseHistogram()).record((atMs - this.plannedMs) * 1000);
+    // A stream that has sent events is being answered, however long it stays open.
+    if ((this.fedAtMs ?? -Infinity) <= this.plannedMs)
+      (this.context.measured.longWaitsUs ??= new SparseHistogram()).record((atMs - this.plannedMs) * 1000);
     const earlierUs = this.#notedUs;
     this.#notedUs = Math.max(earlierUs, this.#serviceUs(atMs));
     this.#watch?.noteWait(this.context, earlierUs, this.#notedUs, atMs);

@@ -20,6 +20,7 @@ export interface VariableSources {
   readonly uuid: () => string;
   /** What the plan reads from this machine. Absent if that is nothing. */
   readonly secrets?: SecretValues;
+  readonly runSecrets?: { holdsSecret(name: string): boolean };
   /** Random values follow from this and the number of the iteration. */
   readonly seed?: number;
   /** What each iteration starts with: `variables` of the plan, then those of the setup. To change them, replace the list. */
@@ -227,7 +228,7 @@ export class Variables implements Scope {
 
   #named(name: string): Value | undefined {
     const value = this.#values.get(name) ?? this.#shared?.get(name) ?? this.#builtin(name);
-    if (value?.isSecret) this.secretReads++;
+    if (value !== undefined && (value.isSecret || this.#sources.runSecrets?.holdsSecret(name))) this.secretReads++;
     return value;
   }
 

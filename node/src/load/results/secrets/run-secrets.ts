@@ -33,6 +33,8 @@ export class RunSecrets {
   readonly #credentials = new Set<string>();
   /** The variables whose looks say nothing: those of the plan, the columns of its data, and the ids that it extracts. */
   readonly #harmless: Set<string>;
+  /** By the name of a variable. Every read of a variable asks this. */
+  readonly #holdsSecret = new Map<string, boolean>();
 
   /** The plan must have its base URL filled in. With `lasting`, that mask serves all iterations, and forgets nothing. */
   constructor(plan: Plan, secrets: SecretValues = {}, lasting?: SecretMask) {
@@ -54,6 +56,18 @@ export class RunSecrets {
   /** Learns the values of the setup. */
   share(values: readonly Variable[]): void {
     for (const value of values) this.#learnVariable(this.mask, value);
+    for (const { name, text } of values) {
+      const start = text.slice(0, maxHeldLength);
+      if (this.mask.withoutKnown(start) !== start) this.#holdsSecret.set(name, true);
+    }
+  }
+
+  /** Returns whether a variable holds a secret, so that what is computed from it is one too. */
+  holdsSecret(name: string): boolean {
+    let holds = this.#holdsSecret.get(name);
+    if (holds === undefined)
+      this.#holdsSecret.set(name, (holds = this.#credentials.has(name) || isCredentialName(name)));
+    return holds;
   }
 
   /** Returns a mask that also knows the secrets of an iteration. */

@@ -28,7 +28,8 @@ export const exampleTime = ({ ms, unanswered }: RequestExample): string => forma
 export function exampleResult({ grpcStatus, error, ...example }: RequestExample): string {
   const status = grpcStatus ?? example.status;
   const parts = [...(status === undefined ? [] : [`status ${status}`]), ...(error === undefined ? [] : [error])];
-  return parts.length === 0 ? 'unanswered' : parts.join(', ');
+  // A WebSocket message has no status.
+  return parts.join(', ') || (example.unanswered ? 'unanswered' : 'answered');
 }
 
 /** Returns, for example, "status 500, server_error after 12.0 ms (at 3.2 s, node a)". */

@@ -16,9 +16,10 @@ import { lossCounters } from '../step-counters.ts';
 export function totals(report: RunReport, _colors: Colors, width: number): TextLines {
   const { totals: sum } = report;
   const failed = (count: number, of: number): string => `${formatCount(count)} failed (${formatShare(count, of)})`;
-  const { notBuilt = 0 } = sum;
+  const { notBuilt = 0, duringLoad: { begun = 0 } = {} } = sum;
+  const open = begun > sum.requests ? ` ended of ${formatCount(begun)} begun` : '';
   return [
-    `requests    ${formatCount(sum.requests)} (${formatRate(sum.requestsPerSecond)} per second), ${failed(sum.failedRequests - notBuilt, sum.requests)}`,
+    `requests    ${formatCount(sum.requests)}${open} (${formatRate(sum.requestsPerSecond)} per second), ${failed(sum.failedRequests - notBuilt, sum.requests)}`,
     ...(notBuilt > 0 ? [`not built   ${formatCounted(notBuilt, 'step')}, which failed without sending a request`] : []),
     `iterations  ${formatCount(sum.iterations)}, ${failed(sum.failedIterations, sum.iterations)}`,
     ...(sum.resent > 0

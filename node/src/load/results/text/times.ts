@@ -1,3 +1,4 @@
+import { hasLoadRates } from '../rates.ts';
 import type { Breakdown, Percentiles, Rank, RunReport } from '../report.ts';
 import { formatCounted, formatMs, formatShare } from './format.ts';
 
@@ -70,7 +71,16 @@ export function timeNotes(report: RunReport): readonly string[] {
       ? [`≥ is a lower bound: ${formatCounted(unanswered, 'request')} waited in vain for an answer.`]
       : []),
     ...(missing.length > 0 ? [`Not included in these times: ${missing.join(', ')}.`] : []),
+    ...(hasInflatedRates(report)
+      ? ['The rates are too high: by the rules of an earlier release, they include requests after the end of the load.']
+      : []),
   ];
+}
+
+/** Returns whether a run by earlier rules has more than 5 % of its requests after the second that follows its load. */
+function hasInflatedRates({ run, totals, timeline = [] }: RunReport): boolean {
+  const later = timeline.filter(({ fromMs }) => fromMs >= run.durationMs + 1_000);
+  return !hasLoadRates(run) && later.reduce((sum, { requests }) => sum + requests, 0) > totals.requests * 0.05;
 }
 
 function missingTimes({ run, totals, books, nodes, scenarios }: RunReport): readonly string[] {

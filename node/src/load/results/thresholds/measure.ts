@@ -2,6 +2,7 @@ import { invariant } from '../../../lib/invariant.ts';
 import { acceptsStatus } from '../../plan/statuses.ts';
 import { isCountStatistic, isUpperLimit, outcomes, overdueLimitUs, type Threshold } from '../../plan/thresholds.ts';
 import { isFailedKind, statusOfKind, type Times } from '../answer-times.ts';
+import { talliedIn } from '../during-load.ts';
 import { extraTimes } from '../extras.ts';
 import { Histogram } from '../histogram.ts';
 import type { Measurements, ScenarioMeasurements, StepMeasurements } from '../measurements.ts';
@@ -61,7 +62,8 @@ function addIterations(into: Sample, threshold: Threshold, scenario: ScenarioMea
   const { succeeded, failed, durationUs, steps } = scenario;
   if (metric !== 'iterations' && metric !== 'failedIterations' && metric !== 'iterationDuration') return false;
   const givenUp = steps.reduce((sum, { givenUpUs }) => sum + (givenUpUs?.count ?? 0), 0);
-  into.all += succeeded + failed + givenUp;
+  // What the end of the run has only cut short has not failed.
+  into.all += succeeded + failed + givenUp + (metric === 'failedIterations' ? scenario.cutShort : 0);
   if (metric !== 'iterationDuration') {
     into.matching += metric === 'iterations' ? succeeded + failed : failed + givenUp;
     return true;
@@ -131,6 +133,7 @@ function addRequests(into: Sample, threshold: Threshold, step: StepMeasurements)
       into.timesUs.add(step.latenessUs);
       return;
     case 'failedRequests':
+      into.all += talliedIn(step).get('cutShort') ?? 0;
       into.matching += step.failed;
       return;
     case 'requests':

@@ -1,6 +1,6 @@
-import { flowOf } from '../plan/flow.ts';
-import { planLimits } from '../plan/limits.ts';
-import type { FlowNode, Plan, Scenario } from '../plan/plan.ts';
+import { flowOf } from './flow.ts';
+import { planLimits } from './limits.ts';
+import type { FlowNode, Plan, Scenario } from './plan.ts';
 
 /** How much one iteration does, at least and at most, if all its steps succeed at the first attempt. */
 export interface Extent {
