@@ -102,7 +102,7 @@ describe('a run with faults on a minority of the nodes', () => {
           continue;
         }
         const { run, report } = checkFinished(sim);
-        checkUntouched(report, victims);
+        if (!wasStoppedUnheard(sim, report)) checkUntouched(report, victims);
         seen.leaderHit += Number(leaderWasHit);
         seen.stripesChanged += Number(run.tables.length > 1);
         seen.rejoined += Number(run.changes.some((change) => change.reason.includes('joined')));
@@ -137,6 +137,13 @@ function endedBeforeTheStart(sim: SimulatedCluster): boolean {
   const alive = new Set([...sim.nodes.values()].map((node) => agentKey(node.self)));
   const firedByOthers = [...sim.witness.firedBy.values()].flat().every((slot) => !alive.has(slot));
   return phase.reason.endsWith('knows when the run began') && phase.endMs === horizonMs && firedByOthers;
+}
+
+/** Whether no node heard the start before its leader was lost, and a stop came before the abort that follows from this. */
+function wasStoppedUnheard(sim: SimulatedCluster, { run }: RunReport): boolean {
+  const messages = new Set(sim.lines.map(({ message }) => message));
+  const isUnheard = messages.has('a node did not return the run time; retrying') && sim.witness.startedMs.size === 0;
+  return run.ended === 'stopped' && isUnheard;
 }
 
 /**
