@@ -124,8 +124,9 @@ describe('a cluster whose leader goes during a run', () => {
     const losing = report.nodes.filter(({ lost }) => lost !== null).map(({ node }) => node);
     // A node warns when it has to end before the cluster has everything from it, which a busy machine can cause.
     const hasWarned = cluster.log(leader).some(({ level }, line) => line >= linesBefore && level === 'warn');
-    expect(losing).toEqual(hasWarned ? [leader] : []);
-    if (!hasWarned) expect(await expectFiredOnce(cluster, recorder, plannedIn(report))).toBe(earlier);
+    // It may also warn of other things, such as the new stripes if it still leads then.
+    expect(losing.filter((node) => node !== leader || !hasWarned)).toEqual([]);
+    if (losing.length === 0) expect(await expectFiredOnce(cluster, recorder, plannedIn(report))).toBe(earlier);
   });
 
   it('names the node in every line of the log, and the term in every line about a run', () => {
