@@ -90,7 +90,7 @@ const regexes = new Map<string, ReturnType<typeof compileRegex>>();
 
 function matches(text: string, source: string): boolean {
   if (regexes.size > planLimits.regexes) regexes.clear();
-  // Compiling is not counted, because that would depend on the cache. This starts the clock, which limits it.
+  // Compiling is not counted, because that would depend on the cache. The limit on blocking applies to it.
   spend(10_000 + source.length);
   const regex = regexes.get(source) ?? compileRegex(source);
   if (!regex.ok) throw new ExpressionFailure(`the argument of matches ${regex.message}`, true);
