@@ -7,6 +7,7 @@ const only = (folder, ...allowed) => ({
   from: { path: `${ours}${folder}/` },
   to: { path: ours, pathNot: [folder, ...allowed].map((name) => `${ours}${name}`) },
 });
+const except = (rule, path) => ({ ...rule, from: { ...rule.from, pathNot: `${ours}${path}` } });
 const pureOfPlatform = (folder, root = ours) => ({
   name: `${folder}-is-pure`,
   comment: `${folder} is pure, so it may not import modules of Node.js`,
@@ -46,37 +47,52 @@ export default {
     ),
     only('consensus/storage', 'consensus/raft/', 'lib/'),
     only('consensus/transport', 'consensus/raft/', 'lib/'),
-    { ...only('consensus', 'lib/'), from: { path: `${ours}consensus/`, pathNot: `${ours}consensus/discovery/` } },
+    except(only('consensus', 'lib/'), 'consensus/discovery/'),
     // Discovery shares its clients with the plan sources and the api-server, which know nothing of consensus.
     only('consensus/discovery', 'consensus/', 'integrations/consul/', 'integrations/api-server/', 'lib/'),
-    only('load/plan', 'load/expression/check', 'lib/'),
-    only('load/expression', 'load/plan/', 'lib/'),
-    only('load/results', 'load/plan/', 'lib/'),
-    only('load/generator/schedule', 'load/plan/plan', 'load/plan/limits', 'load/plan/describe-load', 'lib/'),
+    except(only('load/plan', 'lib/'), 'load/plan/check/'),
+    // The warnings work out what a run would do, without running it.
+    only(
+      'load/plan/check',
+      'load/(plan|schedule|secrets|judge)/',
+      'load/generator/protocols/request/request-headers',
+      'lib/',
+    ),
+    only('load/schedule', 'load/plan/plan', 'load/plan/limits', 'load/plan/describe-load', 'lib/'),
+    only('load/measure', 'load/plan/', 'load/result/schema/', 'lib/'),
+    only('load/secrets', 'load/(plan|measure)/', 'load/result/schema/', 'lib/'),
+    only('load/judge', 'load/(plan|measure|result)/', 'report/', 'lib/'),
+    only('load/result', 'load/(plan|measure|secrets|judge)/', 'report/', 'lib/'),
     // Scenarios know protocols only by their interface, and the HTTP client knows nothing of scenarios.
     only(
       'load/generator/scenario',
-      'load/generator/(engine/|event-loop|response)',
-      'load/(expression|plan|results)/',
+      'load/generator/(engine/|event-loop|response|http/cookie-jar)',
+      'load/(plan|measure|secrets)/',
       'lib/',
     ),
-    only('load/generator/http', 'load/generator/(engine/|event-loop|queue|response)', 'load/(plan|results)/', 'lib/'),
-    only('load/generator', 'load/expression/', 'load/plan/', 'load/results/', 'lib/'),
-    only('load', 'settings/', 'lib/'),
-    only('cluster/state', 'load/plan/', 'load/results/', 'load/generator/schedule/', 'lib/'),
+    only(
+      'load/generator/http',
+      'load/generator/(engine/|event-loop|queue|response)',
+      'load/(plan|measure|judge)/',
+      'lib/',
+    ),
+    only('load/generator', 'load/(plan|schedule|measure|secrets|judge)/', 'load/result/schema/', 'lib/'),
+    only('load', 'report/', 'settings/', 'lib/'),
+    only('report', 'load/(plan|measure|secrets|judge|result)/', 'lib/'),
+    only('cluster/state', 'load/(plan|schedule|measure|secrets|judge|result)/', 'lib/'),
     only('cluster/coordinator', 'cluster/state/', 'consensus/', 'load/', 'lib/'),
     only('cluster/agent', 'cluster/state/', 'consensus/', 'load/', 'lib/'),
     only('cluster', 'consensus/', 'load/', 'lib/'),
     only('integrations', 'lib/'),
     only('settings', 'lib/'),
     // Only a replay's play sends anything. The rest reads a page with the generators' parser, so that it finds what they do.
-    {
-      ...only('import', 'load/plan/', 'load/results/secrets/', 'load/generator/scenario/html-document', 'lib/'),
-      from: { path: `${ours}import/`, pathNot: `${ours}import/replay/play.ts` },
-    },
+    except(
+      only('import', 'load/(plan|secrets)/', 'load/generator/scenario/response/html-document', 'lib/'),
+      'import/replay/play.ts',
+    ),
     only('import/replay', 'import/', 'load/', 'settings/', 'lib/'),
-    only('web', 'load/results/', 'load/plan/', 'lib/'),
-    only('server', 'cluster/', 'consensus/', 'integrations/', 'load/', 'settings/', 'lib/'),
+    only('web', 'report/', 'load/(plan|measure|judge|result)/', 'lib/'),
+    only('server', 'cluster/', 'consensus/', 'integrations/', 'report/', 'load/', 'settings/', 'lib/'),
     {
       name: 'google-libraries-are-loaded-on-demand',
       comment: 'they take a tenth of a second to load, so only nodes that use Google Cloud do it',
@@ -88,9 +104,12 @@ export default {
         dependencyTypesNot: ['type-only'],
       },
     },
-    ...['consensus/raft', 'load/results', 'load/plan', 'cluster/state', 'load/generator/schedule'].map((folder) =>
+    ...['consensus/raft', 'load/(schedule|measure|judge|secrets)', 'cluster/state'].map((folder) =>
       pureOfPlatform(folder),
     ),
+    except(pureOfPlatform('load/plan'), 'load/plan/(check|expression)/'),
+    except(pureOfPlatform('load/result'), 'load/result/saved/'),
+    except(pureOfPlatform('report'), 'report/thread/'),
     onlyInfra('plan', `${ours}load/plan/plan.ts`),
     onlyInfra('config', 'plan/'),
     onlyInfra('boot', 'plan/'),
@@ -105,6 +124,7 @@ export default {
       ...[
         'lib/',
         'load/',
+        'report/',
         'cli/',
         'integrations/google/failure',
         'server/api/health',

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { exitCodes } from '../node/src/lib/exit-codes.ts';
-import type { RunReport } from '../node/src/load/results/report.ts';
+import type { RunReport } from '../node/src/load/result/schema/report.ts';
 import { demonstrateHealing } from './lib/heal-steps.ts';
 import { HealingCluster } from './lib/healing-cluster.ts';
 import { takenAddress } from './lib/taken-port.ts';

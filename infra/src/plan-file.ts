@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { loadPlan } from '../../node/src/cli/plan-file.ts';
-import type { PlanOverrides } from '../../node/src/cli/plan-overrides.ts';
+import { loadPlan } from '../../node/src/cli/plan/plan-file.ts';
+import type { PlanOverrides } from '../../node/src/cli/plan/plan-overrides.ts';
 import type { PlanPayload } from '../../node/src/integrations/google/secrets/plan-payload.ts';
-import { decodeUnicode } from '../../node/src/lib/decode-unicode.ts';
+import { decodeUnicode } from '../../node/src/lib/text/decode-unicode.ts';
 import { TuttiError } from '../../node/src/lib/errors.ts';
 import { isOutside, normalized } from '../../node/src/load/plan/files/plan-files.ts';
 import type { Plan } from '../../node/src/load/plan/plan.ts';

@@ -1,5 +1,5 @@
 import type { ClusterHealth } from '../../node/src/server/api/health.ts';
-import type { NodeReport } from '../../node/src/load/results/report.ts';
+import type { NodeReport } from '../../node/src/load/result/schema/report.ts';
 
 /**
  * Sentences of the demo for people who see a cluster for the first time. They have no side effects, so tests can check

@@ -1,5 +1,5 @@
 import type { RunProgress } from '../../node/src/cluster/coordinator/run-service.ts';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import type { HealingCluster } from './healing-cluster.ts';
 import { waitFor } from './wait-for.ts';
 

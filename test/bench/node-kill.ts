@@ -6,7 +6,7 @@
 // output; exit code 1 if a target is missed.
 import { loadavg } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { TestCluster } from '../e2e/support/cluster.ts';
 import { monotonicNowMs, type Pause } from '../e2e/support/pause-recorder.ts';
 import { type Hits, startRecorder } from '../e2e/support/recorder.ts';

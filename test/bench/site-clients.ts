@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { endWithUs } from '../support/end-with-us.ts';
 import { findDebianProgram } from '../support/find-program.ts';
 import { goModuleTool } from '../support/go-module-tool.ts';

@@ -1,10 +1,10 @@
 // Measures the size of the timeline after 24 hours, and what a second costs beside decoding its measurements.
 //   scripts/with-node test/bench/timeline.ts [steps] [regions]
-import { decodeMeasurements, encodeMeasurements } from '../../node/src/load/results/encoding.ts';
-import { createMeasurements } from '../../node/src/load/results/merge.ts';
-import { withTimelines } from '../../node/src/load/results/timeline/periods.ts';
-import { emptyTimeline, withSecond } from '../../node/src/load/results/timeline/timeline.ts';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import { decodeMeasurements, encodeMeasurements } from '../../node/src/load/measure/encoding/encoding.ts';
+import { createMeasurements } from '../../node/src/load/measure/merge.ts';
+import { withTimelines } from '../../node/src/load/result/build/periods.ts';
+import { emptyTimeline, withSecond } from '../../node/src/load/measure/timeline/timeline.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 
 const [steps = 10, regions = 10] = process.argv.slice(2).map(Number);
 const seconds = 86_400;

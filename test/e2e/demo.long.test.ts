@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { lockMachine, lockTimeoutMs } from '../support/machine-lock.ts';
 import { depth } from '../support/depth.ts';

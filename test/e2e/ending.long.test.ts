@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { exitCodes } from '../../node/src/lib/exit-codes.ts';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { freePorts } from '../support/ports.ts';
 import { planFile } from './support/plan-file.ts';
 import { Started } from './support/started.ts';

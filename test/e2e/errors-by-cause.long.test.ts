@@ -3,7 +3,7 @@ import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { expectEndedAsJudged } from '../support/judged.ts';
 import { planFile, smallPlan } from './support/plan-file.ts';
 import { run, tutti } from './support/tutti.ts';

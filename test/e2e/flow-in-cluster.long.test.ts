@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { flowCases, openCase, type FlowCase } from '../support/flow-cases.ts';
 import { TestCluster } from './support/cluster.ts';
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { openServer } from '../integration/load/generator/run-iterations.ts';
 import { flowCases, openCase } from '../support/flow-cases.ts';
 import { expectEndedAsJudged } from '../support/judged.ts';

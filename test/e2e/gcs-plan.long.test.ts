@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { availableOrSkip } from '../support/available.ts';
 import { findFakeGcs } from '../support/gcs/find.ts';
 import { FakeGcsServer } from '../support/gcs/server.ts';

@@ -2,8 +2,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { Comparison } from '../../node/src/load/results/compare/comparison.ts';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { Comparison } from '../../node/src/load/judge/compare/comparison.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { openTarget } from '../integration/load/run/target.ts';
 import { planWithBaseline } from './support/baseline-plan.ts';
 import { expectCompleted } from './support/completed-run.ts';

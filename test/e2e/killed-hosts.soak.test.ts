@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
-import type { RunProgress } from '../../node/src/load/results/progress.ts';
+import type { RunProgress } from '../../node/src/load/result/progress.ts';
 import { Random } from '../simulation/world/random.ts';
 import type { HealingCluster } from '../../scripts/lib/healing-cluster.ts';
 import { startHealingCluster } from './support/api-server.ts';

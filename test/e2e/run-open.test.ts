@@ -1,8 +1,8 @@
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { LiveRun, LiveView } from '../../node/src/load/results/progress.ts';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { LiveRun, LiveView } from '../../node/src/load/result/progress.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { expectEndedAsJudged } from '../support/judged.ts';
 import { Started } from './support/started.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { exitCodes } from '../../node/src/lib/exit-codes.ts';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { expectCompleted } from './support/completed-run.ts';
 import { planFile } from './support/plan-file.ts';
 import { Started } from './support/started.ts';

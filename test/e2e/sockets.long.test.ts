@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, it, onTestFinished, type TestContext } from 'vitest';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { availableOrSkip } from '../support/available.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
 import { findSocketSite, healthProto } from '../support/socket-site.ts';

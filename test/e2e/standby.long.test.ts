@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { RunProgress } from '../../node/src/load/results/progress.ts';
+import type { RunProgress } from '../../node/src/load/result/progress.ts';
 import { clusterForTest, recorderForTest } from './support/for-test.ts';
 
 it('a cluster requests the base URL after a run until it is stopped', async () => {

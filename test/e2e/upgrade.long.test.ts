@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { ErrorBody } from '../../node/src/server/api/errors.ts';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { ErrorBody } from '../../node/src/server/api/http/errors.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { depth } from '../support/depth.ts';
 import { releaseOrSkip } from '../support/releases.ts';
 import { TestCluster } from './support/cluster.ts';

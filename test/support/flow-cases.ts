@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect } from 'vitest';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 
 /** How a case was run. A node that is killed takes its iterations in flight and its last measurements with it. */
 export interface Circumstances {

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import type { RunReport } from '../../node/src/load/results/report.ts';
-import { exitCodeOf } from '../../node/src/load/results/verdict.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
+import { exitCodeOf } from '../../node/src/load/judge/verdict.ts';
 
 /**
  * Expects a complete run and the exit code of its verdict. On a busy machine the code may not be 0: one late request of

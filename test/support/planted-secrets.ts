@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { seededRandom } from '../../node/src/load/generator/scenario/random.ts';
+import { seededRandom } from '../../node/src/load/generator/scenario/values/random.ts';
 
 /** Where a secret comes from. Those that the plan or its data hold are in a cluster's log, as the plan is. */
 const outsidePlan = [

@@ -1,6 +1,6 @@
 import { strict as assert } from 'node:assert';
 import type { RunProgress } from '../../node/src/cluster/coordinator/run-service.ts';
-import type { RunReport } from '../../node/src/load/results/report.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import type { ClusterHealth } from '../../node/src/server/api/health.ts';
 
 /** Returns the node that leads, if any. A deposed leader may not know it yet, so the highest term counts. */

@@ -1,9 +1,9 @@
 import { Command, CommanderError } from 'commander';
 import { addOutOption, fail } from '../../../node/src/cli/output.ts';
-import { addPlanOptions } from '../../../node/src/cli/plan-overrides.ts';
+import { addPlanOptions } from '../../../node/src/cli/plan/plan-overrides.ts';
 import { visibleLines } from '../../../node/src/lib/escape/terminal.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
-import { onStopRequest } from '../../../node/src/lib/stop-requests.ts';
+import { onStopRequest } from '../../../node/src/lib/process/stop-requests.ts';
 import type { CloudCommand, CommandOptions } from './command.ts';
 import { destroy } from './commands/destroy.ts';
 import { doctor } from './commands/doctor.ts';

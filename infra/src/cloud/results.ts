@@ -1,5 +1,5 @@
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { CloudContext } from './command.ts';
 import { CloudFailure } from './failure.ts';

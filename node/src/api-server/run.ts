@@ -1,7 +1,7 @@
-import { deferred } from '../lib/deferred.ts';
+import { deferred } from '../lib/async/deferred.ts';
 import { exitCodes } from '../lib/exit-codes.ts';
 import { createLog } from '../lib/logger.ts';
-import { onStopRequest } from '../lib/stop-requests.ts';
+import { onStopRequest } from '../lib/process/stop-requests.ts';
 import { endProcess } from '../server/end-process.ts';
 import type { Environment } from '../settings/fields.ts';
 import type { Settings } from '../settings/schema.ts';

@@ -1,5 +1,5 @@
 import { Argument, type Command, type Option } from 'commander';
-import { SettingOption } from './setting-flags.ts';
+import { SettingOption } from './node/setting-flags.ts';
 
 /**
  * The scripts know no command or option. At each Tab they ask `tutti complete`, so a script that was saved long ago

@@ -2,7 +2,7 @@ import { Command } from 'commander';
 import { visibleLines } from '../lib/escape/terminal.ts';
 import { exitCodeMeanings, exitCodes } from '../lib/exit-codes.ts';
 import { fail } from './output.ts';
-import { addRunCommands } from './run.ts';
+import { addRunCommands } from './run/run.ts';
 import { version } from './version.ts';
 
 const exitCodeHelp = Object.entries(exitCodeMeanings)

@@ -1,22 +1,22 @@
 import type { Command } from 'commander';
-import { addApiServerCommand } from './api-server.ts';
+import { addApiServerCommand } from './node/api-server.ts';
 import { addCapacityCommand } from './capacity/command.ts';
 import { addCloudCommand } from './cloud.ts';
-import { addClusterAdminCommand } from './cluster-admin.ts';
-import { addClusterCommands } from './cluster.ts';
+import { addClusterAdminCommand } from './cluster/cluster-admin.ts';
+import { addClusterCommands } from './cluster/cluster.ts';
 import { addCompletionCommands } from './completion.ts';
-import { addCredentialsCommand } from './credentials.ts';
+import { addCredentialsCommand } from './node/credentials.ts';
 import { addImportCommand } from './import/command.ts';
-import { addNodeCommand } from './node.ts';
-import { addPrecompileCommand } from './precompile.ts';
-import { addRecoverCommand } from './recover.ts';
-import { addRestartCommand } from './restart.ts';
+import { addNodeCommand } from './node/node.ts';
+import { addPrecompileCommand } from './node/precompile.ts';
+import { addRecoverCommand } from './node/recover.ts';
+import { addRestartCommand } from './cluster/restart.ts';
 import { addResultCommands } from './results/commands.ts';
-import { addScaleCommand } from './scale.ts';
-import { addTryCommand } from './try.ts';
-import { addWatchCommand } from './watch.ts';
+import { addScaleCommand } from './cluster/scale.ts';
+import { addTryCommand } from './try/try.ts';
+import { addWatchCommand } from './cluster/watch.ts';
 
-export { expandSwitches } from './node.ts';
+export { expandSwitches } from './node/node.ts';
 
 /** Adds all commands but `run` and `validate`, in the order in which the help lists them. */
 export function addOtherCommands(program: Command): void {

@@ -3,10 +3,10 @@ import { type ErrorCode, TuttiError } from '../lib/errors.ts';
 import { visibleJson } from '../lib/escape/json.ts';
 import { visibleLines, visibleText } from '../lib/escape/terminal.ts';
 import { type ExitCode, exitCodes } from '../lib/exit-codes.ts';
-import type { RunReport } from '../load/results/report.ts';
-import { renderReport, type TextOptions } from '../load/results/text/render-report.ts';
-import type { PlanOrigin } from './out/report-plan.ts';
-import type * as Writer from './out/write-reports.ts';
+import type { RunReport } from '../load/result/schema/report.ts';
+import { renderReport, type TextOptions } from '../report/text/render-report.ts';
+import type { PlanOrigin } from './results/out/report-plan.ts';
+import type * as Writer from './results/out/write-reports.ts';
 
 const exitCodeOfError: Partial<Record<ErrorCode, ExitCode>> = {
   PLAN_INVALID: exitCodes.invalidInput,
@@ -75,7 +75,7 @@ const standardOutput = '-';
 export const filesOf = (out: readonly string[]): readonly string[] => out.filter((name) => name !== standardOutput);
 
 /** Most commands write no file, and start faster without this code. */
-const loadWriter = (): Promise<typeof Writer> => import('./out/write-reports.ts');
+const loadWriter = (): Promise<typeof Writer> => import('./results/out/write-reports.ts');
 
 /**
  * Rejects with SETTINGS_INVALID if the result cannot be written to one of the files, or would replace anything but an

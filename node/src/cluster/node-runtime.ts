@@ -1,7 +1,7 @@
 import { createAgent } from './agent/agent.ts';
 import type { ProvideFiles } from './agent/context.ts';
 import { StandbyLoad } from './agent/standby-load.ts';
-import type { CreateGenerators } from '../load/run/generators.ts';
+import type { CreateGenerators } from '../load/run/generators/generators.ts';
 import type { CommandResult } from './state/commands.ts';
 import type { AgentRef, ClusterState } from './state/state.ts';
 import type { Consensus } from '../consensus/member/consensus.ts';
@@ -14,7 +14,7 @@ import type { RunService } from './coordinator/run-service.ts';
 import { maxPrepareAttempts } from './coordinator/timings.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Log } from '../lib/log.ts';
-import type { CheckPlan } from '../load/check/check-plan.ts';
+import type { CheckPlan } from '../load/plan/check/check-plan.ts';
 import type { Plan } from '../load/plan/plan.ts';
 
 /** An agent gives up a little earlier than the leader, so that the leader learns which step failed. */

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { IntervalMerger } from '../load/run/interval-merger.ts';
+import { IntervalMerger } from '../load/run/generators/interval-merger.ts';
 import { Outbox } from './agent/outbox.ts';
-import { StripeAccounting } from '../load/run/stripe-accounting.ts';
+import { StripeAccounting } from '../load/run/generators/stripe-accounting.ts';
 import { decodeInterval, encodeInterval } from './state/agent-messages.ts';
 import type { CommandBody } from './state/commands.ts';
 import { encodeCommand } from './state/reducer/reducer.ts';
@@ -12,12 +12,12 @@ import type { Clock } from '../lib/clock.ts';
 import { invariant } from '../lib/invariant.ts';
 import { withoutData } from '../load/plan/files/without-data.ts';
 import type { Plan } from '../load/plan/plan.ts';
-import { createMeasurements } from '../load/results/merge.ts';
-import { intervalToJson } from '../load/results/encoding.ts';
-import { zeroCounts, type EncodedInterval } from '../load/results/measurements.ts';
-import { kindOf } from '../load/results/answer-times.ts';
-import { SparseHistogram } from '../load/results/sparse-histogram.ts';
-import { noUsage } from '../load/results/usage.ts';
+import { createMeasurements } from '../load/measure/merge.ts';
+import { intervalToJson } from '../load/measure/encoding/encoding.ts';
+import { zeroCounts, type EncodedInterval } from '../load/measure/measurements.ts';
+import { kindOf } from '../load/measure/answer-times.ts';
+import { SparseHistogram } from '../load/measure/histogram/sparse-histogram.ts';
+import { noUsage } from '../load/measure/usage.ts';
 import { createReplicatedState } from './replicated-state.ts';
 
 const name = 'warm-up';

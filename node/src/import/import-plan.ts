@@ -2,7 +2,7 @@ import { TuttiError } from '../lib/errors.ts';
 import { isStackOverflow, LimitExceeded } from '../lib/work-limit.ts';
 import { gracefulStopFor, journeyMs } from '../load/plan/extent.ts';
 import { defaultGracefulStopMs } from '../load/plan/graceful-stop.ts';
-import { formatDurationMs } from '../load/plan/units.ts';
+import { formatDurationMs } from '../load/plan/values/units.ts';
 import { parsePlan } from '../load/plan/parse.ts';
 import type { Plan } from '../load/plan/plan.ts';
 import { secretsIn, type SecretValues } from '../load/plan/secrets.ts';

@@ -1,4 +1,4 @@
-import type { HtmlElement } from '../load/generator/scenario/html-document.ts';
+import type { HtmlElement } from '../load/generator/scenario/response/html-document.ts';
 import { bodyOf, cookiesSetBy, lineageOf, locationOf, type Response, type SetCookie, textIn } from './response.ts';
 import { jsonPathOf, recordOf, textOf } from './texts.ts';
 

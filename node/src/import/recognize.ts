@@ -1,5 +1,5 @@
 import { TuttiError } from '../lib/errors.ts';
-import { isNestedDeeper } from '../lib/json-depth.ts';
+import { isNestedDeeper } from '../lib/text/json-depth.ts';
 import { planLimits } from '../load/plan/limits.ts';
 import { parseJsonAsMeant, parseYamlAsMeant } from './pasted/documents.ts';
 import { withoutWrapping } from './pasted/wrapping.ts';

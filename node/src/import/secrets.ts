@@ -1,4 +1,4 @@
-import { credentialField, credentialHeader } from '../load/results/secrets/secret-mask.ts';
+import { credentialField, credentialHeader } from '../load/secrets/secret-mask.ts';
 import { mapValues, type Place, type Request } from './request.ts';
 import {
   escapeRegex,

@@ -1,7 +1,7 @@
 import { Document, isMap, isScalar, isSeq, type Node, Scalar, type ScalarTag, YAMLMap, YAMLSeq } from 'yaml';
 import { visibleText } from '../lib/escape/terminal.ts';
 import { planLimits } from '../load/plan/limits.ts';
-import { scanTemplate } from '../load/plan/template.ts';
+import { scanTemplate } from '../load/plan/template/template.ts';
 import {
   type Auth,
   type Commented,

@@ -1,6 +1,6 @@
 /**
  * Limits the work of evaluations whose input comes from the target, such as a regular expression on a body. A generator
- * that is silent for ten seconds is killed (load/run/stall-detector.ts), so an evaluation must give up before that.
+ * that is silent for ten seconds is killed (load/run/generators/stall-detector.ts), so an evaluation must give up before that.
  */
 
 /** A unit is about one step of a regular expression, or 10 to 20 ns. */

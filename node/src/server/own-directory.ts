@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { TuttiError } from '../lib/errors.ts';
-import { nodeIdProblem } from '../lib/names.ts';
+import { nodeIdProblem } from '../lib/text/names.ts';
 import type { Settings } from '../settings/schema.ts';
 import type { DataDirectory } from '../consensus/storage/data-dir/data-dir.ts';
 import { openStorage } from '../consensus/storage/open-stores.ts';

@@ -1,10 +1,10 @@
-import { deferred } from '../lib/deferred.ts';
+import { deferred } from '../lib/async/deferred.ts';
 import { type ErrorCode, TuttiError } from '../lib/errors.ts';
 import { type ExitCode, exitCodes } from '../lib/exit-codes.ts';
 import { createLog } from '../lib/logger.ts';
-import { onStopRequest } from '../lib/stop-requests.ts';
+import { onStopRequest } from '../lib/process/stop-requests.ts';
 import type { Settings } from '../settings/schema.ts';
-import { apiScheme } from './api/https.ts';
+import { apiScheme } from './api/http/https.ts';
 import { endProcess } from './end-process.ts';
 import { exposureWarnings } from './security.ts';
 import { startNode } from './start.ts';

@@ -3,7 +3,7 @@ import type { TlsSource } from '../consensus/transport/options.ts';
 import { TuttiError } from '../lib/errors.ts';
 import { isLoopback } from '../lib/net/loopback.ts';
 import type { Settings } from '../settings/schema.ts';
-import { insecureApiProblem } from './api/access.ts';
+import { insecureApiProblem } from './api/http/access.ts';
 import { ApiKeys } from './keys/api-keys.ts';
 import { OwnKeys } from './keys/own-keys.ts';
 import { exposedFiles } from './keys/private-files.ts';

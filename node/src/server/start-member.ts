@@ -6,7 +6,7 @@ import { isOver } from '../cluster/state/reducer/transitions.ts';
 import { warmUpIntervals } from '../cluster/warm-up.ts';
 import { unsentIntervalWriter } from '../cluster/agent/unsent-interval-saver.ts';
 import { systemClock } from '../lib/clock.ts';
-import { createGeneratorPool } from '../load/run/generator-pool.ts';
+import { createGeneratorPool } from '../load/run/generators/generator-pool.ts';
 import type { ApiBackend } from './api/backend.ts';
 import { createBackend } from './api/member-backend.ts';
 import { withOfferedFiles } from './large-files/node-files.ts';

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
-import { isPlainText, nodeIdPattern } from '../lib/names.ts';
+import { isPlainText, nodeIdPattern } from '../lib/text/names.ts';
 import { parseAddress } from '../lib/net/parse-address.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { TuttiError } from '../lib/errors.ts';
-import { nearest } from '../lib/nearest.ts';
+import { nearest } from '../lib/text/nearest.ts';
 import { discoveryProblems } from './check-discovery.ts';
 import { gcsProblems } from './check-gcs.ts';
 import { unsupportedConsulVariables } from './consul.ts';

@@ -1,6 +1,6 @@
-import type { LiveRun, LiveView } from '../load/results/progress.ts';
-import { capitalized, formatCounted, formatRunTime } from '../load/results/text/format.ts';
-import { silentSteps } from '../load/results/text/silent-steps.ts';
+import type { LiveRun, LiveView } from '../load/result/progress.ts';
+import { capitalized, formatCounted, formatRunTime } from '../lib/text/format-number.ts';
+import { silentSteps } from '../report/content/silent-steps.ts';
 
 /** What the page concludes from the answers of its node. */
 

@@ -1,8 +1,8 @@
 import { Command, Help, type Option } from 'commander';
 import { cloudProgram } from '../../../infra/src/cloud/main.ts';
 import { addOtherCommands } from '../../../node/src/cli/other-commands.ts';
-import { addRunCommands } from '../../../node/src/cli/run.ts';
-import { SettingOption } from '../../../node/src/cli/setting-flags.ts';
+import { addRunCommands } from '../../../node/src/cli/run/run.ts';
+import { SettingOption } from '../../../node/src/cli/node/setting-flags.ts';
 import { table } from './table.ts';
 
 const help = new Help();

@@ -1,7 +1,7 @@
-import { buildReport } from '../../../node/src/load/results/build-report.ts';
-import type { Metric } from '../../../node/src/load/results/metrics/metrics-page.ts';
-import { allMetrics } from '../../../node/src/load/results/prometheus.ts';
-import { featureInput } from '../../../test/unit/load/results/feature-sample.ts';
+import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import type { Metric } from '../../../node/src/report/metrics/metrics-page.ts';
+import { allMetrics } from '../../../node/src/report/metrics/prometheus.ts';
+import { featureInput } from '../../../test/unit/load/result/feature-sample.ts';
 import { table } from './table.ts';
 
 const runLabels = ['run_id', 'tenant'];

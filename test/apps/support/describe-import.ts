@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, describe, expect, it, type TestContext } from 'vitest';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { expectCompleted } from '../../e2e/support/completed-run.ts';
 import { type Ended, tutti } from '../../e2e/support/tutti.ts';
 import { availableOrSkip } from '../../support/available.ts';

@@ -9,14 +9,14 @@ import type { CommandResult } from '../../../node/src/cluster/state/commands.ts'
 import type { Clock } from '../../../node/src/lib/clock.ts';
 import { silentLog } from '../../../node/src/lib/log.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
-import { checkPlanHere } from '../../../node/src/load/check/check-plan.ts';
-import { encodeMeasurements } from '../../../node/src/load/results/encoding.ts';
-import { zeroCounts, type EncodedMeasurements } from '../../../node/src/load/results/measurements.ts';
-import { createMeasurements } from '../../../node/src/load/results/merge.ts';
-import { kindOf } from '../../../node/src/load/results/answer-times.ts';
-import { phases, type Phase } from '../../../node/src/load/results/phases.ts';
-import { SparseHistogram } from '../../../node/src/load/results/sparse-histogram.ts';
-import type { GeneratorsListener } from '../../../node/src/load/run/generators.ts';
+import { checkPlanHere } from '../../../node/src/load/plan/check/check-plan.ts';
+import { encodeMeasurements } from '../../../node/src/load/measure/encoding/encoding.ts';
+import { zeroCounts, type EncodedMeasurements } from '../../../node/src/load/measure/measurements.ts';
+import { createMeasurements } from '../../../node/src/load/measure/merge.ts';
+import { kindOf } from '../../../node/src/load/measure/answer-times.ts';
+import { phases, type Phase } from '../../../node/src/load/measure/phases.ts';
+import { SparseHistogram } from '../../../node/src/load/measure/histogram/sparse-histogram.ts';
+import type { GeneratorsListener } from '../../../node/src/load/run/generators/generators.ts';
 import { LeaderConsensus, regionOf, sessionOf } from './leader-consensus.ts';
 
 /** Iterations per second on each node. */

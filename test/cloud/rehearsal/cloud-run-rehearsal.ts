@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { objectOf, outputsSchema, type StackOutputs } from '../../../infra/src/outputs.ts';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import type { HealthReport } from '../../../node/src/server/discovery/bucket/health-report.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { Stack } from '../engine/stack.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { CloudStatus } from '../../../infra/src/cloud/status/status.ts';
 import type { StackOutputs } from '../../../infra/src/outputs.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import type { SimulatedCloud } from './simulated-cloud.ts';
 import { UserMachine } from './user-machine.ts';

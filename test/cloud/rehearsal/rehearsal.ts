@@ -1,7 +1,7 @@
 import { strict as assert } from 'node:assert';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { depth } from '../../support/depth.ts';
 import { assertLosses } from '../../support/rehearsed-run.ts';

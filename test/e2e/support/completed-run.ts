@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { expectEndedAsJudged } from '../../support/judged.ts';
 import type { Ended } from './tutti.ts';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, it } from 'vitest';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { findSystemd, SystemdMachine } from '../../support/systemd/machine.ts';

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ShopRequest } from '../../../examples/shop/http.ts';
-import { planWarnings } from '../../../node/src/load/check/warnings/plan-warnings.ts';
-import { loadPlan } from '../../../node/src/cli/plan-file.ts';
-import { valueAt } from '../../../node/src/load/generator/schedule/curve.ts';
+import { planWarnings } from '../../../node/src/load/plan/check/warnings/plan-warnings.ts';
+import { loadPlan } from '../../../node/src/cli/plan/plan-file.ts';
+import { valueAt } from '../../../node/src/load/schedule/curve.ts';
 import { example, planOf } from '../../unit/load/plan/a-plan.ts';
 import { arrived, runAgainstShop, succeeded, type Outcome } from './run-against-shop.ts';
 

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { planWarnings } from '../../../node/src/load/check/warnings/plan-warnings.ts';
+import { planWarnings } from '../../../node/src/load/plan/check/warnings/plan-warnings.ts';
 import { failuresOf } from './play.ts';
 import { importedHar, postJson, withoutGroups } from './recording.ts';
 import { openSite, type Site } from './site.ts';

@@ -1,9 +1,9 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { ClusterClient } from '../../../node/src/cli/client.ts';
-import { type Accepted, notesOn, sendPlan } from '../../../node/src/cli/submit.ts';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
+import { ClusterClient } from '../../../node/src/cli/cluster/client.ts';
+import { type Accepted, notesOn, sendPlan } from '../../../node/src/cli/cluster/submit.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { freePorts } from '../../support/ports.ts';
 import { LocalNodes } from './local-nodes.ts';
 

@@ -2,12 +2,12 @@ import { expect } from 'vitest';
 import { encodeSnapshot } from '../../../node/src/cluster/state/snapshot.ts';
 import { agentKey, type Run } from '../../../node/src/cluster/state/state.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
-import { arrivalsBefore } from '../../../node/src/load/generator/schedule/arrivals.ts';
-import { ownerOf } from '../../../node/src/load/generator/schedule/stripes.ts';
-import { buildReport } from '../../../node/src/load/results/build-report.ts';
-import type { IterationCounts } from '../../../node/src/load/results/measurements.ts';
-import { countNames } from '../../../node/src/load/results/merge.ts';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
+import { arrivalsBefore } from '../../../node/src/load/schedule/arrivals.ts';
+import { ownerOf } from '../../../node/src/load/schedule/stripes.ts';
+import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import type { IterationCounts } from '../../../node/src/load/measure/measurements.ts';
+import { countNames } from '../../../node/src/load/measure/merge.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 
 /** Checks what must hold after every finished run, whatever happened during it. */

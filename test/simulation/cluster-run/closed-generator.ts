@@ -1,11 +1,11 @@
 import { LoadEngine } from '../../../node/src/load/generator/engine/load-engine.ts';
 import type { SupplyReport } from '../../../node/src/load/generator/engine/iteration-supply.ts';
-import type { Block } from '../../../node/src/load/generator/schedule/fixed-iterations.ts';
+import type { Block } from '../../../node/src/load/schedule/fixed-iterations.ts';
 import type { IterationStart, Runner, RunnerHost } from '../../../node/src/load/generator/engine/runner.ts';
-import type { GeneratorShare, StripeTable } from '../../../node/src/load/generator/schedule/types.ts';
+import type { GeneratorShare, StripeTable } from '../../../node/src/load/schedule/types.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
-import { intervalToJson } from '../../../node/src/load/results/encoding.ts';
-import type { EncodedInterval, Measurements } from '../../../node/src/load/results/measurements.ts';
+import { intervalToJson } from '../../../node/src/load/measure/encoding/encoding.ts';
+import type { EncodedInterval, Measurements } from '../../../node/src/load/measure/measurements.ts';
 import type { MachineClock, World } from './world.ts';
 
 /** Runs iterations of one request that take a moment of virtual time. */

@@ -1,23 +1,23 @@
-import { IntervalMerger } from '../../../node/src/load/run/interval-merger.ts';
+import { IntervalMerger } from '../../../node/src/load/run/generators/interval-merger.ts';
 import type { OnceResult } from '../../../node/src/load/generator/run-once.ts';
 import type { SharedValues } from '../../../node/src/load/generator/supplies.ts';
-import { IterationDispenser } from '../../../node/src/load/run/iteration-dispenser.ts';
-import type { OncePart } from '../../../node/src/load/results/once-reports.ts';
+import { IterationDispenser } from '../../../node/src/load/run/generators/iteration-dispenser.ts';
+import type { OncePart } from '../../../node/src/load/result/build/once-reports.ts';
 import type {
   Generators,
   GeneratorsJob,
   GeneratorsListener,
   PrepareOutcome,
-} from '../../../node/src/load/run/generators.ts';
-import { StripeAccounting } from '../../../node/src/load/run/stripe-accounting.ts';
-import { arrivalsBefore, arrivalTimeMs } from '../../../node/src/load/generator/schedule/arrivals.ts';
-import { concurrencyByTable, loadWithChanges } from '../../../node/src/load/generator/schedule/load-changes.ts';
-import { OwnArrivals } from '../../../node/src/load/generator/schedule/stripes.ts';
-import type { StripeTable } from '../../../node/src/load/generator/schedule/types.ts';
-import { createMeasurements } from '../../../node/src/load/results/merge.ts';
-import { intervalToJson } from '../../../node/src/load/results/encoding.ts';
-import { noUsage } from '../../../node/src/load/results/usage.ts';
-import { zeroCounts, type EncodedInterval } from '../../../node/src/load/results/measurements.ts';
+} from '../../../node/src/load/run/generators/generators.ts';
+import { StripeAccounting } from '../../../node/src/load/run/generators/stripe-accounting.ts';
+import { arrivalsBefore, arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
+import { concurrencyByTable, loadWithChanges } from '../../../node/src/load/schedule/load-changes.ts';
+import { OwnArrivals } from '../../../node/src/load/schedule/stripes.ts';
+import type { StripeTable } from '../../../node/src/load/schedule/types.ts';
+import { createMeasurements } from '../../../node/src/load/measure/merge.ts';
+import { intervalToJson } from '../../../node/src/load/measure/encoding/encoding.ts';
+import { noUsage } from '../../../node/src/load/measure/usage.ts';
+import { zeroCounts, type EncodedInterval } from '../../../node/src/load/measure/measurements.ts';
 import { ClosedGenerator } from './closed-generator.ts';
 import type { MachineClock, World } from './world.ts';
 

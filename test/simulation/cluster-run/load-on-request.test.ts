@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { TuttiError } from '../../../node/src/lib/errors.ts';
-import type { LoadChange } from '../../../node/src/load/generator/schedule/requested-change.ts';
+import type { LoadChange } from '../../../node/src/load/schedule/requested-change.ts';
 import { checkFinished } from './checks.ts';
 import { others, planText, SimulatedCluster } from './simulated-cluster.ts';
 

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { agentKey } from '../../../node/src/cluster/state/state.ts';
 import type { RunProgress } from '../../../node/src/cluster/coordinator/run-service.ts';
-import { arrivalTimeMs } from '../../../node/src/load/generator/schedule/arrivals.ts';
-import { ownerOf } from '../../../node/src/load/generator/schedule/stripes.ts';
+import { arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
+import { ownerOf } from '../../../node/src/load/schedule/stripes.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../node/src/load/results/build-report.ts';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
+import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { checkFinished } from './checks.ts';
 import { closedPlanText, others, runningAt, SimulatedCluster } from './simulated-cluster.ts';
 

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { Submitted } from '../../../node/src/cluster/coordinator/run-service.ts';
 import type { TuttiError } from '../../../node/src/lib/errors.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../node/src/load/results/build-report.ts';
-import { exitCodeOf } from '../../../node/src/load/results/verdict.ts';
+import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { exitCodeOf } from '../../../node/src/load/judge/verdict.ts';
 import { checkFinished } from './checks.ts';
 import { others, planText, runningAt, SimulatedCluster } from './simulated-cluster.ts';
 

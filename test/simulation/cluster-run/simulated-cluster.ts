@@ -1,4 +1,4 @@
-import type { PrepareOutcome } from '../../../node/src/load/run/generators.ts';
+import type { PrepareOutcome } from '../../../node/src/load/run/generators/generators.ts';
 import type { AgentRef, Run } from '../../../node/src/cluster/state/state.ts';
 import { missingMembers } from '../../../node/src/cluster/coordinator/missing-members.ts';
 import { isOver } from '../../../node/src/cluster/state/reducer/transitions.ts';
@@ -8,7 +8,7 @@ import { FakeCluster } from './fake-cluster.ts';
 import type { FakeConsensus } from './fake-consensus.ts';
 import { FakeGenerators, Witness, type SimulatedTarget } from './fake-generators.ts';
 import { MachineClock, World } from './world.ts';
-import { checkPlanHere } from '../../../node/src/load/check/check-plan.ts';
+import { checkPlanHere } from '../../../node/src/load/plan/check/check-plan.ts';
 
 export interface SimulatedNode {
   readonly id: string;

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import type { RunProgress } from '../../../node/src/cluster/coordinator/run-service.ts';
-import type { RunReport } from '../../../node/src/load/results/report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { earliestEndMs, leaderAmong, type Loss } from '../rehearsed-run.ts';
 import type { Container } from './compose-project.ts';
 import type { Engine } from './engine.ts';

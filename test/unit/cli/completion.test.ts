@@ -1,8 +1,8 @@
 import { Command } from 'commander';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { addApiServerCommand } from '../../../node/src/cli/api-server.ts';
+import { addApiServerCommand } from '../../../node/src/cli/node/api-server.ts';
 import { addCompletionCommands } from '../../../node/src/cli/completion.ts';
-import { addNodeCommand } from '../../../node/src/cli/node.ts';
+import { addNodeCommand } from '../../../node/src/cli/node/node.ts';
 
 it.each([
   ['node --storage', '', ['wal', 'lmdb', 'level', 'postgres']],

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { renderMetrics } from '../../../node/src/load/results/prometheus.ts';
-import { buildReport } from '../../../node/src/load/results/build-report.ts';
-import { input } from '../load/results/sample.ts';
+import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
+import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { input } from '../load/result/sample.ts';
 
 interface Panel {
   readonly type: string;

@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from 'vitest';
-import { sendRequest } from '../../../node/src/cli/node-request.ts';
+import { sendRequest } from '../../../node/src/cli/cluster/node-request.ts';
 import { encodeCommand } from '../../../node/src/cluster/state/codec.ts';
 import type { StateMachine } from '../../../node/src/consensus/member/consensus.ts';
 import { knownLeader } from '../../../node/src/consensus/member/leadership/known-leader.ts';

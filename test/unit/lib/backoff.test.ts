@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { backoffMs, sharedServiceBackoff } from '../../../node/src/lib/backoff.ts';
+import { backoffMs, sharedServiceBackoff } from '../../../node/src/lib/async/backoff.ts';
 
 describe('the pause after consecutive failures', () => {
   it('doubles up to the maximum', () => {

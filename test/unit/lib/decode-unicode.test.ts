@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { decodeUnicode } from '../../../node/src/lib/decode-unicode.ts';
+import { decodeUnicode } from '../../../node/src/lib/text/decode-unicode.ts';
 
 const text = 'name: café\r\nprice: 10 €\n';
 const utf16 = Buffer.from(text, 'utf16le');

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { type ShellStatus, watchNpmShell } from '../../../node/src/lib/npm-shell.ts';
+import { type ShellStatus, watchNpmShell } from '../../../node/src/lib/process/npm-shell.ts';
 
 const npm = 10;
 const shell = 11;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { TuttiError } from '../../../node/src/lib/errors.ts';
-import { type PollingOptions, startPolling } from '../../../node/src/lib/polling.ts';
+import { type PollingOptions, startPolling } from '../../../node/src/lib/async/polling.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
 /** Polls a service that gives these answers in turn, and rejects if one is an error. */

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { readText, readTextFile } from '../../../node/src/lib/read-text.ts';
+import { readText, readTextFile } from '../../../node/src/lib/text/read-text.ts';
 
 let folder: string;
 let pipe: string;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { RE2JS } from 're2js';
 import { describe, expect, it } from 'vitest';
-import { findMatches, hasMatch } from '../../../node/src/lib/regex-search.ts';
+import { findMatches, hasMatch } from '../../../node/src/lib/text/regex-search.ts';
 import { LimitExceeded, withWorkLimit } from '../../../node/src/lib/work-limit.ts';
 
 const withSmallLimit = <Result>(evaluate: () => Result): Result => withWorkLimit(evaluate, 200_000);

@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { onStopRequest } from '../../../node/src/lib/stop-requests.ts';
+import { onStopRequest } from '../../../node/src/lib/process/stop-requests.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
 class FakeProcess extends EventEmitter {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { NodeReport } from '../../../node/src/load/results/report.ts';
+import type { NodeReport } from '../../../node/src/load/result/schema/report.ts';
 import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import { assertLosses, leaderAmong, type Loss } from '../../support/rehearsed-run.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { binStartMs, type Period } from '../../../node/src/load/results/report.ts';
+import { binStartMs, type Period } from '../../../node/src/load/result/schema/report.ts';
 import {
   binOf,
   binTicks,

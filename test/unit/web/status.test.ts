@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { LiveRun, LiveView } from '../../../node/src/load/results/progress.ts';
+import type { LiveRun, LiveView } from '../../../node/src/load/result/progress.ts';
 import { alertOf, type Connection, isOutOfDate, loadText } from '../../../node/src/web/status.ts';
 
 /** A run whose steps had these numbers of responses in the last five seconds. 159 requests of each are waiting. */

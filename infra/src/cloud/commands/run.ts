@@ -1,9 +1,9 @@
 import { filesOf, printReport } from '../../../../node/src/cli/output.ts';
-import { progressLine } from '../../../../node/src/cli/progress.ts';
+import { progressLine } from '../../../../node/src/cli/terminal/progress-line.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import type { RunReport } from '../../../../node/src/load/results/report.ts';
-import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
 import { bucketOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, type CommandOptions, textsOf } from '../command.ts';
 import { requireConfirmation } from '../confirm.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isOverQuota, isRateLimit, quotaRemedy } from '../../../../node/src/integrations/google/failure.ts';
-import { backoffMs } from '../../../../node/src/lib/backoff.ts';
+import { backoffMs } from '../../../../node/src/lib/async/backoff.ts';
 import { CloudFailure } from '../failure.ts';
 
 /** Google answers most requests within seconds, and a wait for an operation within two minutes. */

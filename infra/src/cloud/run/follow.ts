@@ -1,7 +1,7 @@
-import { ClusterClient } from '../../../../node/src/cli/client.ts';
-import type { ProgressLine } from '../../../../node/src/cli/progress.ts';
-import { currentRun, showRun } from '../../../../node/src/cli/watch.ts';
-import type { RunReport } from '../../../../node/src/load/results/report.ts';
+import { ClusterClient } from '../../../../node/src/cli/cluster/client.ts';
+import type { ProgressLine } from '../../../../node/src/cli/terminal/progress-line.ts';
+import { currentRun, showRun } from '../../../../node/src/cli/cluster/watch.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import type { StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
 import { apiOf } from '../deployed.ts';

@@ -4,8 +4,8 @@ import { homedir, hostname } from 'node:os';
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
-import { replaceFile } from '../../../../node/src/lib/replace-file.ts';
-import { readStateFile } from '../../../../node/src/lib/state-file.ts';
+import { replaceFile } from '../../../../node/src/lib/files/replace-file.ts';
+import { readStateFile } from '../../../../node/src/lib/files/state-file.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { CloudFailure } from '../failure.ts';
 

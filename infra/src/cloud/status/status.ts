@@ -1,4 +1,4 @@
-import type { RunReport } from '../../../../node/src/load/results/report.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
 import type { Machine } from '../google/compute.ts';
 import type { Inventory } from '../google/inventory.ts';

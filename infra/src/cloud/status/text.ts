@@ -1,4 +1,4 @@
-import { describeProgress } from '../../../../node/src/cli/progress.ts';
+import { describeProgress } from '../../../../node/src/cli/terminal/progress-line.ts';
 import { mapTexts, visibleText } from '../../../../node/src/lib/escape/terminal.ts';
 import type { Printer } from '../printer.ts';
 import type { CloudStatus, NodeStatus } from './status.ts';

@@ -1,6 +1,6 @@
 import type { ClusterHealth } from '../../../../node/src/server/api/health.ts';
-import { tokenOf } from '../../../../node/src/cli/connect.ts';
-import { type NodeRequest, sendRequest } from '../../../../node/src/cli/node-request.ts';
+import { tokenOf } from '../../../../node/src/cli/cluster/connect.ts';
+import { type NodeRequest, sendRequest } from '../../../../node/src/cli/cluster/node-request.ts';
 import type { RunProgress } from '../../../../node/src/cluster/coordinator/run-service.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { type NodeOutputs, objectOf, type StackOutputs } from '../../outputs.ts';

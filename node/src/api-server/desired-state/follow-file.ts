@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Clock } from '../../lib/clock.ts';
-import { decodeUnicode } from '../../lib/decode-unicode.ts';
+import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Close } from '../../server/close-all.ts';

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { TuttiError } from '../../lib/errors.ts';
-import { readStateFile, writeStateFile } from '../../lib/state-file.ts';
+import { readStateFile, writeStateFile } from '../../lib/files/state-file.ts';
 import { type DesiredChange, type DesiredState, initialState } from './desired-state.ts';
 
 const storedSchema = z.object({

@@ -1,4 +1,4 @@
-import { type Backoff, backoffMs } from '../../lib/backoff.ts';
+import { type Backoff, backoffMs } from '../../lib/async/backoff.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 
 /** When a host counts as failed for good. */

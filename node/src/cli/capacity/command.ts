@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { addClusterOptions } from '../connect.ts';
+import { addClusterOptions } from '../cluster/connect.ts';
 import { addOutOption } from '../output.ts';
-import { addTargetOptions, parseDuration, parseRate } from '../plan-overrides.ts';
+import { addTargetOptions, parseDuration, parseRate } from '../plan/plan-overrides.ts';
 import { addBaselineOption } from '../results/baseline-option.ts';
 import type { CapacityOptions } from './capacity.ts';
 

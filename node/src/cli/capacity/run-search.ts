@@ -1,21 +1,15 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { describeThreshold, type Threshold } from '../../load/plan/thresholds.ts';
-import type {
-  Capacity,
-  Conclusion,
-  PlannedRun,
-  SearchLimits,
-  SearchRun,
-} from '../../load/results/capacity/capacity.ts';
-import { evidentOverload, judgeRun } from '../../load/results/capacity/judge-run.ts';
-import { concluded, nextOf } from '../../load/results/capacity/search.ts';
-import { resultText } from '../../load/results/capacity/words.ts';
-import type { Overload } from '../../load/results/report.ts';
-import { ValueMask } from '../../load/results/secrets/mask-values.ts';
-import { shortRate } from '../../load/results/text/held-text.ts';
-import { formatTime } from '../../load/results/text/times.ts';
-import type { LoadedPlan } from '../plan-file.ts';
-import type { ProgressLine } from '../progress.ts';
+import type { Capacity, Conclusion, PlannedRun, SearchLimits, SearchRun } from '../../load/judge/capacity/capacity.ts';
+import { evidentOverload, judgeRun } from '../../load/judge/capacity/judge-run.ts';
+import { concluded, nextOf } from '../../load/judge/capacity/search.ts';
+import { resultText } from '../../report/capacity/words.ts';
+import type { Overload } from '../../load/result/schema/report.ts';
+import { ValueMask } from '../../load/secrets/mask-values.ts';
+import { shortRate } from '../../report/content/held-text.ts';
+import { formatTime } from '../../report/content/times.ts';
+import type { LoadedPlan } from '../plan/plan-file.ts';
+import type { ProgressLine } from '../terminal/progress-line.ts';
 import { hasEnded, shortTime } from '../terminal/progress-text.ts';
 import type { Runner } from './runners.ts';
 import { planFor, warmUpMs } from './search-plan.ts';

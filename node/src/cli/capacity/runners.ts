@@ -1,15 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import { createLog } from '../../lib/logger.ts';
-import type { RunReport } from '../../load/results/report.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { secretReader } from '../../load/run/read-secrets.ts';
 import { runStandalone } from '../../load/run/standalone.ts';
 import { readSettings } from '../../settings/read.ts';
-import type { ClusterClient } from '../client.ts';
-import type { LoadedPlan } from '../plan-file.ts';
-import type { ProgressLine } from '../progress.ts';
-import { notesOn, sendPlan } from '../submit.ts';
-import { resultOf, showRun } from '../watch.ts';
+import type { ClusterClient } from '../cluster/client.ts';
+import type { LoadedPlan } from '../plan/plan-file.ts';
+import type { ProgressLine } from '../terminal/progress-line.ts';
+import { notesOn, sendPlan } from '../cluster/submit.ts';
+import { resultOf, showRun } from '../cluster/watch.ts';
 
 /** Runs a plan to its end, or until `signal` stops it, and returns its report. */
 export type Runner = (plan: LoadedPlan, line: ProgressLine, signal: AbortSignal) => Promise<RunReport>;

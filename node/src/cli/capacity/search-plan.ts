@@ -1,12 +1,12 @@
-import { checkPlanHere } from '../../load/check/check-plan.ts';
+import { checkPlanHere } from '../../load/plan/check/check-plan.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { at, listAt } from '../../load/plan/raw-values.ts';
 import { describeThreshold, isKnownOnlyAtEnd, isUpperLimit, type Threshold } from '../../load/plan/thresholds.ts';
 import { readDocument } from '../../load/plan/yaml/document.ts';
-import type { PlannedRun } from '../../load/results/capacity/capacity.ts';
-import { applyOverrides, withValue } from '../apply-overrides.ts';
-import type { LoadedPlan } from '../plan-file.ts';
+import type { PlannedRun } from '../../load/judge/capacity/capacity.ts';
+import { applyOverrides, withValue } from '../plan/apply-overrides.ts';
+import type { LoadedPlan } from '../plan/plan-file.ts';
 
 /** Turns a plan into those of the runs of a search. They are text, so that the nodes of a cluster get ordinary plans. */
 

@@ -2,12 +2,12 @@ import { accessSync, constants, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import type { ImportOptions } from '../../import/draft.ts';
-import { decodeUnicode } from '../../lib/decode-unicode.ts';
+import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import { readBinaryFile, readBytes } from '../../lib/read-text.ts';
-import { baseUrlProblem } from '../../load/plan/addresses.ts';
+import { readBinaryFile, readBytes } from '../../lib/text/read-text.ts';
+import { baseUrlProblem } from '../../load/plan/values/addresses.ts';
 import { printNote } from '../output.ts';
 import { summaryOf } from './summary.ts';
 

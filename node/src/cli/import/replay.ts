@@ -6,9 +6,9 @@ import { maxPlays, type PlayResult, replay } from '../../import/replay/replay.ts
 import { changesSomething } from '../../import/request.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
-import { scanTemplate } from '../../load/plan/template.ts';
-import { clip } from '../../load/plan/units.ts';
-import { SecretMask } from '../../load/results/secrets/secret-mask.ts';
+import { scanTemplate } from '../../load/plan/template/template.ts';
+import { clip } from '../../load/plan/values/units.ts';
+import { SecretMask } from '../../load/secrets/secret-mask.ts';
 import { readSecretValues } from '../../load/run/read-secrets.ts';
 import { readSettings } from '../../settings/read.ts';
 import type { Settings } from '../../settings/schema.ts';

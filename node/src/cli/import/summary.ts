@@ -1,5 +1,5 @@
 import type { Imported } from '../../import/import-plan.ts';
-import { formatCounted } from '../../load/results/text/format.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
 
 /** A recording of a large application can have hundreds. */
 const maxFixed = 40;

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import type { ConnectionOptions } from '../connect.ts';
+import type { ConnectionOptions } from '../cluster/connect.ts';
 import { printNote } from '../output.ts';
-import type { LoadedPlan } from '../plan-file.ts';
+import type { LoadedPlan } from '../plan/plan-file.ts';
 
 export interface BaselineOptions {
   readonly baseline?: string;
@@ -28,7 +28,7 @@ export async function withBaseline(
     return (await import('./baseline.ts')).applyBaseline(loaded, result, printNote);
   }
   if (loaded.plan.baselineThresholds === undefined) return loaded;
-  const { skippedBaselines } = await import('../../load/results/thresholds/baseline.ts');
+  const { skippedBaselines } = await import('../../load/judge/thresholds/baseline.ts');
   for (const warning of skippedBaselines(loaded.plan)) printNote(`warning: ${warning}`);
   return loaded;
 }

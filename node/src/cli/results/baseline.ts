@@ -1,5 +1,5 @@
 import { isAlias, isSeq, type Node, parseDocument, type YAMLMap } from 'yaml';
-import { checkPlanHere } from '../../load/check/check-plan.ts';
+import { checkPlanHere } from '../../load/plan/check/check-plan.ts';
 import { describeLoad } from '../../load/plan/describe-load.ts';
 import {
   type BaselineThreshold,
@@ -8,11 +8,11 @@ import {
   isCountStatistic,
 } from '../../load/plan/thresholds.ts';
 import { withoutLookAlikes } from '../../load/plan/yaml/look-alikes.ts';
-import { doubtAbout } from '../../load/results/compare/obstacles.ts';
-import type { RunReport } from '../../load/results/report.ts';
-import { describeActual } from '../../load/results/text/threshold-section.ts';
-import { baselineValue, limitFrom } from '../../load/results/thresholds/baseline.ts';
-import type { LoadedPlan } from '../plan-file.ts';
+import { doubtAbout } from '../../load/judge/compare/obstacles.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { describeActual } from '../../report/text/threshold-section.ts';
+import { baselineValue, limitFrom } from '../../load/judge/thresholds/baseline.ts';
+import type { LoadedPlan } from '../plan/plan-file.ts';
 
 /**
  * Turns the thresholds that refer to the baseline into numbers, in the text of the plan, so that nodes and reports see

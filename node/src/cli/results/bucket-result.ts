@@ -3,12 +3,12 @@ import { allowOn } from '../../integrations/google/storage/access.ts';
 import type { StorageClient } from '../../integrations/google/storage/client.ts';
 import { readObjectBytes, tooLarge } from '../../integrations/google/storage/read-object.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { maxResultBytes } from '../../load/results/formats/formats.ts';
-import { type KeptRun, newestFirst, type RunList, summarize } from '../../load/results/history/kept-run.ts';
-import { readResult, unreadableResult } from '../../load/saved/read-result.ts';
+import { maxResultBytes } from '../../report/formats.ts';
+import { type KeptRun, newestFirst, type RunList, summarize } from '../../load/result/kept-run.ts';
+import { readResult, unreadableResult } from '../../load/result/saved/read-result.ts';
 import { gcsClient } from '../../server/clients/gcs-access.ts';
 import { readSettings } from '../../settings/read.ts';
-import { objectOf, readTimeoutMs, retrying, signal } from '../out/bucket-objects.ts';
+import { objectOf, readTimeoutMs, retrying, signal } from './out/bucket-objects.ts';
 
 /** Each object has to be downloaded to tell what it is. */
 const maxObjectsRead = 200;

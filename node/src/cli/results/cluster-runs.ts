@@ -1,8 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { newestFirst, type RunList } from '../../load/results/history/kept-run.ts';
-import type { RunReport } from '../../load/results/report.ts';
-import type { ClusterClient } from '../client.ts';
-import { apiCodeOf } from '../node-request.ts';
+import { newestFirst, type RunList } from '../../load/result/kept-run.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import type { ClusterClient } from '../cluster/client.ts';
+import { apiCodeOf } from '../cluster/node-request.ts';
 
 const listTimeoutMs = 3_000;
 /** Results may have megabytes. */

@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { addConnectionOptions } from '../connect.ts';
+import { addConnectionOptions } from '../cluster/connect.ts';
 import { addOutOption } from '../output.ts';
 import type { CompareOptions } from './compare.ts';
 import type { ReportOptions } from './report.ts';

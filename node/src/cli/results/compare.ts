@@ -1,12 +1,12 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import { compareRuns } from '../../load/results/compare/compare.ts';
-import { renderComparisonHtml } from '../../load/results/compare/render-html.ts';
-import { renderComparisonMarkdown } from '../../load/results/compare/render-markdown.ts';
-import { renderComparisonText } from '../../load/results/compare/render-text.ts';
-import { formatOfName } from '../../load/results/formats/formats.ts';
-import type { ConnectionOptions } from '../connect.ts';
-import { checkTargets, forEachTarget } from '../out/write-reports.ts';
+import { compareRuns } from '../../load/judge/compare/compare.ts';
+import { renderComparisonHtml } from '../../report/compare/render-html.ts';
+import { renderComparisonMarkdown } from '../../report/compare/render-markdown.ts';
+import { renderComparisonText } from '../../report/compare/render-text.ts';
+import { formatOfName } from '../../report/formats.ts';
+import type { ConnectionOptions } from '../cluster/connect.ts';
+import { checkTargets, forEachTarget } from './out/write-reports.ts';
 import { printJson, printNote, textOptionsFor } from '../output.ts';
 import { openResult } from './open-result.ts';
 

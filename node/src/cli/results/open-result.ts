@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { TuttiError } from '../../lib/errors.ts';
-import { readBinaryFile, readBytes } from '../../lib/read-text.ts';
-import { maxResultBytes } from '../../load/results/formats/formats.ts';
-import { findRun, type RunList } from '../../load/results/history/kept-run.ts';
-import type { RunReport } from '../../load/results/report.ts';
-import { readResult, unreadableResult } from '../../load/saved/read-result.ts';
-import type { ClusterClient } from '../client.ts';
-import { clientOf, type ConnectionOptions, namesCluster } from '../connect.ts';
+import { readBinaryFile, readBytes } from '../../lib/text/read-text.ts';
+import { maxResultBytes } from '../../report/formats.ts';
+import { findRun, type RunList } from '../../load/result/kept-run.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { readResult, unreadableResult } from '../../load/result/saved/read-result.ts';
+import type { ClusterClient } from '../cluster/client.ts';
+import { clientOf, type ConnectionOptions, namesCluster } from '../cluster/connect.ts';
 import { clusterResult, clusterRuns } from './cluster-runs.ts';
 import { ownHistory } from './own-history.ts';
 

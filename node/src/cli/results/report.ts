@@ -1,4 +1,4 @@
-import type { ConnectionOptions } from '../connect.ts';
+import type { ConnectionOptions } from '../cluster/connect.ts';
 import { checkOutputFiles, printReport } from '../output.ts';
 import { openResult } from './open-result.ts';
 

@@ -1,7 +1,7 @@
 import { TuttiError } from '../../lib/errors.ts';
-import type { KeptRun, RunList } from '../../load/results/history/kept-run.ts';
-import { renderRuns } from '../../load/results/history/render-text.ts';
-import { clientOf, type ConnectionOptions, namesCluster } from '../connect.ts';
+import type { KeptRun, RunList } from '../../load/result/kept-run.ts';
+import { renderRuns } from '../../report/text/history.ts';
+import { clientOf, type ConnectionOptions, namesCluster } from '../cluster/connect.ts';
 import { printJson, printLine, printNote, textOptionsFor } from '../output.ts';
 import { clusterRuns } from './cluster-runs.ts';
 import { ownHistory } from './own-history.ts';

@@ -1,13 +1,13 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
-import type { LiveRun, RecentFigures, RunProgress } from '../../load/results/progress.ts';
-import type { Period } from '../../load/results/report.ts';
-import { formatCount, formatCounted, formatRate, formatRunTime } from '../../load/results/text/format.ts';
-import { errorsByCount } from '../../load/results/text/measurement-sections.ts';
-import { iterationsText, stageText } from '../../load/results/text/once-text.ts';
-import { silentSteps } from '../../load/results/text/silent-steps.ts';
-import { thresholdFailure } from '../../load/results/text/threshold-section.ts';
-import { formatBound, formatTime, type TimeName } from '../../load/results/text/times.ts';
-import { isDoubtful, verdictText } from '../../load/results/text/verdict-text.ts';
+import type { LiveRun, RecentFigures, RunProgress } from '../../load/result/progress.ts';
+import type { Period } from '../../load/result/schema/report.ts';
+import { formatCount, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
+import { errorsByCount } from '../../report/text/measurement-sections.ts';
+import { iterationsText, stageText } from '../../report/content/once-text.ts';
+import { silentSteps } from '../../report/content/silent-steps.ts';
+import { thresholdFailure } from '../../report/text/threshold-section.ts';
+import { formatBound, formatTime, type TimeName } from '../../report/content/times.ts';
+import { isDoubtful, verdictText } from '../../report/content/verdict-text.ts';
 
 /** The progress of a run in words, for the plain line and for the view. */
 

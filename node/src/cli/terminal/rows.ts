@@ -1,6 +1,6 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
-import type { Colors } from '../../load/results/text/layout.ts';
-import { clip, widthOf } from '../../load/results/text/width.ts';
+import type { Colors } from '../../report/text/layout.ts';
+import { clip, widthOf } from '../../report/text/width.ts';
 
 export type Style = keyof Colors;
 

@@ -1,11 +1,11 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
-import { formatCount, formatCounted, formatRate, formatShare } from '../../load/results/text/format.ts';
-import { colorsFor } from '../../load/results/text/layout.ts';
-import { stageText } from '../../load/results/text/once-text.ts';
-import { silentSteps } from '../../load/results/text/silent-steps.ts';
-import { attemptsOf, compactTime } from '../../load/results/text/times.ts';
-import { clip } from '../../load/results/text/width.ts';
+import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
+import { formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import { colorsFor } from '../../report/text/layout.ts';
+import { stageText } from '../../report/content/once-text.ts';
+import { silentSteps } from '../../report/content/silent-steps.ts';
+import { attemptsOf, compactTime } from '../../report/content/times.ts';
+import { clip } from '../../report/text/width.ts';
 import { histograms, timeCharts } from './charts.ts';
 import { details, leastDetailsHeight } from './details.ts';
 import { alarmText, drainingText, hasStarted, perSecond, shortTime, timeText, wholeRunTime } from './progress-text.ts';

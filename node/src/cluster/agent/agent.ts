@@ -7,7 +7,7 @@ import {
 } from '../state/agent-messages.ts';
 import { agentKey, type Run } from '../state/state.ts';
 import { isOver } from '../state/reducer/transitions.ts';
-import { deferred } from '../../lib/deferred.ts';
+import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext } from './context.ts';
 import { LocalRun } from './local-run.ts';

@@ -3,7 +3,7 @@ import type { Consensus } from '../../consensus/member/consensus.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import type { LargeFile, Plan } from '../../load/plan/plan.ts';
-import type { CreateGenerators } from '../../load/run/generators.ts';
+import type { CreateGenerators } from '../../load/run/generators/generators.ts';
 
 /**
  * The part of the consensus that an agent needs. An agent talks to members and knows the leader, but never proposes.

@@ -1,5 +1,5 @@
-import { countOf } from '../../load/generator/schedule/fixed-iterations.ts';
-import type { IterationDispenser } from '../../load/run/iteration-dispenser.ts';
+import { countOf } from '../../load/schedule/fixed-iterations.ts';
+import type { IterationDispenser } from '../../load/run/generators/iteration-dispenser.ts';
 import { agentMethods, encodeIterations, type IterationsMessage } from '../state/agent-messages.ts';
 import { byAgent } from '../state/by-agent.ts';
 import { iterationsOf } from '../state/reducer/iterations.ts';

@@ -1,7 +1,7 @@
 import { agentMethods, encodeAcknowledge } from '../state/agent-messages.ts';
 import { byAgent } from '../state/by-agent.ts';
 import { agentKey, type Run } from '../state/state.ts';
-import { backoffMs, sharedServiceBackoff } from '../../lib/backoff.ts';
+import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext, ProvidedFiles } from './context.ts';
 import type { ValuesState } from './once-runner.ts';
@@ -12,7 +12,7 @@ import {
   type Generators,
   type GeneratorsListener,
   type PrepareOutcome,
-} from '../../load/run/generators.ts';
+} from '../../load/run/generators/generators.ts';
 
 /**
  * The leader commits an acknowledgement within a round trip or two. After this time, the acknowledgement counts as lost

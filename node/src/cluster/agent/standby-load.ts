@@ -1,9 +1,9 @@
 import { agentKey } from '../state/state.ts';
 import { standbyOf, type StandbyOrder } from '../state/standby.ts';
-import { backoffMs, sharedServiceBackoff } from '../../lib/backoff.ts';
+import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { withoutData } from '../../load/plan/files/without-data.ts';
 import type { Plan, Step } from '../../load/plan/plan.ts';
-import { seedOf, type Generators } from '../../load/run/generators.ts';
+import { seedOf, type Generators } from '../../load/run/generators/generators.ts';
 import type { AgentContext } from './context.ts';
 
 /**

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Run } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext } from './context.ts';
-import type { Generators } from '../../load/run/generators.ts';
+import type { Generators } from '../../load/run/generators/generators.ts';
 import { maxUnsentBytesAfterStop, type Outbox } from './outbox.ts';
 import type { SlewedRunClock } from './slewed-run-clock.ts';
 

@@ -1,8 +1,8 @@
 import type { CommandBody, CommandResult } from '../state/commands.ts';
 import { currentTerms } from '../state/reducer/load-change.ts';
 import { agentKey, type AgentRef, type ClusterState, type Run } from '../state/state.ts';
-import { concurrencyOf } from '../../load/generator/schedule/load-changes.ts';
-import type { CheckPlan } from '../../load/check/check-plan.ts';
+import { concurrencyOf } from '../../load/schedule/load-changes.ts';
+import type { CheckPlan } from '../../load/plan/check/check-plan.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import type { FormatReader } from './format-readers.ts';

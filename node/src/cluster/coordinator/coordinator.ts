@@ -14,7 +14,7 @@ import type { Consensus } from '../../consensus/member/consensus.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import type { CheckPlan } from '../../load/check/check-plan.ts';
+import type { CheckPlan } from '../../load/plan/check/check-plan.ts';
 import type { LeaderContext } from './context.ts';
 import { LeaderControllers } from './leader-controllers.ts';
 import { Presence } from './presence.ts';

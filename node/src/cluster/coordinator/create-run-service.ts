@@ -1,8 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
-import type { CheckPlan } from '../../load/check/check-plan.ts';
-import { planWarnings } from '../../load/check/warnings/plan-warnings.ts';
-import { isStoppable } from '../../load/results/progress.ts';
-import type { RunReport } from '../../load/results/report.ts';
+import type { CheckPlan } from '../../load/plan/check/check-plan.ts';
+import { planWarnings } from '../../load/plan/check/warnings/plan-warnings.ts';
+import { isStoppable } from '../../load/result/progress.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { earlierRulesWarning } from './format-readers.ts';
 import type { LeaderCall, LeaderCalls } from './leader-calls.ts';
 import {

@@ -1,9 +1,9 @@
 import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
-import type { LoadChange } from '../../load/generator/schedule/requested-change.ts';
-import type { LiveRun, RunProgress } from '../../load/results/progress.ts';
-import type { RunReport } from '../../load/results/report.ts';
+import type { LoadChange } from '../../load/schedule/requested-change.ts';
+import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 
-export type { RunProgress } from '../../load/results/progress.ts';
+export type { RunProgress } from '../../load/result/progress.ts';
 
 export interface Submitted {
   readonly runId: string;

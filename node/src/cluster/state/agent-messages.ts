@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { TuttiError } from '../../lib/errors.ts';
-import { countNames } from '../../load/results/merge.ts';
-import type { Interval, IterationCounts } from '../../load/results/measurements.ts';
-import { byUsageField, type NodeUsage, stallFields } from '../../load/results/node-usage.ts';
+import { countNames } from '../../load/measure/merge.ts';
+import type { Interval, IterationCounts } from '../../load/measure/measurements.ts';
+import { byUsageField, type NodeUsage, stallFields } from '../../load/measure/node-usage.ts';
 import { iterationRequest, onceOutcome, oncePart } from './codec.ts';
 import type { CommandBody } from './commands.ts';
 import type { Acknowledgement, AgentRef, StartQuality } from './state.ts';

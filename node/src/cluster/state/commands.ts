@@ -1,10 +1,10 @@
-import type { IterationRequest } from '../../load/generator/schedule/fixed-iterations.ts';
-import type { LoadTerms } from '../../load/generator/schedule/types.ts';
+import type { IterationRequest } from '../../load/schedule/fixed-iterations.ts';
+import type { LoadTerms } from '../../load/schedule/types.ts';
 import type { Plan } from '../../load/plan/plan.ts';
-import type { IterationCounts, EncodedMeasurements } from '../../load/results/measurements.ts';
-import type { NodeUsage } from '../../load/results/node-usage.ts';
-import type { EncodedSample } from '../../load/results/thresholds/sample.ts';
-import type { OncePart } from '../../load/results/once-reports.ts';
+import type { IterationCounts, EncodedMeasurements } from '../../load/measure/measurements.ts';
+import type { NodeUsage } from '../../load/measure/node-usage.ts';
+import type { EncodedSample } from '../../load/judge/thresholds/sample.ts';
+import type { OncePart } from '../../load/result/build/once-reports.ts';
 import type {
   Acknowledgement,
   AgentRef,

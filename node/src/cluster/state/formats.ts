@@ -1,9 +1,9 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { formatOfPlan } from '../../load/plan/plan-shape.ts';
-import { hasNewerTemplates } from '../../load/plan/literal-text.ts';
+import { hasNewerTemplates } from '../../load/plan/template/literal-text.ts';
 import { secretsIn } from '../../load/plan/secrets.ts';
-import { hasNewerExpressions, templateExpressions, variablesIn } from '../../load/plan/used-variables.ts';
-import { formatOfMeasurements } from '../../load/results/newer-fields.ts';
+import { hasNewerExpressions, templateExpressions, variablesIn } from '../../load/plan/template/used-variables.ts';
+import { formatOfMeasurements } from '../../load/measure/encoding/newer-fields.ts';
 import type { CommandBody } from './commands.ts';
 
 /** A version of what the log and snapshots may contain. */

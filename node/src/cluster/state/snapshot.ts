@@ -1,9 +1,9 @@
 import { invariant } from '../../lib/invariant.ts';
-import { decodeMeasurements, encodeMeasurements } from '../../load/results/encoding.ts';
-import { Histogram } from '../../load/results/histogram.ts';
-import type { EncodedStep, StepMeasurements } from '../../load/results/measurements.ts';
-import { decodeSample, encodeSample } from '../../load/results/thresholds/sample.ts';
-import { emptyTimeline } from '../../load/results/timeline/timeline.ts';
+import { decodeMeasurements, encodeMeasurements } from '../../load/measure/encoding/encoding.ts';
+import { Histogram } from '../../load/measure/histogram/histogram.ts';
+import type { EncodedStep, StepMeasurements } from '../../load/measure/measurements.ts';
+import { decodeSample, encodeSample } from '../../load/judge/thresholds/sample.ts';
+import { emptyTimeline } from '../../load/measure/timeline/timeline.ts';
 import type { EncodedRegion } from './commands.ts';
 import { checkReadable, firstFormat } from './formats.ts';
 import { jsonPieces } from './json-pieces.ts';

@@ -1,10 +1,10 @@
-import type { Block } from '../../load/generator/schedule/fixed-iterations.ts';
-import type { StripeTable } from '../../load/generator/schedule/types.ts';
+import type { Block } from '../../load/schedule/fixed-iterations.ts';
+import type { StripeTable } from '../../load/schedule/types.ts';
 import type { Plan } from '../../load/plan/plan.ts';
-import type { IterationCounts } from '../../load/results/measurements.ts';
-import type { UsageSoFar } from '../../load/results/node-usage.ts';
-import type { MeasuredRegion } from '../../load/results/thresholds/windows.ts';
-import type { Timeline } from '../../load/results/timeline/timeline.ts';
+import type { IterationCounts } from '../../load/measure/measurements.ts';
+import type { UsageSoFar } from '../../load/measure/node-usage.ts';
+import type { MeasuredRegion } from '../../load/judge/thresholds/windows.ts';
+import type { Timeline } from '../../load/measure/timeline/timeline.ts';
 
 /** One process of a node. A node that restarts becomes a new agent with a new session (ADR 2). */
 export interface AgentRef {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { invariant } from '../../lib/invariant.ts';
-import { byUsageField, type NodeUsage, stallFields, stallUsage, usageFields } from '../../load/results/node-usage.ts';
+import { byUsageField, type NodeUsage, stallFields, stallUsage, usageFields } from '../../load/measure/node-usage.ts';
 import type { Command } from './commands.ts';
 
 /**

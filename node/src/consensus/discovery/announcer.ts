@@ -1,4 +1,4 @@
-import { backoffMs, sharedServiceBackoff } from '../../lib/backoff.ts';
+import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';

@@ -1,6 +1,6 @@
-import type { Backoff } from '../../lib/backoff.ts';
+import type { Backoff } from '../../lib/async/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { startPolling } from '../../lib/polling.ts';
+import { startPolling } from '../../lib/async/polling.ts';
 import type { Discovery } from './discovery.ts';
 
 const backoff: Backoff = { firstMs: 500, maxMs: 5_000 };

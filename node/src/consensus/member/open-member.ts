@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import { silentLog } from '../../lib/log.ts';
 import type { Log } from '../../lib/log.ts';
-import { nodeIdProblem } from '../../lib/names.ts';
+import { nodeIdProblem } from '../../lib/text/names.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import type { LeaseOptions, RaftLimits } from '../raft/core.ts';

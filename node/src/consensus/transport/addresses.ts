@@ -1,6 +1,6 @@
 import { isIP, isIPv6 } from 'node:net';
 import { TuttiError } from '../../lib/errors.ts';
-import { nodeIdProblem } from '../../lib/names.ts';
+import { nodeIdProblem } from '../../lib/text/names.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
 import type { ListedPeer } from './transport.ts';
 

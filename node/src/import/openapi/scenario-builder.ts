@@ -1,4 +1,4 @@
-import { credentialHeader } from '../../load/results/secrets/secret-mask.ts';
+import { credentialHeader } from '../../load/secrets/secret-mask.ts';
 import { createStep, type DraftScenario, type DraftStep, type ReaderParts } from '../draft.ts';
 import { type Place, toTemplates, Unquoted } from '../request.ts';
 import { isSecret } from '../secrets.ts';

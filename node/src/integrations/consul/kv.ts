@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { decodeUnicode } from '../../lib/decode-unicode.ts';
+import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { askConsul, type ConsulAddress, parseAnswer } from './http.ts';
 import type { Blocking } from './watch.ts';

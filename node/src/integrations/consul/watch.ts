@@ -1,7 +1,7 @@
 import type { Clock } from '../../lib/clock.ts';
-import { sharedServiceBackoff } from '../../lib/backoff.ts';
+import { sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import type { TuttiError } from '../../lib/errors.ts';
-import { startPolling } from '../../lib/polling.ts';
+import { startPolling } from '../../lib/async/polling.ts';
 
 /**
  * How long Consul may hold back an answer. After a restart its indexes may be lower, so it may not reach the requested

@@ -1,4 +1,4 @@
-import { deferred } from '../../lib/deferred.ts';
+import { deferred } from '../../lib/async/deferred.ts';
 import type { Credentials } from './credentials.ts';
 import { type FailureTexts, credentialsRemedy, failureOf, GoogleFailure } from './failure.ts';
 

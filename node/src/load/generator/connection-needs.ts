@@ -1,11 +1,11 @@
 import { extentOf, firstSteps, flowOf } from '../plan/flow.ts';
 import type { Plan, Scenario } from '../plan/plan.ts';
-import { formatCount } from '../results/text/format.ts';
+import { formatCount } from '../../lib/text/format-number.ts';
 import type { HttpClient } from './http/client.ts';
 import { httpLimits } from './http/limits.ts';
 import type { Origin } from './http/origin.ts';
-import { arrivalsBefore, inFlightLimit } from './schedule/arrivals.ts';
-import { termsOf, usersUnder } from './schedule/load-changes.ts';
+import { arrivalsBefore, inFlightLimit } from '../schedule/arrivals.ts';
+import { termsOf, usersUnder } from '../schedule/load-changes.ts';
 
 /** A generator sends no request outside the plan, so before the start it has to assume how long the target takes. */
 const assumedResponseMs = 300;

@@ -3,13 +3,13 @@ import { StallWatch } from './engine/stall-watch.ts';
 import { UsageMeter } from './engine/usage-meter.ts';
 import { systemLoop } from './event-loop.ts';
 import { HttpClient, type HttpPlatform } from './http/client.ts';
-import { createProtocols, type ProtocolModules } from './protocols.ts';
-import { ExampleSource } from './request/example-picker.ts';
+import { createProtocols, type ProtocolModules } from './protocols/protocols.ts';
+import { ExampleSource } from './protocols/request/example-picker.ts';
 import { compileScenarios } from './scenario/compile.ts';
-import { compileData } from './scenario/data-source.ts';
-import { seededRandom } from './scenario/random.ts';
+import { compileData } from './scenario/values/data-source.ts';
+import { seededRandom } from './scenario/values/random.ts';
 import { ScenarioRunner } from './scenario/runner.ts';
-import { hash } from './schedule/choose-scenario.ts';
+import { hash } from '../schedule/choose-scenario.ts';
 import { Supplies, type RunInputs } from './supplies.ts';
 
 /**

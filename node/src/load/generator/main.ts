@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { loadGeneratorCode } from './module-code.ts';
-import type { ToGenerator } from './protocol.ts';
+import type { ToGenerator } from './messages.ts';
 
 /**
  * The main module of a generator process. An agent spawns it with an IPC channel in `advanced` serialization. It loads

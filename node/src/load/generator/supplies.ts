@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import type { Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
-import { RunSecrets } from '../results/secrets/run-secrets.ts';
-import type { SecretMask } from '../results/secrets/secret-mask.ts';
+import { RunSecrets } from '../secrets/run-secrets.ts';
+import type { SecretMask } from '../secrets/secret-mask.ts';
 import { compileAuth, fetchSharedTokens } from './auth/compile-auth.ts';
 import { TokenCache, type GetToken } from './auth/token-cache.ts';
 import type { CompileOptions } from './scenario/compile.ts';
-import { Variables, type NamedValue, type VariableSources } from './scenario/variables.ts';
+import { Variables, type NamedValue, type VariableSources } from './scenario/values/variables.ts';
 
 /** The variables that a setup has set. They are plain data, and may be secret. */
 export type SharedValues = readonly NamedValue[];

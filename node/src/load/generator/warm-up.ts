@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { monotonicMs } from '../../lib/clock.ts';
 import { withoutData } from '../plan/files/without-data.ts';
 import type { Plan, Step } from '../plan/plan.ts';
-import { intervalToJson } from '../results/encoding.ts';
+import { intervalToJson } from '../measure/encoding/encoding.ts';
 import { createEngine } from './create-engine.ts';
 import { loadHttp2 } from './http/http2/http2-connection.ts';
 

@@ -1,5 +1,5 @@
 import type { FlowNode, Plan, Scenario, Step } from './plan.ts';
-import { builtinVariables } from './template.ts';
+import { builtinVariables } from './template/template.ts';
 
 /** Returns the flow of a scenario, also if its steps simply follow each other. */
 export function flowOf({ flow, steps }: Scenario): readonly FlowNode[] {

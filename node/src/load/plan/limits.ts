@@ -51,7 +51,7 @@ export const planLimits = {
   ratePerSecond: 10_000_000,
   /** One iteration in about 17 minutes. No load test needs a lower rate. */
   ratePerSecondMin: 0.001,
-  /** The numbers of iterations stay below 2^53 up to here (generator/schedule/iteration-number.ts). */
+  /** The numbers of iterations stay below 2^53 up to here (schedule/iteration-number.ts). */
   workers: 1_000_000,
   weight: 1_000_000,
   /** The generator creates the body in memory for each request. */

@@ -1,6 +1,6 @@
-import { buildPlan } from './build.ts';
-import { withLiteralText } from './literal-text.ts';
-import { loadFindings } from './load-rules.ts';
+import { buildPlan } from './build/build.ts';
+import { withLiteralText } from './template/literal-text.ts';
+import { loadFindings } from './rules/load-rules.ts';
 import { readDocument } from './yaml/document.ts';
 import { withoutLookAlikes } from './yaml/look-alikes.ts';
 import { toProblems } from './problems.ts';
@@ -8,9 +8,9 @@ import { findingsOf } from './schema/issues.ts';
 import { noFiles, type PlanFiles } from './files/plan-files.ts';
 import { readPlanData } from './files/read-plan-data.ts';
 import type { PlanParseResult } from './plan.ts';
-import { ruleFindings } from './rules.ts';
+import { ruleFindings } from './rules/rules.ts';
 import { planSchema } from './schema/schema.ts';
-import { thresholdFindings } from './threshold-rules.ts';
+import { thresholdFindings } from './rules/threshold-rules.ts';
 
 /**
  * Parses the text of a plan. Files, object stores, HTTP, the command line and the reducer of the replicated state all

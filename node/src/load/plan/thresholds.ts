@@ -1,6 +1,6 @@
 import type { ErrorCategory } from './error-categories.ts';
-import { describeStatus, type ExpectedStatus } from './statuses.ts';
-import { clip, formatDurationMs, parseDurationMs, type ParseResult } from './units.ts';
+import { describeStatus, type ExpectedStatus } from './values/statuses.ts';
+import { clip, formatDurationMs, parseDurationMs, type ParseResult } from './values/units.ts';
 
 export const timeMetrics = ['responseTime', 'serviceTime', 'lateness', 'iterationDuration'] as const;
 /** The parts of a request's time, in the order in which they pass. */

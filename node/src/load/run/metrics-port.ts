@@ -5,8 +5,8 @@ import { hasBearerToken } from '../../lib/net/bearer-token.ts';
 import { isOwnHost, ownHostNames } from '../../lib/net/host-header.ts';
 import { limitConnections } from '../../lib/net/limit-connections.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
-import { renderMetrics } from '../results/prometheus.ts';
-import type { RunReport } from '../results/report.ts';
+import { renderMetrics } from '../../report/metrics/prometheus.ts';
+import type { RunReport } from '../result/schema/report.ts';
 
 /** Enough for a Prometheus server and a few users. */
 const connectionLimits = { connections: 16, unreadBytes: 128 * 1024 * 1024 };

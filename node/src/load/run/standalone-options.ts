@@ -1,12 +1,12 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
-import type { LoadChange } from '../generator/schedule/requested-change.ts';
+import type { LoadChange } from '../schedule/requested-change.ts';
 import type { PlanFiles } from '../plan/files/plan-files.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { LiveRun, RunProgress } from '../results/progress.ts';
-import type { RunReport } from '../results/report.ts';
-import type { GeneratorLauncher } from './generator-launcher.ts';
-import type { CreateGenerators } from './generators.ts';
+import type { LiveRun, RunProgress } from '../result/progress.ts';
+import type { RunReport } from '../result/schema/report.ts';
+import type { GeneratorLauncher } from './generators/generator-launcher.ts';
+import type { CreateGenerators } from './generators/generators.ts';
 import type { TokenSettings } from './node-tokens.ts';
 import type { ReadSecrets } from './read-secrets.ts';
 

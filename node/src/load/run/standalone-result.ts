@@ -1,32 +1,27 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { arrivalsBefore, inFlightLimit } from '../generator/schedule/arrivals.ts';
-import { blocksToDeal, countOf, joinBlocks, splitBlocks, type Block } from '../generator/schedule/fixed-iterations.ts';
-import { loadChangesIn, loadWithChanges, meanUsers, termsAt } from '../generator/schedule/load-changes.ts';
-import {
-  changedTerms,
-  describeChange,
-  maxLoadChanges,
-  type LoadChange,
-} from '../generator/schedule/requested-change.ts';
-import type { LoadTerms, StripeTable } from '../generator/schedule/types.ts';
+import { arrivalsBefore, inFlightLimit } from '../schedule/arrivals.ts';
+import { blocksToDeal, countOf, joinBlocks, splitBlocks, type Block } from '../schedule/fixed-iterations.ts';
+import { loadChangesIn, loadWithChanges, meanUsers, termsAt } from '../schedule/load-changes.ts';
+import { changedTerms, describeChange, maxLoadChanges, type LoadChange } from '../schedule/requested-change.ts';
+import type { LoadTerms, StripeTable } from '../schedule/types.ts';
 import type { Plan } from '../plan/plan.ts';
-import { shortName } from '../plan/units.ts';
-import { responseProgress } from '../results/breakdown.ts';
-import type { ReportInput, ReportNode } from '../results/build-report.ts';
-import { addCounts, addMeasurements, createMeasurements, sumOfSteps } from '../results/merge.ts';
-import { intervalFromJson } from '../results/encoding.ts';
-import { zeroCounts, type EncodedInterval } from '../results/measurements.ts';
-import { withUsage, type UsageSoFar } from '../results/node-usage.ts';
-import type { RunProgress } from '../results/progress.ts';
-import { describeRun, stopEvent } from '../results/live-run.ts';
-import type { OnceReport, RunEvent } from '../results/report.ts';
-import { recentFigures } from '../results/timeline/periods.ts';
-import { emptyTimeline, withSecond } from '../results/timeline/timeline.ts';
-import { thresholdToStopAt } from '../results/thresholds/judge.ts';
-import { shareDone } from '../results/share-done.ts';
-import { addToWindows, createWindows, type MeasuredRegion } from '../results/thresholds/windows.ts';
-import type { IterationDispenser } from './iteration-dispenser.ts';
-import { onceReports, stageOf, type OncePart, type OnceReports } from '../results/once-reports.ts';
+import { shortName } from '../plan/values/units.ts';
+import { responseProgress } from '../result/build/breakdown.ts';
+import type { ReportInput, ReportNode } from '../result/build/build-report.ts';
+import { addCounts, addMeasurements, createMeasurements, sumOfSteps } from '../measure/merge.ts';
+import { intervalFromJson } from '../measure/encoding/encoding.ts';
+import { zeroCounts, type EncodedInterval } from '../measure/measurements.ts';
+import { withUsage, type UsageSoFar } from '../measure/node-usage.ts';
+import type { RunProgress } from '../result/progress.ts';
+import { describeRun, stopEvent } from '../result/live-run.ts';
+import type { OnceReport, RunEvent } from '../result/schema/report.ts';
+import { recentFigures } from '../result/build/periods.ts';
+import { emptyTimeline, withSecond } from '../measure/timeline/timeline.ts';
+import { thresholdToStopAt } from '../judge/thresholds/judge.ts';
+import { shareDone } from '../result/share-done.ts';
+import { addToWindows, createWindows, type MeasuredRegion } from '../judge/thresholds/windows.ts';
+import type { IterationDispenser } from './generators/iteration-dispenser.ts';
+import { onceReports, stageOf, type OncePart, type OnceReports } from '../result/build/once-reports.ts';
 
 /** The status of a standalone run. In a cluster, the phase of the run contains the same information. */
 export interface RunStatus {

@@ -2,8 +2,8 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { endpoints } from '../../consensus/admin/endpoints.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ApiBackend } from './backend.ts';
-import { sendRefusal } from './errors.ts';
-import { ignoringQuery, taking } from './parameters.ts';
+import { sendRefusal } from './http/errors.ts';
+import { ignoringQuery, taking } from './http/parameters.ts';
 
 export const adminPrefix = '/admin';
 

@@ -1,12 +1,12 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { clip } from '../../load/plan/units.ts';
-import { ReportRenderer } from '../../load/render/report-renderer.ts';
-import { derivedFormats } from '../../load/results/formats/formats.ts';
-import { findRun, type KeptRun } from '../../load/results/history/kept-run.ts';
-import type { History } from '../../load/saved/history.ts';
-import { shared } from './answers.ts';
+import { clip } from '../../load/plan/values/units.ts';
+import { ReportRenderer } from '../../report/thread/report-renderer.ts';
+import { derivedFormats } from '../../report/formats.ts';
+import { findRun, type KeptRun } from '../../load/result/kept-run.ts';
+import type { History } from '../../load/result/saved/history.ts';
+import { shared } from './http/answers.ts';
 import { sendDownload } from './report-routes.ts';
 
 const withoutPlan = { missing: 'the history does not keep plans' };

@@ -2,7 +2,7 @@ import { formatAddress } from '../../consensus/transport/addresses.ts';
 import { isWildcard } from '../../consensus/transport/find-self.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
-import type { LiveView } from '../../load/results/progress.ts';
+import type { LiveView } from '../../load/result/progress.ts';
 import type { ApiBackend } from './backend.ts';
 
 /** What `GET /live` says besides the run. */

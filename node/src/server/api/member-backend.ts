@@ -8,9 +8,9 @@ import { regionsFromStart, reportInput } from '../../cluster/state/views.ts';
 import type { AdminBackend } from '../../consensus/admin/endpoints.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { renderMetrics } from '../../load/results/prometheus.ts';
+import { renderMetrics } from '../../report/metrics/prometheus.ts';
 import { memberIds } from '../../consensus/raft/state/membership.ts';
-import { buildReport } from '../../load/results/build-report.ts';
+import { buildReport } from '../../load/result/build/build-report.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { PlanDelivery } from '../plan-source/source.ts';
 

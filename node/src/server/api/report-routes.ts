@@ -1,18 +1,13 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { ReportRenderer } from '../../load/render/report-renderer.ts';
-import {
-  contentTypes,
-  type DerivedFormat,
-  derivedFormats,
-  type ShownPlan,
-} from '../../load/results/formats/formats.ts';
-import type { RunReport } from '../../load/results/report.ts';
-import { shared } from './answers.ts';
-import { requireRun, taking } from './parameters.ts';
+import { ReportRenderer } from '../../report/thread/report-renderer.ts';
+import { contentTypes, type DerivedFormat, derivedFormats, type ShownPlan } from '../../report/formats.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { shared } from './http/answers.ts';
+import { requireRun, taking } from './http/parameters.ts';
 import { authorizing } from './routes.ts';
-import type { TokenGuard } from './token-guard.ts';
+import type { TokenGuard } from './http/token-guard.ts';
 
 /** Where the routes of reports get the current or last run from. */
 export interface ReportSource {

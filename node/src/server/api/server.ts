@@ -1,15 +1,15 @@
 import { systemClock } from '../../lib/clock.ts';
-import type { History } from '../../load/saved/history.ts';
+import type { History } from '../../load/result/saved/history.ts';
 import { pageRoutes } from '../page/routes.ts';
 import type { ApiBackend } from './backend.ts';
-import { type HttpServer, type HttpServerOptions, startHttpServer } from './http-server.ts';
+import { type HttpServer, type HttpServerOptions, startHttpServer } from './http/http-server.ts';
 import { adminRoutes } from './admin.ts';
 import { historyRoutes } from './history-routes.ts';
 import { liveCluster } from './live.ts';
-import { protectReading } from './protect-reading.ts';
+import { protectReading } from './http/protect-reading.ts';
 import { reportRoutes } from './report-routes.ts';
 import { authorizing, nodeRoutes, runRoutes } from './routes.ts';
-import { TokenGuard } from './token-guard.ts';
+import { TokenGuard } from './http/token-guard.ts';
 
 export type ApiServer = HttpServer;
 

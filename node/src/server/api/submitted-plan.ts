@@ -1,7 +1,7 @@
 import { Busboy } from '@fastify/busboy';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { decodeUnicode } from '../../lib/decode-unicode.ts';
+import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import {
   type FileSummary,
@@ -10,9 +10,9 @@ import {
   travellingBytes,
 } from '../../load/plan/files/plan-files.ts';
 import { planLimits } from '../../load/plan/limits.ts';
-import { clip } from '../../load/plan/units.ts';
-import { planContentTypes } from './access.ts';
-import { badRequest } from './errors.ts';
+import { clip } from '../../load/plan/values/units.ts';
+import { planContentTypes } from './http/access.ts';
+import { badRequest } from './http/errors.ts';
 
 /** A plan as a client sent it. */
 export interface SubmittedPlan {

@@ -4,7 +4,7 @@ import { deleteKeyIf, type KvEntry, readKey, writeKeyIf } from '../../integratio
 import { watchConsul } from '../../integrations/consul/watch.ts';
 import { systemClock } from '../../lib/clock.ts';
 import type { Settings } from '../../settings/schema.ts';
-import { apiScheme } from '../api/https.ts';
+import { apiScheme } from '../api/http/https.ts';
 import { consulAddress } from '../clients/consul-address.ts';
 import type { NodeContext } from '../node-context.ts';
 import { type HostAndPort, reachableAddress } from './own-address.ts';

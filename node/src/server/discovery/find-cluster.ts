@@ -1,4 +1,4 @@
-import { deferred } from '../../lib/deferred.ts';
+import { deferred } from '../../lib/async/deferred.ts';
 import type { PeerIdentity } from '../../consensus/transport/transport.ts';
 import type { NodeContext } from '../node-context.ts';
 import { locateNodes } from '../../consensus/discovery/membership/address-prober.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { TuttiError } from '../../lib/errors.ts';
-import { readStateFile, writeStateFile } from '../../lib/state-file.ts';
+import { readStateFile, writeStateFile } from '../../lib/files/state-file.ts';
 import { decodeFounding, encodeFounding, type Founding } from './founding.ts';
 
 const fileName = 'founding.json';

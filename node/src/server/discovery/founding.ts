@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { LocatedNode } from '../../consensus/discovery/membership/address-prober.ts';
-import { nodeIdPattern } from '../../lib/names.ts';
+import { nodeIdPattern } from '../../lib/text/names.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
 
 export type { Identify, LocatedNode, NodeInfo } from '../../consensus/discovery/membership/address-prober.ts';

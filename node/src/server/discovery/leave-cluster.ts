@@ -1,7 +1,7 @@
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import { memberIds } from '../../consensus/raft/state/membership.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { deferred } from '../../lib/deferred.ts';
+import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeContext } from '../node-context.ts';

@@ -1,4 +1,4 @@
-import { deferred } from '../../lib/deferred.ts';
+import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 
 /** Settles like the promise, but rejects with SHUTTING_DOWN as soon as the node is stopped. */

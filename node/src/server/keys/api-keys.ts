@@ -1,7 +1,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import { checkUsable, parseKeyPair } from '../../consensus/transport/tls/keys.ts';
-import type { ApiCertificate } from '../api/https.ts';
+import type { ApiCertificate } from '../api/http/https.ts';
 import type { Close } from '../close-all.ts';
 import { KeyFiles, type ParsedKeys } from './key-files.ts';
 

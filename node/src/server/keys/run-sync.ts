@@ -5,7 +5,7 @@ import { defaultCredentials, noCredentials } from '../../integrations/google/cre
 import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { createLog } from '../../lib/logger.ts';
-import { onStopRequest } from '../../lib/stop-requests.ts';
+import { onStopRequest } from '../../lib/process/stop-requests.ts';
 import type { CredentialsSettings } from '../../settings/read.ts';
 
 /**

@@ -3,8 +3,8 @@ import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import { reportInput } from '../../cluster/state/views.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import { buildReport } from '../../load/results/build-report.ts';
-import type { History } from '../../load/saved/history.ts';
+import { buildReport } from '../../load/result/build/build-report.ts';
+import type { History } from '../../load/result/saved/history.ts';
 
 /**
  * Returns a replica that also puts each run that ends into the node's history. It looks after every command, because a

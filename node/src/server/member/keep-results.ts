@@ -6,14 +6,14 @@ import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import { reportInput } from '../../cluster/state/views.ts';
 import type { CommandResult } from '../../cluster/state/commands.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
-import { backoffMs, sharedServiceBackoff } from '../../lib/backoff.ts';
+import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { type Clock, waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
-import { jsonInSlices, ReportRenderer } from '../../load/render/report-renderer.ts';
-import { buildReport } from '../../load/results/build-report.ts';
-import { contentTypes, derivedFormats } from '../../load/results/formats/formats.ts';
+import { jsonInSlices, ReportRenderer } from '../../report/thread/report-renderer.ts';
+import { buildReport } from '../../load/result/build/build-report.ts';
+import { contentTypes, derivedFormats } from '../../report/formats.ts';
 
 type ResultObject = Pick<NewObject, 'object' | 'content' | 'contentType'>;
 

@@ -3,7 +3,7 @@ import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { TuttiError } from '../../lib/errors.ts';
-import { ignoringQuery } from '../api/parameters.ts';
+import { ignoringQuery } from '../api/http/parameters.ts';
 import type { PageFiles } from './read-files.ts';
 
 /**

@@ -5,7 +5,7 @@ import type { ClusterState, SourceDecision } from '../../cluster/state/state.ts'
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import type { CheckPlan } from '../../load/check/check-plan.ts';
+import type { CheckPlan } from '../../load/plan/check/check-plan.ts';
 import type { Log } from '../../lib/log.ts';
 import type { PlanDelivery, DeliveryProblem, PlanSource, SourcedPlan } from './source.ts';
 import { submissionOf } from './submission.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
-import type { CheckPlan } from '../../load/check/check-plan.ts';
+import type { CheckPlan } from '../../load/plan/check/check-plan.ts';
 import { unlessStopped } from '../discovery/unless-stopped.ts';
 import { readPlan } from './file-delivery.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';

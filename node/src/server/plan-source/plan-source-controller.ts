@@ -1,7 +1,7 @@
 import type { LeaderContext } from '../../cluster/coordinator/context.ts';
 import type { Reloaded } from '../../cluster/coordinator/run-service.ts';
-import { backoffMs, sharedServiceBackoff } from '../../lib/backoff.ts';
-import { deferred } from '../../lib/deferred.ts';
+import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
+import { deferred } from '../../lib/async/deferred.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
 import type { SourcedPlan } from './source.ts';
 import { PlanSubmitter, type PlanSubmitterOptions } from './plan-submitter.ts';

@@ -6,7 +6,7 @@ import type { LeaderCall } from '../../cluster/coordinator/leader-calls.ts';
 import { memberNames, missingMembers, whenAllConnected } from '../../cluster/coordinator/missing-members.ts';
 import type { Reloaded } from '../../cluster/coordinator/run-service.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { deferred } from '../../lib/deferred.ts';
+import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';

@@ -1,12 +1,12 @@
 import type { RunService, StopRequest, Submitted } from '../../cluster/coordinator/run-service.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import type { CheckPlan } from '../../load/check/check-plan.ts';
-import { planHash } from '../../load/check/plan-hash.ts';
-import { planWarnings } from '../../load/check/warnings/plan-warnings.ts';
+import type { CheckPlan } from '../../load/plan/check/check-plan.ts';
+import { planHash } from '../../load/plan/check/plan-hash.ts';
+import { planWarnings } from '../../load/plan/check/warnings/plan-warnings.ts';
 import { fileAt, type PlanFiles } from '../../load/plan/files/plan-files.ts';
 import type { Plan } from '../../load/plan/plan.ts';
-import { isStoppable, type LiveRun, type RunProgress } from '../../load/results/progress.ts';
-import type { RunReport } from '../../load/results/report.ts';
+import { isStoppable, type LiveRun, type RunProgress } from '../../load/result/progress.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import type { RunControls } from '../../load/run/standalone.ts';
 
 export interface LocalPlan {

@@ -1,7 +1,7 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
-import type { Color } from '../../load/results/series-colors.ts';
+import type { Color } from '../../report/series-colors.ts';
 
 const heightPx = 190;
 

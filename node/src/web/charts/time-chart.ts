@@ -1,11 +1,11 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import type { RunPeriod, Stall } from '../../load/results/report.ts';
-import type { Color } from '../../load/results/series-colors.ts';
-import { formatCounted } from '../../load/results/text/format.ts';
-import type { Happening } from '../../load/results/text/stalls.ts';
-import { formatTime } from '../../load/results/text/times.ts';
+import type { RunPeriod, Stall } from '../../load/result/schema/report.ts';
+import type { Color } from '../../report/series-colors.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
+import type { Happening } from '../../report/content/stalls.ts';
+import { formatTime } from '../../report/content/times.ts';
 import { Chart, type ChartOptions, Key } from './chart.ts';
 import { axis, binAxis, color, drawEvents, drawHeatMap, drawStalls, labelled } from './drawing.ts';
 import { binOf, binRange, clockTime, edgesOf, pointsOf, shortCount } from './series.ts';

@@ -1,8 +1,8 @@
 import { type ComponentChild, type ComponentChildren, h, type TargetedEvent } from 'preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { formatDurationMs } from '../../load/plan/units.ts';
-import type { LiveRun } from '../../load/results/progress.ts';
-import { formatCount } from '../../load/results/text/format.ts';
+import { formatDurationMs } from '../../load/plan/values/units.ts';
+import type { LiveRun } from '../../load/result/progress.ts';
+import { formatCount } from '../../lib/text/format-number.ts';
 import { type ApiRequest, jsonChange } from '../connection/requests.ts';
 import type { Controls } from './controls.ts';
 import { loadChangeOf } from './input.ts';

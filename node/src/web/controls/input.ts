@@ -1,7 +1,7 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import type { PlanProblem } from '../../load/plan/plan.ts';
-import { parseDurationMs } from '../../load/plan/units.ts';
-import type { LiveRun } from '../../load/results/progress.ts';
+import { parseDurationMs } from '../../load/plan/values/units.ts';
+import type { LiveRun } from '../../load/result/progress.ts';
 
 /** Reads what users and nodes write: the fields of the load form, and the problems of a plan. */
 

@@ -1,5 +1,5 @@
 import { planLimits } from '../../load/plan/limits.ts';
-import { formatBytes } from '../../load/results/text/format.ts';
+import { formatBytes } from '../../lib/text/format-number.ts';
 import type { DataFile, Draft } from '../connection/handover.ts';
 
 /** Reads the files that the user opens or drops, and packs a plan with its files for the API. */

@@ -1,7 +1,7 @@
 import { type ComponentChild, h, type TargetedEvent } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import { formatBytes, formatCounted } from '../../load/results/text/format.ts';
+import { formatBytes, formatCounted } from '../../lib/text/format-number.ts';
 import type { Draft } from '../connection/handover.ts';
 import type { Outcome } from '../connection/requests.ts';
 import type { Controls } from './controls.ts';

@@ -1,10 +1,10 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import { compareRuns } from '../../load/results/compare/compare.ts';
-import type { Both, ComparedStep } from '../../load/results/compare/comparison.ts';
-import { distributionsOf, type SharedBin } from '../../load/results/compare/distributions.ts';
-import { sides } from '../../load/results/compare/obstacles.ts';
+import { compareRuns } from '../../load/judge/compare/compare.ts';
+import type { Both, ComparedStep } from '../../load/judge/compare/comparison.ts';
+import { distributionsOf, type SharedBin } from '../../load/judge/compare/distributions.ts';
+import { sides } from '../../load/judge/compare/obstacles.ts';
 import {
   headlineOfComparison,
   leftOutNote,
@@ -13,11 +13,11 @@ import {
   stepTable,
   titleOf,
   valueText,
-} from '../../load/results/compare/words.ts';
-import type { RunReport } from '../../load/results/report.ts';
-import { seriesColors } from '../../load/results/series-colors.ts';
-import { capitalized, formatMs, formatRunTime, formatShare } from '../../load/results/text/format.ts';
-import { headlineText } from '../../load/results/text/headline.ts';
+} from '../../report/compare/words.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { seriesColors } from '../../report/series-colors.ts';
+import { capitalized, formatMs, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
+import { headlineText } from '../../report/content/headline.ts';
 import { Chart, type ChartOptions, Key } from '../charts/chart.ts';
 import { axis, binAxis, color, labelled } from '../charts/drawing.ts';
 import { binOf, dateText } from '../charts/series.ts';

@@ -1,8 +1,8 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { type KeptRun, type RunList, trendsOf } from '../../load/results/history/kept-run.ts';
-import { formatCounted, formatRate, formatRunTime, formatShare } from '../../load/results/text/format.ts';
-import { formatTime } from '../../load/results/text/times.ts';
+import { type KeptRun, type RunList, trendsOf } from '../../load/result/kept-run.ts';
+import { formatCounted, formatRate, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
+import { formatTime } from '../../report/content/times.ts';
 import { dateText } from '../charts/series.ts';
 import type { Controls } from '../controls/controls.ts';
 import { type Column, Table, useIsNarrow } from '../run/table.ts';

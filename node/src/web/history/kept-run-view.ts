@@ -1,6 +1,6 @@
 import { type ComponentChild, Fragment, h } from 'preact';
-import type { RunReport } from '../../load/results/report.ts';
-import { formatRunTime } from '../../load/results/text/format.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { formatRunTime } from '../../lib/text/format-number.ts';
 import { dateText } from '../charts/series.ts';
 import type { Controls } from '../controls/controls.ts';
 import { Downloads } from '../run/downloads.ts';

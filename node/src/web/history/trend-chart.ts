@@ -1,10 +1,10 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type uPlot from 'uplot';
-import type { Trend } from '../../load/results/history/kept-run.ts';
-import { seriesColors } from '../../load/results/series-colors.ts';
-import { formatShare } from '../../load/results/text/format.ts';
-import { formatTime } from '../../load/results/text/times.ts';
+import type { Trend } from '../../load/result/kept-run.ts';
+import { seriesColors } from '../../report/series-colors.ts';
+import { formatShare } from '../../lib/text/format-number.ts';
+import { formatTime } from '../../report/content/times.ts';
 import { Chart, type ChartOptions, Key } from '../charts/chart.ts';
 import { axis, color, labelled } from '../charts/drawing.ts';
 import { dateText, shortMs } from '../charts/series.ts';

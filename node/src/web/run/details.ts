@@ -1,11 +1,11 @@
 import { type ComponentChild, Fragment, h } from 'preact';
-import { exampleTable, slowestNote, slowestTable } from '../../load/results/formats/detail-tables.ts';
-import { featureTables } from '../../load/results/formats/feature-tables.ts';
-import { assertionTable, outcomeTable, statusTable } from '../../load/results/formats/tables.ts';
-import type { RunReport } from '../../load/results/report.ts';
-import { phaseColors } from '../../load/results/series-colors.ts';
-import { bodiesNote } from '../../load/results/text/examples.ts';
-import { capitalized, formatMs } from '../../load/results/text/format.ts';
+import { exampleTable, slowestNote, slowestTable } from '../../report/tables/detail-tables.ts';
+import { featureTables } from '../../report/tables/feature-tables.ts';
+import { assertionTable, outcomeTable, statusTable } from '../../report/tables/tables.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { phaseColors } from '../../report/series-colors.ts';
+import { bodiesNote } from '../../report/content/examples.ts';
+import { capitalized, formatMs } from '../../lib/text/format-number.ts';
 import {
   phaseNames,
   type PhaseRow,
@@ -13,7 +13,7 @@ import {
   phaseSegments,
   phasesIn,
   phasesNote,
-} from '../../load/results/text/phase-text.ts';
+} from '../../report/content/phase-text.ts';
 import { type Column, SharedTable, Table } from './table.ts';
 
 /** The tables that say why a run is slow, and what its responses were. */

@@ -1,12 +1,12 @@
 import { type ComponentChild, h } from 'preact';
-import type { RecentFigures } from '../../load/results/progress.ts';
-import type { RunReport, ThresholdReport } from '../../load/results/report.ts';
-import { capitalized, formatCount, formatCounted, formatRate, formatShare } from '../../load/results/text/format.ts';
-import { headlineOf, headlineText } from '../../load/results/text/headline.ts';
-import { happeningsOf } from '../../load/results/text/stalls.ts';
-import { caveatOf, describeActual, outcomeOf } from '../../load/results/text/threshold-section.ts';
-import { attemptsOf, failedShare, formatTime, timeNotes } from '../../load/results/text/times.ts';
-import { verdictText } from '../../load/results/text/verdict-text.ts';
+import type { RecentFigures } from '../../load/result/progress.ts';
+import type { RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
+import { capitalized, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import { headlineOf, headlineText } from '../../report/content/headline.ts';
+import { happeningsOf } from '../../report/content/stalls.ts';
+import { caveatOf, describeActual, outcomeOf } from '../../report/text/threshold-section.ts';
+import { attemptsOf, failedShare, formatTime, timeNotes } from '../../report/content/times.ts';
+import { verdictText } from '../../report/content/verdict-text.ts';
 import { clockTime, eventTone, perSecond } from '../charts/series.ts';
 import type { ShownRun } from '../status.ts';
 

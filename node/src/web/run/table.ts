@@ -1,7 +1,7 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type * as Shared from '../../load/results/formats/tables.ts';
-import { formatCount } from '../../load/results/text/format.ts';
+import type * as Shared from '../../report/tables/tables.ts';
+import { formatCount } from '../../lib/text/format-number.ts';
 
 /** A plan may have a thousand steps, which would be slow to draw every second. */
 const rowsAtFirst = 30;

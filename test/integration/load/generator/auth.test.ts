@@ -9,7 +9,7 @@ import { TokenCache, tokenOf, type TokenResult } from '../../../../node/src/load
 import { HttpClient, type HttpPlatform } from '../../../../node/src/load/generator/http/client.ts';
 import { iterateOnce, runOnce } from '../../../../node/src/load/generator/run-once.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
-import { createMeasurements } from '../../../../node/src/load/results/merge.ts';
+import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
 import { NodeTokens, type TokenSettings } from '../../../../node/src/load/run/node-tokens.ts';
 import { readSettings } from '../../../../node/src/settings/read.ts';
 import { withoutCredentials } from '../../../unit/integrations/google/storage/fake-google.ts';

@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { FromGenerator, ToGenerator } from '../../../../node/src/load/generator/protocol.ts';
+import type { FromGenerator, ToGenerator } from '../../../../node/src/load/generator/messages.ts';
 import { monotonicMs } from '../../../../node/src/lib/clock.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
-import { addMeasurements, createMeasurements } from '../../../../node/src/load/results/merge.ts';
-import { intervalFromJson } from '../../../../node/src/load/results/encoding.ts';
-import type { Interval } from '../../../../node/src/load/results/measurements.ts';
+import { addMeasurements, createMeasurements } from '../../../../node/src/load/measure/merge.ts';
+import { intervalFromJson } from '../../../../node/src/load/measure/encoding/encoding.ts';
+import type { Interval } from '../../../../node/src/load/measure/measurements.ts';
 import { aPlan as aHastyPlan, aStep } from '../../../unit/load/generator/fixtures.ts';
 
 /** The long timeout keeps requests from failing when the machine pauses. */

@@ -1,12 +1,12 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { createProtocols } from '../../../../node/src/load/generator/protocols.ts';
+import { createProtocols } from '../../../../node/src/load/generator/protocols/protocols.ts';
 import { HttpClient } from '../../../../node/src/load/generator/http/client.ts';
 import { compileScenarios } from '../../../../node/src/load/generator/scenario/compile.ts';
 import { ScenarioRunner } from '../../../../node/src/load/generator/scenario/runner.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
-import { createMeasurements } from '../../../../node/src/load/results/merge.ts';
-import type { ScenarioMeasurements } from '../../../../node/src/load/results/measurements.ts';
+import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
+import type { ScenarioMeasurements } from '../../../../node/src/load/measure/measurements.ts';
 import { loopWith } from '../../../support/loop-with.ts';
 
 /** Opens a server on the loopback interface. Resolves with its URL and a function that closes it. */

@@ -5,9 +5,9 @@ import { Readable, type Writable } from 'node:stream';
 import * as zlib from 'node:zlib';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { zstdInParts } from '../../../../node/src/load/generator/http/body/zstd.ts';
-import { parserFor } from '../../../../node/src/load/generator/stream/event-parsers.ts';
-import { TextStream } from '../../../../node/src/load/generator/stream/text-stream.ts';
-import { extraCount, extraCounts, extraTimes } from '../../../../node/src/load/results/extras.ts';
+import { parserFor } from '../../../../node/src/load/generator/protocols/stream/event-parsers.ts';
+import { TextStream } from '../../../../node/src/load/generator/protocols/stream/text-stream.ts';
+import { extraCount, extraCounts, extraTimes } from '../../../../node/src/load/measure/extras.ts';
 import { closeAll, listen } from './a-client.ts';
 import { runIterations } from './run-iterations.ts';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { maskFailure } from '../../../../node/src/load/results/secrets/mask-assertion.ts';
+import { maskFailure } from '../../../../node/src/load/secrets/mask-assertion.ts';
 import { openServer, runIterations } from './run-iterations.ts';
 
 let opened: Awaited<ReturnType<typeof openServer>>[] = [];

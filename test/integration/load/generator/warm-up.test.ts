@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { MessageHandler } from '../../../../node/src/load/generator/message-handler.ts';
-import type { FromGenerator } from '../../../../node/src/load/generator/protocol.ts';
+import type { FromGenerator } from '../../../../node/src/load/generator/messages.ts';
 import { repeatRounds, warmUp } from '../../../../node/src/load/generator/warm-up.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { openSockets } from '../../../support/open-sockets.ts';

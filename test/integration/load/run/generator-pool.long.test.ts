@@ -3,11 +3,11 @@ import { getPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execFileSync } from 'node:child_process';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { GeneratorLauncher } from '../../../../node/src/load/run/generator-launcher.ts';
-import { createGeneratorPool } from '../../../../node/src/load/run/generator-pool.ts';
-import type { Generators } from '../../../../node/src/load/run/generators.ts';
+import { GeneratorLauncher } from '../../../../node/src/load/run/generators/generator-launcher.ts';
+import { createGeneratorPool } from '../../../../node/src/load/run/generators/generator-pool.ts';
+import type { Generators } from '../../../../node/src/load/run/generators/generators.ts';
 import { monotonicMs, systemClock } from '../../../../node/src/lib/clock.ts';
-import type { EncodedInterval } from '../../../../node/src/load/results/measurements.ts';
+import type { EncodedInterval } from '../../../../node/src/load/measure/measurements.ts';
 import { openTarget, planFor, recordingLog } from './target.ts';
 
 /** How long a slow machine may take for something that a fast one does at once. */

@@ -1,7 +1,7 @@
-import { buildReport } from '../../../../node/src/load/results/build-report.ts';
-import type { LiveRun, RecentFigures, RunProgress } from '../../../../node/src/load/results/progress.ts';
-import type { RunPeriod } from '../../../../node/src/load/results/report.ts';
-import { input, node } from '../../load/results/sample.ts';
+import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import type { LiveRun, RecentFigures, RunProgress } from '../../../../node/src/load/result/progress.ts';
+import type { RunPeriod } from '../../../../node/src/load/result/schema/report.ts';
+import { input, node } from '../../load/result/sample.ts';
 
 const response = { count: 100, min: 2, mean: 6, p50: 4, p90: 9, p95: 12, p99: 22, max: 30 };
 const noResponse = { count: 0, min: 0, mean: 0, p50: 0, p90: 0, p95: 0, p99: 0, max: 0 };

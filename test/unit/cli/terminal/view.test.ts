@@ -4,9 +4,9 @@ import { histograms, timeCharts } from '../../../../node/src/cli/terminal/charts
 import type { Row } from '../../../../node/src/cli/terminal/rows.ts';
 import { renderView, type ViewInput } from '../../../../node/src/cli/terminal/view.ts';
 import { mapTexts } from '../../../../node/src/lib/escape/terminal.ts';
-import { clip, widthOf } from '../../../../node/src/load/results/text/width.ts';
-import { asNodeUsage, usageReport } from '../../../../node/src/load/results/node-usage.ts';
-import { noUsage } from '../../../../node/src/load/results/usage.ts';
+import { clip, widthOf } from '../../../../node/src/report/text/width.ts';
+import { asNodeUsage, usageReport } from '../../../../node/src/load/measure/node-usage.ts';
+import { noUsage } from '../../../../node/src/load/measure/usage.ts';
 import { liveRun, noAnswers, period, progress, recent, withSilentStep } from './sample.ts';
 
 const view = (input: Partial<ViewInput>, width = 79, height = 21): string =>

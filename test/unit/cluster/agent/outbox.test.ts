@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Outbox } from '../../../../node/src/cluster/agent/outbox.ts';
-import { zeroCounts, type EncodedInterval } from '../../../../node/src/load/results/measurements.ts';
+import { zeroCounts, type EncodedInterval } from '../../../../node/src/load/measure/measurements.ts';
 
 const interval = (number: number, padding = 0): EncodedInterval => ({
   number,

@@ -8,7 +8,7 @@ import { decodeSnapshot, encodeSnapshot } from '../../../../node/src/cluster/sta
 import type { ClusterState } from '../../../../node/src/cluster/state/state.ts';
 import { createReplicatedState } from '../../../../node/src/cluster/replicated-state.ts';
 import { planShape } from '../../../../node/src/load/plan/plan-shape.ts';
-import { newerFields } from '../../../../node/src/load/results/newer-fields.ts';
+import { newerFields } from '../../../../node/src/load/measure/encoding/newer-fields.ts';
 import { a, agents, planOf, planText, Script } from './reducer/script.ts';
 
 const withNewUuid = planText.replace('/items', '"/items/${newUuid}"');

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { decodeSnapshot, encodeSnapshot, snapshotPieces } from '../../../../node/src/cluster/state/snapshot.ts';
-import { createSample, encodeSample } from '../../../../node/src/load/results/thresholds/sample.ts';
+import { createSample, encodeSample } from '../../../../node/src/load/judge/thresholds/sample.ts';
 import { a, b, interval, measuredBy, planText, refusalOf, Script } from './reducer/script.ts';
 
 const longText = `${planText}# ${'a long comment '.repeat(10_000)}\n`;

@@ -5,9 +5,9 @@ import { firstFormat } from '../../../../node/src/cluster/state/formats.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../../../node/src/cluster/state/snapshot.ts';
 import type { AgentRef } from '../../../../node/src/cluster/state/state.ts';
 import { reportInput } from '../../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../../node/src/load/results/build-report.ts';
-import { asNodeUsage, usageFields } from '../../../../node/src/load/results/node-usage.ts';
-import { noUsage } from '../../../../node/src/load/results/usage.ts';
+import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { asNodeUsage, usageFields } from '../../../../node/src/load/measure/node-usage.ts';
+import { noUsage } from '../../../../node/src/load/measure/usage.ts';
 import { a, b, c, interval, Script } from './reducer/script.ts';
 
 const withOpen = (agent: AgentRef, number: number, mostConnections: number): CountedInterval => ({

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { Announcer } from '../../../../node/src/consensus/discovery/announcer.ts';
-import { deferred } from '../../../../node/src/lib/deferred.ts';
+import { deferred } from '../../../../node/src/lib/async/deferred.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 

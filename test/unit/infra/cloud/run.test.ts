@@ -9,12 +9,12 @@ import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
 import { chooseStack } from '../../../../infra/src/cloud/stacks/choose.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import { leftoverWarnings, OwnStack, ownStacksIn } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
-import { buildReport } from '../../../../node/src/load/results/build-report.ts';
-import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
+import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
 import { type FakeContext, fakeContext, FakeStorage, type Parts } from '../../../support/cloud/fake-context.ts';
 import { FakeNodes } from '../../../support/cloud/fake-nodes.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';
-import { input } from '../../load/results/sample.ts';
+import { input } from '../../load/result/sample.ts';
 
 const planText = `version: "1.0"
 config: { baseUrl: "https://target.example", duration: 10m }

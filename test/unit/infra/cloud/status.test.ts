@@ -4,11 +4,11 @@ import type { Machine } from '../../../../infra/src/cloud/google/compute.ts';
 import type { Inventory } from '../../../../infra/src/cloud/google/inventory.ts';
 import { type CloudStatus, joinStatus, type StatusSources } from '../../../../infra/src/cloud/status/status.ts';
 import { statusLines } from '../../../../infra/src/cloud/status/text.ts';
-import { buildReport } from '../../../../node/src/load/results/build-report.ts';
+import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
 import { allOf, fakeContext, FakeStorage, healthOf, machine } from '../../../support/cloud/fake-context.ts';
 import { FakeNodes } from '../../../support/cloud/fake-nodes.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';
-import { input } from '../../load/results/sample.ts';
+import { input } from '../../load/result/sample.ts';
 
 const machines = stackOutputs.nodes.map(({ instance, zone }) => machine(instance, zone));
 const seen = (items: readonly Machine[]): Inventory<Machine> => ({ items, unreachable: [] });

@@ -9,13 +9,13 @@ import type {
   EncodedMeasurements,
   IterationCounts,
   StepMeasurements,
-} from '../../../../node/src/load/results/measurements.ts';
-import { addMeasurements, createMeasurements, sumOfSteps } from '../../../../node/src/load/results/merge.ts';
-import { encodeMeasurements, intervalToJson } from '../../../../node/src/load/results/encoding.ts';
-import { buildReport } from '../../../../node/src/load/results/build-report.ts';
-import type { RunReport } from '../../../../node/src/load/results/report.ts';
+} from '../../../../node/src/load/measure/measurements.ts';
+import { addMeasurements, createMeasurements, sumOfSteps } from '../../../../node/src/load/measure/merge.ts';
+import { encodeMeasurements, intervalToJson } from '../../../../node/src/load/measure/encoding/encoding.ts';
+import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
-import type { Usage } from '../../../../node/src/load/results/usage.ts';
+import type { Usage } from '../../../../node/src/load/measure/usage.ts';
 import { VirtualClock } from './fixtures.ts';
 
 /** A site, and what talking to it costs the generator's processor. */

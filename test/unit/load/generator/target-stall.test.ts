@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { StallWatch } from '../../../../node/src/load/generator/engine/stall-watch.ts';
-import { judgeRun } from '../../../../node/src/load/results/capacity/judge-run.ts';
-import type { RunReport } from '../../../../node/src/load/results/report.ts';
-import { verdictText } from '../../../../node/src/load/results/text/verdict-text.ts';
-import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
-import { planWith } from '../../cli/capacity/simulated-search.ts';
+import { judgeRun } from '../../../../node/src/load/judge/capacity/judge-run.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { verdictText } from '../../../../node/src/report/content/verdict-text.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
+import { planWith } from '../judge/capacity/simulated-search.ts';
 import { runAgainst, type Site } from './simulated-site.ts';
 
 /** Answers after 50 ms, but holds all responses back for a time. A core affords it about 300 handshakes a second. */

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
-import { decodeMeasurements } from '../../../../node/src/load/results/encoding.ts';
-import { sumOfSteps } from '../../../../node/src/load/results/merge.ts';
-import type { RunReport } from '../../../../node/src/load/results/report.ts';
-import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
+import { decodeMeasurements } from '../../../../node/src/load/measure/encoding/encoding.ts';
+import { sumOfSteps } from '../../../../node/src/load/measure/merge.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
 import { runAgainst, type SimulatedRun, type Site } from './simulated-site.ts';
 
 const hang = 1e9;

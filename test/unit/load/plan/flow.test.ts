@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { maskPlan } from '../../../../node/src/load/mask/mask-plan.ts';
-import { toLiteralFields } from '../../../../node/src/load/plan/literal-text.ts';
+import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
+import { toLiteralFields } from '../../../../node/src/load/plan/template/literal-text.ts';
 import { formatOfPlan, planShape } from '../../../../node/src/load/plan/plan-shape.ts';
 import { secretsIn } from '../../../../node/src/load/plan/secrets.ts';
-import { templateExpressions } from '../../../../node/src/load/plan/used-variables.ts';
+import { templateExpressions } from '../../../../node/src/load/plan/template/used-variables.ts';
 import { changed, minimal, planOf, problemsOf } from './a-plan.ts';
 
 const get = 'request: { method: GET, path: / }';

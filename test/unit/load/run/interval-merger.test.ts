@@ -1,15 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { IntervalMerger } from '../../../../node/src/load/run/interval-merger.ts';
-import { StripeAccounting } from '../../../../node/src/load/run/stripe-accounting.ts';
+import { IntervalMerger } from '../../../../node/src/load/run/generators/interval-merger.ts';
+import { StripeAccounting } from '../../../../node/src/load/run/generators/stripe-accounting.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
-import { createMeasurements } from '../../../../node/src/load/results/merge.ts';
-import { decodeMeasurements, intervalToJson } from '../../../../node/src/load/results/encoding.ts';
+import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
+import { decodeMeasurements, intervalToJson } from '../../../../node/src/load/measure/encoding/encoding.ts';
 import {
   zeroCounts,
   type IterationCounts,
   type EncodedInterval,
-} from '../../../../node/src/load/results/measurements.ts';
+} from '../../../../node/src/load/measure/measurements.ts';
 
 const parsed = parsePlan(`version: "1.0"
 config: { baseUrl: "http://127.0.0.1:17400", duration: 10s }

@@ -6,7 +6,7 @@ import { systemClock } from '../../../../node/src/lib/clock.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
 import { secretsIn, withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
-import { createGeneratorPool } from '../../../../node/src/load/run/generator-pool.ts';
+import { createGeneratorPool } from '../../../../node/src/load/run/generators/generator-pool.ts';
 import { secretReader } from '../../../../node/src/load/run/read-secrets.ts';
 import { readSettings } from '../../../../node/src/settings/read.ts';
 import { aPlan, aStep } from '../generator/fixtures.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { StallDetector } from '../../../../node/src/load/run/stall-detector.ts';
+import { StallDetector } from '../../../../node/src/load/run/generators/stall-detector.ts';
 
 describe('the stall detector', () => {
   it('reports only the generator whose intervals are overdue', () => {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { CreateGenerators, Generators } from '../../../../node/src/load/run/generators.ts';
+import type { CreateGenerators, Generators } from '../../../../node/src/load/run/generators/generators.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
-import { exitCodeOf } from '../../../../node/src/load/results/verdict.ts';
-import { createMeasurements } from '../../../../node/src/load/results/merge.ts';
-import { intervalToJson } from '../../../../node/src/load/results/encoding.ts';
-import { zeroCounts } from '../../../../node/src/load/results/measurements.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
+import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
+import { intervalToJson } from '../../../../node/src/load/measure/encoding/encoding.ts';
+import { zeroCounts } from '../../../../node/src/load/measure/measurements.ts';
 import { runStandalone, type StandaloneOptions } from '../../../../node/src/load/run/standalone.ts';
 import { VirtualClock } from '../generator/fixtures.ts';
 

@@ -1,7 +1,7 @@
 import fastify from 'fastify';
 import { expect, it } from 'vitest';
-import { limitAnswers, shared } from '../../../../node/src/server/api/answers.ts';
-import { errorHandler } from '../../../../node/src/server/api/errors.ts';
+import { limitAnswers, shared } from '../../../../node/src/server/api/http/answers.ts';
+import { errorHandler } from '../../../../node/src/server/api/http/errors.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 

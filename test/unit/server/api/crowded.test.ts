@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { ErrorBody } from '../../../../node/src/server/api/errors.ts';
+import type { ErrorBody } from '../../../../node/src/server/api/http/errors.ts';
 import type { ApiServer } from '../../../../node/src/server/api/server.ts';
 import { call, closeServers, start } from './api-server.ts';
 import { fakeBackend } from './fake-backend.ts';

@@ -4,13 +4,13 @@ import type { FastifyInstance } from 'fastify';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
-import type { LiveRun, RunProgress } from '../../../../node/src/load/results/progress.ts';
-import { History } from '../../../../node/src/load/saved/history.ts';
+import type { LiveRun, RunProgress } from '../../../../node/src/load/result/progress.ts';
+import { History } from '../../../../node/src/load/result/saved/history.ts';
 import type { ApiBackend } from '../../../../node/src/server/api/backend.ts';
 import { type ApiServer, startApi } from '../../../../node/src/server/api/server.ts';
 import type { LocalRuns } from '../../../../node/src/server/standalone/local-runs.ts';
 import { startPageServer } from '../../../../node/src/server/standalone/page-server.ts';
-import { eventfulReport } from '../../load/results/formats/reports.ts';
+import { eventfulReport } from '../../report/reports.ts';
 import { call, yaml } from './api-server.ts';
 import { fakeBackend } from './fake-backend.ts';
 

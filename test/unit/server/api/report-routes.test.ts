@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { deferred } from '../../../../node/src/lib/deferred.ts';
-import { renderAs } from '../../../../node/src/load/results/formats/render.ts';
-import type { RunReport } from '../../../../node/src/load/results/report.ts';
-import { eventfulReport } from '../../load/results/formats/reports.ts';
+import { deferred } from '../../../../node/src/lib/async/deferred.ts';
+import { renderAs } from '../../../../node/src/report/render.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { eventfulReport } from '../../report/reports.ts';
 import { call, closeServers, start } from './api-server.ts';
 import { fakeBackend } from './fake-backend.ts';
 

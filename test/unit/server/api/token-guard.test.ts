@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { silentLog } from '../../../../node/src/lib/log.ts';
-import { TokenGuard } from '../../../../node/src/server/api/token-guard.ts';
+import { TokenGuard } from '../../../../node/src/server/api/http/token-guard.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 const right = 'correct-horse-battery';

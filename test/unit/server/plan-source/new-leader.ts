@@ -1,7 +1,7 @@
 import type { LeaderContext } from '../../../../node/src/cluster/coordinator/context.ts';
 import { createReplicatedState } from '../../../../node/src/cluster/replicated-state.ts';
 import type { CommandBody } from '../../../../node/src/cluster/state/commands.ts';
-import { deferred } from '../../../../node/src/lib/deferred.ts';
+import { deferred } from '../../../../node/src/lib/async/deferred.ts';
 import { aPlan } from '../../load/generator/fixtures.ts';
 
 /** A leader with an empty log. `proposed` resolves when it proposes a run, which is never committed. */

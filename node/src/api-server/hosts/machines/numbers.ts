@@ -1,5 +1,5 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { readStateFile, writeStateFile } from '../../../lib/state-file.ts';
+import { readStateFile, writeStateFile } from '../../../lib/files/state-file.ts';
 
 /**
  * Numbers the machines, and keeps the last number in a file. A number is never used again, because the cluster would

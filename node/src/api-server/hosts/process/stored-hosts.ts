@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { TuttiError } from '../../../lib/errors.ts';
-import { readStateFile, writeStateFile } from '../../../lib/state-file.ts';
+import { readStateFile, writeStateFile } from '../../../lib/files/state-file.ts';
 
 const processSchema = z.object({
   pid: z.int().min(1),

@@ -1,4 +1,4 @@
-import { dealsIterations, endOfIterations } from '../../../load/generator/schedule/fixed-iterations.ts';
+import { dealsIterations, endOfIterations } from '../../../load/schedule/fixed-iterations.ts';
 import { stoppedGraceMs, timeToFinishMs } from '../../../load/plan/graceful-stop.ts';
 import { byAgent, everAssigned } from '../../state/by-agent.ts';
 import { iterationsOf } from '../../state/reducer/iterations.ts';

@@ -1,6 +1,6 @@
 import { byAgent } from '../../state/by-agent.ts';
 import { agentKey, type AgentRef, type Run } from '../../state/state.ts';
-import { readingTimeMs } from '../../../load/run/generators.ts';
+import { readingTimeMs } from '../../../load/run/generators/generators.ts';
 import type { Controller, LeaderContext } from '../context.ts';
 import { deadBeforeStartMs, maxPrepareAttempts } from '../timings.ts';
 

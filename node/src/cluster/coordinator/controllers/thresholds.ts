@@ -1,7 +1,7 @@
 import { assignedNow, byAgent } from '../../state/by-agent.ts';
 import type { Run } from '../../state/state.ts';
 import { describeThreshold } from '../../../load/plan/thresholds.ts';
-import { thresholdToStopAt } from '../../../load/results/thresholds/judge.ts';
+import { thresholdToStopAt } from '../../../load/judge/thresholds/judge.ts';
 import type { Controller, LeaderContext } from '../context.ts';
 import { stopRun } from './finish.ts';
 

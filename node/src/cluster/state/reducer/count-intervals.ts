@@ -1,10 +1,10 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { addCounts, addMeasurements, sameShape } from '../../../load/results/merge.ts';
-import { decodeMeasurements } from '../../../load/results/encoding.ts';
-import { zeroCounts, type Measurements } from '../../../load/results/measurements.ts';
-import { withUsage } from '../../../load/results/node-usage.ts';
-import { addSample, decodeSample, type Sample } from '../../../load/results/thresholds/sample.ts';
-import { createWindows, type MeasuredRegion } from '../../../load/results/thresholds/windows.ts';
+import { addCounts, addMeasurements, sameShape } from '../../../load/measure/merge.ts';
+import { decodeMeasurements } from '../../../load/measure/encoding/encoding.ts';
+import { zeroCounts, type Measurements } from '../../../load/measure/measurements.ts';
+import { withUsage } from '../../../load/measure/node-usage.ts';
+import { addSample, decodeSample, type Sample } from '../../../load/judge/thresholds/sample.ts';
+import { createWindows, type MeasuredRegion } from '../../../load/judge/thresholds/windows.ts';
 import type { CommandBody, CountedInterval } from '../commands.ts';
 import { byAgent, isReady } from '../by-agent.ts';
 import { agentKey, type AgentProgress, type Run } from '../state.ts';

@@ -1,5 +1,5 @@
-import type { Measurements } from '../../../load/results/measurements.ts';
-import { withSecond, type Timeline } from '../../../load/results/timeline/timeline.ts';
+import type { Measurements } from '../../../load/measure/measurements.ts';
+import { withSecond, type Timeline } from '../../../load/measure/timeline/timeline.ts';
 import type { CountedInterval } from '../commands.ts';
 import type { OpenConnections } from '../state.ts';
 

@@ -1,5 +1,5 @@
-import { sharesOutRows } from '../../../load/generator/schedule/data-rows.ts';
-import type { StripeTable } from '../../../load/generator/schedule/types.ts';
+import { sharesOutRows } from '../../../load/schedule/data-rows.ts';
+import type { StripeTable } from '../../../load/schedule/types.ts';
 import { wrongPhase, type CommandOf, type RunOrRefusal } from './apply-result.ts';
 import { plannedEndMs } from './settle.ts';
 import type { Run } from '../state.ts';

@@ -1,4 +1,4 @@
-import { arrivalsBefore } from '../../../load/generator/schedule/arrivals.ts';
+import { arrivalsBefore } from '../../../load/schedule/arrivals.ts';
 import type { Run } from '../state.ts';
 
 /** What the stripe tables gave to one agent. */

@@ -1,4 +1,4 @@
-import { blocksToDeal, countOf, joinBlocks, splitBlocks } from '../../../load/generator/schedule/fixed-iterations.ts';
+import { blocksToDeal, countOf, joinBlocks, splitBlocks } from '../../../load/schedule/fixed-iterations.ts';
 import { byAgent, isReady } from '../by-agent.ts';
 import { agentKey, type DealtIterations, type IterationHolder, type Run } from '../state.ts';
 import { wrongPhase, type CommandOf, type RunOrRefusal } from './apply-result.ts';

@@ -1,6 +1,6 @@
-import { concurrencyOf, loadWithChanges, termsAt } from '../../../load/generator/schedule/load-changes.ts';
-import { describeChange, maxLoadChanges } from '../../../load/generator/schedule/requested-change.ts';
-import type { LoadTerms } from '../../../load/generator/schedule/types.ts';
+import { concurrencyOf, loadWithChanges, termsAt } from '../../../load/schedule/load-changes.ts';
+import { describeChange, maxLoadChanges } from '../../../load/schedule/requested-change.ts';
+import type { LoadTerms } from '../../../load/schedule/types.ts';
 import type { Plan } from '../../../load/plan/plan.ts';
 import { mayChangeLoad } from './horizon.ts';
 import { wrongPhase, refuse, type ApplyResult, type CommandOf } from './apply-result.ts';

@@ -1,5 +1,5 @@
-import { arrivalsBefore } from '../../../load/generator/schedule/arrivals.ts';
-import { countOf, dealsIterations } from '../../../load/generator/schedule/fixed-iterations.ts';
+import { arrivalsBefore } from '../../../load/schedule/arrivals.ts';
+import { countOf, dealsIterations } from '../../../load/schedule/fixed-iterations.ts';
 import { byAgent, everAssigned } from '../by-agent.ts';
 import { agentKey, type AgentRef, type LostSpan, type Run } from '../state.ts';
 import { heldStripes, type HeldStripes } from './held-stripes.ts';

@@ -3,13 +3,13 @@ import { type DnsServer, instancesByDns } from '../../../integrations/consul/dns
 import { type ConsulAddress, shown } from '../../../integrations/consul/http.ts';
 import { healthyInstances, type Instance } from '../../../integrations/consul/services.ts';
 import { watchConsul } from '../../../integrations/consul/watch.ts';
-import { sharedServiceBackoff } from '../../../lib/backoff.ts';
+import { sharedServiceBackoff } from '../../../lib/async/backoff.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import { parseAddress } from '../../../lib/net/parse-address.ts';
 import { sharedLookup } from '../../../lib/net/shared-lookup.ts';
-import { startPolling } from '../../../lib/polling.ts';
+import { startPolling } from '../../../lib/async/polling.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { defaultClusterPort, formatAddress } from '../../transport/addresses.ts';
 import type { Discovery, Registration } from '../discovery.ts';

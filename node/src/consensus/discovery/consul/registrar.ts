@@ -5,7 +5,7 @@ import {
   registerService,
   type RegisteredService,
 } from '../../../integrations/consul/services.ts';
-import { type Backoff, backoffMs, sharedServiceBackoff } from '../../../lib/backoff.ts';
+import { type Backoff, backoffMs, sharedServiceBackoff } from '../../../lib/async/backoff.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';

@@ -2,7 +2,7 @@ import type { Clock } from '../../../lib/clock.ts';
 import type { ErrorReason } from '../../../lib/error-reasons.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { ErrorCode } from '../../../lib/errors.ts';
-import { nodeIdProblem } from '../../../lib/names.ts';
+import { nodeIdProblem } from '../../../lib/text/names.ts';
 import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { ChangeOutcome, MemberChange, RaftCore, RaftInput } from '../../raft/core.ts';
 import { decodeMembership } from '../../raft/state/membership.ts';

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { TuttiError } from '../../../lib/errors.ts';
-import { replaceFile } from '../../../lib/replace-file.ts';
+import { replaceFile } from '../../../lib/files/replace-file.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { dataDirUnusable, errnoOf } from '../disk/disk-errors.ts';
 import type { ExternalStorageKind } from '../storage-kinds.ts';

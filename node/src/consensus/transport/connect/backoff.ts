@@ -1,4 +1,4 @@
-import { type Backoff, backoffMs } from '../../../lib/backoff.ts';
+import { type Backoff, backoffMs } from '../../../lib/async/backoff.ts';
 
 const reconnect: Backoff = {
   /** A restarted process is listening again within tens of milliseconds. */

@@ -1,4 +1,4 @@
-import { isPlainText } from '../../../lib/names.ts';
+import { isPlainText } from '../../../lib/text/names.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { type Admitted, type Hello, protocolVersion, type Welcome, type WireFrame } from '../codec/frames.ts';
 import { type CertificateNames, findCertificateMismatch } from '../tls/certificate-names.ts';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { isPlainText } from '../../../lib/names.ts';
+import { isPlainText } from '../../../lib/text/names.ts';
 import { minHeartbeatsPerElection } from '../../raft/timings.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { areDifferentAddresses } from '../addresses.ts';

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import { isPlainText } from '../../../lib/names.ts';
+import { isPlainText } from '../../../lib/text/names.ts';
 import type { NodeId } from '../../raft/types.ts';
 
 /** A certificate may contain hundreds of names, and an unknown peer's must not flood the log. */

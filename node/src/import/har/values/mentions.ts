@@ -1,4 +1,4 @@
-import type { HtmlElement } from '../../../load/generator/scenario/html-document.ts';
+import type { HtmlElement } from '../../../load/generator/scenario/response/html-document.ts';
 import { type Meaning, meaningOf, type Part, partsOf, subjectOf, subjectOfRequest } from '../../id-names.ts';
 import { changesSomething, type Request, Unquoted } from '../../request.ts';
 import { bodyOf, cookiesSetBy, lineageOf, type Response } from '../../response.ts';

@@ -1,4 +1,4 @@
-import type { HtmlElement } from '../../../load/generator/scenario/html-document.ts';
+import type { HtmlElement } from '../../../load/generator/scenario/response/html-document.ts';
 import { looksLikeId, type Part } from '../../id-names.ts';
 import { lineageOf, textIn } from '../../response.ts';
 import { literal } from '../../texts.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { InstancesClient } from '@google-cloud/compute/build/src/v1/instances_client.js';
-import { backoffMs } from '../../../lib/backoff.ts';
+import { backoffMs } from '../../../lib/async/backoff.ts';
 import type { Credentials } from '../credentials.ts';
 import { failureOf, GoogleFailure } from '../failure.ts';
 import { attempt } from '../request.ts';

@@ -1,7 +1,7 @@
-import type { Backoff } from '../../../lib/backoff.ts';
+import type { Backoff } from '../../../lib/async/backoff.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import type { TuttiError } from '../../../lib/errors.ts';
-import { startPolling } from '../../../lib/polling.ts';
+import { startPolling } from '../../../lib/async/polling.ts';
 import { readAttribute } from './attribute.ts';
 
 /** How long the server may hold back an answer, and so how late the client notices that the server is gone. */

@@ -1,6 +1,6 @@
-import { sharedServiceBackoff } from '../../../lib/backoff.ts';
+import { sharedServiceBackoff } from '../../../lib/async/backoff.ts';
 import type { TuttiError } from '../../../lib/errors.ts';
-import { startPolling } from '../../../lib/polling.ts';
+import { startPolling } from '../../../lib/async/polling.ts';
 import type { ObjectAddress, StoredText } from './read-object.ts';
 import { type Patience, readText } from './read-text.ts';
 

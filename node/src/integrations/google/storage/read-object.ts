@@ -1,4 +1,4 @@
-import { decodeUnicode } from '../../../lib/decode-unicode.ts';
+import { decodeUnicode } from '../../../lib/text/decode-unicode.ts';
 import { GoogleFailure } from '../failure.ts';
 import { readBytes } from '../request.ts';
 import { allowOn } from './access.ts';

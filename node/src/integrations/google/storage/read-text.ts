@@ -1,4 +1,4 @@
-import { type Backoff, backoffMs } from '../../../lib/backoff.ts';
+import { type Backoff, backoffMs } from '../../../lib/async/backoff.ts';
 import { type Clock, waitUntil } from '../../../lib/clock.ts';
 import { GoogleFailure } from '../failure.ts';
 import {

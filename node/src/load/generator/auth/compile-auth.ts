@@ -1,8 +1,8 @@
 import { variablesUnsetAt } from '../../plan/flow.ts';
 import type { Auth, Plan, Scenario, Step } from '../../plan/plan.ts';
-import { isSecretName, parseTemplate, variablesOf, type Template } from '../../plan/template.ts';
+import { isSecretName, parseTemplate, variablesOf, type Template } from '../../plan/template/template.ts';
 import type { Authorizer, Credentials } from '../scenario/compile.ts';
-import type { Variables } from '../scenario/variables.ts';
+import type { Variables } from '../scenario/values/variables.ts';
 import type { TokenCache, TokenRequest, TokenResult } from './token-cache.ts';
 
 /** Returns what gives a step its Authorization header, or null if the step gets none from `auth`. */

@@ -1,6 +1,6 @@
 import { monotonicMs } from '../../../lib/clock.ts';
-import { clip } from '../../plan/units.ts';
-import { SecretMask } from '../../results/secrets/secret-mask.ts';
+import { clip } from '../../plan/values/units.ts';
+import { SecretMask } from '../../secrets/secret-mask.ts';
 import type { HttpClient } from '../http/client.ts';
 import { Exchange } from '../http/exchange.ts';
 import { HeaderSelection } from '../http/header-selection.ts';

@@ -1,7 +1,7 @@
-import { tally } from '../../results/during-load.ts';
-import { extraCount } from '../../results/extras.ts';
-import { clearMeasurements, createMeasurements } from '../../results/merge.ts';
-import { zeroCounts, type IterationCounts, type Interval, type Measurements } from '../../results/measurements.ts';
+import { tally } from '../../measure/during-load.ts';
+import { extraCount } from '../../measure/extras.ts';
+import { clearMeasurements, createMeasurements } from '../../measure/merge.ts';
+import { zeroCounts, type IterationCounts, type Interval, type Measurements } from '../../measure/measurements.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { UsageMeter } from './usage-meter.ts';
 

@@ -7,10 +7,10 @@ import {
   splitBlocks,
   type Block,
   type IterationRequest,
-} from '../schedule/fixed-iterations.ts';
-import { concurrencyOf, loadWithChanges, termsAt, usersUnder } from '../schedule/load-changes.ts';
-import { countBelow, residuesOf } from '../schedule/stripes.ts';
-import type { GeneratorShare, StripeTable } from '../schedule/types.ts';
+} from '../../schedule/fixed-iterations.ts';
+import { concurrencyOf, loadWithChanges, termsAt, usersUnder } from '../../schedule/load-changes.ts';
+import { countBelow, residuesOf } from '../../schedule/stripes.ts';
+import type { GeneratorShare, StripeTable } from '../../schedule/types.ts';
 
 /** The stock is refilled when half of it is left, which outlasts an election. A lost node takes no more with it. */
 const stockSeconds = 3;

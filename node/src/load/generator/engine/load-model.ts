@@ -1,4 +1,4 @@
-import type { StripeTable } from '../schedule/types.ts';
+import type { StripeTable } from '../../schedule/types.ts';
 
 /** The limits of the load, in run time. */
 export interface TimeLimits {

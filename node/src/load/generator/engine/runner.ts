@@ -1,4 +1,4 @@
-import type { Segment } from '../../results/during-load.ts';
+import type { Segment } from '../../measure/during-load.ts';
 
 /** Describes an iteration to start. */
 export interface IterationStart {

@@ -1,11 +1,11 @@
 import type { Plan } from '../../plan/plan.ts';
 import { invariant } from '../../../lib/invariant.ts';
 import { Queue } from '../queue.ts';
-import { userChanges, type UserChange } from '../schedule/curve.ts';
-import type { GeneratorShare, StripeTable } from '../schedule/types.ts';
-import { concurrencyOf, termsAt, usersUnder } from '../schedule/load-changes.ts';
-import { firstCountFrom, iterationNumber } from '../schedule/iteration-number.ts';
-import { countBelow, nextWithin, residuesOf, tableAt, type Residues } from '../schedule/stripes.ts';
+import { userChanges, type UserChange } from '../../schedule/curve.ts';
+import type { GeneratorShare, StripeTable } from '../../schedule/types.ts';
+import { concurrencyOf, termsAt, usersUnder } from '../../schedule/load-changes.ts';
+import { firstCountFrom, iterationNumber } from '../../schedule/iteration-number.ts';
+import { countBelow, nextWithin, residuesOf, tableAt, type Residues } from '../../schedule/stripes.ts';
 import type { IterationSupply } from './iteration-supply.ts';
 import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
 

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../../../lib/clock.ts';
-import type { ErrorCategory } from '../../results/measurements.ts';
+import type { ErrorCategory } from '../../measure/measurements.ts';
 import type { Address } from './connect/addresses.ts';
 import type { Exchange, UserConnections } from './exchange.ts';
 import type { KeptResponse } from './kept-response.ts';

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { ErrorCategory } from '../../results/measurements.ts';
+import type { ErrorCategory } from '../../measure/measurements.ts';
 import type { Response } from '../response.ts';
 import type { KeptResponse } from './kept-response.ts';
 import type { Linked, LinkedList } from './linked-list.ts';

@@ -1,4 +1,4 @@
-import { phases, type Phase } from '../../results/phases.ts';
+import { phases, type Phase } from '../../measure/phases.ts';
 
 /** The position of each phase in `phases`. */
 export const phase = Object.fromEntries(phases.map((name, at) => [name, at])) as Readonly<Record<Phase, number>>;

@@ -1,21 +1,21 @@
 import { invariant } from '../../../lib/invariant.ts';
-import { withoutCredentials } from '../../plan/expression-text.ts';
+import { withoutCredentials } from '../../plan/template/expression-text.ts';
 import { flowOf, isRepeatedStep } from '../../plan/flow.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
-import type { ErrorCategory } from '../../results/measurements.ts';
-import { RunSecrets } from '../../results/secrets/run-secrets.ts';
+import type { ErrorCategory } from '../../measure/measurements.ts';
+import { RunSecrets } from '../../secrets/run-secrets.ts';
 import {
   compileCondition,
   compileList,
   compileSet,
   type Condition as CompiledCondition,
   prepareExpressions,
-} from './expressions.ts';
-import { Extractor } from './extractor.ts';
-import type { Protocols, StartStep } from './protocol.ts';
-import { ResponseChecker } from './response-checker.ts';
+} from './values/expressions.ts';
+import { Extractor } from './response/extractor.ts';
+import type { Protocols, StartStep } from './step-protocol.ts';
+import { ResponseChecker } from './response/response-checker.ts';
 import type { StepCache } from './user-state.ts';
-import type { Variables } from './variables.ts';
+import type { Variables } from './values/variables.ts';
 
 /** The value of an Authorization header, or why there is none. */
 export type Credentials = string | { readonly category: ErrorCategory; readonly reason: string };

@@ -1,13 +1,13 @@
-import { type Segment, tally } from '../../results/during-load.ts';
-import { Histogram } from '../../results/histogram.ts';
-import type { SecretMask } from '../../results/secrets/secret-mask.ts';
+import { type Segment, tally } from '../../measure/during-load.ts';
+import { Histogram } from '../../measure/histogram/histogram.ts';
+import type { SecretMask } from '../../secrets/secret-mask.ts';
 import type { IterationStart } from '../engine/runner.ts';
 import type { FlowHost, IterationState, RunnableScenario } from './flow/iteration-state.ts';
 import type { Failure } from './flow/observer.ts';
 import { pauseBeforeGivingUpMs } from './flow/step-runner.ts';
 import { Strand } from './flow/strand.ts';
 import type { UserState } from './user-state.ts';
-import { Variables } from './variables.ts';
+import { Variables } from './values/variables.ts';
 
 export interface IterationOwner extends FlowHost {
   /** `pauseMs` is the think time that its user still has to wait. */

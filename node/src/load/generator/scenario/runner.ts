@@ -1,17 +1,17 @@
-import type { Segment } from '../../results/during-load.ts';
-import type { Measurements } from '../../results/measurements.ts';
+import type { Segment } from '../../measure/during-load.ts';
+import type { Measurements } from '../../measure/measurements.ts';
 import type { IterationStart, Runner, RunnerHost } from '../engine/runner.ts';
 import { sliceMs } from '../event-loop.ts';
 import { TimerHeap } from '../engine/timer-heap.ts';
-import type { DataSource } from './data-source.ts';
+import type { DataSource } from './values/data-source.ts';
 import type { CompiledScenario } from './compile.ts';
 import type { RunnableScenario, Sleeper } from './flow/iteration-state.ts';
 import type { Failure, FlowObserver } from './flow/observer.ts';
 import { Iteration, type IterationOwner } from './iteration.ts';
-import type { Protocol, Protocols } from './protocol.ts';
-import type { Random } from './random.ts';
+import type { Protocol, Protocols } from './step-protocol.ts';
+import type { Random } from './values/random.ts';
 import { UserStates } from './user-state.ts';
-import type { VariableSources } from './variables.ts';
+import type { VariableSources } from './values/variables.ts';
 
 /** New users wait while work of the others has waited for this long. */
 const maxBacklogMs = 5;

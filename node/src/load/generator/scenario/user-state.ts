@@ -1,5 +1,5 @@
-import { CookieJar, type ReceivedCookies } from './cookie-jar.ts';
-import type { Variables } from './variables.ts';
+import { CookieJar, type ReceivedCookies } from '../http/cookie-jar.ts';
+import type { Variables } from './values/variables.ts';
 
 /** How long the result of a step is reused, and the variables that it sets. */
 export interface StepCache {

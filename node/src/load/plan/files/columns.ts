@@ -1,6 +1,6 @@
 import { planLimits } from '../limits.ts';
-import { isVariableName } from '../template.ts';
-import { clipWord, type ParseResult } from '../units.ts';
+import { isVariableName } from '../template/template.ts';
+import { clipWord, type ParseResult } from '../values/units.ts';
 
 /**
  * Converts the names of columns to names of variables. Returns an empty name for a column without one.

@@ -1,5 +1,5 @@
-import { asUtf8, decodeUnicode } from '../../../lib/decode-unicode.ts';
-import type { ParseResult } from '../units.ts';
+import { asUtf8, decodeUnicode } from '../../../lib/text/decode-unicode.ts';
+import type { ParseResult } from '../values/units.ts';
 
 /**
  * Decodes a text file in UTF-8 or UTF-16, or in the encoding that the plan names. A byte-order mark takes precedence.

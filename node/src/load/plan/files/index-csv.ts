@@ -1,5 +1,5 @@
 import { planLimits } from '../limits.ts';
-import type { ParseResult } from '../units.ts';
+import type { ParseResult } from '../values/units.ts';
 import { columnsOf, refused } from './columns.ts';
 import {
   declaredSeparator,

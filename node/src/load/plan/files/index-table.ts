@@ -1,5 +1,5 @@
 import type { DataFormat } from '../plan.ts';
-import type { ParseResult } from '../units.ts';
+import type { ParseResult } from '../values/units.ts';
 import { decodeText, toUtf8 } from './decode-text.ts';
 import { indexCsv } from './index-csv.ts';
 import { readJson } from './read-json.ts';

@@ -1,7 +1,7 @@
 import { planLimits } from '../limits.ts';
 import type { DataFormat, LargeFile } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
-import type { ParseResult } from '../units.ts';
+import type { ParseResult } from '../values/units.ts';
 
 /**
  * The files of a plan, by the path under which the plan or the client knows them: the content in base64 of those that

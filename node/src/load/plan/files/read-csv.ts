@@ -1,5 +1,5 @@
 import { CsvError, parse } from 'csv-parse/sync';
-import type { ParseResult } from '../units.ts';
+import type { ParseResult } from '../values/units.ts';
 import { cellsProblem, columnsOf, refused } from './columns.ts';
 import {
   declaredSeparator,

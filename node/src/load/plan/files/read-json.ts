@@ -1,7 +1,7 @@
 import { isLosslessNumber, parse, stringify } from 'lossless-json';
-import { isNestedDeeper } from '../../../lib/json-depth.ts';
+import { isNestedDeeper } from '../../../lib/text/json-depth.ts';
 import { planLimits } from '../limits.ts';
-import type { ParseResult } from '../units.ts';
+import type { ParseResult } from '../values/units.ts';
 import { cellsProblem, columnsOf } from './columns.ts';
 import type { Cell, ReadTable } from './table.ts';
 

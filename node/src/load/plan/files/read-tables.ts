@@ -1,7 +1,7 @@
 import type { DataFormat, DataTable, Scenario } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
 import { at, listAt } from '../raw-values.ts';
-import type { ParseResult } from '../units.ts';
+import type { ParseResult } from '../values/units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { columnsOf } from './columns.ts';
 import { decodeText, encodingProblem } from './decode-text.ts';

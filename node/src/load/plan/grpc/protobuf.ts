@@ -1,6 +1,6 @@
 import type * as Protobuf from 'protobufjs';
 import type * as ProtoJson from 'protobufjs/ext/protojson.js';
-import { requirePackage } from '../../../lib/require-package.ts';
+import { requirePackage } from '../../../lib/process/require-package.ts';
 import { pack, unpack } from '../../../lib/packed.ts';
 
 let library: typeof Protobuf | undefined;

@@ -1,11 +1,11 @@
 import type { Root, Type } from 'protobufjs';
-import { nearest } from '../../../lib/nearest.ts';
+import { nearest } from '../../../lib/text/nearest.ts';
 import { LimitExceeded, withWorkLimit } from '../../../lib/work-limit.ts';
 import { fileAt, missingFileAt, type NamedFile, normalized, type PlanFiles } from '../files/plan-files.ts';
 import { planLimits } from '../limits.ts';
 import type { Finding, Path } from '../problems.ts';
 import { at, listAt } from '../raw-values.ts';
-import { clip, type ParseResult } from '../units.ts';
+import { clip, type ParseResult } from '../values/units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { messageFindings } from './message-rules.ts';
 import { methodsOf, packDefinitions } from './protobuf.ts';

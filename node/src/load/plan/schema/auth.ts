@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { pathProblem } from '../addresses.ts';
+import { pathProblem } from '../values/addresses.ts';
 import { checkedText, plainText, scalarText } from './fields.ts';
 
 const named = (description: string): ReturnType<typeof scalarText> =>

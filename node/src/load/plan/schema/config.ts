@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { baseUrlProblem, parseResolveTarget, proxyProblem } from '../addresses.ts';
-import { parseCustomHeaders } from '../headers.ts';
+import { baseUrlProblem, parseResolveTarget, proxyProblem } from '../values/addresses.ts';
+import { parseCustomHeaders } from '../values/headers.ts';
 import { defaultGracefulStopMs } from '../graceful-stop.ts';
 import { planLimits } from '../limits.ts';
-import { formatDurationMs } from '../units.ts';
+import { formatDurationMs } from '../values/units.ts';
 import { authSchema } from './auth.ts';
 import { checkedText, duration, parsedText, scalarText, wholeNumber } from './fields.ts';
 

@@ -6,7 +6,7 @@ import {
   sizeFormat,
   durationFormat,
   type ParseResult,
-} from '../units.ts';
+} from '../values/units.ts';
 
 /** How a text is shown in a plan that is shared (mask/mask-plan.ts). `prose` stays, but for what looks like a secret. */
 export type Mask =

@@ -1,4 +1,4 @@
-import { nearest } from '../../../lib/nearest.ts';
+import { nearest } from '../../../lib/text/nearest.ts';
 import { fieldOf, type Path } from '../problems.ts';
 import { schemaAt, type JsonSchema } from './json-schema.ts';
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { asHttpUrl, pathProblem } from '../addresses.ts';
-import { isHeaderName } from '../headers.ts';
+import { asHttpUrl, pathProblem } from '../values/addresses.ts';
+import { isHeaderName } from '../values/headers.ts';
 import { planLimits } from '../limits.ts';
 import { checkedText, expression, jsonValue, plainText } from './fields.ts';
 import { filePath, requestSchema } from './request.ts';

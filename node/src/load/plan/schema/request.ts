@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { pathProblem } from '../addresses.ts';
+import { pathProblem } from '../values/addresses.ts';
 import { planLimits } from '../limits.ts';
 import { checkedText, jsonValue, plainText, scalarText, size, type FieldTexts } from './fields.ts';
 

@@ -1,11 +1,11 @@
 import * as z from 'zod';
-import { cssSelectorProblem } from '../css-selector.ts';
-import { isHeaderName } from '../headers.ts';
-import { parseJsonPath } from '../json-path.ts';
+import { cssSelectorProblem } from '../values/css-selector.ts';
+import { isHeaderName } from '../values/headers.ts';
+import { parseJsonPath } from '../values/json-path.ts';
 import { planLimits } from '../limits.ts';
-import { parseExpectedStatus, statusFormat } from '../statuses.ts';
-import { builtinVariables, isVariableName, variableNameFormat } from '../template.ts';
-import { clip } from '../units.ts';
+import { parseExpectedStatus, statusFormat } from '../values/statuses.ts';
+import { builtinVariables, isVariableName, variableNameFormat } from '../template/template.ts';
+import { clip } from '../values/units.ts';
 import {
   checkedText,
   duration,

@@ -48,7 +48,7 @@ const forEach = z
   })
   .meta({ title: 'a mapping with in and as', description: 'Runs the step once for each element of a list.' });
 
-/** All keys of a step but those that hold steps. step-rules/keys.ts says which of them go together. */
+/** All keys of a step but those that hold steps. rules/step-keys.ts says which of them go together. */
 const ownKeys = z.strictObject({
   name: z
     .string()

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { errorCategories } from '../error-categories.ts';
 import { planLimits } from '../limits.ts';
 import type { Plan } from '../plan.ts';
-import { parseExpectedStatus, statusFormat } from '../statuses.ts';
+import { parseExpectedStatus, statusFormat } from '../values/statuses.ts';
 import {
   conditionFormat,
   countMetrics,

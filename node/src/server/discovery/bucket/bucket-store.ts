@@ -5,7 +5,7 @@ import { readObject } from '../../../integrations/google/storage/read-object.ts'
 import { writeNewObject } from '../../../integrations/google/storage/write-object.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
-import { startPolling } from '../../../lib/polling.ts';
+import { startPolling } from '../../../lib/async/polling.ts';
 import type { KeyStore, StoredKey } from '../registry/registry.ts';
 
 /** The health of a cluster with its run is the largest object. */

@@ -1,7 +1,7 @@
 import type { RunProgress } from '../../../cluster/coordinator/run-service.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
-import { startPolling } from '../../../lib/polling.ts';
+import { startPolling } from '../../../lib/async/polling.ts';
 import type { ApiBackend } from '../../api/backend.ts';
 import { type ClusterHealth, clusterHealth } from '../../api/health.ts';
 import type { KeyStore } from '../registry/registry.ts';

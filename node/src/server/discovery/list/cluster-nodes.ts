@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
-import { deferred } from '../../../lib/deferred.ts';
+import { deferred } from '../../../lib/async/deferred.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { isLoopback } from '../../../lib/net/loopback.ts';
 import { advertisedAddress } from '../own-address.ts';

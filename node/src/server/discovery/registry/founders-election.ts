@@ -1,5 +1,5 @@
 import { systemClock } from '../../../lib/clock.ts';
-import { deferred } from '../../../lib/deferred.ts';
+import { deferred } from '../../../lib/async/deferred.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import { locateNodes } from '../../../consensus/discovery/membership/address-prober.ts';

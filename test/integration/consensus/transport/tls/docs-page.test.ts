@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { sendRequest } from '../../../../../node/src/cli/node-request.ts';
+import { sendRequest } from '../../../../../node/src/cli/cluster/node-request.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { startApi } from '../../../../../node/src/server/api/server.ts';
 import { ApiKeys } from '../../../../../node/src/server/keys/api-keys.ts';

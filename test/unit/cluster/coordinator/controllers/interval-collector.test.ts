@@ -3,7 +3,7 @@ import type { IntervalMessage } from '../../../../../node/src/cluster/state/agen
 import { agentKey, type AgentProgress, type Run } from '../../../../../node/src/cluster/state/state.ts';
 import { IntervalCollector } from '../../../../../node/src/cluster/coordinator/controllers/interval-collector.ts';
 import { maxCollectedBytes, maxCollectedPerAgent } from '../../../../../node/src/cluster/coordinator/timings.ts';
-import { zeroCounts } from '../../../../../node/src/load/results/measurements.ts';
+import { zeroCounts } from '../../../../../node/src/load/measure/measurements.ts';
 
 const a = { node: 'a', session: 's1', region: 'north' };
 const b = { node: 'b', session: 's2', region: 'south' };

@@ -8,12 +8,12 @@ import { firstFormat, newestFormat } from '../../../../../node/src/cluster/state
 import type { AgentRef } from '../../../../../node/src/cluster/state/state.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
 import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
-import { createTimes, kindOf } from '../../../../../node/src/load/results/answer-times.ts';
-import { buildReport } from '../../../../../node/src/load/results/build-report.ts';
+import { createTimes, kindOf } from '../../../../../node/src/load/measure/answer-times.ts';
+import { buildReport } from '../../../../../node/src/load/result/build/build-report.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
-import { tally } from '../../../../../node/src/load/results/during-load.ts';
-import { encodeMeasurements } from '../../../../../node/src/load/results/encoding.ts';
-import { createMeasurements } from '../../../../../node/src/load/results/merge.ts';
+import { tally } from '../../../../../node/src/load/measure/during-load.ts';
+import { encodeMeasurements } from '../../../../../node/src/load/measure/encoding/encoding.ts';
+import { createMeasurements } from '../../../../../node/src/load/measure/merge.ts';
 import { a, agents, b, c, interval, measuredBy, planText, Script } from '../../state/reducer/script.ts';
 
 const slices = { run: <Result>(work: () => Result) => Promise.resolve(work()) };

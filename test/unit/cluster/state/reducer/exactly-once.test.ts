@@ -11,8 +11,8 @@ import {
 } from '../../../../../node/src/cluster/state/state.ts';
 import { isOver } from '../../../../../node/src/cluster/state/reducer/transitions.ts';
 import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
-import { countStripe } from '../../../../../node/src/load/generator/schedule/stripes.ts';
-import { buildReport } from '../../../../../node/src/load/results/build-report.ts';
+import { countStripe } from '../../../../../node/src/load/schedule/stripes.ts';
+import { buildReport } from '../../../../../node/src/load/result/build/build-report.ts';
 import { a, agents, durationMs, interval, Script } from './script.ts';
 
 const seconds = durationMs / 1_000;

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { heldStripes } from '../../../../../node/src/cluster/state/reducer/held-stripes.ts';
 import type { Run } from '../../../../../node/src/cluster/state/state.ts';
-import { countStripe } from '../../../../../node/src/load/generator/schedule/stripes.ts';
-import { withRate } from '../../../../../node/src/load/generator/schedule/arrivals.ts';
+import { countStripe } from '../../../../../node/src/load/schedule/stripes.ts';
+import { withRate } from '../../../../../node/src/load/schedule/arrivals.ts';
 import { closedPlanText, Script } from './script.ts';
 
 const keys = ['a/s1', 'b/s1', 'c/s1', 'c/s2', 'd/s1'];

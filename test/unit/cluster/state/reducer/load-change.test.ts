@@ -4,8 +4,8 @@ import { currentTerms, differInLoadAlone } from '../../../../../node/src/cluster
 import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
 import { plannedArrivals } from '../../../../../node/src/cluster/state/reducer/settle.ts';
 import { liveRun, reportInput } from '../../../../../node/src/cluster/state/views.ts';
-import { termsOf } from '../../../../../node/src/load/generator/schedule/load-changes.ts';
-import type { LoadTerms } from '../../../../../node/src/load/generator/schedule/types.ts';
+import { termsOf } from '../../../../../node/src/load/schedule/load-changes.ts';
+import type { LoadTerms } from '../../../../../node/src/load/schedule/types.ts';
 import { closedPlanText, planOf, planText, Script } from './script.ts';
 
 const terms = (changed: Partial<LoadTerms> = {}): LoadTerms => ({

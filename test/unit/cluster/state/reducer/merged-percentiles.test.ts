@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { IntervalMerger } from '../../../../../node/src/load/run/interval-merger.ts';
+import { IntervalMerger } from '../../../../../node/src/load/run/generators/interval-merger.ts';
 import { Outbox } from '../../../../../node/src/cluster/agent/outbox.ts';
-import { StripeAccounting } from '../../../../../node/src/load/run/stripe-accounting.ts';
+import { StripeAccounting } from '../../../../../node/src/load/run/generators/stripe-accounting.ts';
 import { decodeInterval, encodeInterval } from '../../../../../node/src/cluster/state/agent-messages.ts';
 import { agentKey, type AgentRef, type Run } from '../../../../../node/src/cluster/state/state.ts';
 import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
@@ -15,15 +15,15 @@ import { HttpClient } from '../../../../../node/src/load/generator/http/client.t
 import type { Exchange } from '../../../../../node/src/load/generator/http/exchange.ts';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
 import { ResponseParser } from '../../../../../node/src/load/generator/http/http1/parser.ts';
-import { createProtocols } from '../../../../../node/src/load/generator/protocols.ts';
+import { createProtocols } from '../../../../../node/src/load/generator/protocols/protocols.ts';
 import { compileScenarios } from '../../../../../node/src/load/generator/scenario/compile.ts';
 import { ScenarioRunner, type ScenarioRunnerParts } from '../../../../../node/src/load/generator/scenario/runner.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
-import { buildReport } from '../../../../../node/src/load/results/build-report.ts';
-import { intervalToJson } from '../../../../../node/src/load/results/encoding.ts';
-import { Histogram } from '../../../../../node/src/load/results/histogram.ts';
-import type { Percentiles, RunReport } from '../../../../../node/src/load/results/report.ts';
+import { buildReport } from '../../../../../node/src/load/result/build/build-report.ts';
+import { intervalToJson } from '../../../../../node/src/load/measure/encoding/encoding.ts';
+import { Histogram } from '../../../../../node/src/load/measure/histogram/histogram.ts';
+import type { Percentiles, RunReport } from '../../../../../node/src/load/result/schema/report.ts';
 import { VirtualClock } from '../../../load/generator/fixtures.ts';
 import { durationMs, planOf, planText, ratePerSecond, Script } from './script.ts';
 

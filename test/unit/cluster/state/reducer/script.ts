@@ -16,13 +16,13 @@ import { filesNamedIn } from '../../../../../node/src/load/plan/files/named-file
 import type { PlanFiles } from '../../../../../node/src/load/plan/files/plan-files.ts';
 import { parsePlan } from '../../../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
-import { createMeasurements } from '../../../../../node/src/load/results/merge.ts';
-import { encodeMeasurements } from '../../../../../node/src/load/results/encoding.ts';
+import { createMeasurements } from '../../../../../node/src/load/measure/merge.ts';
+import { encodeMeasurements } from '../../../../../node/src/load/measure/encoding/encoding.ts';
 import {
   zeroCounts,
   type IterationCounts,
   type EncodedMeasurements,
-} from '../../../../../node/src/load/results/measurements.ts';
+} from '../../../../../node/src/load/measure/measurements.ts';
 
 export const ratePerSecond = 50;
 export const durationMs = 6_000;

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { createEngine } from '../../../../../node/src/load/generator/create-engine.ts';
 import type { Address } from '../../../../../node/src/load/generator/http/connect/addresses.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
-import { addMeasurements, createMeasurements } from '../../../../../node/src/load/results/merge.ts';
+import { addMeasurements, createMeasurements } from '../../../../../node/src/load/measure/merge.ts';
 import { aPlan, VirtualClock } from '../fixtures.ts';
 
 // Names and sockets are fakes here: nothing in this file reaches a network.

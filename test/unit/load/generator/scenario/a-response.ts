@@ -1,7 +1,7 @@
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
 import { ResponseParser } from '../../../../../node/src/load/generator/http/http1/parser.ts';
-import { ResponseView } from '../../../../../node/src/load/generator/scenario/response-view.ts';
-import { Variables } from '../../../../../node/src/load/generator/scenario/variables.ts';
+import { ResponseView } from '../../../../../node/src/load/generator/scenario/response/response-view.ts';
+import { Variables } from '../../../../../node/src/load/generator/scenario/values/variables.ts';
 
 export function someVariables(values: Readonly<Record<string, string>> = {}): Variables {
   let uuids = 0;

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { keptBodyBytes } from '../../../../../node/src/load/generator/response.ts';
-import { ResponseChecker } from '../../../../../node/src/load/generator/scenario/response-checker.ts';
+import { ResponseChecker } from '../../../../../node/src/load/generator/scenario/response/response-checker.ts';
 import type { Assertion } from '../../../../../node/src/load/plan/plan.ts';
-import { createStep } from '../../../../../node/src/load/results/merge.ts';
-import { SecretMask } from '../../../../../node/src/load/results/secrets/secret-mask.ts';
+import { createStep } from '../../../../../node/src/load/measure/merge.ts';
+import { SecretMask } from '../../../../../node/src/load/secrets/secret-mask.ts';
 import { aStep } from '../fixtures.ts';
 import { aResponse, someVariables } from './a-response.ts';
 

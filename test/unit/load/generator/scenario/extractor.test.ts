@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Extractor, whyMissing } from '../../../../../node/src/load/generator/scenario/extractor.ts';
+import { Extractor, whyMissing } from '../../../../../node/src/load/generator/scenario/response/extractor.ts';
 import type { Extraction } from '../../../../../node/src/load/plan/plan.ts';
 import { aResponse, someVariables } from './a-response.ts';
 

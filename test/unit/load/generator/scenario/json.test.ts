@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { query } from 'jsonpath-rfc9535';
 import { describe, expect, it } from 'vitest';
-import { JsonDocument } from '../../../../../node/src/load/generator/scenario/json-document.ts';
-import { compileJsonPath, type JsonNode } from '../../../../../node/src/load/generator/scenario/json-path.ts';
+import { JsonDocument } from '../../../../../node/src/load/generator/scenario/response/json-document.ts';
+import { compileJsonPath, type JsonNode } from '../../../../../node/src/load/generator/scenario/response/json-path.ts';
 import { someVariables } from './a-response.ts';
 
 /** Returns the only node that matches, or else how many do. */

@@ -5,11 +5,11 @@ import { query } from 'jsonpath-rfc9535';
 import { describe, expect, it } from 'vitest';
 import { whyEvaluationFailed, withWorkLimit } from '../../../../../node/src/lib/work-limit.ts';
 import { decodeBody } from '../../../../../node/src/load/generator/http/body/decode-body.ts';
-import { compileAssertion } from '../../../../../node/src/load/generator/scenario/assertion.ts';
-import { CookieJar } from '../../../../../node/src/load/generator/scenario/cookie-jar.ts';
-import { Extractor } from '../../../../../node/src/load/generator/scenario/extractor.ts';
-import { HtmlDocument } from '../../../../../node/src/load/generator/scenario/html-document.ts';
-import { compileJsonPath } from '../../../../../node/src/load/generator/scenario/json-path.ts';
+import { compileAssertion } from '../../../../../node/src/load/generator/scenario/response/assertion.ts';
+import { CookieJar } from '../../../../../node/src/load/generator/http/cookie-jar.ts';
+import { Extractor } from '../../../../../node/src/load/generator/scenario/response/extractor.ts';
+import { HtmlDocument } from '../../../../../node/src/load/generator/scenario/response/html-document.ts';
+import { compileJsonPath } from '../../../../../node/src/load/generator/scenario/response/json-path.ts';
 import type { Extraction } from '../../../../../node/src/load/plan/plan.ts';
 import { aResponse, someVariables } from './a-response.ts';
 

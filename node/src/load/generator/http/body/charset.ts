@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { decodeText } from '../../../../lib/decode-text.ts';
+import { decodeText } from '../../../../lib/text/decode-text.ts';
 
 export interface DecodedText {
   readonly text: string;

@@ -1,4 +1,4 @@
-import type { ErrorCategory } from '../../../results/measurements.ts';
+import type { ErrorCategory } from '../../../measure/measurements.ts';
 import type { Origin } from '../origin.ts';
 
 /** Why a connection could not be opened. */

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../../../../lib/clock.ts';
-import type { ErrorCategory } from '../../../results/measurements.ts';
+import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { ReadPacer } from '../body/read-pacer.ts';
 import type { Address } from '../connect/addresses.ts';
 import { closedAfterHandshake, codeOf, isTlsFailure, onlyHttp2, tlsFailureReason } from '../connect/failure-reason.ts';

@@ -1,5 +1,5 @@
 import type { ClientHttp2Stream, IncomingHttpHeaders, IncomingHttpStatusHeader } from 'node:http2';
-import type { ErrorCategory } from '../../../results/measurements.ts';
+import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { ReadPacer } from '../body/read-pacer.ts';
 import type { ConnectionParts, Unanswered } from '../connection.ts';
 import type { Exchange, UserConnections } from '../exchange.ts';

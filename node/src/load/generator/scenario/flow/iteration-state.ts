@@ -1,11 +1,11 @@
-import type { Segment } from '../../../results/during-load.ts';
-import type { ScenarioMeasurements } from '../../../results/measurements.ts';
-import type { RunSecrets } from '../../../results/secrets/run-secrets.ts';
+import type { Segment } from '../../../measure/during-load.ts';
+import type { ScenarioMeasurements } from '../../../measure/measurements.ts';
+import type { RunSecrets } from '../../../secrets/run-secrets.ts';
 import type { Action } from '../compile.ts';
-import type { DataSource } from '../data-source.ts';
-import type { Random } from '../random.ts';
+import type { DataSource } from '../values/data-source.ts';
+import type { Random } from '../values/random.ts';
 import type { UserState } from '../user-state.ts';
-import type { Variables, VariableSources } from '../variables.ts';
+import type { Variables, VariableSources } from '../values/variables.ts';
 import type { FlowObserver } from './observer.ts';
 
 export interface Sleeper {

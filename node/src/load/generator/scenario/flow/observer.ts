@@ -1,6 +1,6 @@
-import type { ErrorCategory } from '../../../results/measurements.ts';
-import type { StepContext } from '../protocol.ts';
-import type { Variables } from '../variables.ts';
+import type { ErrorCategory } from '../../../measure/measurements.ts';
+import type { StepContext } from '../step-protocol.ts';
+import type { Variables } from '../values/variables.ts';
 
 /** Why a step failed. `reason` is empty if the category says it all, and its secrets are not hidden yet. */
 export interface Failure {

@@ -1,17 +1,17 @@
 import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
-import { type Segment, tally } from '../../../results/during-load.ts';
-import { clip } from '../../../plan/units.ts';
-import { countExtra, recordGroup } from '../../../results/extras.ts';
-import type { ErrorCategory, StepMeasurements } from '../../../results/measurements.ts';
-import { maxHeldLength } from '../../../results/secrets/run-secrets.ts';
-import type { SecretMask } from '../../../results/secrets/secret-mask.ts';
+import { type Segment, tally } from '../../../measure/during-load.ts';
+import { clip } from '../../../plan/values/units.ts';
+import { countExtra, recordGroup } from '../../../measure/extras.ts';
+import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
+import { maxHeldLength } from '../../../secrets/run-secrets.ts';
+import type { SecretMask } from '../../../secrets/secret-mask.ts';
 import type { Response } from '../../response.ts';
 import type { CompiledStep, Condition, Credentials } from '../compile.ts';
-import type { Scope, Sent, StepContext } from '../protocol.ts';
-import type { Random } from '../random.ts';
-import { ResponseView, type RequestChain } from '../response-view.ts';
+import type { Scope, Sent, StepContext } from '../step-protocol.ts';
+import type { Random } from '../values/random.ts';
+import { ResponseView, type RequestChain } from '../response/response-view.ts';
 import type { UserState } from '../user-state.ts';
-import type { Variables } from '../variables.ts';
+import type { Variables } from '../values/variables.ts';
 import type { IterationState } from './iteration-state.ts';
 import type { Failure } from './observer.ts';
 

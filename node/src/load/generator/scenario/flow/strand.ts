@@ -1,7 +1,7 @@
-import type { Segment } from '../../../results/during-load.ts';
+import type { Segment } from '../../../measure/during-load.ts';
 import type { Action, CompiledStep } from '../compile.ts';
-import type { Scope } from '../protocol.ts';
-import type { Value } from '../variables.ts';
+import type { Scope } from '../step-protocol.ts';
+import type { Value } from '../values/variables.ts';
 import type { IterationState } from './iteration-state.ts';
 import type { Decision, Failure } from './observer.ts';
 import { StepRunner, whyUnmet } from './step-runner.ts';

@@ -1,6 +1,6 @@
 import type { Step } from '../../../plan/plan.ts';
 import type { Action, Repeat } from '../compile.ts';
-import type { Random } from '../random.ts';
+import type { Random } from '../values/random.ts';
 
 export function drawThinkMs(thinkTime: Step['thinkTime'], random: Random): number {
   return thinkTime === null ? 0 : thinkTime.minMs + random() * Math.max(0, thinkTime.maxMs - thinkTime.minMs);

@@ -1,0 +1,174 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
+import { sendRequest, type NodeRequest } from './node-request.ts';
+
+/** The pause before trying all nodes again. An election takes a few hundred milliseconds. */
+const retryIntervalMs = 200;
+/** A read takes longer only if the node hangs or is looking for a leader. */
+const readTimeoutMs = 3_000;
+/** Must exceed the five seconds that a new leader waits for missing members before it accepts a plan. */
+const changeTimeoutMs = 6_000;
+/** Plans with files are sent over slow lines too. */
+const slowestBytesPerMs = 1_000;
+/** Every node gets at least this long, however little time is left: a healthy node on a slow network needs it. */
+const leastTimeoutMs = 1_000;
+
+/**
+ * Sends requests to whichever of the given nodes answers. If a node is unreachable, hangs, has no leader or is not a
+ * tutti node, the client tries the next one, until `patienceMs` has passed and it has tried every node. A request may
+ * therefore arrive twice, so it must be safe to repeat: a submission carries its Idempotency-Key, and a stop names its
+ * run.
+ */
+export class ClusterClient {
+  readonly #token: string | null;
+  readonly #patienceMs: number;
+  readonly #ca: readonly string[] | null;
+  /** In the order to try them: the node that answered most recently comes first, and nodes that hang come last. */
+  #nodes: readonly string[];
+  readonly #hung = new Set<string>();
+
+  constructor(options: {
+    readonly nodes: readonly string[];
+    readonly token: string | null;
+    readonly patienceMs: number;
+    /** PEM certificates of the only authorities to trust for https. Null: those that Node.js trusts. */
+    readonly ca?: readonly string[] | null;
+  }) {
+    this.#nodes = [...new Set(options.nodes)];
+    this.#token = options.token;
+    this.#patienceMs = options.patienceMs;
+    this.#ca = options.ca ?? null;
+  }
+
+  get<Body extends object>(path: string): Promise<Body> {
+    return this.#request<Body>({ method: 'GET', path, headers: {}, body: null });
+  }
+
+  /**
+   * `timeoutMs` is how long one node may take. `neededMs` is how long a healthy node may need: it gets that long even if
+   * this leaves less of the patience to the other nodes.
+   */
+  post<Body extends object>(
+    path: string,
+    headers: Record<string, string>,
+    body: string | Buffer | null,
+    { timeoutMs = changeTimeoutMs, neededMs = 0 } = {},
+  ): Promise<Body> {
+    return this.#request<Body>({ method: 'POST', path, headers, body }, timeoutMs, neededMs);
+  }
+
+  /** Sends a GET request to every node at once and returns the answers that arrive in time. */
+  async everyNode<Body extends object>(
+    path: string,
+    timeoutMs: number,
+    cancelled: AbortSignal,
+  ): Promise<readonly Body[]> {
+    const request = { method: 'GET', path, headers: this.#authorization(), body: null } as const;
+    const connection = { ca: this.#ca, cancelled };
+    const answers = await Promise.allSettled(
+      this.#nodes.map((node) => sendRequest(node, request, timeoutMs, connection)),
+    );
+    return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value as Body] : []));
+  }
+
+  #authorization(): Record<string, string> {
+    return this.#token === null ? {} : { authorization: `Bearer ${this.#token}` };
+  }
+
+  async #request<Body extends object>(
+    request: NodeRequest,
+    postTimeoutMs = changeTimeoutMs,
+    neededMs = 0,
+  ): Promise<Body> {
+    const authorized = { ...request, headers: { ...request.headers, ...this.#authorization() } };
+    const givingUpAt = performance.now() + this.#patienceMs;
+    const failures = new Map<string, TuttiError>();
+    for (;;) {
+      for (const node of this.#nodes) {
+        const leftMs = givingUpAt - performance.now();
+        if (failures.has(node) && leftMs <= 0) throw await this.#givingUp(authorized, failures);
+        // The nodes that have not been tried yet share the time that is left.
+        const share = Math.max(leftMs / Math.max(1, this.#nodes.length - failures.size), Math.min(neededMs, leftMs));
+        const sendMs = (authorized.body?.length ?? 0) / slowestBytesPerMs;
+        const longestMs = authorized.method === 'GET' ? readTimeoutMs : postTimeoutMs + sendMs;
+        const timeoutMs = Math.round(Math.max(leastTimeoutMs, Math.min(longestMs, share)));
+        try {
+          // `sendRequest` has checked that this is a tutti node's answer to this path; the caller knows its type.
+          const answer = (await sendRequest(node, authorized, timeoutMs, { ca: this.#ca })) as Body;
+          this.#answered(node);
+          return answer;
+        } catch (thrown) {
+          const error = TuttiError.from(thrown);
+          if (!worthAnotherNode.has(error.code)) throw error;
+          failures.set(node, error);
+          this.#failed(node, error.code === 'TIMEOUT');
+        }
+      }
+      await delay(Math.max(0, Math.min(retryIntervalMs, givingUpAt - performance.now())));
+    }
+  }
+
+  #answered(node: string): void {
+    this.#hung.delete(node);
+    this.#nodes = [node, ...this.#nodes.filter((other) => other !== node)];
+  }
+
+  #failed(node: string, hangs: boolean): void {
+    if (hangs) this.#hung.add(node);
+    else this.#hung.delete(node);
+    const others = this.#nodes.filter((other) => other !== node);
+    const isHung = (other: string): boolean => this.#hung.has(other);
+    const ready = others.filter((other) => !isHung(other));
+    this.#nodes = hangs ? [...others, node] : [...ready, node, ...others.filter(isHung)];
+  }
+
+  async #givingUp({ method, path }: NodeRequest, failures: ReadonlyMap<string, TuttiError>): Promise<TuttiError> {
+    const tried = await Promise.all(
+      [...failures].map(
+        async ([node, error]) =>
+          `  ${node}: ${error.message}${await whyNoAnswer(node, error, this.#authorization(), this.#ca)}`,
+      ),
+    );
+    const isUnknown = [...failures.values()].some(({ code }) => mayHaveHappened.has(code));
+    return new TuttiError(
+      method === 'POST' && isUnknown ? 'OUTCOME_UNKNOWN' : 'NO_LEADER',
+      `no node could answer ${method} ${path.split('?')[0]}:\n${tried.join('\n')}\n` +
+        'Give reachable nodes with --node URL[,URL...] or TUTTI_NODES.',
+    );
+  }
+}
+
+/**
+ * Returns what to add to the message about a timeout. A node that is looking for a leader, or waits for something else,
+ * still answers questions about itself at once; one that hangs does not.
+ */
+async function whyNoAnswer(
+  node: string,
+  error: TuttiError,
+  headers: NodeRequest['headers'],
+  ca: readonly string[] | null,
+): Promise<string> {
+  if (error.code !== 'TIMEOUT') return '';
+  const request = { method: 'GET', path: '/health/cluster', headers, body: null } as const;
+  try {
+    const { leader_id: leader, problems = [] } = (await sendRequest(node, request, leastTimeoutMs, { ca })) as {
+      readonly leader_id?: string | null;
+      readonly problems?: readonly { readonly address: string; readonly reason: string }[];
+    };
+    if (leader === null) return '; the node has no leader';
+    // A plan source that hangs, for instance.
+    return problems.map(({ address, reason }) => `; ${address}: ${reason}`).join('');
+  } catch (thrown) {
+    return TuttiError.from(thrown).code === 'TIMEOUT' ? '; the node hangs' : '';
+  }
+}
+
+const worthAnotherNode: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'PEER_UNREACHABLE',
+  'NO_LEADER',
+  'NOT_LEADER',
+  'SHUTTING_DOWN',
+  'TIMEOUT',
+  'OUTCOME_UNKNOWN',
+]);
+const mayHaveHappened: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['TIMEOUT', 'OUTCOME_UNKNOWN']);

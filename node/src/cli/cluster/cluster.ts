@@ -1,0 +1,127 @@
+import type { Command } from 'commander';
+import type { ClusterHealth } from '../../server/api/health.ts';
+import { isStoppable, type RunProgress } from '../../load/result/progress.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import { exitCodes } from '../../lib/exit-codes.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import type { ClusterClient } from './client.ts';
+import { addClusterOptions, clientOf, type ClusterOptions } from './connect.ts';
+import { addOutOption, checkOutputFiles, printJson, printLine, printReport } from '../output.ts';
+import { describeProgress } from '../terminal/progress-line.ts';
+import { addBaselineOption } from '../results/baseline-option.ts';
+import { type Accepted, notesOn, submit } from './submit.ts';
+import { addPlanOptions } from '../plan/plan-overrides.ts';
+
+/** Adds the commands that talk to any node of a cluster over its HTTP API. */
+export function addClusterCommands(program: Command): void {
+  const command = (name: string, description: string): Command =>
+    addClusterOptions(program.command(name).description(description));
+
+  const submitCommand = command(
+    'submit <plan>',
+    'Run a plan on a cluster. The plan is a file, - for standard input, or a URL to request.',
+  )
+    .option('--wait', 'show the progress of the run, then print its result')
+    .option('--idempotency-key <key>', 'submitting a plan twice with the same key starts only one run')
+    .option('--quiet', 'show no progress')
+    .addHelpText(
+      'after',
+      '\nExample:\n  tutti submit examples/checkout.yaml --wait --node http://127.0.0.1:8081,http://127.0.0.1:8082\n',
+    )
+    .action(submit);
+  addPlanOptions(addBaselineOption(addOutOption(submitCommand, 'with --wait: ')));
+  command('reload', 'Read the plan from its source (CLUSTER_CONFIG_SOURCE) now, and run it if it is new.')
+    .addHelpText(
+      'after',
+      '\nA plan that has already been accepted does not run again. With CLUSTER_CONFIG_SOURCE=file, the node that answers reads its own file.\n' +
+        '\nExample:\n  tutti reload --node http://127.0.0.1:8081\n',
+    )
+    .action(reload);
+  command('status', 'Show the state of the cluster and its current run.').action(status);
+  addOutOption(
+    command(
+      'result [run]',
+      'Print the result of the cluster’s current or last run, or of a run that tutti runs lists.',
+    ),
+  ).action(result);
+  command('stop', 'Stop the current run gracefully.')
+    .option('--tenant <tenant>', 'stop the run only if it belongs to this tenant')
+    .action(stop);
+}
+
+/**
+ * Returns the state of the cluster in one word. An `incomplete` cluster lacks members; a `founded` one has no leader.
+ */
+function stateOf({ cluster_formed, cluster_id, leader_id }: ClusterHealth): string {
+  if (cluster_formed) return 'formed';
+  if (cluster_id === null) return 'forming';
+  return leader_id === null ? 'founded' : 'incomplete';
+}
+
+async function status(options: ClusterOptions): Promise<void> {
+  const client = clientOf(options);
+  const cluster = await client.get<ClusterHealth>('/health/cluster');
+  // Only a leader knows the state of the run.
+  const hasLeader = cluster.leader_id !== null;
+  if (!hasLeader) process.exitCode = exitCodes.noCluster;
+  const run = hasLeader ? await runOf(client) : null;
+  if (options.json) return printJson({ cluster, run }, true);
+  printLine(
+    `cluster  ${stateOf(cluster)}, leader ${cluster.leader_id ?? 'unknown'}, term ${cluster.term}, as seen by ${cluster.node_id}`,
+  );
+  for (const member of cluster.members)
+    printLine(
+      `  node   ${member.id ?? '(never connected)'} ${member.connected ? 'connected' : `NOT CONNECTED: ${member.reason ?? ''}`}`,
+    );
+  for (const { address, reason } of cluster.problems) {
+    // The problems of a plan file have a line each.
+    const [first, ...others] = reason.split('\n');
+    printLine(`  problem at ${address}: ${first}`);
+    for (const line of others) printLine(`    ${line}`);
+  }
+  const none = hasLeader ? 'none yet' : 'unknown until a leader is elected';
+  printLine(`run      ${run === null ? none : `${run.runId}: ${describeProgress(run)}`}`);
+}
+
+function runOf(client: ClusterClient): Promise<RunProgress | null> {
+  return client.get<RunProgress>('/run').catch((error: unknown) => {
+    if (error instanceof TuttiError && error.code === 'RUN_NOT_FOUND') return null;
+    throw error;
+  });
+}
+
+interface ReloadAnswer {
+  /** Null while the plan waits for another run to end. */
+  readonly run_id: string | null;
+  readonly waits_for?: string;
+  readonly status: 'accepted' | 'changed' | 'waiting';
+}
+
+async function reload(options: ClusterOptions): Promise<void> {
+  const answer = await clientOf(options).post<Omit<Accepted, 'run_id'> & ReloadAnswer>('/reload', {}, null);
+  if (options.json) return printJson(answer);
+  const { created, run_id: runId, waits_for: waitsFor } = answer;
+  if (answer.status === 'changed') return printLine(`${runId ?? ''} continues with the new load`);
+  if (runId === null) return printLine(`the new plan will run when ${waitsFor ?? 'the current run'} has ended`);
+  printLine(created ? `accepted: ${runId}` : `nothing new: this plan has already been accepted as ${runId}`);
+  for (const note of notesOn(answer)) printLine(note);
+}
+
+async function result(run: string | undefined, options: ClusterOptions): Promise<void> {
+  if (run !== undefined) return (await import('../results/report.ts')).report(run, options);
+  await checkOutputFiles(options.out);
+  const client = clientOf(options);
+  await printReport(await client.get<RunReport>('/result'), { ...options, plan: { client } });
+}
+
+async function stop(options: ClusterOptions & { readonly tenant?: string }): Promise<void> {
+  const client = clientOf(options);
+  // The request names the run, so that a retry can never stop a later one.
+  const progress = await client.get<RunProgress>('/run');
+  const { runId } = progress;
+  if (!isStoppable(progress)) throw new TuttiError('RUN_NOT_FOUND', 'no run is in progress');
+  const body = JSON.stringify({ run_id: runId, tenant: options.tenant ?? null });
+  const stopped = await client.post<{ run_id: string }>('/stop', { 'content-type': 'application/json' }, body);
+  if (options.json) return printJson(stopped);
+  printLine(`stopping ${stopped.run_id}`);
+}

@@ -1,0 +1,125 @@
+import { readFileSync } from 'node:fs';
+import type { Command } from 'commander';
+import { TuttiError } from '../../lib/errors.ts';
+import { tokenPatternMessage, tokenPattern } from '../../settings/token.ts';
+import { ClusterClient } from './client.ts';
+
+export const defaultNode = 'http://127.0.0.1:8080';
+
+const defaultPatienceSeconds = 10;
+
+export interface ConnectionOptions {
+  readonly node?: string;
+  readonly tokenFile?: string;
+  readonly ca?: string;
+  readonly patience?: string;
+}
+
+export interface ClusterOptions extends ConnectionOptions {
+  readonly patience: string;
+  readonly json?: true;
+  readonly quiet?: true;
+  readonly out?: readonly string[];
+}
+
+/** Adds the options of every command that talks to the nodes of a cluster. */
+export function addClusterOptions(command: Command, patienceSeconds = defaultPatienceSeconds): Command {
+  const nodeHelp = `nodes to try in turn until one answers: URL[,URL...] [TUTTI_NODES, default: ${defaultNode}]`;
+  return addConnectionOptions(command, nodeHelp, patienceSeconds).option('--json', 'print the output as JSON');
+}
+
+/** Adds the options that say how to reach a cluster. */
+export function addConnectionOptions(
+  command: Command,
+  nodeHelp: string,
+  patienceSeconds = defaultPatienceSeconds,
+): Command {
+  return command
+    .option('--node <urls>', nodeHelp)
+    .option('--token-file <file>', 'file that contains the API token [API_AUTH_TOKEN_FILE, else API_AUTH_TOKEN]')
+    .option(
+      '--ca <file>',
+      'PEM certificates of the authorities to trust for https:// nodes [TUTTI_CA_FILE, else SSL_CERT_FILE]',
+    )
+    .option('--patience <seconds>', 'how long to keep trying until a node answers', String(patienceSeconds));
+}
+
+/** An empty variable, as in `FOO= command`, counts as not set. */
+export const variable = (name: string): string | null => process.env[name] || null;
+
+/** Returns the nodes to send requests to, as the user wrote them. */
+export const nodesOf = (options: ConnectionOptions): string => options.node ?? variable('TUTTI_NODES') ?? defaultNode;
+
+/** Returns whether the user has named nodes, for commands that also work without a cluster. */
+export const namesCluster = ({ node }: ConnectionOptions): boolean => (node ?? variable('TUTTI_NODES')) !== null;
+
+/** Throws SETTINGS_INVALID if the nodes, the patience, the token or the authorities are invalid. */
+export function clientOf(options: ConnectionOptions): ClusterClient {
+  const nodes = nodesOf(options)
+    .split(',')
+    .map((node) => (node.includes('://') ? node : `http://${node}`));
+  const bad = nodes.find((node) => !isNodeUrl(node));
+  if (bad?.includes('@') === true)
+    throw new TuttiError(
+      'SETTINGS_INVALID',
+      `--node: a URL like ${defaultNode} has no user name or password; name a file with the token by --token-file`,
+    );
+  if (bad !== undefined)
+    throw new TuttiError('SETTINGS_INVALID', `--node: '${bad}' is not a URL like ${defaultNode} (ports 1 to 65535)`);
+  const { patience = defaultPatienceSeconds } = options;
+  const patienceMs = Number(patience) * 1000;
+  if (!(patienceMs >= 0))
+    throw new TuttiError('SETTINGS_INVALID', `--patience: '${patience}' is not a number of seconds`);
+  const ca = nodes.some((node) => /^https:/i.test(node)) ? authoritiesOf(options) : null;
+  return new ClusterClient({ nodes, token: tokenOf(options), patienceMs, ca });
+}
+
+export function isNodeUrl(text: string): boolean {
+  const url = URL.parse(text);
+  if (url === null || !/^https?:$/.test(url.protocol)) return false;
+  // A user name or password would be sent as basic authentication, which a node does not know; the token has options of
+  // its own.
+  return url.port !== '0' && url.username === '' && url.password === '';
+}
+
+/** Throws SETTINGS_INVALID if the token cannot be read or sent. */
+export function tokenOf({ tokenFile }: Pick<ClusterOptions, 'tokenFile'>): string | null {
+  const file = tokenFile ?? variable('API_AUTH_TOKEN_FILE');
+  const where = file === null ? 'API_AUTH_TOKEN' : `--token-file: ${file}`;
+  const token = file === null ? variable('API_AUTH_TOKEN') : read('--token-file', file).trim();
+  if (token !== null && !tokenPattern.test(token)) {
+    throw new TuttiError('SETTINGS_INVALID', `${where}: ${tokenPatternMessage}`);
+  }
+  return token;
+}
+
+/**
+ * Returns the certificates of the authorities that the user names, or null for those that Node.js trusts. Node.js itself
+ * reads NODE_EXTRA_CA_CERTS, but not SSL_CERT_FILE, which other programs use. Throws SETTINGS_INVALID.
+ */
+export function authoritiesOf({ ca }: Pick<ClusterOptions, 'ca'>): readonly string[] | null {
+  const own = ca ?? variable('TUTTI_CA_FILE');
+  if (own !== null) return [readAuthorities(ca === undefined ? 'TUTTI_CA_FILE' : '--ca', own)];
+  const system = variable('SSL_CERT_FILE');
+  if (system === null) return null;
+  const extra = variable('NODE_EXTRA_CA_CERTS');
+  return [
+    readAuthorities('SSL_CERT_FILE', system),
+    ...(extra === null ? [] : [readAuthorities('NODE_EXTRA_CA_CERTS', extra)]),
+  ];
+}
+
+function readAuthorities(where: string, file: string): string {
+  const text = read(where, file);
+  if (text.includes('-----BEGIN CERTIFICATE-----')) return text;
+  throw new TuttiError('SETTINGS_INVALID', `${where}: ${file} contains no PEM certificate`);
+}
+
+function read(where: string, file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (error) {
+    const code = (error as NodeJS.ErrnoException).code ?? String(error);
+    throw new TuttiError('SETTINGS_INVALID', `${where}: cannot read ${file} (${code})`, { cause: error });
+  }
+}

@@ -1,0 +1,133 @@
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { type ErrorCode, errorCodes, TuttiError } from '../../lib/errors.ts';
+import { nodeHttp } from '../../lib/net/node-http.ts';
+import { connectionRemedy } from './connection-remedy.ts';
+
+export interface NodeRequest {
+  readonly method: 'GET' | 'POST' | 'PUT';
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string | Buffer | null;
+}
+
+/** A field that every tutti node includes in its answer, by path. Another server may also answer 200 with JSON. */
+const expectedField: Readonly<Record<string, string>> = {
+  '/health/cluster': 'node_id',
+  '/run': 'runId',
+  '/result': 'books',
+  '/runs': 'runs',
+  '/config': 'run_id',
+  '/reload': 'run_id',
+  '/stop': 'run_id',
+  '/desired_state': 'numberReplicas',
+  '/admin/leader': 'leader_id',
+  '/admin/nodes': 'nodes',
+};
+
+const tokenRemedy = 'set API_AUTH_TOKEN to the token of the nodes, or API_AUTH_TOKEN_FILE to a file with it';
+
+/** Errors of a connection that was already open, so the request may have arrived. */
+const wasSent: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE']);
+
+export interface NodeConnection {
+  /** PEM certificates of the only authorities to trust for https. Null: those that Node.js trusts. */
+  readonly ca?: readonly string[] | null;
+  /** Aborts the request. */
+  readonly cancelled?: AbortSignal;
+}
+
+/**
+ * Sends one request to one node. Rejects with the error in the node's answer, with TIMEOUT if no complete answer arrives
+ * in time, with PEER_UNREACHABLE if nothing answers or the answer is not a tutti node's, and with OUTCOME_UNKNOWN if the
+ * connection failed after a change may have arrived.
+ */
+export async function sendRequest(
+  node: string,
+  request: NodeRequest,
+  timeoutMs: number,
+  connection: NodeConnection = {},
+): Promise<object> {
+  const { status, text } = await exchange(node, request, timeoutMs, connection);
+  const answer = jsonObject(text);
+  const isError = status < 200 || status >= 300;
+  const error = isError ? errorOf(status, answer) : null;
+  if (error !== null) throw error;
+  // With HEALTH_AUTH_ENABLED, this is all that a question about a node's health gets without the token.
+  if (answer !== null && 'needs_token' in answer)
+    throw new TuttiError('UNAUTHORIZED', `this node shows its state only with its API token; ${tokenRemedy}`);
+  const field = expectedField[request.path.split('?')[0]!];
+  if (isError || answer === null || (field !== undefined && !(field in answer))) {
+    throw new TuttiError('PEER_UNREACHABLE', `unexpected response with status ${status}; is this a tutti node?`);
+  }
+  return answer;
+}
+
+/**
+ * Uses node:https instead of fetch, which cannot trust a given authority. It follows no redirects: a tutti node never
+ * sends one, and another server's would lead the plan and the token elsewhere.
+ */
+async function exchange(
+  node: string,
+  { method, path, headers, body }: NodeRequest,
+  timeoutMs: number,
+  { ca, cancelled }: NodeConnection,
+): Promise<{ readonly status: number; readonly text: string }> {
+  const inTime = AbortSignal.timeout(timeoutMs);
+  const signal = cancelled === undefined ? inTime : AbortSignal.any([inTime, cancelled]);
+  const url = new URL(path, node);
+  const isSecure = url.protocol === 'https:';
+  const { request } = isSecure ? process.getBuiltinModule('node:https') : nodeHttp;
+  let response: IncomingMessage | null = null;
+  try {
+    const outgoing = request(url, { method, headers, signal, ...(ca == null ? {} : { ca: [...ca] }) });
+    // A connection may also fail after it has delivered the response.
+    outgoing.on('error', () => undefined).end(body ?? undefined);
+    [response] = (await once(outgoing, 'response')) as [IncomingMessage];
+    return { status: response.statusCode ?? 0, text: await text(response) };
+  } catch (thrown) {
+    if (inTime.aborted) {
+      throw new TuttiError('TIMEOUT', `no answer within ${(timeoutMs / 1000).toFixed(1)} s`, { cause: thrown });
+    }
+    const { code = '', message } = thrown as NodeJS.ErrnoException;
+    const why = code === '' ? message : code;
+    const problem =
+      response === null
+        ? `${why}${connectionRemedy(thrown as Error, isSecure)}`
+        : `the response broke off (${why}); is this a tutti node?`;
+    const isUnknown = method === 'POST' && (response !== null || wasSent.has(code));
+    throw new TuttiError(isUnknown ? 'OUTCOME_UNKNOWN' : 'PEER_UNREACHABLE', problem, { cause: thrown });
+  }
+}
+
+function jsonObject(text: string): object | null {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === 'object' ? value : null;
+  } catch (error) {
+    // Text that is not JSON comes from another server. Any other error is a bug in tutti.
+    if (error instanceof SyntaxError) return null;
+    throw error;
+  }
+}
+
+/** Returns the error that the answer contains, or null if it does not have the form of tutti's errors. */
+function errorOf(status: number, answer: object | null): TuttiError | null {
+  const { error } = (answer ?? {}) as {
+    readonly error?: { readonly code?: unknown; readonly message?: unknown } | null;
+  };
+  const { code, message } = error ?? {};
+  if (typeof code !== 'string' || typeof message !== 'string') return null;
+  if (status === 401) return new TuttiError('UNAUTHORIZED', `${message}\nFor this command, ${tokenRemedy}.`);
+  if (status === 403) return new TuttiError('UNAUTHORIZED', message);
+  if (Object.hasOwn(errorCodes, code) && code !== 'INTERNAL') return new TuttiError(code as ErrorCode, message);
+  // The code exists only in the HTTP API or in another version, or it is INTERNAL: a bug in the node is not a bug in
+  // this command.
+  return new TuttiError('PEER_FAILED', `the server answered ${status} ${code}: ${message}`, { cause: { code } });
+}
+
+/** Returns the code in a node's answer if only the HTTP API has it, such as BAD_REQUEST, and otherwise null. */
+export function apiCodeOf({ code, cause }: TuttiError): string | null {
+  return code === 'PEER_FAILED' ? ((cause as { readonly code?: string } | undefined)?.code ?? null) : null;
+}

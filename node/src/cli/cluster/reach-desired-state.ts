@@ -1,0 +1,59 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { DesiredState } from '../../api-server/desired-state/desired-state.ts';
+import type { Host } from '../../api-server/hosts/host-provider.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import type { ClusterHealth } from '../../server/api/health.ts';
+import type { ApiServerClient } from './api-server-client.ts';
+
+const pollIntervalMs = 500;
+
+/** What the api-server and the nodes say at one moment. */
+export interface ClusterView {
+  readonly desired: DesiredState;
+  readonly hosts: readonly Host[];
+  /** One for each host; null if its node does not answer. */
+  readonly health: readonly (ClusterHealth | null)[];
+}
+
+/** Says what the cluster still lacks, or returns null if it is as desired. */
+export function whatIsMissing({ desired, hosts, health }: ClusterView): string | null {
+  const { numberReplicas: wanted, runningSince } = desired;
+  // On a virtual machine, a node restarts without its host.
+  const startOf = ({ runningSince: host }: Host, node: ClusterHealth | null | undefined): string =>
+    [host ?? '', node?.running_since ?? ''].sort().at(-1)!;
+  // If all nodes run and still cannot elect a leader, waiting may not help.
+  const stuck = health.flatMap((one) => one?.problems ?? []).find(({ no_quorum }) => no_quorum !== undefined);
+  if (stuck !== undefined && health.every((one) => one !== null && one.state !== 'leader')) return stuck.reason;
+  const due = hosts.filter((host, index) => runningSince !== null && startOf(host, health[index]) < runningSince);
+  if (due.length > 0) return `${due.length} of ${hosts.length} nodes are still to be restarted`;
+  if (hosts.length !== wanted) return `${hosts.length} hosts instead of ${wanted}`;
+  const failed = hosts.find(({ problem }) => problem !== null);
+  if (failed !== undefined) return `the node at ${failed.name} is not running: ${failed.problem}`;
+  const members = health.filter((one) => one?.cluster_formed === true && one.peers === wanted).length;
+  return members === wanted ? null : `${members} of ${wanted} nodes see the whole cluster`;
+}
+
+/**
+ * Resolves with the hosts once the cluster is as desired, also if somebody changes that meanwhile. Calls `say` whenever
+ * something else is missing. Rejects with TIMEOUT.
+ */
+export async function reachDesiredState(
+  client: ApiServerClient,
+  { patienceMs, say }: { readonly patienceMs: number; readonly say: (line: string) => void },
+): Promise<readonly Host[]> {
+  const givingUpAt = performance.now() + patienceMs;
+  let told = '';
+  for (;;) {
+    const [desired, hosts] = await Promise.all([client.desiredState(), client.hosts()]);
+    const health = await Promise.all(hosts.map((host) => client.health(host)));
+    const missing = whatIsMissing({ desired, hosts, health });
+    if (missing === null) return hosts;
+    if (missing !== told) say(missing);
+    told = missing;
+    if (performance.now() >= givingUpAt) {
+      const message = `the cluster is not as desired after ${patienceMs / 1_000} s: ${missing}. It goes on trying.`;
+      throw new TuttiError('TIMEOUT', message);
+    }
+    await delay(pollIntervalMs);
+  }
+}

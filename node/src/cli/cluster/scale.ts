@@ -1,0 +1,57 @@
+import type { Command } from 'commander';
+import type { DesiredChange, DesiredState } from '../../api-server/desired-state/desired-state.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import { ApiServerClient, type ApiServerOptions, defaultApiServer } from './api-server-client.ts';
+import { printJson, printLine, printNote } from '../output.ts';
+import { reachDesiredState } from './reach-desired-state.ts';
+
+export interface ChangeOptions extends ApiServerOptions {
+  readonly wait?: true;
+  readonly patience: string;
+  readonly json?: true;
+}
+
+/** Adds `tutti scale`. */
+export function addScaleCommand(program: Command): void {
+  addChangeOptions(program.command('scale <nodes>').description('Change how many nodes `tutti api-server` runs.'))
+    .addHelpText('after', '\nExample:\n  tutti scale 6 --wait\n')
+    .action(async (nodes: string, options: ChangeOptions) => {
+      if (!/^[1-9]\d{0,5}$/.test(nodes))
+        throw new TuttiError('SETTINGS_INVALID', `'${nodes}' is not a number of nodes, such as 3`);
+      const describe = ({ numberReplicas }: DesiredState): string =>
+        `the cluster is to have ${numberReplicas === 1 ? 'one node' : `${numberReplicas} nodes`}`;
+      await change({ numberReplicas: Number(nodes) }, describe, options);
+    });
+}
+
+/** Adds the options of commands that change the desired state. */
+export function addChangeOptions(command: Command): Command {
+  return command
+    .option('--api-server <url>', `the address of the api-server [API_SERVER_BASE_URL, default: ${defaultApiServer}]`)
+    .option('--token-file <file>', 'file that contains the API token [API_AUTH_TOKEN_FILE, else API_AUTH_TOKEN]')
+    .option(
+      '--ca <file>',
+      'PEM certificates of the authorities to trust for https:// [TUTTI_CA_FILE, else SSL_CERT_FILE]',
+    )
+    .option('--wait', 'show what is missing until the cluster is as desired')
+    .option('--patience <seconds>', 'with --wait: how long to wait', '600')
+    .option('--json', 'print the output as JSON');
+}
+
+/** Changes the desired state, and says so. With --wait it ends once the cluster is as desired. */
+export async function change(
+  wanted: DesiredChange | { readonly runningSince: 'now' },
+  describe: (state: DesiredState) => string,
+  { wait, patience, json, ...options }: ChangeOptions,
+): Promise<void> {
+  const patienceMs = Number(patience) * 1_000;
+  if (!(patienceMs >= 0))
+    throw new TuttiError('SETTINGS_INVALID', `--patience: '${patience}' is not a number of seconds`);
+  const client = new ApiServerClient(options);
+  const state = await client.change(wanted);
+  if (json !== true) printLine(describe(state));
+  if (wait !== true) return json === true ? printJson(state) : undefined;
+  const hosts = await reachDesiredState(client, { patienceMs, say: printNote });
+  if (json === true) return printJson({ ...state, hosts });
+  printLine(`it has: ${hosts.map(({ apiUrl }) => apiUrl).join(',')}`);
+}

@@ -1,0 +1,179 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Command } from 'commander';
+import { TuttiError } from '../../lib/errors.ts';
+import { exitCodes } from '../../lib/exit-codes.ts';
+import { onStopRequest } from '../../lib/process/stop-requests.ts';
+import type { LiveRun, LiveView, RunProgress } from '../../load/result/progress.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { exitCodeOf } from '../../load/judge/verdict.ts';
+import type { ClusterClient } from './client.ts';
+import { addClusterOptions, clientOf, type ClusterOptions, nodesOf } from './connect.ts';
+import { announceLeaderChanges } from './leader-changes.ts';
+import { addOutOption, checkOutputFiles, printNote, printReport } from '../output.ts';
+import { type ProgressLine, progressLine } from '../terminal/progress-line.ts';
+import { hasEnded } from '../terminal/progress-text.ts';
+
+const pollIntervalMs = 500;
+/** The charts gain a column each second. */
+const liveIntervalMs = 1_000;
+/** A node answers from its own replica, so only one that hangs takes longer. */
+const liveTimeoutMs = 2_000;
+
+export function addWatchCommand(program: Command): void {
+  const command = program.command('watch').description('Follow the current run of a cluster, then print its result.');
+  addOutOption(addClusterOptions(command))
+    .option('--next', 'if no run is in progress, wait for the next one instead of printing the last result')
+    .option('--quiet', 'show no progress')
+    .addHelpText(
+      'after',
+      '\nThe exit code is that of the run. Ctrl-C ends only this command, not the run.\n' +
+        '\nExample:\n  tutti watch --node http://127.0.0.1:8081,http://127.0.0.1:8082 --out result.json\n',
+    )
+    .action(watch);
+}
+
+async function watch(options: ClusterOptions & { readonly next?: true }): Promise<void> {
+  await checkOutputFiles(options.out);
+  const client = clientOf(options);
+  const line = progressLine(options);
+  const current = await currentRun(client);
+  const run = options.next === true ? await runInProgress(client, current, line) : current;
+  if (run === null)
+    throw new TuttiError('RUN_NOT_FOUND', 'this cluster has had no run yet; to wait for one: tutti watch --next');
+  if (run === current && hasEnded(run))
+    line.say(`${run.runId} has already ended; to wait for the next run: tutti watch --next`);
+  const report = await followRun(client, run.runId, line, options);
+  await printReport(report, { ...options, plan: { client } });
+  process.exitCode = exitCodeOf(report);
+}
+
+/** Returns the last run of the cluster, or null before the first one. */
+export function currentRun(client: ClusterClient): Promise<RunProgress | null> {
+  return client.get<RunProgress>('/run').catch((error: unknown) => {
+    if (error instanceof TuttiError && error.code === 'RUN_NOT_FOUND') return null;
+    throw error;
+  });
+}
+
+/** Returns the current run if it is in progress, or else waits for the next one. */
+async function runInProgress(
+  client: ClusterClient,
+  current: RunProgress | null,
+  line: ProgressLine,
+): Promise<RunProgress> {
+  if (current !== null && !hasEnded(current)) return current;
+  line.say('no run is in progress; waiting for the next one');
+  for (;;) {
+    await delay(pollIntervalMs);
+    const next = await currentRun(client);
+    // A plan may name its run, so the next one can have the same id.
+    if (next !== null && (next.runId !== current?.runId || !hasEnded(next))) return next;
+  }
+}
+
+/**
+ * Shows the progress of the run and any change of leader until the run has ended, and returns its report. Rejects with
+ * NO_LEADER if the cluster stops answering, and with RUN_NOT_FOUND if another run has replaced this one. A request to
+ * stop ends the process, but not the run.
+ */
+export async function followRun(
+  client: ClusterClient,
+  runId: string,
+  line: ProgressLine,
+  options: ClusterOptions,
+): Promise<RunReport> {
+  // Ctrl-C ends only this command, which may surprise a user who wanted to end the load.
+  const stop = (): never => {
+    line.end();
+    // The terminal shows ^C where the note would start, unless it was erased with the view.
+    if (!line.drawsCharts) console.error();
+    printNote(`${runId} continues on the cluster; to stop it: tutti stop --node ${nodesOf(options)}`);
+    process.exit(exitCodes.interrupted);
+  };
+  onStopRequest({ stop });
+  try {
+    await showRun(client, runId, line);
+    return await resultOf(client, runId);
+  } catch (thrown) {
+    const error = TuttiError.from(thrown);
+    if (error.code === 'NO_LEADER') line.say(`lost contact with the cluster; ${runId} may still be running`);
+    throw error;
+  } finally {
+    line.end();
+  }
+}
+
+/**
+ * Shows the progress of the run and any change of leader until the run has ended. Rejects as `followRun` does, and when
+ * `signal` is aborted. The caller ends the line.
+ */
+export async function showRun(
+  client: ClusterClient,
+  runId: string,
+  line: ProgressLine,
+  signal?: AbortSignal,
+): Promise<void> {
+  const ended = new AbortController();
+  let live: LiveRun | null = null;
+  const background = Promise.all([
+    announceLeaderChanges(client, (sentence) => line.say(sentence), ended.signal),
+    line.usesLive && pollLiveRun(client, runId, (newer) => (live = newer), ended.signal),
+  ]);
+  try {
+    await pollProgress(client, runId, (progress) => {
+      signal?.throwIfAborted();
+      line.show(progress, () => live);
+    });
+  } finally {
+    ended.abort();
+    await background;
+  }
+}
+
+/** Returns the report of the run that has just ended. Rejects as `followRun` does. */
+export async function resultOf(client: ClusterClient, runId: string): Promise<RunReport> {
+  const report = await client.get<RunReport>('/result');
+  // A plan that was waiting starts as soon as this run has ended.
+  if (report.run.id !== runId) throw replaced(runId, report.run.id);
+  return report;
+}
+
+const replaced = (runId: string, next: string): TuttiError =>
+  new TuttiError('RUN_NOT_FOUND', `${runId} has ended, and ${next} has started since`);
+
+/** The leader answers `/run`, so this alone decides when the run has ended. */
+async function pollProgress(
+  client: ClusterClient,
+  runId: string,
+  show: (progress: RunProgress) => void,
+): Promise<void> {
+  for (;;) {
+    const progress = await client.get<RunProgress>('/run');
+    if (progress.runId !== runId) throw replaced(runId, progress.runId);
+    show(progress);
+    if (hasEnded(progress)) return;
+    await delay(pollIntervalMs);
+  }
+}
+
+/**
+ * Passes on the most advanced replica of the run each second, until `signal` is aborted. Nodes that are down, cut off or
+ * too old to serve `/live` add nothing, and never hold up the progress.
+ */
+async function pollLiveRun(
+  client: ClusterClient,
+  runId: string,
+  onLive: (live: LiveRun) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  while (!signal.aborted) {
+    const views = await client.everyNode<LiveView>('/live', liveTimeoutMs, signal);
+    const [newest] = views
+      .flatMap(({ run }) => (run?.progress.runId === runId ? [run] : []))
+      .sort((one, other) => other.progress.requests - one.progress.requests);
+    if (newest !== undefined) onLive(newest);
+    await delay(liveIntervalMs, undefined, { signal }).catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+    });
+  }
+}

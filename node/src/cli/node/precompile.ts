@@ -1,0 +1,33 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import type { Command } from 'commander';
+
+/**
+ * Adds `tutti precompile`, for building images. It loads the code that the other commands load later, so that Node.js
+ * caches the compiled form (NODE_COMPILE_CACHE). Only processes with the same V8 options can use that cache, so run
+ * this through node/bin/tutti, which sets the options of a node. Generators have none, so the command also starts one.
+ */
+export function addPrecompileCommand(program: Command): void {
+  program.command('precompile', { hidden: true }).action(async () => {
+    await Promise.all([
+      import('../../server/run.ts'),
+      import('../../server/keys/run-sync.ts'),
+      import('../../load/run/standalone.ts'),
+      import('../plan/validate.ts'),
+      import('../results/own-history.ts'),
+      import('../../lib/logger.ts'),
+      import('../../load/plan/parse.ts'),
+      loadGenerator(),
+    ]);
+  });
+}
+
+/** Starts a generator with a closed channel: it loads everything, then exits normally. */
+async function loadGenerator(): Promise<void> {
+  const { generatorCommand } = await import('../../load/run/generators/generator-command.ts');
+  const [node, ...args] = generatorCommand();
+  const generator = spawn(node!, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+  generator.disconnect();
+  const [code] = (await once(generator, 'exit')) as [number | null];
+  if (code !== 0) throw new Error(`the generator exited with ${code ?? 'a signal'} before it had loaded its code`);
+}

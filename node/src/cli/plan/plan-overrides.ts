@@ -1,0 +1,75 @@
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { planLimits } from '../../load/plan/limits.ts';
+import { isVariableName, variableNameFormat } from '../../load/plan/template/template.ts';
+import { parseDurationMs } from '../../load/plan/values/units.ts';
+
+/** The options that override a plan, or describe the load on a URL that is given instead of one. */
+export interface PlanOverrides {
+  readonly rate?: number;
+  readonly users?: number;
+  readonly duration?: string | number;
+  readonly baseUrl?: string;
+  readonly var?: readonly (readonly [name: string, value: string])[];
+}
+
+export const urlDefaults = { rate: 10, duration: '10s' } as const;
+
+/** Adds the options of `PlanOverrides` to a command. Pass their values to `loadPlan` or `loadPlanOrUrl`. */
+export function addPlanOptions(command: Command): Command {
+  command
+    .addOption(
+      new Option(
+        '--rate <number>',
+        `iterations per second, instead of the plan's load (for a URL: ${urlDefaults.rate})`,
+      )
+        .argParser(parseRate)
+        .conflicts('users'),
+    )
+    .option('--users <count>', "virtual users, instead of the plan's load", (text) =>
+      wholeNumber(text, planLimits.workers),
+    )
+    .option(
+      '--duration <time>',
+      `how long to send load, such as 1m30s (for a URL: ${urlDefaults.duration})`,
+      parseDuration,
+    );
+  return addTargetOptions(command);
+}
+
+/** Adds those options of `PlanOverrides` that leave the load as it is. */
+export function addTargetOptions(command: Command): Command {
+  return command
+    .option('--base-url <url>', "where to send the load, instead of the plan's baseUrl")
+    .option('--var <name=value>', 'set a variable of the plan; may be repeated', withVariable);
+}
+
+export const parseRate = (text: string): number =>
+  numberIn(text, planLimits.ratePerSecondMin, planLimits.ratePerSecond);
+
+/** As in a plan, a plain number means seconds. */
+export function parseDuration(text: string): string | number {
+  const written = /^\d+(\.\d+)?$/.test(text) ? Number(text) : text;
+  const parsed = parseDurationMs(written);
+  if (!parsed.ok) throw new InvalidArgumentError(parsed.message);
+  return written;
+}
+
+function withVariable(text: string, earlier: PlanOverrides['var'] = []): NonNullable<PlanOverrides['var']> {
+  const at = text.indexOf('=');
+  const name = text.slice(0, Math.max(0, at));
+  if (!isVariableName(name)) throw new InvalidArgumentError(`expected name=value, where name is ${variableNameFormat}`);
+  return [...earlier, [name, text.slice(at + 1)]];
+}
+
+function numberIn(text: string, min: number, max: number): number {
+  const value = Number(text);
+  if (text.trim() === '' || !(value >= min && value <= max))
+    throw new InvalidArgumentError(`expected a number from ${min} to ${max}`);
+  return value;
+}
+
+function wholeNumber(text: string, max: number): number {
+  const value = numberIn(text, 1, max);
+  if (!Number.isInteger(value)) throw new InvalidArgumentError(`expected a whole number from 1 to ${max}`);
+  return value;
+}

@@ -1,0 +1,123 @@
+import { randomBytes } from 'node:crypto';
+import { constants, type Stats } from 'node:fs';
+import { access, appendFile, open, readFile, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { formatOfName, maxResultBytes } from '../../../report/formats.ts';
+import { isReport } from '../../../report/render.ts';
+import { type Target, TargetProblem } from './target.ts';
+
+const standardStreams: ReadonlyMap<string, NodeJS.WriteStream> = new Map<string, NodeJS.WriteStream>([
+  ['/dev/stdout', process.stdout],
+  ['/dev/stderr', process.stderr],
+]);
+
+/** Returns the target for a file, a named pipe or a device. */
+export function fileTarget(name: string): Target {
+  const stream = standardStreams.get(name);
+  // Opening /dev/stdout would truncate the file that a shell has redirected it to.
+  if (stream !== undefined)
+    return {
+      format: 'json',
+      check: () => Promise.resolve(),
+      write: (text) => Promise.resolve(void stream.write(text)),
+    };
+  // A device, such as /dev/fd/3, may lead to a regular file, to which the result is appended.
+  const isDevice = name.startsWith('/dev/') && !name.startsWith('/dev/shm/');
+  const explained = (thrown: unknown): never => {
+    const code = codeOf(thrown);
+    throw code === undefined ? thrown : TargetProblem.cannotWrite(name, reasons[code] ?? code, thrown);
+  };
+  return {
+    format: isDevice ? 'json' : formatOfName(name),
+    check: () => check(name, isDevice).catch(explained),
+    write: (text) => (isDevice ? appendFile(name, text) : write(name, text)).catch(explained),
+  };
+}
+
+const reasons: Readonly<Record<string, string>> = {
+  ENOENT: 'there is no such directory',
+  ENOTDIR: 'there is no such directory',
+  EISDIR: 'that is a directory',
+  EACCES: 'permission denied',
+  EROFS: 'the file system is read-only',
+  ENOSPC: 'the disk is full',
+  EDQUOT: 'the disk quota is used up',
+  EFBIG: 'the file would be larger than this process may write',
+};
+
+const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException).code;
+
+function statOrNull(file: string): Promise<Stats | null> {
+  return stat(file).catch((error: unknown) => {
+    if (codeOf(error) === 'ENOENT') return null;
+    throw error;
+  });
+}
+
+async function check(name: string, isDevice: boolean): Promise<void> {
+  const found = await statOrNull(name);
+  // Opening and closing a pipe would end its reader.
+  if (found?.isFIFO() === true) return access(name, constants.W_OK);
+  if (found?.isFile() === true && found.size > 0 && !isDevice) {
+    if (found.size > maxResultBytes || !isReport(await readFile(name, 'utf8'))) throw TargetProblem.notAResult(name);
+  }
+  await (await open(name, 'a')).close();
+  if (found === null) await rm(await realpath(name));
+}
+
+/** A writable file may be in a read-only directory, belong to another user, or be mounted into a container. */
+const notReplaceable = new Set<string | undefined>(['EACCES', 'EPERM', 'EBUSY', 'EROFS', 'ENOTSUP', 'ENOSYS']);
+
+async function write(name: string, text: string): Promise<void> {
+  const found = await statOrNull(name);
+  if (found !== null && !found.isFile()) return appendFile(name, text);
+  const file = await withoutLinks(name);
+  try {
+    await replace(file, text, found);
+  } catch (error) {
+    if (found === null || !notReplaceable.has(codeOf(error))) throw error;
+    await overwrite(file, Buffer.from(text), found.size);
+  }
+}
+
+/** Follows symbolic links, also to a file that does not exist yet, so that they stay links. */
+async function withoutLinks(name: string): Promise<string> {
+  const next = await readlink(name).catch((error: unknown) => {
+    if (codeOf(error) === 'EINVAL' || codeOf(error) === 'ENOENT') return null;
+    throw error;
+  });
+  return next === null ? name : withoutLinks(resolve(await realpath(dirname(name)), next));
+}
+
+/** Writes a file beside the old one, which it replaces only when it is complete. */
+async function replace(file: string, text: string, old: Stats | null): Promise<void> {
+  const temporary = join(await realpath(dirname(file)), `.tutti-${randomBytes(6).toString('hex')}.tmp`);
+  const handle = await open(temporary, 'wx');
+  try {
+    if (old !== null) {
+      await handle.chown(old.uid, old.gid);
+      await handle.chmod(old.mode & 0o777);
+    }
+    await handle.writeFile(text);
+    await handle.sync();
+    await rename(temporary, file);
+  } finally {
+    await handle.close();
+    await rm(temporary, { force: true });
+  }
+}
+
+/** Lets the file grow first, so that a full disk shows before any of the old content is gone. */
+async function overwrite(file: string, bytes: Buffer, oldSize: number): Promise<void> {
+  const handle = await open(file, 'r+');
+  try {
+    await appendFile(file, bytes.subarray(oldSize)).catch(async (error: unknown) => {
+      await handle.truncate(oldSize);
+      throw error;
+    });
+    await handle.writeFile(bytes);
+    await handle.truncate(bytes.length);
+  } finally {
+    await handle.close();
+  }
+}

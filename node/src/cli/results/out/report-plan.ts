@@ -1,0 +1,30 @@
+import { TuttiError } from '../../../lib/errors.ts';
+import type { ShownPlan } from '../../../report/formats.ts';
+import type { ClusterClient } from '../../cluster/client.ts';
+
+/** The text of the plan with its secrets, the cluster that has it, or why there is none. */
+export type PlanOrigin =
+  | { readonly text: string }
+  | { readonly client: Pick<ClusterClient, 'get'> }
+  | { readonly missing: string };
+
+/** Returns the plan of a run without its secrets, or why it cannot be had. A report is worth having without it. */
+export async function shownPlan(origin: PlanOrigin, runId: string): Promise<ShownPlan> {
+  if ('missing' in origin) return origin;
+  if ('text' in origin) return { masked: (await import('../../../load/secrets/mask-plan.ts')).maskPlan(origin.text) };
+  try {
+    const answer = await origin.client.get<{ readonly run_id?: unknown; readonly plan?: unknown }>('/plan');
+    if (typeof answer.plan !== 'string') return { missing: 'the node did not answer with a plan' };
+    return answer.run_id === runId ? { masked: answer.plan } : { missing: 'the node had the plan of another run' };
+  } catch (thrown) {
+    if (!(thrown instanceof TuttiError)) throw thrown;
+    return { missing: whyMissing(thrown) };
+  }
+}
+
+function whyMissing({ code, cause }: TuttiError): string {
+  if (code === 'UNAUTHORIZED') return 'the cluster shows it only with its API token; set API_AUTH_TOKEN';
+  if ((cause as { readonly code?: string } | undefined)?.code === 'NOT_FOUND')
+    return 'the node runs an older version of tutti, which does not serve plans';
+  return `the cluster did not provide it (${code})`;
+}

@@ -1,0 +1,69 @@
+import { spawn } from 'node:child_process';
+import { systemClock } from '../../lib/clock.ts';
+import { deferred } from '../../lib/async/deferred.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import { visibleLines } from '../../lib/escape/terminal.ts';
+import { exitCodes } from '../../lib/exit-codes.ts';
+import type { Log } from '../../lib/log.ts';
+import { PlanChecker } from '../../load/plan/check/plan-checker.ts';
+import type { ReadSecrets } from '../../load/run/read-secrets.ts';
+import { LocalRuns, type LocalPlan, type LocalRunsOptions } from '../../server/standalone/local-runs.ts';
+import { startPageServer } from '../../server/standalone/page-server.ts';
+import { printNote } from '../output.ts';
+import { ownHistory } from '../results/own-history.ts';
+
+/**
+ * Carries out `tutti run --open`: serves the live page, runs the plan, and then those that the page submits, until
+ * `signal` is aborted. Rejects if the first run fails, as the command does without a page.
+ */
+export async function runWithPage(
+  first: LocalPlan,
+  options: Pick<LocalRunsOptions, 'execute'> & {
+    readonly readSecrets: ReadSecrets;
+    readonly signal: AbortSignal;
+    readonly log: Log;
+    /** Whether reading needs the page's token too. */
+    readonly protectsReading: boolean;
+  },
+): Promise<void> {
+  const { execute, log, readSecrets, signal } = options;
+  const checker = new PlanChecker({ clock: systemClock });
+  const runs = new LocalRuns({
+    async checkPlan(...given) {
+      const plan = await checker.check(...given);
+      await readSecrets(plan);
+      return plan;
+    },
+    async execute(...given) {
+      await execute(...given);
+      if (!signal.aborted) printNote(`the page stays at ${page.url} and can start another run; press Ctrl-C to end`);
+    },
+    onFailure(thrown) {
+      console.error(visibleLines(`tutti: ${TuttiError.from(thrown).message}`));
+      process.exitCode = exitCodes.unexpected;
+    },
+  });
+  const page = await startPageServer(runs, ownHistory(), log, options.protectsReading);
+  try {
+    printNote(`live page: ${page.url}`);
+    openInBrowser(page.url, log);
+    const firstRun = runs.run(first);
+    const closed = deferred<undefined>();
+    const close = (): void => void runs.close().then(() => closed.resolve(undefined));
+    if (signal.aborted) close();
+    else signal.addEventListener('abort', close);
+    await Promise.all([firstRun, closed.promise]);
+  } finally {
+    await Promise.all([page.close(), checker.close()]);
+  }
+}
+
+/** Uses the program that BROWSER names, as other tools do; `none` opens nothing. */
+function openInBrowser(url: string, log: Log): void {
+  const program = process.env.BROWSER || (process.platform === 'darwin' ? 'open' : 'xdg-open');
+  if (program === 'none') return;
+  // In a process group of its own, the browser survives the Ctrl-C that ends this command.
+  spawn(program, [url], { stdio: 'ignore', detached: true })
+    .on('error', () => log.warn({}, `cannot start ${program}; open the page yourself, or set BROWSER`))
+    .unref();
+}

@@ -1,0 +1,165 @@
+import type { Command } from 'commander';
+import { TuttiError } from '../../lib/errors.ts';
+import { exitCodes } from '../../lib/exit-codes.ts';
+import { onStopRequest } from '../../lib/process/stop-requests.ts';
+import { exitCodeOf } from '../../load/judge/verdict.ts';
+import type { RunControls } from '../../load/run/standalone.ts';
+import type { LocalPlan } from '../../server/standalone/local-runs.ts';
+import { readingToken, readSettings } from '../../settings/read.ts';
+import { addOutOption, checkOutputFiles, printNote, printReport } from '../output.ts';
+import { loadPlanOrUrl } from '../plan/plan-file.ts';
+import { progressLine, type ProgressLine } from '../terminal/progress-line.ts';
+import { addPlanOptions, type PlanOverrides } from '../plan/plan-overrides.ts';
+import { addBaselineOption, type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
+
+interface RunOptions extends PlanOverrides, BaselineOptions {
+  readonly generators?: string;
+  readonly sourceAddresses?: string;
+  readonly allowMetadataAddresses?: true;
+  readonly metricsAddr?: string;
+  readonly json?: true;
+  readonly quiet?: true;
+  readonly open?: true;
+  readonly history: boolean;
+  readonly out?: readonly string[];
+}
+
+/**
+ * Adds `run` and `validate`, which use only this machine and load no code of the cluster (test/integration/load/run
+ * checks that).
+ */
+export function addRunCommands(program: Command): void {
+  const runCommand = program
+    .command('run <plan>')
+    .description('Run a plan on this machine alone. The plan is a file, - for standard input, or a URL to request.')
+    .option('--generators <count>', 'number of generator processes [GENERATORS, default: one per core]')
+    .option('--source-addresses <list>', 'addresses of this machine to connect from, in turn [SOURCE_ADDRESSES]')
+    .option(
+      '--allow-metadata-addresses',
+      'let the plan send requests to link-local addresses and to the metadata servers of clouds [ALLOW_METADATA_ADDRESSES]',
+    )
+    .option(
+      '--metrics-addr <address>',
+      'where to serve GET /metrics during the run, or none [METRICS_ADDR, default: 127.0.0.1:9090]',
+    )
+    .option('--json', 'print the result as JSON')
+    .option('--quiet', 'show no progress')
+    .option('--open', 'show the run on a page in the browser, and keep serving that page until Ctrl-C')
+    .option('--no-history', 'do not keep the result for tutti runs [HISTORY_MAX_RUNS=0]')
+    .addHelpText(
+      'after',
+      '\nExamples:\n  tutti run examples/minimal.yaml\n  tutti run examples/minimal.yaml --open --out report.html\n  tutti run http://127.0.0.1:18080/health --rate 50 --duration 1m\n  tutti run plan.yaml --users 20 --base-url https://staging.example --var tenant=acme\n  tutti run plan.yaml --json --quiet > result.json\n',
+    )
+    .action(run);
+  addPlanOptions(addBaselineOption(addOutOption(runCommand)));
+  const validateCommand = program
+    .command('validate <plan>')
+    .description('Check a plan without running it, and say what it will do.')
+    .option('--json', 'print the parsed plan with all defaults, and with the secrets in its headers and bodies')
+    .action(async (file: string, options: PlanOverrides & { readonly json?: true }) =>
+      (await import('../plan/validate.ts')).validate(file, options),
+    );
+  addPlanOptions(validateCommand);
+}
+
+/** Throws SETTINGS_INVALID, also for the settings of a cluster's node. */
+function settingsFor(options: RunOptions): ReturnType<typeof readSettings> {
+  const settings = readSettings(process.env, {
+    ...(options.generators === undefined ? {} : { generators: options.generators }),
+    ...(options.sourceAddresses === undefined ? {} : { sourceAddresses: options.sourceAddresses }),
+    ...(options.allowMetadataAddresses && { allowMetadataAddresses: 'true' }),
+    ...(options.metricsAddr === undefined ? {} : { metricsAddress: options.metricsAddr }),
+  });
+  if (settings.clusterEnabled) {
+    throw new TuttiError(
+      'SETTINGS_INVALID',
+      'CLUSTER_ENABLED is true, but `tutti run` uses only this machine: unset it, or use `tutti node` and `tutti submit`',
+    );
+  }
+  return settings;
+}
+
+async function run(file: string, options: RunOptions): Promise<void> {
+  const settings = settingsFor(options);
+  const metricsToken = settings.metricsAddress === null ? null : readingToken(settings);
+  const { createLog } = await import('../../lib/logger.ts');
+  const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
+  const { GeneratorLauncher } = await import('../../load/run/generators/generator-launcher.ts');
+  const launcher = new GeneratorLauncher({ log, niceCommand: null });
+  // Generators take as long to load their code as this process takes for the rest of its own.
+  launcher.startAhead(settings.generators);
+  const loaded = await withBaseline(await loadPlanOrUrl(file, options), options);
+  const { secretReader } = await import('../../load/run/read-secrets.ts');
+  const readSecrets = secretReader({ settings, environment: process.env, machine: () => 'this machine' });
+  await readSecrets(loaded.plan);
+  await checkOutputFiles(options.out);
+  const { runStandalone } = await import('../../load/run/standalone.ts');
+  /** Null between the runs of a page. */
+  let line: ProgressLine | null = null;
+  let isWriting = false;
+  const stop = new AbortController();
+  onStopRequest({
+    stop: () => {
+      line?.say('stopping: waiting for requests in flight (repeat to stop immediately and discard the result)');
+      stop.abort();
+    },
+    giveUp: () => {
+      line?.end();
+      if (line !== null) printNote('stopped immediately: the result is discarded, and no file is written');
+      else if (isWriting) printNote('stopped immediately: the remaining files of --out are not written');
+      process.exit(exitCodes.stopped);
+    },
+  });
+  const execute = async (
+    { plan, text, files }: LocalPlan,
+    signal: AbortSignal,
+    onCreated?: (run: RunControls) => void,
+  ): Promise<void> => {
+    const shown = (line = progressLine(options));
+    let controls: RunControls | undefined;
+    const report = await runStandalone({
+      plan,
+      planText: text,
+      readSecrets,
+      signal,
+      log,
+      launcher,
+      ...(files && { files }),
+      onCreated: (created) => {
+        controls = created;
+        onCreated?.(created);
+      },
+      generators: settings.generators,
+      sourceAddresses: settings.sourceAddresses,
+      allowMetadataAddresses: settings.allowMetadataAddresses,
+      googleAudiences: settings.googleAudiences,
+      metricsAddress: settings.metricsAddress,
+      metricsToken,
+      hostNames: settings.apiHostNames,
+      onProgress: (progress, live) => shown.show(progress, live),
+    }).finally(() => {
+      launcher.closeSpares();
+      shown.end();
+      line = null;
+    });
+    isWriting = true;
+    const forTerminal = controls?.reportForTerminal();
+    try {
+      await printReport(report, { ...options, plan: { text }, forTerminal });
+    } finally {
+      isWriting = false;
+      // This comes last, so that the files of --out get the space on the disk first.
+      if (options.history) await (await import('../results/own-history.ts')).keepRun(report, settings);
+    }
+    process.exitCode = exitCodeOf(report);
+  };
+  if (options.open !== true) return execute(loaded, stop.signal);
+  const { runWithPage } = await import('./run-with-page.ts');
+  await runWithPage(loaded, {
+    execute,
+    readSecrets,
+    signal: stop.signal,
+    log,
+    protectsReading: settings.healthAuthEnabled,
+  });
+}

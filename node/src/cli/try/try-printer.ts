@@ -1,0 +1,53 @@
+import { hidden } from '../../lib/known-values.ts';
+import type { EndedIteration } from '../../load/generator/run-once.ts';
+import type { Decision } from '../../load/generator/scenario/flow/observer.ts';
+import type { Variables } from '../../load/generator/scenario/values/variables.ts';
+import type { Scenario } from '../../load/plan/plan.ts';
+import type { SecretMask } from '../../load/secrets/secret-mask.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
+import type { Colors } from '../../report/text/layout.ts';
+import type { TrialListener, TriedStep } from '../../load/run/trial/try-scenario.ts';
+import { describeDecision, describeStep } from './try-text.ts';
+
+/** Prints one iteration of `tutti try` as it happens. */
+export class TryPrinter implements TrialListener {
+  hasHidden = false;
+  readonly #scenario: Scenario;
+  readonly #mask: SecretMask;
+  readonly #colors: Colors;
+  readonly #rowsThatRan = new Set<number>();
+  #continued = 0;
+  #failedBetweenSteps = false;
+
+  constructor(scenario: Scenario, mask: SecretMask, colors: Colors) {
+    this.#scenario = scenario;
+    this.#mask = mask;
+    this.#colors = colors;
+  }
+
+  onStep(step: TriedStep): void {
+    this.#rowsThatRan.add(step.row);
+    for (const line of describeStep(step, this.#mask, this.#colors)) this.#print(line);
+  }
+
+  onDecision(decision: Decision, variables: Variables): void {
+    if (decision.type === 'continued') this.#continued++;
+    if (decision.type === 'failed') this.#failedBetweenSteps = true;
+    this.#print(describeDecision(decision, this.#scenario, variables, this.#mask, this.#colors));
+  }
+
+  /** Returns the line that ends the iteration. */
+  summary({ failure }: EndedIteration): string {
+    const { name, steps } = this.#scenario;
+    if (failure === null)
+      return `${name}: succeeded${this.#continued === 0 ? '' : `, with ${formatCounted(this.#continued, 'failed step')}`}`;
+    const rest = steps.filter((_, row) => row >= failure.row && !this.#rowsThatRan.has(row)).length;
+    const unsent = rest === 0 ? '' : `, so ${formatCounted(rest, 'later step')} did not run`;
+    return `${name}: FAILED${this.#failedBetweenSteps ? '' : ` in step ${failure.row + 1}`}${unsent}`;
+  }
+
+  #print(line: string): void {
+    this.hasHidden ||= line.includes(hidden);
+    console.log(line);
+  }
+}

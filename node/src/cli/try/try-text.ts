@@ -1,0 +1,168 @@
+import { isUtf8 } from 'node:buffer';
+import { visibleText } from '../../lib/escape/terminal.ts';
+import type { TranscriptEntry } from '../../load/generator/protocols/protocols.ts';
+import type { Decision } from '../../load/generator/scenario/flow/observer.ts';
+import type { Variables } from '../../load/generator/scenario/values/variables.ts';
+import type { Scenario } from '../../load/plan/plan.ts';
+import { clip } from '../../load/plan/values/units.ts';
+import { phases } from '../../load/measure/phases.ts';
+import { formatBytes, formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
+import type { Colors } from '../../report/text/layout.ts';
+import { errorMeanings, meaningsWithGrpc } from '../../report/text/measurement-sections.ts';
+import { phaseBar, phaseGlyphs, phaseNames } from '../../report/content/phase-text.ts';
+import type { ReceivedResponse, SentRequest } from '../../load/run/trial/recording-client.ts';
+import type { TriedStep } from '../../load/run/trial/try-scenario.ts';
+import type { SecretMask } from '../../load/secrets/secret-mask.ts';
+
+const shownCharacters = 1_000;
+/** Secrets are looked for in a longer part, because one may cross the end of what is shown. */
+const maskedCharacters = 64 * 1024;
+
+const shownValue = (name: string, value: string, mask: SecretMask): string =>
+  clip(mask.value(name, value.slice(0, maskedCharacters)), 200);
+
+/** Describes a step of `tutti try`: its requests and responses, the values that were extracted, and what failed. */
+export function describeStep(step: TriedStep, mask: SecretMask, colors: Colors): readonly string[] {
+  const safe = (lines: readonly string[]): string[] =>
+    lines.map((line) => `   ${line.split('\t').map(visibleText).join('\t')}`.trimEnd());
+  const entries = (direction: TranscriptEntry['direction']): readonly string[] =>
+    step.transcript.flatMap((entry) => (entry.direction === direction ? describeEntry(entry, mask) : []));
+  // Only steps without redirects send messages.
+  const exchanges = step.exchanges.flatMap(({ request, response }) => [
+    ...describeRequest(request, mask),
+    ...entries('sent'),
+    ...(response === null ? [] : describeResponse(response, mask)),
+  ]);
+  const extracted = step.extracted.map(({ name, value, problem = 'not found in the response' }) =>
+    value === null ? `${name}: ${mask.text(problem)}` : `${name} = ${shownValue(name, value, mask)}`,
+  );
+  const { category, reason } = step.failure ?? { category: null, reason: null };
+  const meanings = step.transcript.length > 0 ? meaningsWithGrpc : errorMeanings;
+  const failure = category === null ? [] : [`FAILED: ${category}: ${reason ?? meanings[category]}`];
+  const assertions = step.failedAssertions.map(
+    (failed) => `FAILED: assertion ${failed.number}: ${mask.text(failed.expected)}; found ${failed.found}`,
+  );
+  return [
+    colors.bold(visibleText(`${step.row + 1}. ${mask.text(step.name)}`)),
+    ...safe(step.exchanges.length === 0 ? entries('sent') : exchanges),
+    ...safe(entries('received')),
+    ...safe(describePhases(step)),
+    ...safe(extracted),
+    // The assertions say more than their category.
+    ...safe(category === 'assertion_failed' && reason === null ? assertions : [...failure, ...assertions]).map(
+      colors.red,
+    ),
+    '',
+  ];
+}
+
+/** Describes what the flow did between two steps. */
+export function describeDecision(
+  decision: Decision,
+  scenario: Scenario,
+  variables: Variables,
+  mask: SecretMask,
+  colors: Colors,
+): string {
+  const valueOf = (name: string): string => {
+    const { text, isSecret = false } = variables.lookUp(name)!;
+    return `${name} = ${shownValue(isSecret ? 'secret' : name, text, mask)}`;
+  };
+  const line = visibleText(`- ${wordsOf(decision, scenario, valueOf, (text) => mask.text(text))}`);
+  return decision.type === 'failed' ? colors.red(line) : line;
+}
+
+function wordsOf(
+  decision: Decision,
+  { groups = [] }: Scenario,
+  valueOf: (name: string) => string,
+  masked: (text: string) => string,
+): string {
+  switch (decision.type) {
+    case 'set':
+      return `set ${decision.names.map(valueOf).join(', ')}`;
+    case 'if':
+      return `if ${masked(decision.source)}: ${decision.holds}`;
+    case 'forEach': {
+      const { source, rounds, isCut } = decision;
+      return `forEach in ${masked(source)}: ${formatCounted(rounds, 'element')}${isCut ? '; max leaves out the rest' : ''}`;
+    }
+    case 'element':
+      return `element ${decision.round} of ${decision.of}: ${valueOf(decision.name)}`;
+    case 'round': {
+      const { round, max, until } = decision;
+      if (until === null) return `round ${round} of ${max} has ended`;
+      return `round ${round} of at most ${max}, until ${masked(until.source)}: ${until.holds}`;
+    }
+    case 'retry':
+      return `retry ${decision.retry} of ${decision.of}, after ${formatMs(decision.waitMs)}`;
+    case 'parallel':
+      return `${decision.branches} in parallel`;
+    case 'group':
+      return `${masked(groups[decision.group]!.name)} ${decision.hasFailed ? 'failed after' : 'took'} ${formatMs(decision.ms)}`;
+    case 'continued':
+      return `step ${decision.row + 1} has failed, and the iteration goes on (onFailure: continue)`;
+    case 'failed':
+      return `FAILED: ${masked(decision.failure.reason)}`;
+  }
+}
+
+function describeEntry(
+  { direction, title, headers = [], body = '' }: TranscriptEntry,
+  mask: SecretMask,
+): readonly string[] {
+  const lines = [
+    mask.text(title),
+    ...headers.map((line) => mask.header(line)),
+    ...(body === ''
+      ? []
+      : describeBody(body, Buffer.byteLength(body), (each) => mask[direction === 'sent' ? 'sent' : 'text'](each))),
+  ];
+  return lines.map((line) => `${direction === 'sent' ? '>' : '<'} ${line}`);
+}
+
+const barWidth = 40;
+
+function describePhases({ phases: times = {} }: TriedStep): readonly string[] {
+  const totalMs = Object.values(times).reduce((sum, ms) => sum + ms, 0);
+  if (totalMs === 0) return [];
+  const parts = phases.flatMap((phase) =>
+    times[phase] === undefined ? [] : [`${phaseGlyphs[phase]} ${phaseNames[phase]} ${formatMs(times[phase])}`],
+  );
+  return [`${phaseBar((phase) => times[phase] ?? 0, barWidth / totalMs)} ${formatMs(totalMs)}`, parts.join('  ')];
+}
+
+function describeRequest({ method, url, headers, body, streamedBytes }: SentRequest, mask: SecretMask): string[] {
+  const text = isUtf8(body) ? body.toString('utf8') : null;
+  return [
+    `> ${method} ${mask.sent(url)}`,
+    ...headers.map((line) => `> ${mask.header(line)}`),
+    ...(streamedBytes === undefined ? [] : ['>', `> (${formatBytes(streamedBytes)}, read from disk as they are sent)`]),
+    ...(body.length === 0
+      ? []
+      : ['>', ...describeBody(text, body.length, (each) => mask.sent(each)).map((line) => `> ${line}`)]),
+  ];
+}
+
+function describeResponse(
+  { status, httpVersion, ms, headers, body, bodyProblem }: ReceivedResponse,
+  mask: SecretMask,
+): string[] {
+  const text = body.includes('\ufffd') || body.includes('\0') ? null : body;
+  return [
+    `< ${status} in ${formatMs(ms)}${httpVersion === 2 ? ', over HTTP/2' : ''}`,
+    ...headers.map((line) => `< ${mask.header(line)}`),
+    ...(bodyProblem === null ? [] : [`< (${mask.text(bodyProblem)})`]),
+    ...(body === ''
+      ? []
+      : ['<', ...describeBody(text, Buffer.byteLength(body), (each) => mask.text(each)).map((line) => `< ${line}`)]),
+  ];
+}
+
+function describeBody(text: string | null, bytes: number, mask: (text: string) => string): readonly string[] {
+  if (text === null) return [`(${formatBytes(bytes)} that are not text)`];
+  const masked = mask(text.slice(0, maskedCharacters));
+  const lines = masked.slice(0, shownCharacters).split(/\r?\n/);
+  if (masked.length <= shownCharacters) return lines;
+  return [...lines, `(the first ${formatCount(shownCharacters)} of ${formatCount(text.length)} characters)`];
+}

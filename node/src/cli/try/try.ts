@@ -1,0 +1,87 @@
+import { randomInt } from 'node:crypto';
+import type { Command } from 'commander';
+import { TuttiError } from '../../lib/errors.ts';
+import { visibleText } from '../../lib/escape/terminal.ts';
+import { exitCodes } from '../../lib/exit-codes.ts';
+import type { EndedIteration } from '../../load/generator/run-once.ts';
+import type { SharedValues } from '../../load/generator/supplies.ts';
+import type { Plan, Scenario } from '../../load/plan/plan.ts';
+import { colorsFor } from '../../report/text/layout.ts';
+import { readSettings } from '../../settings/read.ts';
+import { printLine, printNote, wantsColor } from '../output.ts';
+import { loadPlanOrUrl } from '../plan/plan-file.ts';
+import { addPlanOptions, type PlanOverrides } from '../plan/plan-overrides.ts';
+import { addFlags } from '../node/setting-flags.ts';
+
+interface TryOptions extends PlanOverrides {
+  readonly scenario?: string;
+  readonly showSecrets?: true;
+  readonly allowMetadataAddresses?: string;
+}
+
+/** Adds `try`, which sends the requests of a plan once and shows them. */
+export function addTryCommand(program: Command): void {
+  const command = program
+    .command('try <plan>')
+    .description('Run one iteration of each scenario, and show every request, its response and what failed.')
+    .option('--scenario <name>', 'try only this scenario')
+    .option('--show-secrets', 'also show passwords, tokens and cookies')
+    .addHelpText('after', '\nExample:\n  tutti try examples/checkout.yaml --scenario browse\n')
+    .action(tryPlan);
+  addPlanOptions(command);
+  addFlags(command, ['allowMetadataAddresses']);
+}
+
+async function tryPlan(file: string, options: TryOptions): Promise<void> {
+  const loaded = await loadPlanOrUrl(file, options);
+  const { secretReader } = await import('../../load/run/read-secrets.ts');
+  const { withBaseUrl } = await import('../../load/plan/secrets.ts');
+  const { allowMetadataAddresses } = options;
+  const settings = readSettings(process.env, allowMetadataAddresses === undefined ? {} : { allowMetadataAddresses });
+  const sources = { settings, environment: process.env, machine: () => 'this machine' };
+  const secrets = await secretReader(sources)(loaded.plan);
+  const located = withBaseUrl(loaded.plan, secrets);
+  if (!located.ok) throw new TuttiError('PLAN_INVALID', located.message);
+  const plan = located.value;
+  const chosen = scenariosOf(plan, options.scenario);
+  const { tryScenario } = await import('../../load/run/trial/try-scenario.ts');
+  const { NodeTokens } = await import('../../load/run/node-tokens.ts');
+  const { noMask, SecretMask } = await import('../../load/secrets/secret-mask.ts');
+  const { TryPrinter } = await import('./try-printer.ts');
+  const mask = options.showSecrets === true ? noMask : new SecretMask();
+  const colors = colorsFor(wantsColor(process.stdout));
+  const tokens = new NodeTokens(plan, settings);
+  const inputs = { ...settings, secrets, mask, tokens: tokens.get };
+  const hasHeadings = plan.scenarios.length > 1 || plan.setup !== undefined || plan.teardown !== undefined;
+  const printers: InstanceType<typeof TryPrinter>[] = [];
+  const tryOne = async (heading: string, scenario: Scenario, values: SharedValues): Promise<EndedIteration> => {
+    if (printers.length > 0) console.log();
+    if (hasHeadings) console.log(colors.bold(visibleText(heading)));
+    const printer = new TryPrinter(scenario, mask, colors);
+    printers.push(printer);
+    const ended = await tryScenario(plan, scenario, printer, { ...inputs, values, seed: randomInt(2 ** 32) });
+    printLine(printer.summary(ended));
+    if (ended.failure !== null) process.exitCode = exitCodes.unexpected;
+    return ended;
+  };
+  try {
+    const { failure = null, values = [] } = plan.setup === undefined ? {} : await tryOne('setup', plan.setup, []);
+    if (failure === null) {
+      for (const scenario of chosen) await tryOne(`scenario ${scenario.name}`, scenario, values);
+      if (plan.teardown !== undefined) await tryOne('teardown', plan.teardown, values);
+    }
+  } finally {
+    tokens.close();
+  }
+  if (mask !== noMask && printers.some(({ hasHidden }) => hasHidden))
+    printNote('*** stands for what looks like a secret; --show-secrets shows it');
+}
+
+function scenariosOf({ scenarios }: Plan, name: string | undefined): readonly Scenario[] {
+  if (name === undefined) return scenarios;
+  const found = scenarios.filter((scenario) => scenario.name === name);
+  if (found.length > 0) return found;
+  const names = scenarios.map((scenario) => `"${scenario.name}"`).join(', ');
+  const message = `--scenario: the plan has no scenario "${name}"; choose one of ${names}`;
+  throw new TuttiError('SETTINGS_INVALID', visibleText(message));
+}

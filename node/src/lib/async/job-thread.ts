@@ -1,0 +1,120 @@
+import { Worker } from 'node:worker_threads';
+import type { Clock } from '../clock.ts';
+import { deferred } from './deferred.ts';
+import { TuttiError } from '../errors.ts';
+
+const maxMemoryMb = 512;
+
+export interface JobThreadOptions {
+  /** The module that the thread runs. It answers each message with one message. */
+  readonly entry: URL;
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+  /** The thread ends after this time without a job. Without it, one is always ready: `npm ci` may replace its code. */
+  readonly idleMs?: number;
+  /** What a job is rejected with if it takes too long, if its thread throws or runs out of memory, or if it ends. */
+  readonly errors: {
+    readonly timedOut: () => Error;
+    readonly threw: (error: Error) => Error;
+    readonly ended: (isClosed: boolean) => Error;
+  };
+}
+
+/**
+ * Does jobs on a thread of its own, one after the other, so that a leader goes on sending heartbeats. After a job has
+ * failed, the next one gets a new thread.
+ */
+export class JobThread<Job, Answer> {
+  readonly #options: JobThreadOptions;
+  #worker: Worker | null = null;
+  /** Settles when the thread is free. */
+  #free: Promise<unknown> = Promise.resolve();
+  #cancelTimer = (): void => undefined;
+  #isClosed = false;
+
+  constructor(options: JobThreadOptions) {
+    this.#options = options;
+    this.#keepReady();
+  }
+
+  /**
+   * Calls `prepare` when it is the job's turn. The job may add memory to `moved`, which is then not copied. Rejects with
+   * one of `errors`, and with SHUTTING_DOWN after `close`.
+   */
+  ask(prepare: (moved: ArrayBuffer[]) => Job | Promise<Job>): Promise<Answer> {
+    const moved: ArrayBuffer[] = [];
+    const answer = this.#free.then(async () => this.#run(await prepare(moved), moved));
+    this.#free = answer.catch(() => undefined);
+    return answer;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#end();
+  }
+
+  #keepReady(): void {
+    if (this.#options.idleMs === undefined && !this.#isClosed) this.#started();
+  }
+
+  #started(): Worker {
+    // A thread that has ended between two jobs would never answer, nor report its end again.
+    if (this.#worker !== null && this.#worker.threadId !== -1) return this.#worker;
+    this.#worker = new Worker(this.#options.entry, { resourceLimits: { maxOldGenerationSizeMb: maxMemoryMb } });
+    // Each job reports a failure itself, and an idle thread must not keep a process alive that has failed to start.
+    this.#worker.on('error', () => undefined).unref();
+    return this.#worker;
+  }
+
+  async #end(): Promise<void> {
+    const worker = this.#worker;
+    this.#worker = null;
+    this.#cancelTimer();
+    await worker?.terminate();
+  }
+
+  #setTimer(ms: number | undefined, action: () => void): void {
+    const { clock } = this.#options;
+    this.#cancelTimer();
+    if (ms !== undefined && !this.#isClosed) this.#cancelTimer = clock.at(clock.nowMs() + ms, action);
+  }
+
+  async #run(job: Job, moved: readonly ArrayBuffer[]): Promise<Answer> {
+    if (this.#isClosed) throw shuttingDown();
+    const { timeoutMs, idleMs, errors } = this.#options;
+    const worker = this.#started();
+    const { promise, resolve, reject } = deferred<Answer>();
+    const onError = (error: Error): void => reject(errors.threw(error));
+    const onExit = (): void => reject(errors.ended(this.#isClosed));
+    worker.on('message', resolve).on('error', onError).on('exit', onExit).ref();
+    this.#setTimer(timeoutMs, () => reject(errors.timedOut()));
+    try {
+      worker.postMessage(job, moved);
+      const answer = await promise;
+      this.#setTimer(idleMs, () => void this.#end());
+      return answer;
+    } catch (error) {
+      await this.#end();
+      this.#keepReady();
+      throw error;
+    } finally {
+      worker.off('message', resolve).off('error', onError).off('exit', onExit).unref();
+    }
+  }
+}
+
+export const shuttingDown = (): TuttiError => new TuttiError('SHUTTING_DOWN', 'this node is shutting down');
+
+/** Returns a function that does the same job only once in a row, unless it has failed. */
+export function onceInARow<Answer>(): (key: string, ask: () => Promise<Answer>) => Promise<Answer> {
+  let last: { readonly key: string; readonly answer: Promise<Answer> } | null = null;
+  return (key, ask) => {
+    if (last?.key === key) return last.answer;
+    const answer = ask();
+    last = { key, answer };
+    answer.catch(() => {
+      if (last?.answer === answer) last = null;
+    });
+    return answer;
+  };
+}

@@ -1,0 +1,57 @@
+import { type Backoff, backoffMs } from './backoff.ts';
+import type { Clock } from '../clock.ts';
+import { TuttiError } from '../errors.ts';
+
+export interface PollingOptions<Answer> {
+  readonly request: (signal: AbortSignal) => Promise<Answer>;
+  /** Returns how many milliseconds after the start of this request the next one is due. */
+  readonly onAnswer: (answer: Answer) => number;
+  /** Called after each failed request. The pause before the next request begins at this call. */
+  readonly onFailure: (error: TuttiError) => void;
+  readonly backoff: Backoff;
+  /** The shortest pause after a failure, even if `backoff` gives a shorter one. */
+  readonly minPauseMs?: number;
+  readonly clock: Clock;
+  /** Returns a number in [0, 1). */
+  readonly random: () => number;
+}
+
+/**
+ * Repeats a request until the returned function is called, which aborts the current request. After that, no callback is
+ * called. The pause grows with each consecutive failure.
+ */
+export function startPolling<Answer>(asking: PollingOptions<Answer>): () => void {
+  const { clock, onAnswer, onFailure, random, backoff, minPauseMs = 0 } = asking;
+  const ended = new AbortController();
+  const { signal } = ended;
+  let failures = 0;
+  let cancelNext: () => void = () => undefined;
+  const next = (atMs: number): void => {
+    // The callback may have stopped the polling.
+    if (!signal.aborted) cancelNext = clock.at(atMs, ask);
+  };
+  const failed = (error: TuttiError): void => {
+    failures += 1;
+    const fromMs = clock.nowMs();
+    onFailure(error);
+    next(fromMs + Math.max(minPauseMs, backoffMs(failures, random, backoff)));
+  };
+  function ask(): void {
+    const startedMs = clock.nowMs();
+    asking.request(signal).then(
+      (answer) => {
+        if (signal.aborted) return;
+        failures = 0;
+        next(startedMs + onAnswer(answer));
+      },
+      (thrown: unknown) => {
+        if (!signal.aborted) failed(TuttiError.from(thrown));
+      },
+    );
+  }
+  ask();
+  return () => {
+    ended.abort();
+    cancelNext();
+  };
+}

@@ -1,0 +1,75 @@
+import type { EventEmitter } from 'node:events';
+import { monotonicMs } from '../clock.ts';
+import { watchNpmShell } from './npm-shell.ts';
+
+/**
+ * Signals within this time count as one request: timeout(1) signals a process and then its whole group, and npm
+ * forwards a Ctrl-C that the terminal has already sent.
+ */
+const oneRequestMs = 1_000;
+
+export interface StopHandlers {
+  /** Called once with the signal, or with null if npm has exited. */
+  readonly stop: (signal: NodeJS.Signals | null) => void;
+  /**
+   * Called once at SIGABRT or SIGUSR2, which ask this process to end so that its supervisor starts it again. Docker's
+   * init passes on only the second. `stop` may follow. Without this function, they end the process at once.
+   */
+  readonly restart?: (signal: NodeJS.Signals) => void;
+  /** Called if another signal follows later. By default, that signal ends the process at once. */
+  readonly giveUp?: (signal: NodeJS.Signals) => void;
+}
+
+/** The part of `process` that `onStopRequest` needs. */
+export interface StoppableProcess extends Pick<EventEmitter, 'on'> {
+  readonly env: NodeJS.ProcessEnv;
+}
+
+/**
+ * Listens for every kind of request to stop this process: SIGINT, SIGTERM, a closed terminal (SIGHUP) unless nohup(1)
+ * started the process, and the end of npm or an interrupt that only reached npm. node/bin/tutti detects nohup and npm.
+ */
+export function onStopRequest(
+  { stop, restart, giveUp = endBySignal }: StopHandlers,
+  host: StoppableProcess = process,
+  nowMs: () => number = monotonicMs,
+): void {
+  const ignoresHangup = Boolean(host.env.TUTTI_NOHUP);
+  const npmShell = Number(host.env.TUTTI_NPM_SHELL ?? 0);
+  let requestedAtMs: number | null = null;
+  let isRestarting = false;
+  let hasHungUp = false;
+
+  const request = (signal: NodeJS.Signals | null): void => {
+    if (requestedAtMs !== null) return;
+    requestedAtMs = nowMs();
+    stop(signal);
+  };
+  const onSignal = (signal: NodeJS.Signals): void => {
+    if (requestedAtMs !== null && nowMs() - requestedAtMs >= oneRequestMs) giveUp(signal);
+    else request(signal);
+  };
+  host.on('SIGINT', onSignal).on('SIGTERM', onSignal);
+  if (restart !== undefined) {
+    const onRestart = (signal: NodeJS.Signals): void => {
+      // Whoever orders a restart may repeat the order, and a stop outranks it.
+      if (isRestarting || requestedAtMs !== null) return;
+      isRestarting = true;
+      restart(signal);
+    };
+    host.on('SIGABRT', onRestart).on('SIGUSR2', onRestart);
+  }
+  host.on('SIGHUP', () => {
+    hasHungUp = true;
+    if (!ignoresHangup) request('SIGHUP');
+  });
+  if (npmShell === 0) return;
+  watchNpmShell(npmShell, (signal) => {
+    // A closed terminal ends npm and its shell as well.
+    if (!hasHungUp) request(signal);
+  });
+}
+
+function endBySignal(signal: NodeJS.Signals): void {
+  process.removeAllListeners(signal).kill(process.pid, signal);
+}

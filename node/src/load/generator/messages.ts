@@ -1,0 +1,84 @@
+import type { Plan } from '../plan/plan.ts';
+import type { SecretValues } from '../plan/secrets.ts';
+import type { EncodedInterval } from '../measure/measurements.ts';
+import type { TokenResult } from './auth/token-cache.ts';
+import type { TokenQuestion } from './auth/token-channel.ts';
+import type { OnceResult } from './run-once.ts';
+import type { SupplyReport } from './engine/iteration-supply.ts';
+import type { SharedValues } from './supplies.ts';
+import type { Block } from '../schedule/fixed-iterations.ts';
+import type { GeneratorShare, StripeTable } from '../schedule/types.ts';
+
+/**
+ * The messages between an agent and a generator process, over Node's IPC channel (structured clone). Run times are in
+ * milliseconds since the start of the run. The generator enforces the horizon itself, and exits when the channel
+ * closes.
+ */
+export type ToGenerator =
+  | {
+      readonly kind: 'prepare';
+      readonly plan: Plan;
+      /** What the plan reads from this machine. Absent if that is nothing. */
+      readonly secrets?: SecretValues;
+      readonly seed: number;
+      readonly share: GeneratorShare;
+      /** The number of nodes that are expected to share the load. */
+      readonly nodes?: number;
+      /** The addresses of this machine to connect from. If there are none, the system chooses. */
+      readonly sourceAddresses?: readonly string[];
+      readonly allowMetadataAddresses?: boolean;
+      /** How long the generator may take to open the connections that the start needs. Absent if it opens none. */
+      readonly openWithinMs?: number;
+    }
+  /**
+   * Starts the run at `startMs` of the machine's monotonic clock (lib/clock.ts). If it is sent again with another
+   * value, the generator adjusts gradually, without a jump. `orderedMs` is the time of sending, because a busy machine
+   * may read the message much later.
+   */
+  | { readonly kind: 'start'; readonly startMs: number; readonly orderedMs: number }
+  /** Iterations may start only at run times before the horizon. The horizon never moves back. */
+  | { readonly kind: 'horizon'; readonly horizonMs: number }
+  /** All tables. Sent whenever a table is added, and before any horizon beyond the start of the newest table. */
+  | { readonly kind: 'tables'; readonly tables: readonly StripeTable[] }
+  /**
+   * No iteration starts at or after the run time `atMs` (the end of the plan, or a stop). Iterations in flight may
+   * finish before the deadline. It may be sent again with an earlier time.
+   */
+  | { readonly kind: 'drain'; readonly atMs: number; readonly deadlineMs: number }
+  /** Adds to the generator's stock of a fixed number of iterations, and says how many of them no node holds. */
+  | { readonly kind: 'iterations'; readonly blocks: readonly Block[]; readonly undealt: number }
+  /** Runs the setup or the teardown. The answer is `ranOnce`. */
+  | { readonly kind: 'runOnce'; readonly part: 'setup' | 'teardown' }
+  /** What the setup has set, on this node or another. Sent before the start. */
+  | { readonly kind: 'values'; readonly values: SharedValues }
+  /** Answers `needToken`, also while the generator prepares. */
+  | { readonly kind: 'token'; readonly id: number; readonly result: TokenResult }
+  /** Asks for `confirmed`, which shows that the generator obeys all earlier messages. */
+  | { readonly kind: 'confirm' };
+
+export type FromGenerator =
+  /** `cold` says why the generator could not warm up, in which case its first arrivals will be late. Null if it did. */
+  | {
+      readonly kind: 'prepared';
+      readonly cold: string | null;
+      /** Says which limit of the machine is too low for the plan. */
+      readonly warning?: string;
+    }
+  | { readonly kind: 'prepareFailed'; readonly step: string; readonly message: string }
+  /**
+   * Sent once, before the first interval: the run time at which the event loop of the generator first passed the start,
+   * even if the generator joined late.
+   */
+  | { readonly kind: 'started'; readonly lateMs: number }
+  /**
+   * One interval per second of the run, in order and without gaps; the last one has `final`. The generator sends an
+   * interval once its second has passed and the horizon has reached the end of that second. Until then, a new table may
+   * give its arrivals to another node. A generator that joins late begins with the second in which its first table
+   * starts.
+   */
+  | { readonly kind: 'cut'; readonly cut: EncodedInterval }
+  | { readonly kind: 'supply'; readonly report: SupplyReport }
+  | { readonly kind: 'ranOnce'; readonly result: OnceResult }
+  | ({ readonly kind: 'needToken' } & TokenQuestion)
+  | { readonly kind: 'confirmed' }
+  | { readonly kind: 'fault'; readonly message: string };

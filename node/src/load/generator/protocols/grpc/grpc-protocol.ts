@@ -1,0 +1,96 @@
+import { parse } from 'lossless-json';
+import type { Root, Type } from 'protobufjs';
+import { isStackOverflow, LimitExceeded } from '../../../../lib/work-limit.ts';
+import { encodeMessage } from '../../../plan/grpc/json-mapping.ts';
+import { messageFindings } from '../../../plan/grpc/message-rules.ts';
+import { methodsOf, nameOf, protoJson, unpackDefinitions } from '../../../plan/grpc/protobuf.ts';
+import type { Step } from '../../../plan/plan.ts';
+import { fieldOf } from '../../../plan/problems.ts';
+import { HeaderSelection } from '../../http/header-selection.ts';
+import type { HttpRequest } from '../../http/request.ts';
+import type { ProtocolParts } from '../protocol-parts.ts';
+import { RequestSender } from '../request/request-sender.ts';
+import { RequestTemplate } from '../request/request-template.ts';
+import { compileCondition } from '../../scenario/values/expressions.ts';
+import type { Protocol, StartStep, StepNeeds } from '../../scenario/step-protocol.ts';
+import { CallReader, grpcHeaders } from './call-reader.ts';
+import { countDecoding } from './decode.ts';
+import { frameOf } from './framing.ts';
+
+/** Carries out the steps `grpc`. A call is an HTTP/2 request, so the request protocol watches over it. */
+export function createProtocol(parts: ProtocolParts): Protocol {
+  const sender = new RequestSender(parts.plan, parts.client, parts.examples);
+  const roots = parts.plan.protos!.map(unpackDefinitions);
+  roots.forEach(countDecoding);
+  return {
+    compile: (step, _checker, _extractor, needs) => compileCall(step, needs, roots[step.proto!]!, sender, parts),
+    expire: () => undefined,
+    noteLongWaits: () => undefined,
+    close: () => undefined,
+    nextDeadlineMs: Infinity,
+    waitingSinceMs: Infinity,
+    shortage: null,
+  };
+}
+
+/** The headers of an HTTP request that say nothing true about a call. */
+const httpOnly = /^(?:accept|accept-encoding|content-type|content-length|te|grpc-timeout)$/i;
+
+function compileCall(step: Step, needs: StepNeeds, root: Root, sender: RequestSender, parts: ProtocolParts): StartStep {
+  const { plan, client, transcript } = parts;
+  // The path of baseUrl does not apply.
+  const name = step.path.split('/').slice(-2).join('/');
+  const method = methodsOf(root).get(name)!;
+  // Otherwise the first call would wait for the library to load, and to generate the code for these types.
+  protoJson();
+  for (const type of [method.resolvedRequestType!, method.resolvedResponseType!]) type.setup();
+  const call = {
+    responseType: method.resolvedResponseType!,
+    isStream: method.responseStream === true,
+    until: step.until === undefined ? null : compileCondition(step.until, 'message'),
+    transcript,
+  };
+  const keepHeaders = HeaderSelection.of([...grpcHeaders, 'set-cookie', ...needs.headers]);
+  const template = new RequestTemplate(plan, step, { isHead: false, keepBody: false, keepHeaders }, (url, dynamic) =>
+    client.origin(url, dynamic, 'http2'),
+  );
+  const ownHeaders = [
+    { name: 'content-type', value: 'application/grpc' },
+    { name: 'te', value: 'trailers' },
+    { name: 'grpc-timeout', value: `${Math.ceil(needs.timeoutMs)}m` },
+  ];
+  const toCall = (request: HttpRequest): HttpRequest | string => {
+    const body = encode(method.resolvedRequestType!, request.body as Buffer);
+    if (typeof body === 'string') return body;
+    const headers = [...request.headers.filter((header) => !httpOnly.test(header.name)), ...ownHeaders];
+    return { ...request, path: `/${name}`, headers, body, http1: null };
+  };
+  const send = sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects: false });
+  // A step without variables always renders the same request, which is then encoded only once.
+  let last: { readonly rendered: HttpRequest; readonly request: HttpRequest | string } | null = null;
+  return (context, nowMs) => {
+    const rendered = template.render(context.variables, context.random);
+    if (rendered === null) return context.end('template_error', template.whyNot(context.variables), nowMs);
+    if (last?.rendered !== rendered) last = { rendered, request: toCall(rendered) };
+    const { request } = last;
+    if (typeof request === 'string') return context.end('template_error', request, nowMs);
+    transcript?.(context, { direction: 'sent', title: 'message', body: (rendered.body as Buffer).toString() });
+    send(context, request, new CallReader(call, context));
+  };
+}
+
+/** Returns the body of a call, or why the values of its variables do not fit. Throws if they are too large or too deep. */
+function encode(type: Type, text: Buffer): Buffer | string {
+  let json: unknown;
+  try {
+    json = parse(text.toString());
+    return frameOf(encodeMessage(type, json));
+  } catch (error) {
+    if (error instanceof LimitExceeded || isStackOverflow(error)) throw error;
+    // The library's message quotes the value, which may be a secret.
+    const [finding] = messageFindings(type, json, ['message'], { sourceOf: () => null });
+    return finding === undefined
+      ? `the message is not a ${nameOf(type)}`
+      : `${fieldOf(finding.path)}: ${finding.message}`;
+  }
+}

@@ -1,0 +1,24 @@
+import type { Plan } from '../../plan/plan.ts';
+import type { HttpClient, HttpPlatform } from '../http/client.ts';
+import type { ExampleSource } from './request/example-picker.ts';
+import type { StepContext } from '../scenario/step-protocol.ts';
+
+/** A handshake, a message or a call, as `tutti try` shows it. Its secrets are not masked yet. */
+export interface TranscriptEntry {
+  readonly direction: 'sent' | 'received';
+  readonly title: string;
+  /** Lines such as `Accept: *`. */
+  readonly headers?: readonly string[];
+  readonly body?: string;
+}
+
+/** What every protocol is created from. */
+export interface ProtocolParts {
+  readonly plan: Plan;
+  readonly client: HttpClient;
+  readonly platform: HttpPlatform;
+  /** Null outside the load. */
+  readonly examples: ExampleSource | null;
+  /** Takes what a step sends and receives, before the step ends. Null except in `tutti try`. */
+  readonly transcript: ((context: StepContext, entry: TranscriptEntry) => void) | null;
+}

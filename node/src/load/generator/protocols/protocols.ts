@@ -1,0 +1,43 @@
+import type { Plan, Step } from '../../plan/plan.ts';
+import type { ProtocolParts } from './protocol-parts.ts';
+import { RequestProtocol } from './request/request-protocol.ts';
+import type { Protocol, Protocols } from '../scenario/step-protocol.ts';
+
+export type { ProtocolParts, TranscriptEntry } from './protocol-parts.ts';
+
+interface ProtocolModule {
+  createProtocol(parts: ProtocolParts): Protocol;
+}
+
+/** The code for the kinds of step in a plan, other than requests. */
+export type ProtocolModules = ReadonlyMap<string, ProtocolModule>;
+
+const loadWebSocket = (): Promise<ProtocolModule> => import('./websocket/websocket-protocol.ts');
+
+/** Each further kind of step has a row here. Kinds with the same module share one protocol. */
+const loaders: Readonly<Record<string, () => Promise<ProtocolModule>>> = {
+  grpc: () => import('./grpc/grpc-protocol.ts'),
+  websocket: loadWebSocket,
+  send: loadWebSocket,
+  receive: loadWebSocket,
+};
+
+/** Loads the code that the steps of a plan need, and no other. */
+export async function loadProtocols({ scenarios }: Plan): Promise<ProtocolModules> {
+  const kinds = new Set<string | undefined>(scenarios.flatMap(({ steps }) => steps.map(({ kind }: Step) => kind)));
+  const modules = new Map<string, ProtocolModule>();
+  for (const [kind, load] of Object.entries(loaders)) if (kinds.has(kind)) modules.set(kind, await load());
+  return modules;
+}
+
+export function createProtocols(
+  given: Pick<ProtocolParts, 'plan' | 'client'> & Partial<ProtocolParts>,
+  modules: ProtocolModules = new Map(),
+): Protocols {
+  const parts = { platform: {}, examples: null, transcript: null, ...given };
+  const created = new Map([...new Set(modules.values())].map((module) => [module, module.createProtocol(parts)]));
+  return {
+    request: new RequestProtocol(parts.plan, parts.client, parts.examples, parts.transcript),
+    ...Object.fromEntries([...modules].map(([kind, module]) => [kind, created.get(module)])),
+  };
+}

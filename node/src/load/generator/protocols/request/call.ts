@@ -1,0 +1,205 @@
+import { countExtra } from '../../../measure/extras.ts';
+import type { ErrorCategory } from '../../../measure/measurements.ts';
+import type { HttpClient } from '../../http/client.ts';
+import { Exchange, type BodyReader, type ExchangeHandler } from '../../http/exchange.ts';
+import type { PhaseClock } from '../../http/phase-clock.ts';
+import { hostOf, type HttpRequest } from '../../http/request.ts';
+import type { Response } from '../../response.ts';
+import type { ReceivedCookies } from '../../http/cookie-jar.ts';
+import type { StepContext } from '../../scenario/step-protocol.ts';
+import { cookieIn, type RequestChain } from '../../scenario/response/response-view.ts';
+import type { ExamplePicker } from './example-picker.ts';
+import { followRedirect, maxRedirects, redirectStatuses } from './redirect.ts';
+import { withCookies } from './request-headers.ts';
+import type { ThresholdWatch } from './threshold-watch.ts';
+import { TimedStep } from './timed-step.ts';
+
+/** What a reader has made of a response. */
+export interface Reading {
+  /** The response that is judged and counted. */
+  readonly response: Response;
+  /** Fails the step without judging the response. */
+  readonly failure?: ErrorCategory;
+  /** Explains a failure of the step. */
+  readonly reason?: string;
+}
+
+/** Reads the response of one call, for a protocol on top of HTTP. */
+export interface ResponseReader extends Partial<BodyReader> {
+  /** Called with the last response, after any redirects. */
+  finish(response: Response, nowMs: number, exchange: Exchange): Reading;
+  /** Called instead of `finish` after a timeout, or if the end of the run cuts the call off. */
+  onUnanswered?(nowMs: number): void;
+  /** When the latest event or message of a stream arrived. Null before the first. */
+  readonly fedAtMs?: number | null;
+  /** Explains a timeout. */
+  whyUnfinished?(): string;
+}
+
+/** What all calls of a step have in common. */
+export interface CallOptions {
+  readonly timeoutMs: number;
+  readonly followsRedirects: boolean;
+  readonly picker: ExamplePicker | null;
+  /** The origin of `baseUrl`, the only one that gets the credentials of `auth`. */
+  readonly baseOrigin: string;
+  /** Whether the plan has `httpVersion`. Other plans do not count the versions of their responses. */
+  readonly countsVersions: boolean;
+}
+
+/** The request of one step with its redirects. One object serves many steps in turn. */
+export class Call extends TimedStep implements ExchangeHandler, RequestChain {
+  receivedCookies: ReceivedCookies[] = [];
+  readonly #client: HttpClient;
+  readonly #free: Call[];
+  readonly #exchange = new Exchange(this);
+  /** The latest request, without the cookies of the user and the credentials of `auth`. */
+  #request!: HttpRequest;
+  #options!: CallOptions;
+  #reader: ResponseReader | null = null;
+  /** The redirects that were followed, and their service time. */
+  #redirects = 0;
+  #redirectsMs = 0;
+
+  /** The call adds itself to `free` each time it has ended. */
+  constructor(client: HttpClient, free: Call[], watch: ThresholdWatch | null) {
+    super(watch);
+    this.#client = client;
+    this.#free = free;
+  }
+
+  protected get sentAtMs(): number {
+    return this.#exchange.sentAtMs - this.#redirectsMs;
+  }
+
+  protected get phases(): PhaseClock {
+    return this.#exchange.phases;
+  }
+
+  protected get request(): HttpRequest {
+    return this.#exchange.request ?? this.#request;
+  }
+
+  protected get fedAtMs(): number | null {
+    return this.#reader?.fedAtMs ?? null;
+  }
+
+  get lastRequest(): HttpRequest {
+    return this.#request;
+  }
+
+  start(context: StepContext, request: HttpRequest, options: CallOptions, reader: ResponseReader | null): void {
+    this.begin(context, options.picker, context.plannedMs);
+    this.#exchange.phases.reset();
+    this.#exchange.timeoutMs = options.timeoutMs;
+    this.#exchange.bodyReader = reader?.onData === undefined ? null : (reader as BodyReader);
+    this.#options = options;
+    this.#reader = reader;
+    this.#redirects = 0;
+    this.#redirectsMs = 0;
+    if (this.receivedCookies.length > 0) this.receivedCookies = [];
+    this.#exchange.turn = context.user;
+    if (this.#client.isPerUser) this.#exchange.userConnections = context.state.connections ??= [];
+    this.#send(request);
+  }
+
+  onResponse(exchange: Exchange, response: Response, nowMs: number): void {
+    const { measured, state } = this.context;
+    const { status } = response;
+    exchange.phases.stop(nowMs);
+    const cookies = response.headers('set-cookie');
+    if (cookies.length > 0) {
+      const { origin, path } = this.#request;
+      const received = { headers: cookies, origin, path, host: hostOf(this.#request), unixMs: Date.now() };
+      this.receivedCookies.push(received);
+      measured.cookiesRefused += state.setCookies(received);
+    }
+    if (status >= 300 && this.#options.followsRedirects && redirectStatuses.includes(status)) {
+      const next = this.#afterRedirect(response);
+      if (typeof next === 'string') this.#answer(response, 'protocol_error', next, nowMs);
+      else this.#redirect(next, nowMs);
+    } else if (this.#reader === null) this.#answer(response, undefined, '', nowMs);
+    else {
+      const read = this.#reader.finish(response, nowMs, exchange);
+      this.#answer(read.response, read.failure, read.reason ?? '', nowMs);
+    }
+  }
+
+  onError(exchange: Exchange, error: ErrorCategory, nowMs: number): void {
+    // A gRPC server resets the stream at the deadline that it was told, which may be read before the timeout is noticed.
+    const isOverdue = error === 'reset_error' && nowMs >= exchange.deadlineMs;
+    const category = isOverdue ? 'timeout_error' : error;
+    if (isOverdue) exchange.failureReason = '';
+    const reader = category === 'timeout_error' ? this.#reader : null;
+    reader?.onUnanswered?.(nowMs);
+    this.recordError(category, nowMs);
+    this.#end(category, exchange.failureReason || (reader?.whyUnfinished?.() ?? ''), nowMs);
+  }
+
+  override giveUp(loadEndMs: number, nowMs: number): void {
+    this.#reader?.onUnanswered?.(nowMs);
+    super.giveUp(loadEndMs, nowMs);
+    this.#countTransfer();
+  }
+
+  cookie(name: string): string | null {
+    const { origin, path } = this.#request;
+    const known = this.context.state.cookies?.find(origin, path, hostOf(this.#request)).find(({ key }) => key === name);
+    const received = this.receivedCookies.flatMap(({ headers }) => headers);
+    return cookieIn(received, name) ?? known?.value ?? null;
+  }
+
+  #send(request: HttpRequest): void {
+    this.#request = request;
+    const { authorization, state } = this.context;
+    const { origin, path } = request;
+    let complete = request;
+    if (state.cookies !== null) complete = withCookies(request, state.cookies.find(origin, path, hostOf(request)));
+    if (authorization !== null && origin.id === this.#options.baseOrigin) {
+      const headers = [...complete.headers, { name: 'Authorization', value: authorization }];
+      complete = { ...complete, headers, http1: null };
+    }
+    this.context.sent = complete;
+    this.#client.send(this.#exchange, complete);
+  }
+
+  /** Returns the request that follows a redirect, or why there is none. */
+  #afterRedirect(response: Response): HttpRequest | string {
+    if (this.#redirects === maxRedirects) return `more than ${maxRedirects} redirects`;
+    const [location] = response.headers('location');
+    const { use } = this.#request.origin;
+    return followRedirect(this.#request, response.status, location, (url) => this.#client.origin(url, true, use));
+  }
+
+  #redirect(next: HttpRequest, nowMs: number): void {
+    this.#redirects++;
+    this.#redirectsMs += nowMs - this.#exchange.sentAtMs;
+    this.context.measured.redirects++;
+    this.#countTransfer();
+    this.#send(next);
+  }
+
+  /** Judges the response, unless the step is `known` to have failed. */
+  #answer(response: Response, known: ErrorCategory | undefined, reason: string, nowMs: number): void {
+    const { context } = this;
+    const failure = known ?? context.judge(response, nowMs - context.plannedMs, this, nowMs);
+    this.recordResponse(response, failure, nowMs);
+    if (this.#options.countsVersions) countExtra(context.measured, 'httpVersions', 1, this.#exchange.httpVersion);
+    this.#end(failure, reason, nowMs);
+  }
+
+  #end(failure: ErrorCategory | null, reason: string, nowMs: number): void {
+    this.recordEnd();
+    this.#countTransfer();
+    this.#reader = null;
+    this.#free.push(this);
+    this.context.end(failure, reason, nowMs);
+  }
+
+  #countTransfer(): void {
+    const { measured } = this.context;
+    measured.resent += this.#exchange.resent;
+    measured.bytesSent += this.#exchange.bytesSent;
+    measured.bytesReceived += this.#exchange.bytesReceived;
+  }
+}

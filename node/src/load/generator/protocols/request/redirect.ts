@@ -1,0 +1,66 @@
+import { credentialHeader } from '../../../secrets/secret-mask.ts';
+import type { Origin } from '../../http/origin.ts';
+import { hostOf, type HttpRequest } from '../../http/request.ts';
+import type { OriginOf } from './target.ts';
+
+/** Fetch allows 20 and the Rust tool 10. Beyond that, the pages probably refer to each other. */
+export const maxRedirects = 10;
+
+/** The statuses that send the client elsewhere (RFC 9110, section 15.4). */
+export const redirectStatuses: readonly number[] = [301, 302, 303, 307, 308];
+
+/**
+ * Returns the request that follows a redirect, or the reason why there is none. `location` is the value of the Location
+ * header, one character for each byte.
+ */
+export function followRedirect(
+  request: HttpRequest,
+  status: number,
+  location: string | undefined,
+  originOf: OriginOf,
+): HttpRequest | string {
+  if (location === undefined) return `status ${status} without a Location header`;
+  const { authority, secure } = request.origin;
+  const scheme = secure ? 'https' : 'http';
+  // Some servers do not encode the path that they send the client to. Like browsers, read it as UTF-8.
+  const url = URL.parse(Buffer.from(location, 'latin1').toString('utf8'), `${scheme}://${authority}${request.path}`);
+  if (url === null) return `status ${status} with a Location header that is not a URL`;
+  if (url.protocol !== 'http:' && url.protocol !== 'https:')
+    return `status ${status} to a ${url.protocol} address, which only an app can open; write followRedirects: false`;
+
+  const host = hostOf(request);
+  // A step may name the host in a header of its own, while the connection goes to a certain server. That server only
+  // knows this name, and uses it in its redirects.
+  const isOwnHost = url.origin === URL.parse(`${scheme}://${host}`)?.origin;
+  const origin = isOwnHost ? request.origin : originOf(url, true);
+  const isTrusted = origin === request.origin || isSecureVersion(request.origin, origin);
+
+  const method = methodAfter(status, request.method);
+  const keepsBody = method === request.method;
+  const kept = request.headers.filter((header) => {
+    const name = header.name.toLowerCase();
+    return name !== 'host' && (keepsBody || !describesBody.test(name)) && (isTrusted || !credentialHeader.test(name));
+  });
+  return {
+    origin,
+    method,
+    path: url.pathname + url.search,
+    headers: [{ name: 'Host', value: origin === request.origin ? host : origin.authority }, ...kept],
+    body: keepsBody ? request.body : null,
+    parseOptions: request.parseOptions,
+    http1: null,
+  };
+}
+
+/** Returns whether `to` is the same host as `from`, which sends its visitors from http to https. */
+function isSecureVersion(from: Origin, to: Origin): boolean {
+  return from.host === to.host && !from.secure && from.port === 80 && to.secure && to.port === 443;
+}
+
+/** RFC 9110, section 15.4, allows both for 301 and 302 after a POST. Browsers send a GET. */
+function methodAfter(status: number, method: string): string {
+  if (status === 303) return method === 'HEAD' ? 'HEAD' : 'GET';
+  return method === 'POST' && status <= 302 ? 'GET' : method;
+}
+
+const describesBody = /^content-(?:encoding|language|length|location|type)$/;

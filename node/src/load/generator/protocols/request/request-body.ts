@@ -1,0 +1,147 @@
+import { unpack } from '../../../../lib/packed.ts';
+import { convertInPieces, utf8InPieces } from '../../../plan/expression/budget.ts';
+import type { NameValue, Part, Plan, Step } from '../../../plan/plan.ts';
+import { parseTemplate, type Template } from '../../../plan/template/template.ts';
+import type { StreamedBody } from '../../http/request.ts';
+import { JsonTemplate } from '../../scenario/values/json-template.ts';
+import { alphanumericBytes, type Random } from '../../scenario/values/random.ts';
+import { joined, streamedFile } from './streamed-body.ts';
+import { checkLength, isStatic, maxBodyLength, type Variables } from '../../scenario/values/variables.ts';
+
+/** The body of a step's requests, ready to be rendered. */
+export interface RequestBody {
+  /** Whether the body is the same in every request. */
+  readonly isFixed: boolean;
+  /** Describes the body, unless the step has a Content-Type of its own. */
+  readonly contentType: string | null;
+  /** Returns null if a value is missing, or if it exceeds a limit. The parameters may be null if `isFixed`. */
+  render(variables: Variables | null, random: Random | null): Buffer | StreamedBody | null;
+}
+
+type Files = Pick<Plan, 'files' | 'largeFiles'>;
+
+/** Returns null if the step has no body. Throws if a large file that it sends cannot be opened. */
+export function compileBody({ body, bodyBytes, content }: Step, files: Files = {}): RequestBody | null {
+  if (bodyBytes !== null)
+    return { isFixed: false, contentType: null, render: (_variables, random) => alphanumericBytes(bodyBytes, random!) };
+  if (body !== null) return textBody(parseTemplate(body));
+  switch (content?.type) {
+    case undefined:
+      return null;
+    case 'json': {
+      const json = new JsonTemplate(content.text);
+      return {
+        isFixed: json.isFixed,
+        contentType: 'application/json',
+        render: bounded((variables) => bytesOf(json.render(variables))),
+      };
+    }
+    case 'form':
+      return formBody(content.fields);
+    case 'multipart':
+      return multipartBody(content.parts, files);
+    case 'file': {
+      const bytes = contentOf(files, content.file);
+      return { isFixed: true, contentType: fileType, render: () => bytes };
+    }
+  }
+}
+
+function textBody(template: Template): RequestBody {
+  return {
+    isFixed: isStatic(template),
+    contentType: null,
+    render: bounded((variables) => bytesOf(renderWith(variables, template, maxBodyLength))),
+  };
+}
+
+function formBody(fields: readonly NameValue[]): RequestBody {
+  const templates = fields.map(({ name, value }) => [parseTemplate(name), parseTemplate(value)] as const);
+  return {
+    isFixed: templates.flat().every(isStatic),
+    contentType: 'application/x-www-form-urlencoded',
+    render: bounded((variables) => {
+      const pieces: string[] = [];
+      let length = 0;
+      for (const pair of templates) {
+        const [name, value] = pair.map((template) => renderWith(variables, template, maxBodyLength));
+        if (typeof name !== 'string' || typeof value !== 'string') return null;
+        const field = `${convertInPieces(name, formEncoded)}=${convertInPieces(value, formEncoded)}`;
+        checkLength((length += field.length), maxBodyLength);
+        pieces.push(field);
+      }
+      return utf8InPieces(pieces.join('&'));
+    }),
+  };
+}
+
+/** Encodes as URLSearchParams does, which keeps an object for each encoded character until the text is read. */
+const formEncoded = (text: string): string =>
+  encodeURIComponent(text.toWellFormed()).replace(/%20|[!'()~]/g, (found) =>
+    found === '%20' ? '+' : percentEncoded(found),
+  );
+
+/** Gives all templates of a body one budget. */
+function bounded(render: (variables: Variables | null) => Buffer | StreamedBody | null): RequestBody['render'] {
+  return (variables) => (variables === null ? render(null) : variables.bounded(() => render(variables)));
+}
+
+/** Nobody writes this text by accident. A body that contains it all the same is not sent, but large files are not searched. */
+const boundary = 'tutti-end-of-part-5d1f0a7c93e84b62';
+
+/** A form with files (RFC 7578), written as browsers do. */
+function multipartBody(parts: readonly Part[], files: Files): RequestBody {
+  const compiled = parts.map(({ name, value, file, filename, contentType }) => ({
+    name: parseTemplate(name),
+    value: parseTemplate(value),
+    content: file === undefined ? null : contentOf(files, file),
+    filename: filename === undefined ? null : parseTemplate(filename),
+    contentType,
+  }));
+  return {
+    isFixed: compiled.every(({ name, value, filename }) => [name, value, filename ?? []].every(isStatic)),
+    contentType: `multipart/form-data; boundary=${boundary}`,
+    render: bounded((variables) => {
+      const pieces: (Buffer | StreamedBody)[] = [];
+      let length = 0;
+      for (const part of compiled) {
+        const name = renderWith(variables, part.name);
+        const value = part.content ?? bytesOf(renderWith(variables, part.value, maxBodyLength));
+        const filename = part.filename === null ? undefined : renderWith(variables, part.filename);
+        if (name === null || value === null || filename === null) return null;
+        if (Buffer.isBuffer(value) && value.includes(boundary))
+          return variables === null
+            ? null
+            : variables.refuse(part.value, 'contains the boundary of the multipart form');
+        const file = filename === undefined ? '' : `; filename="${inQuotes(filename)}"`;
+        const type = part.contentType ?? (filename === undefined ? undefined : fileType);
+        const head = `--${boundary}\r\nContent-Disposition: form-data; name="${inQuotes(name)}"${file}\r\n`;
+        const typeLine = type === undefined ? '' : `Content-Type: ${type}\r\n`;
+        checkLength((length += head.length + (part.content === null ? value.length : 0)), maxBodyLength);
+        pieces.push(Buffer.from(`${head}${typeLine}\r\n`), value, Buffer.from('\r\n'));
+      }
+      return joined([...pieces, Buffer.from(`--${boundary}--\r\n`)]);
+    }),
+  };
+}
+
+const fileType = 'application/octet-stream';
+
+function contentOf({ files, largeFiles }: Files, position: number): Buffer | StreamedBody {
+  const { content, large } = files![position]!;
+  return large === undefined ? unpack(content) : streamedFile(largeFiles![large]!);
+}
+
+const percentEncoded = (ascii: string): string => `%${ascii.charCodeAt(0).toString(16).padStart(2, '0').toUpperCase()}`;
+
+const inQuotes = (text: string): string => convertInPieces(text, (piece) => piece.replace(/["\r\n]/g, percentEncoded));
+
+const bytesOf = (text: string | null): Buffer | null => (text === null ? null : utf8InPieces(text));
+
+/** Renders a template. `variables` may be null if it has none. */
+export function renderWith(variables: Variables | null, template: Template, maxLength?: number): string | null {
+  if (template.length === 0) return '';
+  const [first] = template;
+  if (template.length === 1 && typeof first === 'string') return first;
+  return variables === null ? null : variables.render(template, undefined, maxLength);
+}

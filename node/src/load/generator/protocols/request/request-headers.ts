@@ -1,0 +1,61 @@
+import type { Cookie } from 'tough-cookie';
+import { variablesUnsetAt } from '../../../plan/flow.ts';
+import type { Plan, Step } from '../../../plan/plan.ts';
+import { parseTemplate, variablesOf, type Template } from '../../../plan/template/template.ts';
+import { acceptedCodings } from '../../http/body/content-coding.ts';
+import type { HttpRequest } from '../../http/request.ts';
+import type { RequestBody } from './request-body.ts';
+
+export interface HeaderTemplate {
+  readonly name: string;
+  readonly value: Template;
+}
+
+/**
+ * Combines the headers of the plan and the step; those of the step take precedence. Adds User-Agent, Accept,
+ * Accept-Encoding and the Content-Type of the body if neither sets them, and the step does not leave them out.
+ */
+export function compileHeaders(plan: Plan, step: Step, body: RequestBody | null): readonly HeaderTemplate[] {
+  const names = namesOfStep(step);
+  const type = body?.contentType ?? null;
+  // Plans for JSON services have a general Content-Type, which would make a form unreadable.
+  const isForm = type !== null && type !== 'application/json';
+  const general = generalHeaders(plan, step).filter(({ name }) => !(isForm && name.toLowerCase() === 'content-type'));
+  for (const { name } of general) names.add(name.toLowerCase());
+  return [
+    ...(names.has('user-agent') ? [] : [{ name: 'User-Agent', value: ['tutti'] }]),
+    ...(names.has('accept') ? [] : [{ name: 'Accept', value: ['*/*'] }]),
+    // A range of a compressed body cannot be read.
+    ...(names.has('accept-encoding') || names.has('range')
+      ? []
+      : [{ name: 'Accept-Encoding', value: [acceptedCodings] }]),
+    ...(type === null || names.has('content-type') ? [] : [{ name: 'Content-Type', value: [type] }]),
+    ...general,
+    ...step.headers.map(({ name, value }) => ({ name, value: parseTemplate(value) })),
+  ];
+}
+
+/** Returns the headers of `customHeaders` that a step sends. */
+export function generalHeaders(plan: Plan, step: Step): readonly HeaderTemplate[] {
+  const names = namesOfStep(step);
+  const unset = plan.headers.some(({ value }) => value.includes('${')) ? variablesUnsetAt(plan, step) : new Set();
+  return plan.headers
+    .map(({ name, value }) => ({ name, value: parseTemplate(value) }))
+    .filter(({ name, value }) => !names.has(name.toLowerCase()) && !variablesOf(value).some((each) => unset.has(each)));
+}
+
+/** Returns the headers that the step sets or leaves out, in lower case. */
+const namesOfStep = ({ headers, withoutHeaders = [] }: Step): Set<string> =>
+  new Set([...headers.map(({ name }) => name.toLowerCase()), ...withoutHeaders]);
+
+/** Adds cookies to a request. The request's own Cookie header takes precedence over cookies with the same names. */
+export function withCookies(request: HttpRequest, cookies: readonly Cookie[]): HttpRequest {
+  const own = request.headers.find(({ name }) => name.length === 6 && name.toLowerCase() === 'cookie');
+  // The header may come from a variable of any size, and no server takes more cookies than this.
+  const ownNames = own?.value.split(';', 10_000).map((pair) => pair.split('=', 1)[0]!.trim()) ?? [];
+  const pairs = cookies.filter(({ key }) => !ownNames.includes(key)).map((cookie) => cookie.cookieString());
+  if (pairs.length === 0) return request;
+  if (own !== undefined && own.value !== '') pairs.unshift(own.value);
+  const headers = [...request.headers.filter((header) => header !== own), { name: 'Cookie', value: pairs.join('; ') }];
+  return { ...request, headers, http1: null };
+}

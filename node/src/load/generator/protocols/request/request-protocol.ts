@@ -1,0 +1,89 @@
+import type { Plan, Step } from '../../../plan/plan.ts';
+import { reusableBytes } from '../../http/body/kept-body.ts';
+import type { HttpClient } from '../../http/client.ts';
+import { HeaderSelection } from '../../http/header-selection.ts';
+import { keptBodyBytes } from '../../response.ts';
+import type { Extractor } from '../../scenario/response/extractor.ts';
+import type { Protocol, StartStep, StepNeeds } from '../../scenario/step-protocol.ts';
+import type { ResponseChecker } from '../../scenario/response/response-checker.ts';
+import { compileStream, streamHeaders, type StreamTranscript } from '../stream/stream-reader.ts';
+import { Call } from './call.ts';
+import type { ExampleSource } from './example-picker.ts';
+import { redirectStatuses } from './redirect.ts';
+import { RequestSender } from './request-sender.ts';
+import { RequestTemplate } from './request-template.ts';
+import { longWaitMs } from './timed-step.ts';
+
+/** Carries out the steps that send an HTTP request. */
+export class RequestProtocol implements Protocol {
+  readonly #plan: Plan;
+  readonly #client: HttpClient;
+  readonly #sender: RequestSender;
+  readonly #showsBodies: boolean;
+  readonly #transcript: StreamTranscript | null;
+
+  constructor(
+    plan: Plan,
+    client: HttpClient,
+    examples: ExampleSource | null,
+    transcript: StreamTranscript | null = null,
+  ) {
+    this.#transcript = transcript;
+    this.#plan = plan;
+    this.#client = client;
+    this.#sender = new RequestSender(plan, client, examples);
+    this.#showsBodies = examples?.hasBodies === true;
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#client.nextDeadlineMs;
+  }
+
+  get waitingSinceMs(): number {
+    return this.#client.waitingSinceMs;
+  }
+
+  get shortage(): Protocol['shortage'] {
+    return this.#client.shortage;
+  }
+
+  compile(step: Step, checker: ResponseChecker, extractor: Extractor, needs: StepNeeds): StartStep {
+    const client = this.#client;
+    const keptBytes = needs.body ? keptBodyBytes : this.#showsBodies ? reusableBytes : 0;
+    const readerFor = compileStream(step, keptBytes, this.#transcript);
+    const parseOptions = {
+      isHead: step.method === 'HEAD',
+      keepBody: needs.body,
+      keepErrorBody: this.#showsBodies,
+      keepHeaders: HeaderSelection.of([
+        'set-cookie',
+        'location',
+        ...needs.headers,
+        ...(readerFor === null ? [] : streamHeaders),
+      ]),
+    };
+    const template = new RequestTemplate(this.#plan, step, parseOptions, (url, dynamic) => client.origin(url, dynamic));
+    const isAboutRedirect = extractor.takesLocation || redirectStatuses.some((status) => checker.expects(status));
+    const followsRedirects = step.followRedirects !== false && !isAboutRedirect;
+    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects });
+    return (context, nowMs) => {
+      const request = template.render(context.variables, context.random);
+      if (request === null) context.end('template_error', template.whyNot(context.variables), nowMs);
+      else send(context, request, readerFor?.(context) ?? null);
+    };
+  }
+
+  expire(nowMs: number): void {
+    this.#client.expire(nowMs);
+  }
+
+  noteLongWaits(atMs: number): void {
+    for (const { handler } of this.#client.sentUntil(atMs - longWaitMs))
+      if (handler instanceof Call) handler.noteWait(atMs);
+  }
+
+  close(loadEndMs: number): void {
+    this.#client.giveUp(({ handler }, nowMs) => handler instanceof Call && handler.giveUp(loadEndMs, nowMs));
+    this.#client.close();
+  }
+}

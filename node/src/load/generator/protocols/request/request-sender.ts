@@ -1,0 +1,46 @@
+import type { Plan, Step } from '../../../plan/plan.ts';
+import type { HttpClient } from '../../http/client.ts';
+import type { HttpRequest } from '../../http/request.ts';
+import type { StepContext } from '../../scenario/step-protocol.ts';
+import { Call, type CallOptions, type ResponseReader } from './call.ts';
+import { ExamplePicker, type ExampleSource } from './example-picker.ts';
+import { ThresholdWatch } from './threshold-watch.ts';
+import { withTraceparent } from './traceparent.ts';
+
+/** Sends the request of a step, records it, and ends the step. */
+export type SendRequest = (context: StepContext, request: HttpRequest, reader: ResponseReader | null) => void;
+
+/**
+ * Sends the HTTP requests of any protocol. The `RequestProtocol` of the same client enforces their timeouts, and gives them
+ * up at the end of the run.
+ */
+export class RequestSender {
+  /** Null outside the load. */
+  readonly watch: ThresholdWatch | null;
+  readonly #plan: Plan;
+  readonly #client: HttpClient;
+  readonly #examples: ExampleSource | null;
+  /** Calls that have ended, kept for reuse. */
+  readonly #free: Call[] = [];
+
+  constructor(plan: Plan, client: HttpClient, examples: ExampleSource | null) {
+    this.watch = examples && new ThresholdWatch(plan.thresholds ?? [], examples.runMs);
+    this.#plan = plan;
+    this.#client = client;
+    this.#examples = examples;
+  }
+
+  compile(step: Step, given: Pick<CallOptions, 'timeoutMs' | 'followsRedirects'>): SendRequest {
+    const options = {
+      ...given,
+      picker: this.#examples && new ExamplePicker(this.#examples),
+      baseOrigin: new URL(this.#plan.baseUrl).origin,
+      countsVersions: this.#plan.httpVersion !== undefined && step.kind === undefined,
+    };
+    const isTraced = this.#plan.traceparent === true && step.withoutHeaders?.includes('traceparent') !== true;
+    return (context, request, reader) => {
+      const call = this.#free.pop() ?? new Call(this.#client, this.#free, this.watch);
+      call.start(context, isTraced ? withTraceparent(request) : request, options, reader);
+    };
+  }
+}

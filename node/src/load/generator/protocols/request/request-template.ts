@@ -1,0 +1,76 @@
+import type { NameValue, Plan, Step } from '../../../plan/plan.ts';
+import type { HttpRequest, ParseOptions } from '../../http/request.ts';
+import type { Random } from '../../scenario/values/random.ts';
+import { compileBody, renderWith, type RequestBody } from './request-body.ts';
+import { compileHeaders, type HeaderTemplate } from './request-headers.ts';
+import { compileTarget, type OriginOf, type Target } from './target.ts';
+import { checkLength, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
+
+/** The request of a step. A request without variables is rendered only once, when the plan is compiled. */
+export class RequestTemplate {
+  readonly #method: string;
+  readonly #target: Target;
+  /** Those without variables are already rendered. */
+  readonly #headers: readonly (HeaderTemplate | NameValue)[];
+  readonly #hasHost: boolean;
+  readonly #body: RequestBody | null;
+  readonly #sendsLength: boolean;
+  readonly #parseOptions: ParseOptions;
+  readonly #fixed: HttpRequest | null;
+
+  constructor(plan: Plan, step: Step, parseOptions: ParseOptions, originOf: OriginOf) {
+    this.#method = step.method;
+    this.#parseOptions = parseOptions;
+    this.#target = compileTarget(plan.baseUrl, step, originOf);
+    this.#body = compileBody(step, plan);
+    this.#headers = compileHeaders(plan, step, this.#body).map((header) => renderHeader(header, null) ?? header);
+    this.#hasHost = this.#headers.some(({ name }) => name.toLowerCase() === 'host');
+    // Methods that expect a body send Content-Length even if the body is empty (RFC 9110, section 8.6).
+    this.#sendsLength = this.#body !== null || ['POST', 'PUT', 'PATCH'].includes(step.method);
+    const isFixed = this.#target.isFixed && this.#body?.isFixed !== false && this.#headers.every(isRendered);
+    this.#fixed = isFixed ? this.#render(null, null) : null;
+  }
+
+  /** Returns null if a variable is not set, its value is not allowed in its place, or the request exceeds a limit. */
+  render(variables: Variables, random: Random): HttpRequest | null {
+    return this.#fixed ?? variables.bounded(() => this.#render(variables, random));
+  }
+
+  /** Says why `render` has just returned null. */
+  whyNot(variables: Variables): string {
+    return variables.problem;
+  }
+
+  #render(variables: Variables | null, random: Random | null): HttpRequest | null {
+    const target = this.#target.render(variables);
+    if (target === null) return null;
+    const { origin, path } = target;
+    const headers = this.#hasHost ? [] : [{ name: 'Host', value: origin.authority }];
+    let length = path.length;
+    for (const header of this.#headers) {
+      const rendered = isRendered(header) ? header : renderHeader(header, variables);
+      if (rendered === null) return null;
+      checkLength((length += rendered.value.length), maxTextLength);
+      headers.push(rendered);
+    }
+    const body = this.#body?.render(variables, random) ?? null;
+    if (body === null && this.#body !== null) return null;
+    if (this.#sendsLength) headers.push({ name: 'Content-Length', value: String(body?.length ?? 0) });
+    return { origin, method: this.#method, path, headers, body, parseOptions: this.#parseOptions, http1: null };
+  }
+}
+
+const isRendered = (header: HeaderTemplate | NameValue): header is NameValue => typeof header.value === 'string';
+
+function renderHeader({ name, value }: HeaderTemplate, variables: Variables | null): NameValue | null {
+  const text = renderWith(variables, value);
+  // A line break in a variable could add headers or whole requests. Characters outside Latin-1 have no defined encoding
+  // in headers.
+  if (text === null) return null;
+  if (!unsendable.test(text)) return { name, value: text };
+  return variables === null
+    ? null
+    : variables.refuse(value, `has a line break or another character that the header ${name} cannot have`);
+}
+
+const unsendable = /[\u0000-\u0008\u000a-\u001f\u007f]|[^\u0000-\u00ff]/;

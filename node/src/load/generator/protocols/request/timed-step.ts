@@ -1,0 +1,152 @@
+import { createTimes } from '../../../measure/answer-times.ts';
+import { tally } from '../../../measure/during-load.ts';
+import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
+import { SparseHistogram } from '../../../measure/histogram/sparse-histogram.ts';
+import { noStatus, recordAnswer } from '../../../measure/statuses.ts';
+import type { PhaseClock } from '../../http/phase-clock.ts';
+import type { HttpRequest } from '../../http/request.ts';
+import type { Response } from '../../response.ts';
+import { countFailure } from '../../scenario/response/count-failure.ts';
+import type { StepContext } from '../../scenario/step-protocol.ts';
+import type { ExamplePicker } from './example-picker.ts';
+import type { ThresholdWatch } from './threshold-watch.ts';
+
+/** Shorter waits at the end of a second are normal, and tell nothing. */
+export const longWaitMs = 1_000;
+/** A connection that fails sooner was refused or reset at once, so that its time tells nothing about the target. */
+const minBrokenWaitMs = 100;
+
+/**
+ * A step that waits for the target, and the recording of its times in any protocol. Service time is the part of the
+ * response time in which the target had a request, and the rest is lateness.
+ */
+export abstract class TimedStep {
+  protected context!: StepContext;
+  /** The response time counts from here. */
+  protected plannedMs = 0;
+  readonly #watch: ThresholdWatch | null;
+  #picker: ExamplePicker | null = null;
+  /** The service time when `noteWait` was last called. */
+  #notedUs = 0;
+
+  constructor(watch: ThresholdWatch | null) {
+    this.#watch = watch;
+  }
+
+  /** When the service time began. */
+  protected abstract get sentAtMs(): number;
+  protected abstract get phases(): PhaseClock;
+  /** As it was last sent. Examples take its trace id. */
+  protected abstract get request(): HttpRequest;
+  /** When the latest event or message arrived, if the step reads a feed. */
+  protected abstract get fedAtMs(): number | null;
+
+  /**
+   * Records a step that the end of the run has cut off. It has failed if it had all the time to finish. One that was sent
+   * later only counts with its wait. One that has hardly waited is left out, and so is a feed that is still alive.
+   */
+  giveUp(loadEndMs: number, nowMs: number): void {
+    const { measured, plannedMs, segment, startedMs } = this.context;
+    if ((this.fedAtMs ?? -Infinity) > loadEndMs) return tally(measured, segment, 'cutShort');
+    if (this.#serviceUs(nowMs) < longWaitMs * 1000) return;
+    const failure = plannedMs <= loadEndMs ? 'timeout_error' : null;
+    this.#recordWait(failure, nowMs);
+    this.#offer(null, failure, nowMs);
+    this.context.giveUp((nowMs - plannedMs) * 1000, failure !== null);
+    if (failure === null) return;
+    measured.requests++;
+    countFailure(measured, failure, nowMs - startedMs, 'givenUpUs');
+  }
+
+  /** Records how long the step has waited at this instant. */
+  noteWait(atMs: number): void {
+    // A stream that has sent events is being answered, however long it stays open.
+    if ((this.fedAtMs ?? -Infinity) <= this.plannedMs)
+      (this.context.measured.longWaitsUs ??= new SparseHistogram()).record((atMs - this.plannedMs) * 1000);
+    const earlierUs = this.#notedUs;
+    this.#notedUs = Math.max(earlierUs, this.#serviceUs(atMs));
+    this.#watch?.noteWait(this.context, earlierUs, this.#notedUs, atMs);
+  }
+
+  protected begin(context: StepContext, picker: ExamplePicker | null, plannedMs: number): void {
+    this.context = context;
+    this.#picker = picker;
+    this.plannedMs = plannedMs;
+    this.#notedUs = 0;
+    context.measured.waiting++;
+  }
+
+  protected recordResponse(response: Response, failure: ErrorCategory | null, nowMs: number): void {
+    this.#recordAnswer(this.context.measured, response.status, failure !== null, nowMs);
+    if (response.status !== noStatus) tally(this.context.measured, this.context.segment, response.status);
+    if (nowMs - this.plannedMs >= longWaitMs) {
+      const stragglers = this.#countStraggler(failure, nowMs);
+      if (stragglers !== null) this.#recordAnswer(stragglers, response.status, failure !== null, nowMs);
+    }
+    this.#offer(response, failure, nowMs);
+  }
+
+  /** Records a failure without a response. */
+  protected recordError(category: ErrorCategory, nowMs: number): void {
+    const hasWaited = category !== 'local_error' && this.#serviceUs(nowMs) >= minBrokenWaitMs * 1000;
+    const isTimed = category === 'timeout_error' || hasWaited;
+    if (isTimed) this.#recordWait(category, nowMs);
+    this.#offer(null, category, nowMs, isTimed);
+  }
+
+  /** Call it before `context.end`. */
+  protected recordEnd(): void {
+    const { measured } = this.context;
+    measured.waiting--;
+    // Requests that failed count too, so that a failing target does not hide a late generator.
+    measured.latenessUs.record((this.sentAtMs - this.plannedMs) * 1000);
+  }
+
+  #serviceUs(nowMs: number): number {
+    return (nowMs - this.sentAtMs) * 1000;
+  }
+
+  #recordAnswer(into: StepMeasurements, status: number, hasFailed: boolean, nowMs: number): void {
+    recordAnswer(into, status, hasFailed, (nowMs - this.plannedMs) * 1000, this.#serviceUs(nowMs));
+    this.#recordPhases(hasFailed ? into.failedPhasesUs : into.phasesUs);
+  }
+
+  /** Records the times of a request without a response. `failure` is null if it was only cut off. */
+  #recordWait(failure: ErrorCategory | null, nowMs: number): void {
+    const { phases } = this;
+    const unfinished = phases.current;
+    phases.stop(nowMs);
+    const kind = failure === null || failure === 'timeout_error' ? 'unanswered' : 'broken';
+    const brokenMs = kind === 'broken' && unfinished >= 0 ? phases.take(unfinished) : null;
+    for (const into of [this.context.measured, failure && this.#countStraggler(failure, nowMs)]) {
+      if (into === null) continue;
+      const { responseUs, serviceUs } = (into[kind] ??= createTimes());
+      responseUs.record((nowMs - this.plannedMs) * 1000);
+      serviceUs.record(this.#serviceUs(nowMs));
+      this.#recordPhases(into.failedPhasesUs);
+      if (brokenMs !== null) (into.brokenPhasesUs[unfinished] ??= new SparseHistogram()).record(brokenMs * 1000);
+      if (kind === 'unanswered' && unfinished >= 0) into.failedPhasesUs[unfinished]!.unanswered++;
+    }
+  }
+
+  /** Counts the request among the stragglers if it is one, and returns where its times then belong. */
+  #countStraggler(failure: ErrorCategory | null, nowMs: number): StepMeasurements | null {
+    const stragglers = this.#watch?.stragglers(this.context, nowMs) ?? null;
+    if (stragglers === null) return null;
+    stragglers.requests++;
+    if (failure !== null) countFailure(stragglers, failure, nowMs - this.context.startedMs);
+    return stragglers;
+  }
+
+  #recordPhases(phasesUs: StepMeasurements['phasesUs']): void {
+    const { ms } = this.phases;
+    for (let at = 0; at < ms.length; at++)
+      if (ms[at]! >= 0) (phasesUs[at] ??= new SparseHistogram()).record(ms[at]! * 1000);
+  }
+
+  #offer(response: Response | null, failure: ErrorCategory | null, nowMs: number, isTimed = true): void {
+    const ms = nowMs - this.plannedMs;
+    if (this.#picker?.wants(failure, ms))
+      this.#picker.offer({ context: this.context, request: this.request, response, failure, ms, isTimed });
+  }
+}

@@ -1,0 +1,75 @@
+import { Queue } from '../../queue.ts';
+
+/** What messages are timed from: a `send` step, or the opening of the socket. */
+export interface Cause {
+  readonly plannedMs: number;
+  readonly sentAtMs: number;
+  /** The steps that have taken one of its messages. */
+  readonly readers: object[];
+}
+
+export interface ReceivedMessage {
+  readonly data: Buffer;
+  readonly isBinary: boolean;
+  /** When its last byte was read. */
+  readonly atMs: number;
+  /** The latest one before it arrived. */
+  readonly cause: Cause;
+}
+
+/** The memory that unread messages may take for one socket, and for all sockets of a generator. */
+export const inboxLimits = { socketBytes: 1024 * 1024, generatorBytes: 64 * 1024 * 1024 } as const;
+/** Charged for each message beside its data. This also bounds the messages that one step has to look through. */
+const overheadBytes = 512;
+
+/** What the inboxes of a generator hold together. */
+export interface InboxTotals {
+  bytes: number;
+  /** Those that are not empty. */
+  inboxes: number;
+}
+
+/** The messages of one socket that no step has read yet. When it is full, new ones push out the oldest. */
+export class Inbox {
+  readonly #messages = new Queue<ReceivedMessage>();
+  readonly #totals: InboxTotals;
+  #bytes = 0;
+
+  constructor(totals: InboxTotals) {
+    this.#totals = totals;
+  }
+
+  /** Returns how many messages were dropped to make room. The newest is always kept. */
+  push(message: ReceivedMessage): number {
+    if (this.#messages.length === 0) this.#totals.inboxes++;
+    this.#messages.push(message);
+    this.#add(message.data.length + overheadBytes);
+    let dropped = 0;
+    for (; this.#messages.length > 1 && this.#isOverfull; dropped++) this.shift();
+    return dropped;
+  }
+
+  shift(): ReceivedMessage | undefined {
+    const message = this.#messages.shift();
+    if (message === undefined) return undefined;
+    if (this.#messages.length === 0) this.#totals.inboxes--;
+    this.#add(-message.data.length - overheadBytes);
+    return message;
+  }
+
+  clear(): void {
+    while (this.#messages.length > 0) this.shift();
+  }
+
+  /** When all together hold too much, only those that have more than their share give way. */
+  get #isOverfull(): boolean {
+    const { socketBytes, generatorBytes } = inboxLimits;
+    const { bytes, inboxes } = this.#totals;
+    return this.#bytes > socketBytes || (bytes > generatorBytes && this.#bytes > generatorBytes / inboxes);
+  }
+
+  #add(bytes: number): void {
+    this.#bytes += bytes;
+    this.#totals.bytes += bytes;
+  }
+}

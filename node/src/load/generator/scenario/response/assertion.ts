@@ -1,0 +1,198 @@
+import { find } from '../../../plan/expression/text.ts';
+import { responseFieldsIn } from '../../../plan/template/expression-text.ts';
+import { isSameNumber } from '../../../plan/values/numbers.ts';
+import type { Assertion } from '../../../plan/plan.ts';
+import { acceptsStatus, describeStatus } from '../../../plan/values/statuses.ts';
+import { parseTemplate } from '../../../plan/template/template.ts';
+import { clip } from '../../../plan/values/units.ts';
+import type { Binding } from '../../../plan/template/used-variables.ts';
+import { maskFailure } from '../../../secrets/mask-assertion.ts';
+import { noMask, type SecretMask } from '../../../secrets/secret-mask.ts';
+import { keptBodyBytes } from '../../response.ts';
+import { compileCondition } from '../values/expressions.ts';
+import { compileJsonPath, describeMatches } from './json-path.ts';
+import { compileRegexTemplate } from './regex.ts';
+import type { ResponseView } from './response-view.ts';
+import { isStatic } from '../values/variables.ts';
+
+/** An assertion, ready to judge responses. */
+export interface CompiledAssertion extends Omit<Check, 'holds' | 'found'> {
+  passes(view: ResponseView): boolean;
+  /** Says what a response that fails has instead, without secrets. */
+  example(view: ResponseView, mask: SecretMask): string;
+}
+
+type Shorten = (value: string) => string;
+
+const longestQuote = 200;
+
+/** An assertion without its `not`. */
+interface Check {
+  /** What responses must keep for it. */
+  readonly needsBody?: boolean;
+  readonly neededHeaders?: readonly string[];
+  /** Returns null if it cannot be judged, which fails the assertion with and without `not`. */
+  holds(view: ResponseView): boolean | null;
+  /**
+   * Says what the response has, for the report. Quotes only the value that was compared, never a body, which may contain
+   * secrets. `shorten` masks a value before it cuts it.
+   */
+  found(view: ResponseView, shorten: Shorten): string;
+}
+
+/** Throws for an assertion that validation would refuse. */
+export function compileAssertion(assertion: Assertion, binding: Binding = 'response'): CompiledAssertion {
+  const check = compileCheck(assertion, binding);
+  const wanted = assertion.not !== true;
+  return {
+    ...check,
+    passes: (view) => check.holds(view) === wanted,
+    example(view, mask) {
+      const found = mask.excerpt(check.found(view, (value) => clip(mask.excerpt(value), longestQuote)));
+      return mask === noMask ? found : maskFailure(assertion, found).example;
+    },
+  };
+}
+
+function compileCheck(assertion: Assertion, binding: Binding): Check {
+  switch (assertion.type) {
+    case 'statusCode':
+      return {
+        holds: ({ response }) => acceptsStatus(assertion.expected, response.status),
+        found: ({ response }) => `status ${describeStatus(response.status)}`,
+      };
+    case 'responseTime':
+      return {
+        holds: ({ responseMs }) => responseMs <= assertion.maxMs,
+        found: ({ responseMs }) => `${Math.round(responseMs)} ms`,
+      };
+    case 'headerExists':
+      return compileHeaderCheck(assertion.header.toLowerCase(), assertion.expected ?? null);
+    case 'bodyContains': {
+      const text = parseTemplate(assertion.text);
+      return bodyCheck(({ body, variables }) => {
+        const rendered = variables.render(text);
+        return rendered === null ? variables.problem : find(body, rendered) >= 0;
+      });
+    }
+    case 'bodyMatches': {
+      const regexFor = compileRegexTemplate(assertion.regex);
+      return bodyCheck(({ body, variables }) => {
+        const regex = regexFor(variables);
+        if (regex === null) return variables.problem;
+        return regex.ok ? regex.value.test(body) : `with the values of its variables, the expression ${regex.message}`;
+      });
+    }
+    case 'jsonPath':
+      return compileJsonCheck(assertion.path, assertion.expected);
+    case 'expression': {
+      const condition = compileCondition(assertion.expect, binding);
+      const holds = (view: ResponseView): boolean | null => condition.test(view.variables, view);
+      const fields = binding === 'response' ? responseFieldsIn(assertion.expect) : [];
+      const found = (view: ResponseView, shorten: Shorten): string => {
+        const value = holds(view);
+        if (value === null) return `that it cannot be evaluated: ${shorten(view.variables.expressionProblem)}`;
+        return describeCondition(value, fields, view, shorten);
+      };
+      return { ...condition, holds, found };
+    }
+  }
+}
+
+/** Says what a condition found in the `fields` of a response: the path and the names of cookies, or else only its value. */
+function describeCondition(value: boolean, fields: readonly string[], view: ResponseView, shorten: Shorten): string {
+  const facts: string[] = [];
+  // Java servers put the value of the session cookie into the path, as in /home;jsessionid=1A2B.
+  if (fields.includes('path') || fields.includes('url'))
+    facts.push(`the path ${shorten(view.path.replace(/(;[^;/=]*=)[^;/]*/g, '$1***'))}`);
+  if (fields.includes('cookies')) {
+    const names = [...view.cookies.keys()];
+    const noun = names.length === 1 ? 'cookie' : 'cookies';
+    facts.push(names.length === 0 ? 'no new cookie' : `the new ${noun} ${shorten(names.join(', '))}`);
+  }
+  if (facts.length === 0) return String(value);
+  const isComplete = fields.every((field) => ['path', 'url', 'cookies'].includes(field));
+  return `${isComplete ? '' : `${value}, with `}${facts.join(' and ')}`;
+}
+
+function compileHeaderCheck(name: string, expected: string | null): Check {
+  const template = expected === null ? null : parseTemplate(expected);
+  return {
+    neededHeaders: [name],
+    holds: ({ response, variables }) => {
+      const values = response.headers(name);
+      if (template === null) return values.length > 0;
+      const wanted = variables.render(template);
+      return wanted === null ? null : values.includes(wanted);
+    },
+    found: ({ response, variables }, shorten) => {
+      if (template !== null && variables.render(template) === null) return variables.problem;
+      const [value] = response.headers(name);
+      if (value === undefined) return 'no such header';
+      return name === 'set-cookie' ? 'another value' : `"${shorten(value)}"`;
+    },
+  };
+}
+
+/** `search` returns whether the body has what is looked for, or why it cannot look. */
+function bodyCheck(search: (view: ResponseView) => boolean | string): Check {
+  return {
+    needsBody: true,
+    holds: (view) => {
+      const has = search(view);
+      if (typeof has === 'string') return null;
+      // It may be in the part that could not be read.
+      return has || (view.response.isBodyCut || view.response.bodyProblem !== null ? null : false);
+    },
+    found: (view) => {
+      const has = search(view);
+      return typeof has === 'string' ? has : has ? 'a body with it' : bodyWithout(view);
+    },
+  };
+}
+
+function compileJsonCheck(path: string, expected: string | null): Check {
+  const find = compileJsonPath(path);
+  const template = expected === null ? null : parseTemplate(expected);
+  return {
+    needsBody: true,
+    holds: ({ json, variables }) => {
+      const nodes = json === null ? null : find(json.value, variables);
+      if (json === null || nodes === null || nodes.length > 1) return null;
+      const [node] = nodes;
+      if (node === undefined || template === null) return node !== undefined;
+      const wanted = variables.render(template);
+      if (wanted === null) return null;
+      if (Number.isSafeInteger(node.value) && wanted === String(node.value)) return true;
+      const text = json.textOf(node);
+      return text === wanted || (typeof node.value === 'number' && isSameNumber(text, wanted));
+    },
+    found: (view, shorten) => {
+      const { json, variables } = view;
+      if (json === null) return notJson(view);
+      const nodes = find(json.value, variables);
+      if (nodes === null) return variables.problem;
+      if (nodes.length !== 1) return describeMatches(nodes.length);
+      const wanted = template === null || isStatic(template) ? '' : variables.render(template);
+      if (wanted === null) return variables.problem;
+      const text = json.textOf(nodes[0]!);
+      const shown = typeof nodes[0]!.value === 'string' ? `"${shorten(text)}"` : shorten(text);
+      return wanted === '' || wanted === text ? shown : `${shown} instead of "${shorten(wanted)}"`;
+    },
+  };
+}
+
+/** Says what a response has instead of JSON. */
+export function notJson({ body, response }: ResponseView): string {
+  if (response.bodyProblem !== null) return response.bodyProblem;
+  if (body === '') return 'an empty body';
+  return response.isBodyCut ? `a body longer than ${keptBody}` : 'a body that is not JSON';
+}
+
+function bodyWithout({ body, response }: ResponseView): string {
+  if (response.bodyProblem !== null) return response.bodyProblem;
+  if (body === '') return 'an empty body';
+  return response.isBodyCut ? `a body without it in ${keptBody}` : `a body of ${body.length} characters without it`;
+}
+
+const keptBody = `the first ${keptBodyBytes / 1024 / 1024} MiB, which is all that assertions see`;

@@ -1,0 +1,169 @@
+import { LimitExceeded, spendWork, whyEvaluationFailed } from '../../../../lib/work-limit.ts';
+import type { Extraction } from '../../../plan/plan.ts';
+import { parseTemplate } from '../../../plan/template/template.ts';
+import { notJson } from './assertion.ts';
+import { compileValue } from '../values/expressions.ts';
+import { libraries } from './html-document.ts';
+import { compileJsonPath, describeMatches } from './json-path.ts';
+import { compileRegexTemplate } from './regex.ts';
+import type { ResponseView } from './response-view.ts';
+import type { Value, Variables } from '../values/variables.ts';
+
+/** Returns null if the response has no such value, and a number if that many match instead of one. */
+type Find = (view: ResponseView) => Value | number | null;
+
+/** Takes values from the responses of a step, and sets them as variables for later steps. */
+export class Extractor {
+  readonly needsBody: boolean;
+  /** The names of the headers that the extractions look at. */
+  readonly neededHeaders: readonly string[];
+  readonly #extractions: readonly { readonly name: string; readonly find: Find }[];
+
+  constructor(extractions: readonly Extraction[]) {
+    this.needsBody = extractions.some(({ type }) => type === 'jsonPath' || type === 'regex' || type === 'css');
+    this.neededHeaders = extractions.flatMap((each) =>
+      each.type === 'header' ? [each.header] : each.type === 'cookie' ? ['set-cookie'] : [],
+    );
+    this.#extractions = extractions.map((each) => ({
+      name: each.name,
+      find: withDefault(each, compileExtraction(each)),
+    }));
+  }
+
+  get isEmpty(): boolean {
+    return this.#extractions.length === 0;
+  }
+
+  /** Whether the step wants to know where a redirect leads, so that it is about the redirect itself. */
+  get takesLocation(): boolean {
+    return this.neededHeaders.some((name) => name.toLowerCase() === 'location');
+  }
+
+  /**
+   * Returns the number of values that the response does not have. Their variables keep their earlier values. Throws if an
+   * extraction reaches a limit.
+   */
+  extract(view: ResponseView, variables: Variables): number {
+    let failed = 0;
+    for (const { name, find } of this.#extractions) {
+      const found = find(view);
+      if (typeof found === 'number') variables.noteProblem(name, describeMatches(found));
+      if (found === null || typeof found === 'number') failed++;
+      else variables.assign(name, found);
+    }
+    return failed;
+  }
+}
+
+/**
+ * Says why an extraction takes no value from the response, or returns null if there simply is none. It searches again, so
+ * it is too slow for every response.
+ */
+export function whyMissing(extraction: Extraction, view: ResponseView): string | null {
+  if (extraction.type !== 'jsonPath') return null;
+  if (view.json === null) return `found ${notJson(view)}`;
+  try {
+    const count = compileJsonPath(extraction.jsonPath)(view.json.value, view.variables)?.length ?? 0;
+    return count > 0 ? `found ${describeMatches(count)}` : null;
+  } catch (error) {
+    return `found that ${whyEvaluationFailed(error)}`;
+  }
+}
+
+function withDefault(extraction: Extraction, find: Find): Find {
+  if (extraction.default === undefined) return find;
+  const fallback = compileValue(extraction.default);
+  return (view) => find(view) ?? fallback(view.variables);
+}
+
+function compileExtraction(extraction: Extraction): Find {
+  if (extraction.type === 'cookie') {
+    return (view) => {
+      const text = view.cookie(extraction.cookie);
+      return text === null ? null : asText(text);
+    };
+  }
+  const { pick } = extraction;
+  const takesAll = pick !== undefined && pick !== 'first';
+  // With a default, that takes the place of an empty list.
+  const isEmptyMissing = pick !== 'all' || extraction.default !== undefined;
+  const choose = <Match>(
+    matches: readonly Match[],
+    valueOf: (match: Match) => Value,
+    variables: Variables,
+  ): Value | null => {
+    const { length } = matches;
+    if (length === 0 && isEmptyMissing) return null;
+    if (pick === 'all') return asList(matches, valueOf);
+    return valueOf(
+      matches[pick === 'last' ? length - 1 : pick === 'random' ? Math.floor(variables.random() * length) : 0]!,
+    );
+  };
+  switch (extraction.type) {
+    case 'jsonPath': {
+      const find = compileJsonPath(extraction.jsonPath);
+      return ({ json, variables }) => {
+        const nodes = json === null ? null : find(json.value, variables);
+        if (json === null || nodes === null) return null;
+        if (pick === undefined && nodes.length > 1) return nodes.length;
+        return choose(
+          nodes,
+          (node) => ({ text: json.textOf(node), isJson: typeof node.value !== 'string' }),
+          variables,
+        );
+      };
+    }
+    case 'regex': {
+      const regexFor = compileRegexTemplate(extraction.regex);
+      return ({ body, variables }) => {
+        const regex = regexFor(variables);
+        if (regex?.ok !== true) return null;
+        return choose(regex.value.find(body, takesAll ? maxMatches : 1), asText, variables);
+      };
+    }
+    case 'css': {
+      libraries();
+      const selector = parseTemplate(extraction.css);
+      return (view) => {
+        const { variables } = view;
+        const rendered = variables.render(selector, cssEscape);
+        return rendered === null
+          ? null
+          : choose(view.html.find(rendered, extraction.attribute, takesAll), asText, variables);
+      };
+    }
+    case 'header': {
+      const name = extraction.header.toLowerCase();
+      return ({ response, variables }) => choose(response.headers(name), asText, variables);
+    }
+  }
+}
+
+/** A regular expression may match at each character of a body. */
+const maxMatches = 10_000;
+
+const asText = (text: string): Value => ({ text, isJson: false });
+
+/** Matches inside each other repeat the same text, so a list can be far longer than its body. */
+const maxListLength = 64 * 1024 * 1024;
+
+function asList<Match>(matches: readonly Match[], valueOf: (match: Match) => Value): Value {
+  let length = 0;
+  const items = matches.map((match) => {
+    const { text, isJson } = valueOf(match);
+    const item = isJson ? text : JSON.stringify(text);
+    spendWork(4 + (item.length >> 2), 'an extraction');
+    if ((length += item.length + 1) > maxListLength)
+      throw new LimitExceeded(`the values of an extraction are longer than ${maxListLength / 2 ** 20} MiB; narrow it`);
+    return item;
+  });
+  return { text: `[${items.join(',')}]`, isJson: true };
+}
+
+/** Escapes a value so that a selector takes it literally, in quotes and outside of them. */
+function cssEscape(value: string): string {
+  spendWork(value.length * 50, 'a CSS selector');
+  return value
+    .toWellFormed()
+    .replace(/[^A-Za-z\u0080-\uffff]/g, (character) => `\\${character.charCodeAt(0).toString(16)} `);
+}

@@ -1,0 +1,138 @@
+import type * as cssSelect from 'css-select';
+import type * as htmlparser2 from 'htmlparser2';
+import { createRequire } from 'node:module';
+import { spendWork, withWorkLimit } from '../../../../lib/work-limit.ts';
+
+/** Browsers, too, stop nesting elements at this depth. */
+const maxDepth = 512;
+const maxElements = 20_000;
+
+/** A page, parsed whatever it contains. Parsing and searching throw LimitExceeded if they take too much work. */
+export class HtmlDocument {
+  readonly #topElements: HtmlElement[];
+
+  constructor(text: string) {
+    const { DomHandler, Parser } = libraries().parser;
+    let elements = 0;
+    let tooDeep = 0;
+    class BoundedHandler extends DomHandler {
+      get depth(): number {
+        return this.tagStack.length;
+      }
+
+      override onopentag(name: string, attributes: Record<string, string>): void {
+        if (++elements === maxElements) parser.pause();
+        super.onopentag(name, attributes);
+        if (this.tagStack.length <= maxDepth) return;
+        tooDeep++;
+        super.onclosetag();
+      }
+
+      override onclosetag(): void {
+        if (tooDeep > 0) tooDeep--;
+        else super.onclosetag();
+      }
+    }
+    // For a tag, the parser may look through all elements that are open.
+    const countTag = (): void => spendWork((handler.depth + tooDeep) >> 2, 'parsing HTML');
+    class CountingParser extends Parser {
+      override onopentagname(start: number, end: number): void {
+        countTag();
+        super.onopentagname(start, end);
+      }
+
+      override onclosetag(start: number, end: number): void {
+        countTag();
+        super.onclosetag(start, end);
+      }
+    }
+    const handler = new BoundedHandler();
+    const parser = new CountingParser(handler);
+    withWorkLimit(() => parser.end(text));
+    this.#topElements = handler.root.children.filter(isElement);
+  }
+
+  /** Returns the elements that match, in the order of the page. */
+  elements(selector: string): readonly HtmlElement[] {
+    const { select, options } = libraries();
+    return withWorkLimit(() => select.selectAll(this.#compile(selector), this.#topElements, options));
+  }
+
+  /** Returns an attribute, or else the text, of the first element that matches, or of all that have it. */
+  find(selector: string, attribute: string | null, takesAll = false): readonly string[] {
+    const { select, parser, options } = libraries();
+    return withWorkLimit(() => {
+      const elements = takesAll
+        ? this.elements(selector)
+        : [select.selectOne(this.#compile(selector), this.#topElements, options) ?? []].flat();
+      if (attribute === null) return elements.map((element) => parser.DomUtils.textContent(counted(element)).trim());
+      return elements.flatMap((element) => parser.DomUtils.getAttributeValue(element, attribute) ?? []);
+    });
+  }
+
+  /** Given a text that starts with + or ~, the library would first list the siblings of each top element. */
+  #compile(selector: string): (element: HtmlElement) => boolean {
+    const { select, options } = libraries();
+    return select.compile(selector, options, this.#topElements);
+  }
+}
+
+const subject = 'a CSS selector';
+const isElement = (node: HtmlNode): node is HtmlElement => 'attribs' in node;
+
+/** Counts the work of collecting the text of a node, and returns the node. */
+function counted(node: HtmlNode): HtmlNode {
+  spendWork('data' in node ? 2 + (node.data.length >> 2) : 2, subject);
+  if ('children' in node) node.children.forEach(counted);
+  return node;
+}
+
+/** The library reads a page only through its adapter, so that is where the work of a selector is counted. */
+function countingOptions({ DomUtils }: typeof htmlparser2): Libraries['options'] {
+  let isTurn = false;
+  return {
+    adapter: {
+      ...DomUtils,
+      isTag(node): node is HtmlElement {
+        // Every loop over nodes asks this, and it takes less than a unit.
+        if ((isTurn = !isTurn)) spendWork(1, subject);
+        return isElement(node);
+      },
+      getAttributeValue(element, name) {
+        const value = DomUtils.getAttributeValue(element, name);
+        spendWork(1 + ((value?.length ?? 0) >> 3), subject);
+        return value;
+      },
+      // oxlint-disable-next-line typescript/no-deprecated -- css-select uses it, and `:contains` must keep seeing <br> as a line break
+      getText: (node) => DomUtils.getText(counted(node)),
+      // The library's takes quadratic time, and top elements never contain each other.
+      removeSubsets: (nodes) => nodes,
+      prevElementSibling(node) {
+        let previous = node.prev;
+        for (; previous !== null && !isElement(previous); previous = previous.prev) spendWork(1, subject);
+        return previous;
+      },
+    },
+  };
+}
+
+type HtmlNode = ReturnType<typeof htmlparser2.parseDocument>['children'][number];
+export type HtmlElement = Extract<HtmlNode, { readonly attribs: unknown }>;
+
+interface Libraries {
+  readonly select: typeof cssSelect;
+  readonly parser: typeof htmlparser2;
+  readonly options: cssSelect.Options<HtmlNode, HtmlElement>;
+}
+let loaded: Libraries | null = null;
+
+/**
+ * Loads the libraries, which takes 40 ms or more, so few plans should pay for it. Those with CSS selectors call this
+ * before the run, or else their first responses would wait for it and the target would seem slow.
+ */
+export function libraries(): Libraries {
+  if (loaded !== null) return loaded;
+  const load = createRequire(import.meta.url);
+  const parser = load('htmlparser2') as typeof htmlparser2;
+  return (loaded = { select: load('css-select') as typeof cssSelect, parser, options: countingOptions(parser) });
+}

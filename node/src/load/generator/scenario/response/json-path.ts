@@ -1,0 +1,110 @@
+import parse from 'jsonpath-rfc9535/parser';
+import { unicodeEscape } from '../../../../lib/escape/terminal.ts';
+import { spendWork, withWorkLimit } from '../../../../lib/work-limit.ts';
+import { parseTemplate, type Template } from '../../../plan/template/template.ts';
+import { queryJson } from './json-query.ts';
+import { isStatic, type Variables } from '../values/variables.ts';
+
+/** A value in a JSON document, and the names and indexes that lead to it. */
+export interface JsonNode {
+  readonly value: unknown;
+  readonly path: readonly (string | number)[];
+}
+
+/**
+ * Returns the nodes of a document that match, or null if the path lacks a value; `problem` of the variables says why.
+ * Throws LimitExceeded if that takes too much work.
+ */
+export type JsonPath = (document: unknown, variables: Variables) => readonly JsonNode[] | null;
+
+/**
+ * Compiles a JSONPath (RFC 9535), which may contain variables. Most paths consist only of names and indexes and are
+ * evaluated directly; the others are parsed by the library.
+ */
+export function compileJsonPath(text: string): JsonPath {
+  const template = parseTemplate(text);
+  if (isStatic(template)) return compileFixed(text);
+  let last: { readonly text: string; readonly find: ReturnType<typeof compileFixed> } | null = null;
+  return (document, variables) => {
+    const rendered = render(template, variables);
+    if (rendered === null) return null;
+    try {
+      if (last?.text !== rendered) last = { text: rendered, find: compileFixed(rendered) };
+    } catch (error) {
+      if ((error as Error).name !== 'SyntaxError') throw error;
+      // Such as an index of 1.5.
+      return variables.refuse(template, 'does not fit its place in the JSONPath');
+    }
+    return last.find(document);
+  };
+}
+
+function compileFixed(text: string): (document: unknown) => readonly JsonNode[] {
+  const segments = singularSegments(text);
+  if (segments !== null) {
+    return (document) => {
+      const node = nodeAt(document, segments);
+      return node === null ? [] : [node];
+    };
+  }
+  const query = parse(text);
+  return (document) => withWorkLimit(() => queryJson(query.segments, document));
+}
+
+/** Says why the nodes that match are of no use, and what to do if there are too many. */
+export const describeMatches = (count: number): string =>
+  count === 0
+    ? 'no such value'
+    : `${count} values instead of one (narrow the JSONPath with an index or a filter, or give its extraction a "pick")`;
+
+/**
+ * Puts values into a path: in quotes as text, whatever characters they contain, and elsewhere as numbers, true, false or
+ * null. Returns null if a value is missing or not allowed where the path has it.
+ */
+function render(template: Template, variables: Variables): string | null {
+  let text = '';
+  for (const part of template) {
+    const value = typeof part === 'string' ? part : variables.get(part.variable);
+    if (value === undefined) return null;
+    spendWork(value.length * parsingUnits, 'a JSONPath');
+    if (typeof part === 'string') text += value;
+    else if (endsInQuotes(text)) text += value.toWellFormed().replace(/['"\\\u0000-\u001f]/g, unicodeEscape);
+    else if (/^(?:-?\d+(?:\.\d+)?|true|false|null)$/.test(value)) text += value;
+    else return variables.refuse([part], 'is not a number, so the JSONPath needs it in quotes');
+  }
+  return text;
+}
+
+/** What the parser takes for a character. */
+const parsingUnits = 20;
+
+const endsInQuotes = (path: string): boolean => /['"]/.test(path.replace(/'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"/g, ''));
+
+/** Follows names and indexes from the root of a document. A negative index counts from the end of a list. */
+export function nodeAt(document: unknown, path: JsonNode['path']): JsonNode | null {
+  let value = document;
+  for (const segment of path) {
+    if (typeof value !== 'object' || value === null) return null;
+    if (typeof segment === 'number') {
+      if (!Array.isArray(value)) return null;
+      const index = segment < 0 ? value.length + segment : segment;
+      if (index < 0 || index >= value.length) return null;
+      value = value[index] as unknown;
+    } else {
+      if (Array.isArray(value) || !Object.hasOwn(value, segment)) return null;
+      value = (value as Record<string, unknown>)[segment];
+    }
+  }
+  return { value, path };
+}
+
+/** Parses a path of names without escapes and integer indexes. Returns null for any other JSONPath. */
+function singularSegments(text: string): readonly (string | number)[] | null {
+  if (!/^\$(?:\.[A-Za-z_][A-Za-z0-9_]*|\[(?:0|-?[1-9]\d{0,8})\]|\['[^'"\\]*'\]|\["[^'"\\]*"\])*$/.test(text))
+    return null;
+  const segments: (string | number)[] = [];
+  for (const [, dotted, index, quoted] of text.matchAll(/\.([A-Za-z_]\w*)|\[(-?\d+)\]|\[['"]([^'"]*)['"]\]/g)) {
+    segments.push(index === undefined ? (dotted ?? quoted!) : Number(index));
+  }
+  return segments;
+}

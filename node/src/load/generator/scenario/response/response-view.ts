@@ -1,0 +1,89 @@
+import type { Response } from '../../response.ts';
+import { CookieJar, type ReceivedCookies } from '../../http/cookie-jar.ts';
+import { HtmlDocument } from './html-document.ts';
+import { JsonDocument } from './json-document.ts';
+import type { Variables } from '../values/variables.ts';
+
+/** The requests that led to a response: that of the step, and its redirects. */
+export interface RequestChain {
+  /** The origin of the last request, and its path with the query. */
+  readonly lastRequest: { readonly origin: { readonly id: string }; readonly path: string };
+  /** Of all responses, in order. */
+  readonly receivedCookies: readonly ReceivedCookies[];
+  /** Returns the value of a cookie that a redirect has set or the user already has, or null. */
+  cookie(name: string): string | null;
+}
+
+/** A response as extractions and assertions see it. Body and JSON are decoded on first use. */
+export class ResponseView {
+  readonly response: Response;
+  readonly responseMs: number;
+  readonly variables: Variables;
+  readonly #chain: RequestChain | null;
+  #cookies: ReadonlyMap<string, string> | null = null;
+  #body: string | null = null;
+  #html: HtmlDocument | null = null;
+  #json: JsonDocument | null | undefined = undefined;
+
+  constructor(response: Response, responseMs: number, variables: Variables, chain: RequestChain | null = null) {
+    this.#chain = chain;
+    this.response = response;
+    this.responseMs = responseMs;
+    this.variables = variables;
+  }
+
+  get body(): string {
+    return (this.#body ??= this.response.bodyText());
+  }
+
+  /** The body as HTML, which every text is to some degree. */
+  get html(): HtmlDocument {
+    return (this.#html ??= new HtmlDocument(this.body));
+  }
+
+  /**
+   * Returns the value that the response gives a cookie, or else the one that the user already has for it. Null if there is
+   * none.
+   */
+  cookie(name: string): string | null {
+    return cookieIn(this.response.headers('set-cookie'), name) ?? this.#chain?.cookie(name) ?? null;
+  }
+
+  /** The path where the redirects ended, without the query. */
+  get path(): string {
+    return this.#chain?.lastRequest.path.split('?', 1)[0] ?? '';
+  }
+
+  /** Reading it counts as reading a secret, so that no failure of an expression quotes the query. */
+  get url(): string {
+    this.variables.secretReads++;
+    const request = this.#chain?.lastRequest;
+    return request === undefined ? '' : request.origin.id + request.path;
+  }
+
+  /** The cookies that the responses have set and not deleted again. Reading them counts as reading a secret too. */
+  get cookies(): ReadonlyMap<string, string> {
+    this.variables.secretReads++;
+    if (this.#cookies !== null) return this.#cookies;
+    // An empty jar refuses, replaces and deletes by the same rules as that of the user.
+    const jar = new CookieJar();
+    for (const received of this.#chain?.receivedCookies ?? []) jar.receive(received);
+    return (this.#cookies = jar.values());
+  }
+
+  /** The body as JSON, or null if it is not JSON or was cut. */
+  get json(): JsonDocument | null {
+    if (this.#json === undefined) this.#json = JsonDocument.parse(this.response.jsonText?.() ?? this.body);
+    return this.#json;
+  }
+}
+
+/** Returns the value of a cookie in a list of Set-Cookie headers, of which the last one counts, or null. */
+export function cookieIn(headers: readonly string[], name: string): string | null {
+  for (const line of headers.toReversed()) {
+    const pair = line.split(';', 1)[0]!;
+    const at = pair.indexOf('=');
+    if (at !== -1 && pair.slice(0, at).trim() === name) return pair.slice(at + 1).trim();
+  }
+  return null;
+}

@@ -1,0 +1,93 @@
+import type { NameValue, Step } from '../../plan/plan.ts';
+import type { Segment } from '../../measure/during-load.ts';
+import type { ErrorCategory, StepMeasurements } from '../../measure/measurements.ts';
+import type { SecretMask } from '../../secrets/secret-mask.ts';
+import type { Response } from '../response.ts';
+import type { Extractor } from './response/extractor.ts';
+import type { Random } from './values/random.ts';
+import type { ResponseChecker } from './response/response-checker.ts';
+import type { RequestChain } from './response/response-view.ts';
+import type { UserState } from './user-state.ts';
+import type { Variables } from './values/variables.ts';
+
+/** What a step keeps open for its inner steps, such as a WebSocket. */
+export interface Scope {
+  /** How it has broken, if no inner step has failed for that. The step that opened it then fails after them. */
+  readonly unreportedFailure: { readonly category: ErrorCategory; readonly reason: string } | null;
+  /** Called once, when the inner steps have ended or failed. At the end of a run, `Protocol.close` is called instead. */
+  close(nowMs: number): void;
+}
+
+/** The parts of a request that may hold secrets. */
+export interface Sent {
+  readonly path: string;
+  readonly headers: readonly NameValue[];
+  readonly body: unknown;
+}
+
+/** An iteration as its current step sees it. Steps that run in parallel share its user, state and variables. */
+export interface StepContext {
+  readonly user: number;
+  readonly state: UserState;
+  readonly variables: Variables;
+  readonly random: Random;
+  /** The planned start of the step on the monotonic clock. Its response time counts from here. */
+  readonly plannedMs: number;
+  /** The planned start of the iteration. */
+  readonly startedMs: number;
+  readonly measured: StepMeasurements;
+  /** The segment of the load in which the attempt began. */
+  readonly segment: Segment;
+  /** The Authorization header from `auth`, or null. It must go only to the origin of `baseUrl`. */
+  readonly authorization: string | null;
+  /** What the nearest enclosing step has opened. Null if there is none. */
+  readonly scope: Scope | null;
+  /** The latest request, whose credentials the target may repeat. The protocol sets it. */
+  sent: Sent | null;
+  /** Returns the mask that every text must pass before it is recorded. Making one takes time, so call it only for that. */
+  mask(): SecretMask;
+  /** Gives the inner steps their scope. Call it before `end`. */
+  open(scope: Scope): void;
+  /**
+   * Applies the assertions of the step, and its extractions if they hold. Returns why the step failed, or null. The status
+   * and the Retry-After header also decide whether a failed step is tried again.
+   */
+  judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null;
+  /** Counts the step and continues the iteration. `reason` explains a failure, unless its category says it all. */
+  end(failure: ErrorCategory | null, reason: string, nowMs: number): void;
+  /** Reports that the end of the run has cut off a step that waited for the target, and whether that is a timeout. */
+  giveUp(waitedUs: number, hasFailed: boolean): void;
+}
+
+/** Starts one attempt at a step, which calls `context.end` exactly once, possibly before this returns. */
+export type StartStep = (context: StepContext, nowMs: number) => void;
+
+/** What the flow around a step asks of its protocol. */
+export interface StepNeeds {
+  /** For one attempt: the timeout of the step, or else that of its scenario or the plan. */
+  readonly timeoutMs: number;
+  /** Whether responses must keep their body, and which of their headers. */
+  readonly body: boolean;
+  readonly headers: readonly string[];
+}
+
+/** Carries out the steps of one kind for all iterations of a generator. */
+export interface Protocol {
+  /** Throws PLAN_INVALID for a step that validation would refuse. */
+  compile(step: Step, checker: ResponseChecker, extractor: Extractor, needs: StepNeeds): StartStep;
+  /** Fails the steps that are past their deadline. Called every few milliseconds. */
+  expire(nowMs: number): void;
+  /** The earliest deadline. Infinity if there is none. */
+  readonly nextDeadlineMs: number;
+  /** Since when work has waited for the generator. Infinity if none does. */
+  readonly waitingSinceMs: number;
+  /** What is lacking to open connections for the steps that wait. Null if none waits. */
+  readonly shortage: 'processor' | 'sockets' | null;
+  /** Records how long the steps that have waited long for the target had done so at this instant. */
+  noteLongWaits(atMs: number): void;
+  /** Cancels all steps without ending them, and records how long they have waited. The load ended at `loadEndMs`. */
+  close(loadEndMs: number): void;
+}
+
+/** The protocol for each kind of step in a plan. Several kinds may share one. */
+export type Protocols = Readonly<Partial<Record<string, Protocol>>>;

@@ -1,0 +1,75 @@
+import { spend } from '../../../plan/expression/budget.ts';
+import { parseTemplate } from '../../../plan/template/template.ts';
+import { jsonTemplateToken } from '../../../plan/template/used-variables.ts';
+import { checkLength, maxBodyLength, type Value, type Variables } from './variables.ts';
+
+/** How a value is written into JSON. */
+type Place =
+  /** As part of a text. */
+  | 'in text'
+  /** As a whole text, unless the variable holds a value from JSON, which keeps its type. */
+  | 'text'
+  /** Like a value in YAML without quotes: numbers, true, false and null are not texts. */
+  | 'value';
+type Piece = string | { readonly variable: string; readonly place: Place };
+
+/** A JSON text with variables in its strings (`"a ${b}"`), or in place of a value (`[${a}]`). */
+export class JsonTemplate {
+  readonly #pieces: readonly Piece[];
+
+  /** Throws PLAN_INVALID if a string is not a valid template. */
+  constructor(text: string) {
+    const pieces: Piece[] = [];
+    let end = 0;
+    for (const match of text.matchAll(jsonTemplateToken)) {
+      const [token, variable] = match;
+      pieces.push(text.slice(end, match.index));
+      end = match.index + token.length;
+      if (variable !== undefined) pieces.push({ variable, place: 'value' });
+      else pieces.push(...piecesOf(token, text[end] === ':'));
+    }
+    this.#pieces = [...pieces, text.slice(end)];
+  }
+
+  get isFixed(): boolean {
+    return this.#pieces.every((piece) => typeof piece === 'string');
+  }
+
+  /** Returns null if a value is missing, or if it exceeds a limit. `variables` may be null if `isFixed`. */
+  render(variables: Variables | null, maxLength = maxBodyLength): string | null {
+    const render = (): string | null => {
+      let text = '';
+      for (const piece of this.#pieces) {
+        const part = typeof piece === 'string' ? piece : written(variables?.lookUp(piece.variable), piece.place);
+        if (part === null) return null;
+        spend(3 * part.length);
+        checkLength(text.length + part.length, maxLength);
+        text += part;
+      }
+      return text;
+    };
+    return variables === null ? render() : variables.bounded(render);
+  }
+}
+
+/** Splits a string token. The name of a field is always text. */
+function piecesOf(token: string, isName: boolean): readonly Piece[] {
+  if (!token.includes('${')) return [token];
+  const parts = parseTemplate(JSON.parse(token) as string);
+  const [first] = parts;
+  if (parts.length === 1 && typeof first === 'object' && !isName) return [{ variable: first.variable, place: 'text' }];
+  const inside = parts.map((part): Piece => {
+    return typeof part === 'string' ? escaped(part) : { variable: part.variable, place: 'in text' };
+  });
+  return ['"', ...inside, '"'];
+}
+
+function written(value: Value | undefined, place: Place): string | null {
+  if (value === undefined) return null;
+  const { text, isJson } = value;
+  if (place === 'in text') return escaped(text);
+  return isJson || (place === 'value' && isScalar.test(text)) ? text : JSON.stringify(text);
+}
+
+const escaped = (text: string): string => JSON.stringify(text).slice(1, -1);
+const isScalar = /^(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)$/;

@@ -1,0 +1,258 @@
+import { convertInPieces, ExpressionFailure, spend, withBudget } from '../../../plan/expression/budget.ts';
+import { programOf, type Program, type Scope } from '../../../plan/expression/program.ts';
+import type { Subject } from '../../../plan/expression/subject.ts';
+import { plainValue, typedValue, type Value } from '../../../plan/expression/values.ts';
+import { withoutCredentials } from '../../../plan/template/expression-text.ts';
+import type { SecretValues } from '../../../plan/secrets.ts';
+import { isExpression, placeholdersOf, type Template } from '../../../plan/template/template.ts';
+import { clip } from '../../../plan/values/units.ts';
+import { IterationRandom } from './iteration-random.ts';
+
+export type { Value };
+
+export interface NamedValue extends Value {
+  readonly name: string;
+}
+
+/** Supplies the values that change from call to call. Tests replace this. */
+export interface VariableSources {
+  readonly unixMs: () => number;
+  readonly uuid: () => string;
+  /** What the plan reads from this machine. Absent if that is nothing. */
+  readonly secrets?: SecretValues;
+  readonly runSecrets?: { holdsSecret(name: string): boolean };
+  /** Random values follow from this and the number of the iteration. */
+  readonly seed?: number;
+  /** What each iteration starts with: `variables` of the plan, then those of the setup. To change them, replace the list. */
+  readonly shared?: readonly NamedValue[];
+}
+
+/** The longest body from a template, just below the longest text that JavaScript can hold. */
+export const maxBodyLength = 500 * 1024 * 1024;
+/** The longest other text from a template. It may still be encoded, which makes it up to nine times as long. */
+export const maxTextLength = 50 * 1024 * 1024;
+
+/** Throws ExpressionFailure if a text that is being rendered would be longer than `maxLength`. */
+export function checkLength(length: number, maxLength: number): void {
+  if (length > maxLength) throw new ExpressionFailure(`its text would be longer than ${maxLength / 1024 / 1024} MiB`);
+}
+
+const sharedByName = new WeakMap<readonly NamedValue[], ReadonlyMap<string, Value>>();
+/** A step computes far fewer. */
+const maxDerivedSecrets = 100;
+
+/**
+ * The variables of an iteration. The built-in ones are `timestamp` (Unix time in milliseconds, at each use),
+ * `iteration` (a number that no other iteration of the run has), `user` (the number of the virtual user; in open models,
+ * each arrival is a separate user), and `uuid` and `newUuid` (a new one at each use). Those that were set take
+ * precedence.
+ */
+export class Variables implements Scope {
+  iteration = 0;
+  user = 0;
+  /** Why the last variable, expression or template that failed has no value. It is not masked yet. */
+  problem = '';
+  /** Why the last expression failed, without the expression itself. */
+  expressionProblem = '';
+  /** How often a secret has been read. What is computed while this grows is a secret too. */
+  secretReads = 0;
+  readonly #sources: VariableSources;
+  readonly #values = new Map<string, Value>();
+  #shared: ReadonlyMap<string, Value> | null = null;
+  /** What was found instead of the values that could not be extracted, where that is known. */
+  readonly #problems = new Map<string, string>();
+  #random: IterationRandom | null = null;
+  #derivedSecrets: string[] | null = null;
+
+  constructor(sources: VariableSources) {
+    this.#sources = sources;
+  }
+
+  begin(iteration: number, user: number): void {
+    this.iteration = iteration;
+    this.user = user;
+    this.#random = this.#derivedSecrets = null;
+    if (this.#values.size > 0) this.#values.clear();
+    if (this.#problems.size > 0) this.#problems.clear();
+    const { shared } = this.#sources;
+    if (shared === undefined) return;
+    if (!sharedByName.has(shared)) sharedByName.set(shared, new Map(shared.map((each) => [each.name, each])));
+    this.#shared = sharedByName.get(shared)!;
+  }
+
+  noteProblem(name: string, found: string): void {
+    this.#problems.set(name, found);
+  }
+
+  whyUnset(name: string): string {
+    const found = this.#problems.get(name);
+    return `\${${name}} is not set${found === undefined ? '' : `, because its extraction found ${found}`}`;
+  }
+
+  /** Notes that what a template has rendered cannot be used, as in "contains a line break". Returns null. */
+  refuse(template: Template, why: string): null {
+    const names = [...new Set(placeholdersOf(template))].map((text) => `\${${shown(text)}}`);
+    this.problem = `the value of ${names.join(' or ')} ${why}`;
+    return null;
+  }
+
+  /** `isJson` means that the value is a number, true, false, null, a list or an object of a JSON document. */
+  set(name: string, text: string, isJson = false): void {
+    this.#values.set(name, { text, isJson });
+  }
+
+  assign(name: string, value: Value): void {
+    this.#values.set(name, value);
+  }
+
+  /** Returns the given variables as `set` takes them. Leaves out those that no step or row has set. */
+  extractedBy(
+    names: readonly string[],
+  ): readonly { readonly name: string; readonly value: string; readonly isJson: boolean }[] {
+    return names.flatMap((name) => {
+      const value = this.#values.get(name);
+      return value === undefined ? [] : [{ name, value: value.text, isJson: value.isJson }];
+    });
+  }
+
+  /** Returns all that steps or a row have set, as plain data. */
+  export(): readonly NamedValue[] {
+    return [...this.#values].map(([name, value]) => ({ ...value, name }));
+  }
+
+  /** Returns the value of what a `${...}` holds: a name or an expression. If it has none, `problem` says why. */
+  lookUp(text: string): Value | undefined {
+    const value = this.#named(text);
+    if (value !== undefined) return value;
+    if (!isExpression(text)) {
+      this.problem = this.whyUnset(text);
+      return undefined;
+    }
+    const reads = this.secretReads;
+    const computed = this.evaluate(text, programOf(text), plainValue) ?? undefined;
+    return computed === undefined || reads === this.secretReads ? computed : this.asSecret(computed);
+  }
+
+  get(text: string): string | undefined {
+    return this.lookUp(text)?.text;
+  }
+
+  /**
+   * Renders a template. Returns null if one of its values is missing, or if it exceeds a limit. `write` replaces
+   * characters of the values on the way.
+   */
+  render(template: Template, write?: (value: string) => string, maxLength = maxTextLength): string | null {
+    return this.bounded(() => {
+      let text = '';
+      for (const part of template) {
+        let value = typeof part === 'string' ? part : this.get(part.variable);
+        if (value === undefined) return null;
+        spend(value.length);
+        if (write !== undefined && typeof part !== 'string') value = convertInPieces(value, write);
+        checkLength(text.length + value.length, maxLength);
+        text += value;
+      }
+      return text;
+    });
+  }
+
+  /** Gives all templates that `render` renders one budget. Returns null if it throws ExpressionFailure, or exceeds a limit. */
+  bounded<Result>(render: () => Result): Result | null {
+    try {
+      return withBudget(render);
+    } catch (error) {
+      if (!(error instanceof ExpressionFailure)) throw error;
+      this.problem = `a template failed: ${error.message}`;
+      return null;
+    }
+  }
+
+  /** Evaluates the program of `source`. Returns null if it fails, or if `convert` refuses its value by ExpressionFailure. */
+  evaluate<Result>(
+    source: string,
+    program: Program,
+    convert: (typed: unknown) => Result,
+    subject?: Subject,
+  ): Result | null {
+    const reads = this.secretReads;
+    try {
+      return withBudget(() => convert(program.evaluate(this, subject)));
+    } catch (error) {
+      if (!(error instanceof ExpressionFailure)) throw error;
+      // The library quotes values, and nobody knows what this expression has made of a secret on the way.
+      const isSafe = reads === this.secretReads || !error.mayQuoteValues;
+      const why = isSafe ? error.message : 'the reason is hidden, because it uses a secret';
+      this.expressionProblem = why;
+      this.problem = `the expression ${shown(source)} failed: ${why}`;
+      return null;
+    }
+  }
+
+  /** Marks a value that was computed while `secretReads` grew, and hides it for the rest of the iteration. */
+  asSecret(value: Value): Value {
+    const { text, isJson } = value;
+    // Hiding these would hide the same words everywhere, and they give nothing away.
+    if (text === 'true' || text === 'false' || text === 'null') return value;
+    this.hide(text);
+    return { text, isJson, isSecret: true };
+  }
+
+  /** Makes a text one of the `secrets()` for the rest of the iteration. */
+  hide(text: string): void {
+    const hidden = (this.#derivedSecrets ??= []);
+    if (!hidden.includes(text) && hidden.push(text) > maxDerivedSecrets) hidden.shift();
+  }
+
+  /** Lists the secrets of this machine, and the values that were computed from them. */
+  secrets(): readonly string[] {
+    const values = [...(this.#shared?.values() ?? []), ...this.#values.values()];
+    const marked = values.flatMap(({ text, isSecret }) => (isSecret ? [text] : []));
+    return [...new Set([...Object.values(this.#sources.secrets ?? {}), ...marked, ...(this.#derivedSecrets ?? [])])];
+  }
+
+  typed(name: string): unknown {
+    const value = this.#named(name);
+    if (value === undefined) return undefined;
+    const isNumber = (name === 'iteration' || name === 'user' || name === 'timestamp') && !this.#values.has(name);
+    return isNumber ? BigInt(value.text) : typedValue(value);
+  }
+
+  /** Returns the next number in [0, 1) of this iteration's own sequence. */
+  random(): number {
+    return (this.#random ??= new IterationRandom(this.#sources.seed ?? 0, this.iteration)).next();
+  }
+
+  unixMs(): number {
+    return this.#sources.unixMs();
+  }
+
+  #named(name: string): Value | undefined {
+    const value = this.#values.get(name) ?? this.#shared?.get(name) ?? this.#builtin(name);
+    if (value !== undefined && (value.isSecret || this.#sources.runSecrets?.holdsSecret(name))) this.secretReads++;
+    return value;
+  }
+
+  #builtin(name: string): Value | undefined {
+    switch (name) {
+      case 'timestamp':
+        return { text: String(this.#sources.unixMs()), isJson: false };
+      case 'iteration':
+        return { text: String(this.iteration), isJson: false };
+      case 'user':
+        return { text: String(this.user), isJson: false };
+      case 'uuid':
+      case 'newUuid':
+        return { text: this.#sources.uuid(), isJson: false };
+      default: {
+        const text = this.#sources.secrets?.[name];
+        return typeof text === 'string' ? { text, isJson: false, isSecret: true } : undefined;
+      }
+    }
+  }
+}
+
+const shown = (source: string): string => clip(withoutCredentials(source.trim()), 100);
+
+export function isStatic(template: Template): boolean {
+  return template.every((part) => typeof part === 'string');
+}

@@ -1,0 +1,70 @@
+import type { Percentiles } from '../../result/schema/report.ts';
+
+/** What a search may do. Rates are iterations per second. */
+export interface SearchLimits {
+  readonly minPerSecond: number;
+  readonly maxPerSecond: number;
+  readonly durationMs: number;
+}
+
+/** A run that the search asks for. A `probe` is a short one at the lowest rate, to see whether the target has recovered. */
+export interface PlannedRun {
+  readonly purpose: 'search' | 'confirm' | 'probe';
+  readonly ratePerSecond: number;
+  readonly durationMs: number;
+  /** The time without load before it. */
+  readonly pauseMs: number;
+}
+
+/** One run of a search, and what it showed. */
+export interface SearchRun extends PlannedRun {
+  readonly runId: string;
+  /**
+   * - held, failed: the target held the rate, or did not. A probe holds if the target has recovered.
+   * - generators, workers: the rate was not sent, because of the generators or of the plan's limit on iterations in flight.
+   * - lost: load or measurements are missing, so the run has to be repeated.
+   * - stopped, aborted: the search cannot go on.
+   */
+  readonly result: 'held' | 'failed' | 'generators' | 'workers' | 'lost' | 'stopped' | 'aborted';
+  /** Why it did not hold, as a clause such as "response times kept growing". */
+  readonly reason: string | null;
+  /** For how long the load was sent. An overloaded run ends before `durationMs`. */
+  readonly sentMs: number;
+  readonly requestsPerSecond: number;
+  readonly failedShare: number;
+  readonly response: Percentiles;
+  readonly service: Percentiles;
+}
+
+export interface Conclusion {
+  /**
+   * - found: `held` is confirmed, and the target failed at `limit`, at most 5 % above it.
+   * - max: the highest allowed rate held. none: the lowest rate failed.
+   * - notRecovered, unstable: the target stayed slow after an overload, or its answers kept contradicting each other.
+   * - The others are the results of the run that ended the search.
+   */
+  readonly outcome:
+    | 'found'
+    | 'max'
+    | 'none'
+    | 'notRecovered'
+    | 'unstable'
+    | Exclude<SearchRun['result'], 'held' | 'failed'>;
+  /** Why the search ended before its time. */
+  readonly reason: string | null;
+  /** The run at the highest rate that held. */
+  readonly held: SearchRun | null;
+  /** The run at the lowest rate that did not. */
+  readonly limit: SearchRun | null;
+}
+
+/** The result of `tutti capacity`. */
+export interface Capacity extends Conclusion, SearchLimits {
+  readonly schema: 'tutti.capacity/1';
+  readonly planName: string | null;
+  readonly target: string;
+  /** The thresholds that each run had to meet. */
+  readonly thresholds: readonly string[];
+  /** In the order of time. */
+  readonly runs: readonly SearchRun[];
+}

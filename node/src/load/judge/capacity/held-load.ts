@@ -1,0 +1,133 @@
+import { describeThreshold, isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
+import type { HeldLoad, Overload, Period, RunPeriod, RunReport } from '../../result/schema/report.ts';
+import type { ReportInput } from '../../result/build/report-input.ts';
+import { periodOf } from '../../result/build/periods.ts';
+import { mergeSpans, type Series } from '../../measure/timeline/timeline.ts';
+import {
+  allowedFailedShare,
+  isSlowerThan,
+  medianOf,
+  overloadIn,
+  sumOf,
+  type Timelines,
+  type Window,
+  within,
+} from './rule.ts';
+
+const minWindowSeconds = 5;
+/** These bound the work for a long run. */
+const windowsPerRun = 20;
+const maxWindows = 60;
+
+interface Judged {
+  readonly periods: readonly RunPeriod[];
+  readonly ratePerSecond: number;
+  readonly overload: Overload | null;
+  readonly meanMs: number;
+}
+
+/** Returns the highest rate that held, if the run has ended, its load grew, and it was long enough to tell. */
+export function heldLoadOf(input: ReportInput, timelines: Timelines): Pick<RunReport, 'held'> {
+  // The first rules leave out the requests without an answer, which are the sign of overload.
+  if (!input.settled || input.run.rules === undefined || !grows(input)) return {};
+  const windows = windowsOf(input.run.durationMs).flatMap((window) => judge(input, timelines, window));
+  let best: Judged | undefined;
+  let last: Judged | undefined;
+  let limit: Overload | undefined;
+  let isRecovering = false;
+  for (const window of windows) {
+    // A queue that has stopped growing for a moment is still there.
+    isRecovering =
+      window.overload !== null || (isRecovering && last !== undefined && isSlowerThan(window.meanMs, last.meanMs));
+    if (isRecovering) {
+      // Users that wait for a slow target start fewer iterations, so only their number shows that the load is no lower.
+      if (best === undefined || loadOf(window, input) >= loadOf(best, input)) limit ??= window.overload ?? undefined;
+      continue;
+    }
+    last = window;
+    if (window.ratePerSecond > (best?.ratePerSecond ?? 0)) [best, limit] = [window, undefined];
+  }
+  if (best === undefined) return limit === undefined ? {} : { held: { ratePerSecond: null, limit } };
+  return { held: { ...figuresOf(best, input, timelines), ...(limit && { limit }) } };
+}
+
+function grows({ plan: { load, workers }, loadChanges }: ReportInput): boolean {
+  if (load === undefined) return false;
+  const planned = load.curve?.points.map(({ value }) => value) ?? [
+    load.model === 'rps' ? load.ratePerSecond : (workers ?? 0),
+  ];
+  const values = [...planned, ...loadChanges.map((change) => change.ratePerSecond ?? change.workers ?? 0)];
+  return values.some((value, at) => at > 0 && value > values[at - 1]!);
+}
+
+function windowsOf(durationMs: number): readonly Window[] {
+  const seconds = Math.floor(durationMs / 1_000);
+  const length = Math.max(minWindowSeconds, Math.floor(seconds / windowsPerRun));
+  const stride = Math.max(1, Math.floor(seconds / maxWindows));
+  const count = Math.max(0, Math.floor((seconds - length) / stride) + 1);
+  return Array.from({ length: count }, (_, index) => {
+    const to = seconds - (count - 1 - index) * stride;
+    return { fromMs: (to - length) * 1_000, toMs: to * 1_000 };
+  });
+}
+
+const usersOf = ({ periods }: Judged): number => Math.round(medianOf(periods.map(({ inFlight }) => inFlight)));
+const loadOf = (window: Judged, { users }: ReportInput): number =>
+  users === null ? window.ratePerSecond : usersOf(window);
+
+function judge(input: ReportInput, timelines: Timelines, window: Window): readonly Judged[] {
+  const periods = within(timelines.timeline, window);
+  const whole = merged([input.timeline.run], window);
+  if (whole === null) return [];
+  const { thresholds = [] } = input.plan;
+  const failed = thresholds.find((threshold) => fails(threshold, input, window));
+  const overload =
+    overloadIn(timelines, window, allowedFailedShare(thresholds)) ??
+    (failed === undefined ? null : { cause: 'threshold' as const, text: `${describeThreshold(failed)} failed` });
+  // An overload shows only after a second or two, and the median leaves those out.
+  const ratePerSecond = medianOf(periods.map(({ started, fromMs, toMs }) => (started * 1_000) / (toMs - fromMs)));
+  return [{ periods, ratePerSecond, overload, meanMs: whole.response.mean }];
+}
+
+function merged(series: readonly Series[], { fromMs, toMs }: Window): Period | null {
+  const spans = series.flatMap((each) => each.filter(({ from, to }) => from * 1_000 >= fromMs && to * 1_000 <= toMs));
+  return spans.length === 0 ? null : periodOf(mergeSpans(spans));
+}
+
+const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const;
+
+/** Judges the upper limits that a timeline has the figures for: of response times, and of the share of failed requests. */
+function fails(threshold: Threshold, { plan, timeline }: ReportInput, window: Window): boolean {
+  const { metric, statistic, limit, scenario, step, region, status, outcome, fromMs = 0, toMs = Infinity } = threshold;
+  if (!isUpperLimit(threshold) || (region ?? status ?? outcome) !== undefined) return false;
+  if (window.fromMs < fromMs || window.toMs > toMs) return false;
+  const isChosen = plan.scenarios.flatMap(({ name, steps }) =>
+    steps.map((each) => (scenario ?? name) === name && (step ?? each.name) === each.name),
+  );
+  const period = merged(
+    isChosen.includes(false) ? timeline.steps.filter((_, at) => isChosen[at]) : [timeline.run],
+    window,
+  );
+  if (period === null) return false;
+  if (metric === 'failedRequests' && statistic === 'share') return period.failed > Math.max(1, period.requests * limit);
+  const known = statistics.find((each) => each === statistic);
+  return metric === 'responseTime' && known !== undefined && period.response[known] > limit;
+}
+
+function figuresOf(window: Judged, { users }: ReportInput, { timeline = [] }: Timelines): HeldLoad {
+  const { periods, ratePerSecond } = window;
+  const toMs = periods.at(-1)!.toMs;
+  // Both are too low: up to the window, requests are still to come, and after it, failures cut iterations short.
+  const perIteration = Math.max(
+    ...[within(timeline, { fromMs: 0, toMs }), timeline].map(
+      (part) => sumOf(part, ({ requests }) => requests) / sumOf(part, ({ started }) => started),
+    ),
+  );
+  return {
+    ratePerSecond,
+    requestsPerSecond: ratePerSecond * perIteration,
+    ...(users !== null && { users: usersOf(window) }),
+    fromMs: periods[0]!.fromMs,
+    toMs,
+  };
+}

@@ -1,0 +1,111 @@
+import { perSecondOf } from '../../result/rates.ts';
+import type { Threshold } from '../../plan/thresholds.ts';
+import type { Overload, RunReport } from '../../result/schema/report.ts';
+import { formatMs, formatShare } from '../../../lib/text/format-number.ts';
+import { teardownFailure } from '../../../report/content/once-text.ts';
+import { describeActual } from '../../../report/text/threshold-section.ts';
+import { attemptsOf } from '../../../report/content/times.ts';
+import type { PlannedRun, SearchRun } from './capacity.ts';
+import { allowedFailedShare, failuresIn, growth, isSlowerThan, overloadIn } from './rule.ts';
+
+/** What the runs of a search are judged by, besides their own reports. */
+export interface Criteria {
+  readonly thresholds: readonly Threshold[];
+  /** The start of a run that says nothing about growth, because connections open and iterations reach their later steps. */
+  readonly warmUpMs: number;
+  /** The first run that held. It shows how the target answers when it is well. */
+  readonly usual: SearchRun | undefined;
+}
+
+/** An overload ends a run early if each of the last seconds shows it. */
+const evidentSeconds = 3;
+const evidentFailedShare = 0.1;
+/** The growth of response times in a second, at 5 % more load than the target can serve. */
+const evidentRiseMs = 50;
+
+/** Returns the overload that a run in progress already shows beyond doubt, so that more load would only do harm. */
+export function evidentOverload({ timeline = [] }: RunReport, { thresholds, usual }: Criteria): Overload | null {
+  const latest = timeline.slice(-evidentSeconds);
+  const share = Math.max(evidentFailedShare, 2 * allowedFailedShare(thresholds));
+  if (latest.length === evidentSeconds && latest.every((period) => failuresIn([period], share) !== null))
+    return failuresIn(latest, share);
+  // Until its first answers arrive, a slow target looks like one whose times grow.
+  const means = timeline.slice(-evidentSeconds - 1).map(({ response }) => response.mean);
+  if (usual === undefined || means.length <= evidentSeconds || !isSlowerThan(means.at(-1)!, usual.response.p99))
+    return null;
+  return means.slice(1).every((ms, at) => ms >= means[at]! + evidentRiseMs) ? growth : null;
+}
+
+/** Says what a run showed. `stoppedFor` is the evident overload for which the search ended it, if it did. */
+export function judgeRun(
+  planned: PlannedRun,
+  report: RunReport,
+  criteria: Criteria,
+  stoppedFor: Overload | null,
+): SearchRun {
+  const { run, totals } = report;
+  const [result, reason = null] =
+    flawOf(report, stoppedFor) ??
+    (planned.purpose === 'probe' ? recoveryOf(report, criteria) : resultOf(report, criteria, stoppedFor));
+  const { response, service } = totals;
+  // This is the rate once the journeys are under way. The run's own rate includes its start, when few of them are.
+  const requestsPerSecond = perSecondOf(totals.requests, run);
+  const figures = { sentMs: run.durationMs, requestsPerSecond, failedShare: failedShareOf(report), response, service };
+  return { ...planned, runId: run.id, result, reason, ...figures };
+}
+
+type Result = readonly [result: SearchRun['result'], reason?: string | undefined];
+
+const failedShareOf = ({ totals }: RunReport): number => totals.failedRequests / Math.max(1, attemptsOf(totals));
+
+/** Returns why a run says nothing about the target, or null. */
+function flawOf(report: RunReport, stoppedFor: Overload | null): Result | null {
+  const { run, verdict, books, nodes, totals, setup, thresholds = [] } = report;
+  if (run.ended === 'stopped' && stoppedFor === null && !thresholds.some(({ stoppedRun }) => stoppedRun))
+    return ['stopped'];
+  if (run.state === 'aborted') return [setup?.state === 'failed' ? 'aborted' : 'lost', run.ended ?? undefined];
+  // A run is also degraded if its target hangs, which is a finding.
+  const isMissing = books.lost + books.notFired > 0 || nodes.some(({ lost }) => lost !== null);
+  if (verdict.kind === 'degraded' && isMissing) return ['lost', verdict.reasons[0]];
+  const teardown = teardownFailure(report);
+  if (teardown !== null) return ['aborted', teardown];
+  const notBuilt = totals.errors.template_error ?? 0;
+  if (notBuilt <= totals.failedRequests / 2 || notBuilt <= attemptsOf(totals) * allowedFailedShare()) return null;
+  const share = formatShare(notBuilt, attemptsOf(totals));
+  return [
+    'aborted',
+    `${share} of the requests could not be built; check that the data has enough rows, or use tutti try`,
+  ];
+}
+
+/** A probe uses service times, which a generator that starts late does not change. */
+function recoveryOf(report: RunReport, { thresholds, usual }: Criteria): Result {
+  const failures = failuresIn(report.timeline ?? [], allowedFailedShare(thresholds));
+  if (failures !== null) return ['failed', failures.text];
+  const [ms, usualMs] = [report.totals.service.p90, usual!.service.p99];
+  return isSlowerThan(ms, usualMs)
+    ? ['failed', `p90 was ${formatMs(ms)}, and ${formatMs(usual!.service.p90)} at first`]
+    : ['held'];
+}
+
+function resultOf(report: RunReport, criteria: Criteria, stoppedFor: Overload | null): Result {
+  const { run, verdict, totals, thresholds = [] } = report;
+  const allowed = allowedFailedShare(criteria.thresholds);
+  const failed = thresholds.find(({ passed }) => passed === false);
+  const reason =
+    stoppedFor?.text ??
+    (failed && `${failed.text} failed with ${describeActual(failed)}`) ??
+    (
+      failuresIn(report.timeline ?? [], allowed) ??
+      overloadIn(report, { fromMs: criteria.warmUpMs, toMs: run.durationMs }, allowed)
+    )?.text;
+  if (verdict.kind !== 'generator-limited') return reason === undefined ? ['held'] : ['failed', reason];
+  if (verdict.limitedBy === 'stall') return ['failed', reason ?? 'the target stalled'];
+  // An overloaded target also fills the limit on iterations in flight, and makes generators open many connections.
+  const targetFailures = totals.failedRequests - (totals.errors.local_error ?? 0);
+  const usualMs = criteria.usual?.service.p95 ?? Infinity;
+  // A generator may read responses as late as it sends requests.
+  const isSlow = isSlowerThan(totals.service.p90 - totals.lateness.max, usualMs);
+  if (reason !== undefined && (isSlow || targetFailures > attemptsOf(totals) * allowed)) return ['failed', reason];
+  return [verdict.limitedBy === undefined ? 'generators' : 'workers', verdict.reasons[0]];
+}

@@ -1,0 +1,98 @@
+import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
+import type { Overload, Period, RunPeriod, RunReport } from '../../result/schema/report.ts';
+import { formatShare } from '../../../lib/text/format-number.ts';
+import { attemptsOf } from '../../../report/content/times.ts';
+
+/**
+ * What it means that a rate holds (docs/reference/capacity.md). The search and runs with a growing load share this
+ * rule.
+ */
+
+const defaultFailedShare = 0.01;
+const maxDroppedShare = 0.01;
+/** At 2 % more load than a target can serve, its response times grow by 2 % of the time that passes. */
+const minSlope = 0.02;
+/** The times of a slow target vary by more than that slope. */
+const minRise = 0.2;
+/** Three of four pairs of periods must show a rise, so that one slow second is no trend. */
+const minRisingPairs = 0.75;
+const minPeriods = 4;
+
+export type Timelines = Pick<RunReport, 'scenarios' | 'timeline'>;
+
+export interface Window {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export const within = <Each extends Window>(periods: readonly Each[] = [], { fromMs, toMs }: Window): readonly Each[] =>
+  periods.filter((period) => period.fromMs >= fromMs && period.toMs <= toMs);
+
+export const sumOf = <Each>(all: readonly Each[], of: (each: Each) => number): number =>
+  all.reduce((sum, each) => sum + of(each), 0);
+
+/** Of an even number of values, this is the lower one in the middle. */
+export const medianOf = (values: readonly number[]): number =>
+  values.toSorted((one, other) => one - other)[Math.floor((values.length - 1) / 2)]!;
+
+/** Returns the share of requests that may fail: what a threshold on all failures allows, or else 1 %. */
+export function allowedFailedShare(thresholds: readonly Threshold[] = []): number {
+  const own = thresholds.filter(
+    (each) =>
+      (each.metric === 'failedRequests' || each.metric === 'failedIterations') &&
+      each.statistic === 'share' &&
+      isUpperLimit(each) &&
+      (each.scenario ?? each.step ?? each.region) === undefined,
+  );
+  return own.length === 0 ? defaultFailedShare : Math.min(...own.map(({ limit }) => limit));
+}
+
+/** Returns why the target did not hold the load in a part of a run, or null if it did. The caller judges the thresholds. */
+export function overloadIn(run: Timelines, window: Window, failedShare: number): Overload | null {
+  const periods = within(run.timeline, window);
+  return failuresIn(periods, failedShare) ?? growthIn(run, window) ?? dropsIn(periods);
+}
+
+/** A single failure among a few requests is no evidence. */
+export function failuresIn(periods: readonly Period[], allowedShare: number): Overload | null {
+  const [failed, attempts] = [sumOf(periods, (period) => period.failed), sumOf(periods, attemptsOf)];
+  if (failed <= attempts * allowedShare || (failed === 1 && attempts > 1)) return null;
+  return { cause: 'failures', text: `${formatShare(failed, attempts)} of the requests failed` };
+}
+
+function dropsIn(periods: readonly RunPeriod[]): Overload | null {
+  const dropped = sumOf(periods, (period) => period.dropped);
+  const due = dropped + sumOf(periods, (period) => period.started);
+  if (dropped <= due * maxDroppedShare) return null;
+  return { cause: 'drops', text: `${formatShare(dropped, due)} of the iterations could not start` };
+}
+
+export const growth: Overload = { cause: 'growth', text: 'response times kept growing' };
+
+/** Looks at each step, because the queue of a rare step would vanish in the times of all requests. */
+function growthIn({ scenarios, timeline }: Timelines, window: Window): Overload | null {
+  const timed = (periods?: readonly Period[]): readonly Period[] =>
+    within(periods, window).filter(({ response }) => response.count > 0);
+  const steps = scenarios
+    .flatMap((scenario) => scenario.steps.map((step) => timed(step.timeline)))
+    .filter(({ length }) => length >= minPeriods);
+  return (steps.length > 0 ? steps : [timed(timeline)]).some(keepsGrowing) ? growth : null;
+}
+
+/** Judges the medians by the slopes between all pairs of periods (Theil–Sen), which outliers do not move. */
+function keepsGrowing(periods: readonly Period[]): boolean {
+  if (periods.length < minPeriods) return false;
+  const slopes = periods.flatMap((later, at) =>
+    periods.slice(0, at).map((earlier) => (later.response.p50 - earlier.response.p50) / (later.toMs - earlier.toMs)),
+  );
+  const slope = medianOf(slopes);
+  const [first, last] = [periods[0]!, periods.at(-1)!];
+  return (
+    slope >= minSlope &&
+    slope * (last.toMs - first.toMs) >= first.response.p50 * minRise &&
+    slopes.filter((each) => each > 0).length >= slopes.length * minRisingPairs
+  );
+}
+
+/** Returns whether a time is clearly above what is usual. The margin is for targets that answer within the noise of a machine. */
+export const isSlowerThan = (ms: number, usualMs: number): boolean => ms > usualMs * 1.5 + 10;

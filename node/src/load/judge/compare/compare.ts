@@ -1,0 +1,113 @@
+import { requestRateOf } from '../../result/rates.ts';
+import type { RunReport } from '../../result/schema/report.ts';
+import { formatCount } from '../../../lib/text/format-number.ts';
+import { type NamedStep, stepsOf } from '../../../report/content/steps.ts';
+import { attemptsOf } from '../../../report/content/times.ts';
+import { type Both, type ComparedFigure, comparedFigures, type ComparedStep, type Comparison } from './comparison.ts';
+import { type Estimate, estimate, type Measured } from './judge-change.ts';
+import { areRatesComparable, circumstancesOf, obstaclesOf, runNames, sides } from './obstacles.ts';
+import { mergedTimes } from './statistics.ts';
+
+/** The accepted probability that noise is called a change anywhere in a comparison. All its tests share it equally. */
+const risk = 0.05;
+const maxStepsNamed = 5;
+
+interface Row extends Both<Measured> {
+  readonly title: string;
+}
+
+/**
+ * Says what changed from one run to the next, and which changes stand out from the noise (docs/reference/compare.md).
+ */
+export function compareRuns(before: RunReport, after: RunReport): Comparison {
+  const runs = { before, after };
+  const { rows, unmatched } = matchSteps(runs);
+  const obstacles = [...obstaclesOf(runs), ...(rows.length === 0 ? ['the runs have no step in common'] : [])];
+  const estimates = rows.map((row) => byFigure((figure): Estimate => estimate(row, figure)));
+  const tests =
+    obstacles.length > 0 ? 0 : estimates.flatMap((each) => Object.values(each)).filter(({ judge }) => judge).length;
+  const steps = rows.map((row, at): ComparedStep => ({
+    title: row.title,
+    requestsPerSecond: both((side) => requestRateOf(row[side], row[side])),
+    ...(!areRatesComparable(runs) && { ratesNotComparable: true }),
+    ...byFigure((figure) => {
+      const { unjudged, judge } = estimates[at]![figure];
+      return judge === null || tests === 0 ? unjudged : judge(risk / tests);
+    }),
+    ...(row.before.batches && row.after.batches && { times: both((side) => mergedTimes(row[side].batches!)) }),
+  }));
+  return {
+    schema: 'tutti.comparison/1',
+    outcome: obstacles.length > 0 ? 'notComparable' : outcomeOf(steps),
+    before: before.run,
+    after: after.run,
+    obstacles,
+    notes: [
+      ...(obstacles.length === 0 && tests === 0 ? [whyNotJudged(runs)] : []),
+      ...circumstancesOf(runs),
+      ...unmatched,
+    ],
+    steps,
+  };
+}
+
+const both = <Value>(of: (side: keyof Both<Value>) => Value): Both<Value> => ({
+  before: of('before'),
+  after: of('after'),
+});
+
+const byFigure = <Value>(of: (figure: ComparedFigure) => Value): Record<ComparedFigure, Value> =>
+  Object.fromEntries(comparedFigures.map((figure) => [figure, of(figure)])) as Record<ComparedFigure, Value>;
+
+function outcomeOf(steps: readonly ComparedStep[]): Comparison['outcome'] {
+  const judgements = new Set(steps.flatMap((step) => comparedFigures.map((figure) => step[figure].judgement)));
+  return (['worse', 'better', 'unclear'] as const).find((each) => judgements.has(each)) ?? 'notJudged';
+}
+
+function whyNotJudged(runs: Both<RunReport>): string {
+  const older = sides.filter((side) => runs[side].totals.batches === undefined).map((side) => runNames[side]);
+  if (older.length === 0) return 'a judgement needs runs of at least 5 seconds, with at least 20 requests of a step';
+  return `an earlier release measured ${older.join(' and ')}, without the details that tell a change from noise`;
+}
+
+/** Pairs the steps by their names. `unmatched` are notes about the others. */
+function matchSteps(runs: Both<RunReport>): { readonly rows: readonly Row[]; readonly unmatched: readonly string[] } {
+  // A plan with a single scenario may rename it, and stays comparable.
+  const isByScenario = sides.some((side) => runs[side].scenarios.length > 1);
+  const steps = both((side) => byName(runs[side], isByScenario));
+  const measured = (side: keyof Both<unknown>, step: NamedStep): Measured => ({
+    ...step,
+    durationMs: runs[side].run.durationMs,
+    attempts: attemptsOf(step),
+    // A single step has no batches of its own.
+    batches: steps[side].size === 1 ? runs[side].totals.batches : step.batches,
+  });
+  const rows = [...steps.after]
+    .filter(([name]) => steps.before.has(name))
+    .map(([name, { title }]): Row => ({ title, ...both((side) => measured(side, steps[side].get(name)!)) }));
+  const unmatched = sides.flatMap((side) => {
+    const own = [...steps[side]].filter(([name]) => !sides.every((each) => steps[each].has(name)));
+    const named = own.slice(0, maxStepsNamed).map(([, { title }]) => title);
+    const more = own.length > named.length ? `, and ${formatCount(own.length - named.length)} more` : '';
+    return own.length === 0 ? [] : [`steps that only ${runNames[side]} has: ${named.join(', ')}${more}`];
+  });
+  // The times of all steps would change with the steps that they include.
+  if (rows.length < 2 || unmatched.length > 0) return { rows, unmatched };
+  const all = both((side) => {
+    const { totals, run } = runs[side];
+    return { ...totals, durationMs: run.durationMs, attempts: attemptsOf(totals), failed: totals.failedRequests };
+  });
+  return { rows: [...rows, { title: 'All steps', ...all }], unmatched };
+}
+
+/** Steps of the same name are told apart by their order. */
+function byName(report: RunReport, isByScenario: boolean): ReadonlyMap<string, NamedStep> {
+  const seen = new Map<string, number>();
+  return new Map(
+    stepsOf(report).map((step) => {
+      const name = JSON.stringify([isByScenario && step.scenario, step.name]);
+      seen.set(name, (seen.get(name) ?? 0) + 1);
+      return [name + String(seen.get(name)), step];
+    }),
+  );
+}

@@ -1,0 +1,50 @@
+import type { Batch, RunReport } from '../../result/schema/report.ts';
+
+/** What changed from one run to another, as `tutti compare --json` prints it. Times are in milliseconds. */
+export interface Comparison {
+  readonly schema: 'tutti.comparison/1';
+  /**
+   * `worse` if any figure is, else `better` if any is. `unclear`: no change stands out from the noise. `notJudged`: the
+   * results lack what it takes to tell. `notComparable`: the figures do not describe the same test.
+   */
+  readonly outcome: 'worse' | 'better' | 'unclear' | 'notJudged' | 'notComparable';
+  readonly before: RunReport['run'];
+  readonly after: RunReport['run'];
+  /** Why the runs cannot be compared, as sentences without a full stop. */
+  readonly obstacles: readonly string[];
+  /** What else a reader should know, in the same form. */
+  readonly notes: readonly string[];
+  /** The steps that both runs have, in the order of the later plan. If there are several, all steps together come last. */
+  readonly steps: readonly ComparedStep[];
+}
+
+export const comparedTimes = ['p50', 'p95', 'p99'] as const;
+export const comparedFigures = [...comparedTimes, 'failed'] as const;
+export type ComparedFigure = (typeof comparedFigures)[number];
+
+export interface Both<Value> {
+  readonly before: Value;
+  readonly after: Value;
+}
+
+/** `failed` is the share of failed requests, as a fraction of 1. */
+export interface ComparedStep extends Readonly<Record<ComparedFigure, Change>> {
+  /** The name of the step, after that of its scenario if the plan has several, or "All steps". */
+  readonly title: string;
+  readonly requestsPerSecond: Both<number>;
+  /** Present if the two rates were counted by different rules (`RunReport.run.rules`). */
+  readonly ratesNotComparable?: true;
+  /** The distributions of the response times. Omitted unless both results have them. */
+  readonly times?: Both<Pick<Batch, 'first' | 'counts'>>;
+}
+
+/** `before` and `after` are null if nothing was measured. */
+export interface Change extends Both<number | null> {
+  /** The values that are lower bounds, because requests got no answer. Omitted if none is. */
+  readonly atLeast?: readonly (keyof Both<unknown>)[];
+  /** For a time, relative to `before`: 0.2 is 20 % slower. For a share, the difference. */
+  readonly change: number | null;
+  /** The range of changes that noise could have turned into this one. Null if the figure is not judged. */
+  readonly interval: readonly [low: number, high: number] | null;
+  readonly judgement: 'worse' | 'better' | 'unclear' | null;
+}

@@ -1,0 +1,107 @@
+import type { Batch, DuringLoad, Percentiles } from '../../result/schema/report.ts';
+import { isLowerBound } from '../../../report/content/times.ts';
+import type { Both, Change, ComparedFigure } from './comparison.ts';
+import { type BatchPair, criticalT, logQuantile, standardError, sum } from './statistics.ts';
+
+/** With fewer pairs of batches that have requests, nothing is known about the noise. */
+const minPairs = 5;
+/** A percentile is judged only if so many requests of each run lie beyond it. */
+const minBeyond = 10;
+/** Neighbouring batches still share some drift, so they agree better than independent ones would. */
+const driftAllowance = 1.2;
+/** Smaller changes matter to nobody, however certain they are. */
+const minChangeMs = 0.5;
+const minChangeInShare = 0.001;
+
+const quantiles = { p50: 0.5, p95: 0.95, p99: 0.99 } as const;
+
+/** The requests of a step, or of all steps. */
+export interface Measured {
+  readonly duringLoad?: DuringLoad;
+  readonly durationMs: number;
+  readonly requests: number;
+  readonly attempts: number;
+  readonly failed: number;
+  readonly response: Percentiles;
+  readonly batches?: readonly Batch[] | undefined;
+}
+
+/** A change whose judgement waits until the number of all tests is known. */
+export interface Estimate {
+  readonly unjudged: Change;
+  /** Takes the accepted probability of calling noise a change. Null if the results do not allow a judgement. */
+  readonly judge: ((risk: number) => Change) | null;
+}
+
+export function estimate(runs: Both<Measured>, figure: ComparedFigure): Estimate {
+  return figure === 'failed' ? estimateFailures(runs) : estimateTime(runs, figure);
+}
+
+function pairsOf({ before, after }: Both<Measured>, isFilled: (batch: Batch) => boolean): readonly BatchPair[] {
+  return (before.batches ?? []).flatMap((batch, at): BatchPair[] => {
+    const other = after.batches?.[at];
+    return other !== undefined && isFilled(batch) && isFilled(other) ? [[batch, other]] : [];
+  });
+}
+
+function estimateTime(runs: Both<Measured>, name: keyof typeof quantiles): Estimate {
+  const q = quantiles[name];
+  const [before, after] = [runs.before, runs.after].map(({ response }) =>
+    response.count === 0 ? null : response[name],
+  ) as [number | null, number | null];
+  const atLeast = (['before', 'after'] as const).filter((run) => isLowerBound(runs[run].response, name));
+  const values = { before, after, ...(atLeast.length > 0 && { atLeast }) };
+  if (!before || !after) return { unjudged: { ...values, change: null, interval: null, judgement: null }, judge: null };
+  const unjudged = { ...values, change: after / before - 1, interval: null, judgement: null };
+  const pairs = pairsOf(runs, ({ counts }) => sum(counts) > 0);
+  const beyond = Math.round(Math.min(runs.before.response.count, runs.after.response.count) * (1 - q));
+  // A lower bound may really be any longer, so it cannot be the faster one of the two.
+  const isOpen = atLeast.includes(after > before ? 'before' : 'after');
+  if (pairs.length < minPairs || beyond < minBeyond || isOpen) return { unjudged, judge: null };
+  const judge = (risk: number): Change => {
+    const error = driftAllowance * standardError(pairs, (batches) => logQuantile(batches, q));
+    const reach = Math.max(criticalT(pairs.length - 1, risk) * error, Math.log1p(leastReach(runs)));
+    const interval = [(after / before) * Math.exp(-reach) - 1, (after / before) * Math.exp(reach) - 1] as const;
+    const matters = Math.abs(after - before) >= minChangeMs;
+    return { ...unjudged, interval, judgement: matters ? judgementOf(interval) : 'unclear' };
+  };
+  return { unjudged, judge };
+}
+
+/**
+ * A drift that is slower than a run does not show in its batches. So an interval reaches at least 10 % to each side for
+ * runs of up to a minute, and 5 % from four minutes on.
+ */
+function leastReach({ before, after }: Both<Measured>): number {
+  const minutes = Math.min(before.durationMs, after.durationMs) / 60_000;
+  return 0.1 / Math.sqrt(Math.min(4, Math.max(1, minutes)));
+}
+
+function estimateFailures(runs: Both<Measured>): Estimate {
+  const shareOf = ({ failed, attempts }: Measured): number | null => (attempts === 0 ? null : failed / attempts);
+  const [before, after] = [shareOf(runs.before), shareOf(runs.after)];
+  const change = before === null || after === null ? null : after - before;
+  const unjudged = { before, after, change, interval: null, judgement: null };
+  const pairs = pairsOf(runs, ({ attempts }) => attempts > 0);
+  if (change === null || pairs.length < minPairs || runs.before.failed + runs.after.failed === 0)
+    return { unjudged, judge: null };
+  const judge = (risk: number): Change => {
+    const ofBatches = standardError(
+      pairs,
+      (all) => sum(all.map(({ failed }) => failed)) / sum(all.map(({ attempts }) => attempts)),
+    );
+    // A few failures may spread evenly by chance, and are still no more certain than independent ones.
+    const variances = [runs.before, runs.after].map((run) => (shareOf(run)! * (1 - shareOf(run)!)) / run.attempts);
+    const reach = criticalT(pairs.length - 1, risk) * Math.max(ofBatches, Math.sqrt(sum(variances)));
+    const interval = [Math.max(-before!, change - reach), Math.min(1 - before!, change + reach)] as const;
+    return {
+      ...unjudged,
+      interval,
+      judgement: Math.abs(change) >= minChangeInShare ? judgementOf(interval) : 'unclear',
+    };
+  };
+  return { unjudged, judge };
+}
+
+const judgementOf = ([low, high]: readonly [number, number]): Change['judgement'] =>
+  low > 0 ? 'worse' : high < 0 ? 'better' : 'unclear';

@@ -1,0 +1,76 @@
+import { hasLoadRates } from '../../result/rates.ts';
+import type { RunReport } from '../../result/schema/report.ts';
+import { formatCounted, formatRate, formatRunTime } from '../../../lib/text/format-number.ts';
+import { verdictText } from '../../../report/content/verdict-text.ts';
+import type { Both } from './comparison.ts';
+
+export const runNames = { before: 'the first run', after: 'the second run' } as const;
+export const sides = ['before', 'after'] as const;
+
+/** The number of arrivals is whole, and a stop falls anywhere between two of them. */
+const loadTolerance = 0.02;
+
+/** Returns why two runs do not describe the same test, as sentences without a full stop. */
+export function obstaclesOf(runs: Both<RunReport>): readonly string[] {
+  const doubts = sides.flatMap((side) => {
+    const doubt = doubtAbout(runs[side]);
+    return doubt === null ? [] : [`${runNames[side]} ${doubt}`];
+  });
+  const difference = loadDifference(runs);
+  return [...doubts, ...(difference === null ? [] : [`the load differs: ${difference}`])];
+}
+
+/** Says why the figures of a run do not describe its planned load, in words that follow its name. Null if they do. */
+export function doubtAbout(report: RunReport): string | null {
+  const { run, verdict } = report;
+  if (run.ended === null) return 'had not ended when its result was saved';
+  if (verdict.kind !== 'valid') return `is not valid (${verdict.kind}): ${verdictText(report).meaning}`;
+  return run.state === 'aborted' ? `was aborted: ${run.ended}` : null;
+}
+
+/** Returns, for example, "50 iterations/s, then 80 iterations/s". Null if both runs had the same load. */
+export function loadDifference({ before, after }: Both<RunReport>): string | null {
+  const [one, other] = [before.run.load, after.run.load];
+  if (one !== undefined && other !== undefined && one !== other) return `${one}, then ${other}`;
+  // The words leave out the shape of a curve and changes during the run, and the first release has none.
+  const [first, second] = [meanLoad(before), meanLoad(after)];
+  if (first === null || second === null) return null;
+  const tolerance = Math.max(first.amount * loadTolerance, first.step, second.step);
+  if (first.unit === second.unit && Math.abs(first.amount - second.amount) <= tolerance) return null;
+  return `on average ${[first, second].map(({ amount, unit }) => `${formatRate(amount)} ${unit}`).join(', then ')}`;
+}
+
+/** `step` is what one more iteration would add. */
+function meanLoad({ run: { durationMs }, books }: RunReport): { amount: number; step: number; unit: string } | null {
+  if (durationMs === 0) return null;
+  if (books.plannedUserMs !== null) return { amount: books.plannedUserMs / durationMs, step: 0, unit: 'users' };
+  if (books.planned === null) return null;
+  return { amount: (books.planned * 1_000) / durationMs, step: 1_000 / durationMs, unit: 'iterations/s' };
+}
+
+/** Returns the differences that leave two runs comparable, but may explain a change. */
+export function circumstancesOf({ before, after }: Both<RunReport>): readonly string[] {
+  const differing = (what: string, of: (report: RunReport) => string | undefined): readonly string[] => {
+    const [one, other] = [of(before), of(after)];
+    return one === undefined || other === undefined || one === other ? [] : [`${what}: ${one}, then ${other}`];
+  };
+  return [
+    ...(before.run.id === after.run.id ? ['both results are of the same run'] : []),
+    ...differing('the target differs', ({ run }) => run.target),
+    ...differing('the duration differs', ({ run }) =>
+      run.plannedIterations ? formatCounted(run.plannedIterations, 'iteration') : formatRunTime(run.durationMs),
+    ),
+    ...differing('the regions differ', ({ regions }) => regions.map(({ region }) => region).join(' and ')),
+    ...((before.run.rules === undefined) === (after.run.rules === undefined)
+      ? []
+      : ['one run was counted by the rules of an earlier release, so its times leave out requests without an answer']),
+    ...(areRatesComparable({ before, after })
+      ? []
+      : [
+          'the rates are not compared, because those of an earlier release include what began after the end of the load',
+        ]),
+  ];
+}
+
+export const areRatesComparable = ({ before, after }: Both<RunReport>): boolean =>
+  hasLoadRates(before.run) === hasLoadRates(after.run);

@@ -1,0 +1,66 @@
+import type { Batch } from '../../result/schema/report.ts';
+import { bucketsPerOctave } from '../../measure/histogram/log-histogram.ts';
+
+/** The method is in docs/reference/compare.md. */
+
+/** The same part of both runs. Pairs cancel what the runs have in common, such as a warm-up or a ramp. */
+export type BatchPair = readonly [before: Batch, after: Batch];
+
+/**
+ * Estimates the standard error of the difference in a figure by the block jackknife: it leaves out one pair of batches at
+ * a time, and sees how far the difference moves. A batch stays whole, so its requests need not be independent.
+ */
+export function standardError(pairs: readonly BatchPair[], figureOf: (batches: readonly Batch[]) => number): number {
+  const differences = pairs.map((left) => {
+    const rest = pairs.filter((pair) => pair !== left);
+    return figureOf(rest.map(([, after]) => after)) - figureOf(rest.map(([before]) => before));
+  });
+  const mean = sum(differences) / pairs.length;
+  return Math.sqrt((1 - 1 / pairs.length) * sum(differences.map((each) => (each - mean) ** 2)));
+}
+
+export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+
+/** Adds up the response times of batches. */
+export function mergedTimes(batches: readonly Batch[]): Pick<Batch, 'first' | 'counts'> {
+  const filled = batches.filter(({ counts }) => counts.length > 0);
+  if (filled.length === 0) return { first: 0, counts: [] };
+  const first = Math.min(...filled.map((each) => each.first));
+  const end = Math.max(...filled.map((each) => each.first + each.counts.length));
+  const counts = Array.from({ length: end - first }, (_, at) =>
+    sum(filled.map((each) => each.counts[first + at - each.first] ?? 0)),
+  );
+  return { first, counts };
+}
+
+/** Returns the natural logarithm of a quantile of the response times. It is interpolated, so that small moves show. */
+export function logQuantile(batches: readonly Batch[], q: number): number {
+  const { first, counts } = mergedTimes(batches);
+  let rank = q * sum(counts);
+  let at = 0;
+  for (; at < counts.length - 1 && counts[at]! < rank; at++) rank -= counts[at]!;
+  return ((first + at + rank / counts[at]!) / bucketsPerOctave) * Math.LN2;
+}
+
+/** Returns the value that Student's t with these degrees of freedom exceeds, on either side, with the given probability. */
+export function criticalT(degrees: number, probability: number): number {
+  let [low, high] = [0, Math.PI / 2];
+  for (let round = 0; round < 50; round++) {
+    const middle = (low + high) / 2;
+    if (shareWithin(middle, degrees) < 1 - probability) low = middle;
+    else high = middle;
+  }
+  return Math.sqrt(degrees) * Math.tan(high);
+}
+
+/** The probability that |t| < √degrees × tan(angle). For whole degrees of freedom, this is a finite series. */
+function shareWithin(angle: number, degrees: number): number {
+  const isOdd = degrees % 2 === 1;
+  let term = Math.sin(angle) * (isOdd ? Math.cos(angle) : 1);
+  let series = 0;
+  for (let power = isOdd ? 1 : 0; power <= degrees - 2; power += 2) {
+    series += term;
+    term *= (Math.cos(angle) ** 2 * (power + 1)) / (power + 2);
+  }
+  return isOdd ? ((angle + series) * 2) / Math.PI : series;
+}

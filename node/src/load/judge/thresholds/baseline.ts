@@ -1,0 +1,166 @@
+import type { Plan } from '../../plan/plan.ts';
+import { acceptsStatus, type ExpectedStatus } from '../../plan/values/statuses.ts';
+import { type BaselineThreshold, isCountStatistic, isUpperLimit, type TimeStatistic } from '../../plan/thresholds.ts';
+import { hasLoadRates, perSecondOf } from '../../result/rates.ts';
+import type {
+  DuringLoad,
+  Percentiles,
+  Rank,
+  RunReport,
+  ScenarioReport,
+  StepReport,
+} from '../../result/schema/report.ts';
+import { statusCode } from '../../measure/statuses.ts';
+import { formatCounted } from '../../../lib/text/format-number.ts';
+import { attemptsOf } from '../../../report/content/times.ts';
+
+/** What a threshold would have measured in an earlier run, in the unit of its limit. */
+export interface BaselineValue {
+  readonly value: number;
+  readonly isLowerBound: boolean;
+}
+
+/** Returns the warning for a plan that runs without a baseline, or nothing if it needs none. */
+export function skippedBaselines({
+  baselineThresholds: { length } = [],
+}: Pick<Plan, 'baselineThresholds'>): readonly string[] {
+  if (length === 0) return [];
+  return [
+    `skipping ${formatCounted(length, 'threshold')} with a baseline, unless tutti run, submit or capacity gets --baseline`,
+  ];
+}
+
+/** Returns the limit of a threshold. It is rounded in favour of the run, because plans have only whole milliseconds. */
+export function limitFrom(threshold: BaselineThreshold, value: number): number {
+  const { statistic, baseline } = threshold;
+  const scale = isCountStatistic(statistic) ? 1e6 : 1;
+  // Decimal fractions are rarely exact, and 100 ms + 10 % must not become 111 ms.
+  const scaled = Number(((value * baseline.factor + baseline.offset) * scale).toPrecision(12));
+  const limit = Math.max(0, isUpperLimit(threshold) ? Math.ceil(scaled) : Math.floor(scaled)) / scale;
+  return statistic === 'share' ? Math.min(1, limit) : limit;
+}
+
+/** Finds the figure of a threshold in a saved result. Returns why it is not there otherwise. */
+export function baselineValue(threshold: BaselineThreshold, report: RunReport): BaselineValue | string {
+  const { statistic, region, scenario } = threshold;
+  const inRegion = region === undefined ? report : report.regions.find((each) => each.region === region);
+  if (inRegion === undefined) return 'the baseline has no such region';
+  const scenarios = inRegion.scenarios.filter(({ name }) => (scenario ?? name) === name);
+  if (!isCountStatistic(statistic)) {
+    const isOfAllSteps = threshold.step === undefined && scenarios.length === inRegion.scenarios.length;
+    return timeIn(chosenTimes(threshold, scenarios, isOfAllSteps ? inRegion.totals : undefined), statistic);
+  }
+  if (statistic === 'perSecond' && !hasLoadRates(report.run))
+    return 'the baseline has the rates of an earlier release, which include what began after the end of the load';
+  const counts = chosenCounts(threshold, scenarios);
+  const [matching, all] = [
+    counts.reduce((sum, [each]) => sum + each, 0),
+    counts.reduce((sum, [, each]) => sum + each, 0),
+  ];
+  if (all === 0) return nothing;
+  if (statistic === 'perSecond')
+    return { value: perSecondOf(chosenDuringLoad(threshold, scenarios), report.run), isLowerBound: false };
+  return { value: statistic === 'share' ? matching / all : matching, isLowerBound: false };
+}
+
+const nothing = 'the baseline has not measured this';
+
+type Times = Omit<Percentiles, 'p999'> & { readonly p999?: number };
+/** A step, or the totals of a run or a region. */
+type Timed = Pick<StepReport, 'response'> &
+  Partial<Pick<StepReport, 'service' | 'lateness' | 'outcomes' | 'phases' | 'stream'>>;
+
+function timeIn(candidates: readonly (Times | undefined)[], statistic: TimeStatistic): BaselineValue | string {
+  const [times, ...others] = candidates.filter((each) => each !== undefined && each.count > 0);
+  if (others.length > 0) return 'a saved result has no times of several steps or scenarios together; name one of them';
+  const name = statistic.replace('.', '') as Rank | 'mean';
+  const value = times?.[name];
+  if (value === undefined) return nothing;
+  return { value, isLowerBound: name !== 'mean' && (times!.atLeast ?? []).includes(name) };
+}
+
+function chosenTimes(
+  threshold: BaselineThreshold,
+  scenarios: readonly ScenarioReport[],
+  totals: Timed | undefined,
+): readonly (Times | undefined)[] {
+  if (threshold.metric === 'iterationDuration') return scenarios.map(({ duration }) => duration);
+  const ofTotals = totals && timesOf(threshold, totals);
+  if (ofTotals !== undefined) return [ofTotals];
+  return scenarios.flatMap((scenario) => [
+    ...namedSteps(threshold, scenario).map((step) => timesOf(threshold, step)),
+    // A result does not split the times of a group by outcome.
+    ...namedGroups(threshold, scenario).map(({ duration, ...counts }) =>
+      threshold.outcome === undefined || counts[threshold.outcome] === duration.count ? duration : undefined,
+    ),
+  ]);
+}
+
+function timesOf(
+  { metric, outcome }: BaselineThreshold,
+  { response, service, lateness, outcomes, phases, stream }: Timed,
+): Times | undefined {
+  const all = {
+    ...phases,
+    responseTime: response,
+    serviceTime: service,
+    lateness,
+    firstEvent: stream?.firstEvent,
+    eventGap: stream?.eventGap,
+  };
+  const times = (all as Readonly<Record<string, Times | undefined>>)[metric];
+  if (outcome === undefined) return times;
+  if (outcomes === undefined) return outcome === 'succeeded' ? times : undefined;
+  return metric === 'responseTime' ? outcomes[outcome] : undefined;
+}
+
+function chosenCounts(
+  threshold: BaselineThreshold,
+  scenarios: readonly ScenarioReport[],
+): readonly (readonly [matching: number, all: number])[] {
+  const { metric, outcome, error, status } = threshold;
+  const isOfFailures = metric === 'failedRequests' || metric === 'failedIterations' || outcome === 'failed';
+  const ofPasses = ({ succeeded, failed }: Pick<ScenarioReport, 'succeeded' | 'failed'>): readonly [number, number] => [
+    isOfFailures ? failed : succeeded + (outcome === undefined ? failed : 0),
+    succeeded + failed,
+  ];
+  if (metric === 'iterations' || metric === 'failedIterations') return scenarios.map(ofPasses);
+  const matchingIn = (step: StepReport): number => {
+    if (isOfFailures) return step.failed;
+    if (outcome !== undefined) return attemptsOf(step) - step.failed;
+    if (error !== undefined) return step.errors[error] ?? 0;
+    return status === undefined ? step.requests : withStatus(status, step.statuses);
+  };
+  return scenarios.flatMap((scenario) => [
+    ...namedSteps(threshold, scenario).map((step) => [matchingIn(step), attemptsOf(step)] as const),
+    ...namedGroups(threshold, scenario).map(ofPasses),
+  ]);
+}
+
+function chosenDuringLoad(threshold: BaselineThreshold, scenarios: readonly ScenarioReport[]): number {
+  const { metric, error, status } = threshold;
+  const outcome = metric === 'failedRequests' || metric === 'failedIterations' ? 'failed' : threshold.outcome;
+  const chosen =
+    metric === 'iterations' || metric === 'failedIterations'
+      ? scenarios
+      : scenarios.flatMap((scenario) => [...namedSteps(threshold, scenario), ...namedGroups(threshold, scenario)]);
+  const matchingIn = (counts: DuringLoad): number => {
+    if (error !== undefined) return counts.errors?.[error] ?? 0;
+    return status === undefined ? counts[outcome ?? 'begun'] : withStatus(status, counts.statuses ?? {});
+  };
+  return chosen.reduce((sum, { duringLoad }) => sum + (duringLoad ? matchingIn(duringLoad) : 0), 0);
+}
+
+const withStatus = (status: ExpectedStatus, statuses: StepReport['statuses']): number =>
+  Object.entries(statuses)
+    .filter(([name]) => acceptsStatus(status, statusCode(Number(name) || name)))
+    .reduce((sum, [, count]) => sum + count, 0);
+
+const namedSteps = ({ step }: BaselineThreshold, { steps }: ScenarioReport): ScenarioReport['steps'] =>
+  steps.filter(({ name }) => (step ?? name) === name);
+
+/** A step comes before a group of the same name. */
+const namedGroups = (threshold: BaselineThreshold, scenario: ScenarioReport): NonNullable<ScenarioReport['groups']> =>
+  namedSteps(threshold, scenario).length > 0
+    ? []
+    : (scenario.groups ?? []).filter(({ name }) => name === threshold.step);

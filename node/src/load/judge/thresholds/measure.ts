@@ -1,0 +1,188 @@
+import { invariant } from '../../../lib/invariant.ts';
+import { acceptsStatus } from '../../plan/values/statuses.ts';
+import { isCountStatistic, isUpperLimit, outcomes, overdueLimitUs, type Threshold } from '../../plan/thresholds.ts';
+import { isFailedKind, statusOfKind, type Times } from '../../measure/answer-times.ts';
+import { talliedIn } from '../../measure/during-load.ts';
+import { extraTimes } from '../../measure/extras.ts';
+import { Histogram } from '../../measure/histogram/histogram.ts';
+import type { Measurements, ScenarioMeasurements, StepMeasurements } from '../../measure/measurements.ts';
+import { addStep, createStep } from '../../measure/merge.ts';
+import { phases } from '../../measure/phases.ts';
+import { statusCode } from '../../measure/statuses.ts';
+import type { JudgedPlan, Sample } from './sample.ts';
+
+/** Adds the part of the measurements that the threshold is about. It may contain any region and time. */
+export function measure(
+  into: Sample,
+  threshold: Threshold,
+  { scenarios }: Pick<JudgedPlan, 'scenarios'>,
+  measurements: Measurements,
+): void {
+  measurements.scenarios.forEach((scenario, index) => {
+    const { name, steps, groups = [] } = scenarios[index]!;
+    if (threshold.scenario !== undefined && threshold.scenario !== name) return;
+    if (addIterations(into, threshold, scenario)) return;
+    scenario.steps.forEach((step, position) => {
+      if (threshold.step === undefined || threshold.step === steps[position]!.name) addRequests(into, threshold, step);
+    });
+    // A step comes before a group of the same name.
+    if (steps.some((step) => step.name === threshold.step)) return;
+    groups.forEach((group, position) => group.name === threshold.step && addGroup(into, threshold, scenario, position));
+  });
+}
+
+/** Adds the requests that began in the time window of the threshold and ended after it, and the iterations that they failed. */
+export function measureStragglers(
+  into: Sample,
+  threshold: Threshold,
+  plan: Pick<JudgedPlan, 'scenarios'>,
+  measurements: Measurements,
+): void {
+  const { metric, statistic, fromMs = 0, toMs = Infinity } = threshold;
+  // What ended too late must not help to reach a rate.
+  if (isCountStatistic(statistic) && statistic !== 'share' && !isUpperLimit(threshold)) return;
+  if (metric === 'lateness' || !measurements.scenarios.some(({ steps }) => steps.some((step) => step.stragglers)))
+    return;
+  const scenarios = measurements.scenarios.map((scenario): ScenarioMeasurements => {
+    const durationUs = new Histogram();
+    const steps = scenario.steps.map(({ stragglers }) => {
+      const sum = createStep();
+      stragglers?.forEach((step, second) => second * 1_000 >= fromMs && second * 1_000 < toMs && addStep(sum, step));
+      if (sum.failedIterationsUs !== null) durationUs.add(sum.failedIterationsUs);
+      return sum;
+    });
+    return { succeeded: 0, failed: durationUs.count, cutShort: 0, durationUs, steps };
+  });
+  measure(into, threshold, plan, { scenarios });
+}
+
+/** Returns false if the threshold is about requests. An iteration whose request was given up counts as failed. */
+function addIterations(into: Sample, threshold: Threshold, scenario: ScenarioMeasurements): boolean {
+  const { metric } = threshold;
+  const { succeeded, failed, durationUs, steps } = scenario;
+  if (metric !== 'iterations' && metric !== 'failedIterations' && metric !== 'iterationDuration') return false;
+  const givenUp = steps.reduce((sum, { givenUpUs }) => sum + (givenUpUs?.count ?? 0), 0);
+  // What the end of the run has only cut short has not failed.
+  into.all += succeeded + failed + givenUp + (metric === 'failedIterations' ? scenario.cutShort : 0);
+  if (metric !== 'iterationDuration') {
+    into.matching += metric === 'iterations' ? succeeded + failed : failed + givenUp;
+    return true;
+  }
+  into.timesUs.add(durationUs);
+  for (const step of steps) {
+    if (step.givenUpUs !== null) for (const us of [into.timesUs, into.failedUs]) us.add(step.givenUpUs);
+    if (step.failedIterationsUs !== null) into.failedUs.add(step.failedIterationsUs);
+    // By the first rules, a timeout makes no lower bound.
+    if (step.unanswered !== null) into.unanswered += step.errors.get('timeout_error') ?? 0;
+    addOverdue(into, threshold, step);
+  }
+  return true;
+}
+
+/** Each pass through a group counts like a request, and its total time like a response time. */
+function addGroup(
+  into: Sample,
+  { metric, outcome }: Threshold,
+  scenario: ScenarioMeasurements,
+  position: number,
+): void {
+  for (const each of outcomes) {
+    const us = extraTimes(scenario, `${each}Groups`, position);
+    const isChosen = each === (metric === 'failedRequests' ? 'failed' : (outcome ?? each));
+    into.all += us.count;
+    if (isChosen || metric === 'responseTime') into.matching += us.count;
+    if (!isChosen || metric !== 'responseTime') continue;
+    into.timesUs.add(us);
+    if (each === 'failed' && outcome === undefined) into.failedUs.add(us);
+  }
+}
+
+function addFirstEvents(into: Sample, step: StepMeasurements): void {
+  const waitsUs = extraTimes(step, 'noFirstEvent');
+  into.timesUs.add(extraTimes(step, 'firstEvent'));
+  into.timesUs.add(waitsUs);
+  into.unanswered += waitsUs.count;
+}
+
+function addOverdue(into: Sample, threshold: Threshold, { overdue }: StepMeasurements): void {
+  const limitUs = overdueLimitUs(threshold);
+  if (limitUs !== null) into.overdue += overdue?.get(limitUs) ?? 0;
+}
+
+function addRequests(into: Sample, threshold: Threshold, step: StepMeasurements): void {
+  into.all += step.requests + step.notBuilt;
+  addOverdue(into, threshold, step);
+  switch (threshold.metric) {
+    case 'responseTime':
+      return addChosenTimes(into, threshold, step, 'responseUs');
+    case 'serviceTime':
+      return addChosenTimes(into, threshold, step, 'serviceUs');
+    case 'blocked':
+    case 'lookup':
+    case 'connect':
+    case 'tls':
+    case 'send':
+    case 'firstByte':
+    case 'download':
+      return addPhase(into, step, phases.indexOf(threshold.metric));
+    case 'firstEvent':
+      return addFirstEvents(into, step);
+    case 'eventGap':
+      return into.timesUs.add(extraTimes(step, 'eventGap'));
+    case 'lateness':
+      into.timesUs.add(step.latenessUs);
+      return;
+    case 'failedRequests':
+      into.all += talliedIn(step).get('cutShort') ?? 0;
+      into.matching += step.failed;
+      return;
+    case 'requests':
+      into.matching += matchingRequests(threshold, step);
+      return;
+    case 'iterations':
+    case 'failedIterations':
+    case 'iterationDuration':
+      invariant(false, `${threshold.metric} does not count requests`);
+  }
+}
+
+/** Requests without an answer have no status, and count as failed. */
+function addChosenTimes(into: Sample, { status, outcome }: Threshold, step: StepMeasurements, time: keyof Times): void {
+  const { answers, unanswered, broken } = step;
+  const choosesAll = status === undefined && outcome === undefined;
+  if (choosesAll) {
+    into.timesUs.add(step[time]);
+    into.failedUs.add(answers.of(step, isFailedKind)[time]);
+  } else {
+    const isChosen = (kind: number): boolean =>
+      status === undefined ? isFailedKind(kind) === (outcome === 'failed') : acceptsStatus(status, statusOfKind(kind));
+    into.matching += step[time].count;
+    into.timesUs.add(answers.of(step, isChosen)[time]);
+  }
+  if (!choosesAll && outcome !== 'failed') return;
+  if (broken !== null) into.brokenUs.add(broken[time]);
+  if (unanswered === null) return;
+  into.timesUs.add(unanswered[time]);
+  into.unanswered += unanswered[time].count;
+  if (choosesAll) into.failedUs.add(unanswered[time]);
+}
+
+function addPhase(into: Sample, step: StepMeasurements, phase: number): void {
+  const [succeeded, failed, broken] = [step.phasesUs[phase], step.failedPhasesUs[phase], step.brokenPhasesUs[phase]];
+  into.matching += step.responseUs.count;
+  if (succeeded !== undefined) into.timesUs.add(succeeded.toHistogram());
+  if (broken !== undefined) into.brokenUs.add(broken.toHistogram());
+  if (failed === undefined) return;
+  const failedUs = failed.toHistogram();
+  into.timesUs.add(failedUs);
+  into.failedUs.add(failedUs);
+  into.unanswered += failed.unanswered;
+}
+
+function matchingRequests({ status, outcome, error }: Threshold, step: StepMeasurements): number {
+  if (outcome !== undefined) return outcome === 'failed' ? step.failed : step.requests + step.notBuilt - step.failed;
+  if (error !== undefined) return step.errors.get(error) ?? 0;
+  if (status === undefined) return step.requests;
+  const matching = [...step.statuses].filter(([each]) => acceptsStatus(status, statusCode(each)));
+  return matching.reduce((sum, [, count]) => sum + count, 0);
+}

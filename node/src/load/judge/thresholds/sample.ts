@@ -1,0 +1,120 @@
+import { TuttiError } from '../../../lib/errors.ts';
+import type { Threshold } from '../../plan/thresholds.ts';
+import { decodeHistogram, encodeHistogram } from '../../measure/encoding/encode-histogram.ts';
+import { Histogram } from '../../measure/histogram/histogram.ts';
+
+/**
+ * What a threshold is judged by. Like measurements, samples are added up, so that the result of a cluster does not
+ * depend on who measured what.
+ */
+export interface Sample {
+  /** The requests or iterations that the threshold counts. If it chooses among times, the responses to choose from. */
+  matching: number;
+  /** All requests or iterations of the same scenarios, steps, regions and time. */
+  all: number;
+  /** Empty for a threshold on counts. */
+  readonly timesUs: Histogram;
+  /** How many of the times are the waits of requests without an answer. */
+  unanswered: number;
+  /** The times that belong to failed requests, if the threshold is about those of all requests. */
+  readonly failedUs: Histogram;
+  /** The waits of requests whose connection broke. They are not among the times, because they may only make a value worse. */
+  readonly brokenUs: Histogram;
+  /** How many requests were seen waiting beyond the limit. Those that have ended since are also among the times. */
+  overdue: number;
+  /**
+   * For a rate of certain outcomes, how many more requests or iterations have begun than ended. They may still match. In
+   * the sample of a single second, this can be negative.
+   */
+  pending: number;
+}
+
+/** The JSON form of a sample. Equal samples have equal text. The last five are omitted if all are empty, and `pending` if it is 0. */
+export type EncodedSample = readonly [
+  matching: number,
+  all: number,
+  timesUs: string,
+  unanswered?: number,
+  failedUs?: string,
+  brokenUs?: string,
+  overdue?: number,
+  pending?: number,
+];
+
+/** The parts of a plan that thresholds refer to. A `Plan` has this shape. */
+export interface JudgedPlan {
+  readonly scenarios: readonly {
+    readonly name: string;
+    readonly steps: readonly { readonly name: string }[];
+    readonly groups?: readonly { readonly name: string }[];
+  }[];
+  readonly thresholds?: readonly Threshold[];
+}
+
+export const createSample = (): Sample => ({
+  matching: 0,
+  all: 0,
+  timesUs: new Histogram(),
+  unanswered: 0,
+  failedUs: new Histogram(),
+  brokenUs: new Histogram(),
+  overdue: 0,
+  pending: 0,
+});
+
+/** Adds `from` to `into`, and leaves `from` unchanged. */
+export function addSample(into: Sample, from: Sample): void {
+  into.matching += from.matching;
+  into.all += from.all;
+  into.timesUs.add(from.timesUs);
+  into.unanswered += from.unanswered;
+  into.failedUs.add(from.failedUs);
+  into.brokenUs.add(from.brokenUs);
+  into.overdue += from.overdue;
+  into.pending += from.pending;
+}
+
+export function encodeSample({
+  matching,
+  all,
+  timesUs,
+  unanswered,
+  failedUs,
+  brokenUs,
+  overdue,
+  pending,
+}: Sample): EncodedSample {
+  const common = [matching, all, encodeHistogram(timesUs)] as const;
+  if (unanswered + failedUs.count + brokenUs.count + overdue === 0 && pending === 0) return common;
+  const longer = [...common, unanswered, encodeHistogram(failedUs), encodeHistogram(brokenUs), overdue] as const;
+  return pending === 0 ? longer : [...longer, pending];
+}
+
+/** Decodes what `encodeSample` returned. The input may come from the network, so this throws INTERNAL for the rest. */
+export function decodeSample(encoded: unknown): Sample {
+  const [matching, all, timesUs, unanswered = 0, failedUs = '', brokenUs = '', overdue = 0, pending = 0] =
+    Array.isArray(encoded) ? (encoded as unknown[]) : [];
+  if (
+    !isCount(matching) ||
+    !isCount(all) ||
+    typeof timesUs !== 'string' ||
+    !isCount(unanswered) ||
+    typeof failedUs !== 'string' ||
+    typeof brokenUs !== 'string' ||
+    !isCount(overdue) ||
+    !Number.isSafeInteger(pending)
+  )
+    throw new TuttiError('INTERNAL', 'cannot read the encoded sample of a threshold');
+  return {
+    matching,
+    all,
+    timesUs: decodeHistogram(timesUs),
+    unanswered,
+    failedUs: decodeHistogram(failedUs),
+    brokenUs: decodeHistogram(brokenUs),
+    overdue,
+    pending: Number(pending),
+  };
+}
+
+const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;

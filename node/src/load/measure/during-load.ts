@@ -1,0 +1,80 @@
+import type { ErrorCategory } from '../plan/error-categories.ts';
+import { count, record, unreadable } from './encoding/unchecked.ts';
+
+/** `begun` and `ended` count requests or iterations. `failed` also counts the steps that could not be built. */
+export type Progress = 'begun' | 'ended' | 'succeeded' | 'failed';
+
+/**
+ * A number is the code of a status. The passes through a group are counted in its scenario, with its position. `cutShort`
+ * counts the streams and feeds that were alive at the end of the run.
+ */
+export type TallyKey = Progress | `${Progress}${number}` | 'events' | 'cutShort' | ErrorCategory | number;
+
+export type Tally = Map<TallyKey, number>;
+
+/** A step or a scenario, with the counts from which rates are computed. */
+export interface HasTallies {
+  /**
+   * What began while the load was on, whenever it ended. The `from` and `to` of thresholds on rates divide a run into
+   * segments, and the key is the first second of the segment in which something began. Undefined before the third rules
+   * (`RunReport.run.rules`).
+   */
+  duringLoad?: Map<number, Tally> | undefined;
+}
+
+export interface EncodedTallies {
+  readonly duringLoad?: Readonly<Record<string, Readonly<Record<string, number>>>>;
+}
+
+/** The first second of a segment, or null for the time after the load. */
+export type Segment = number | null;
+
+/** Counts something that began in this segment, unless that was after the load. */
+export function tally(into: HasTallies, segment: Segment, key: TallyKey, amount = 1): void {
+  if (segment === null) return;
+  const segments = (into.duringLoad ??= new Map<number, Tally>());
+  let counts = segments.get(segment);
+  if (counts === undefined) segments.set(segment, (counts = new Map<TallyKey, number>()));
+  counts.set(key, (counts.get(key) ?? 0) + amount);
+}
+
+export function addTallies(into: HasTallies, { duringLoad }: HasTallies): void {
+  if (duringLoad === undefined) return;
+  into.duringLoad ??= new Map();
+  for (const [segment, counts] of duringLoad) for (const [key, amount] of counts) tally(into, segment, key, amount);
+}
+
+/** Adds up what began in a time window, by default during the whole load. */
+export function talliedIn(
+  { duringLoad }: HasTallies,
+  { fromMs = 0, toMs = Infinity }: { readonly fromMs?: number; readonly toMs?: number } = {},
+): Tally {
+  const sum: Tally = new Map();
+  for (const [segment, counts] of duringLoad ?? []) {
+    if (segment * 1_000 < fromMs || segment * 1_000 >= toMs) continue;
+    for (const [key, amount] of counts) sum.set(key, (sum.get(key) ?? 0) + amount);
+  }
+  return sum;
+}
+
+/** Equal tallies have equal JSON text. */
+export function encodeTallies({ duringLoad }: HasTallies): EncodedTallies {
+  if (duringLoad === undefined) return {};
+  const inOrder = (counts: Tally): Record<string, number> =>
+    Object.fromEntries([...counts].sort(([one], [other]) => (String(one) < String(other) ? -1 : 1)));
+  return { duringLoad: Object.fromEntries([...duringLoad].map(([segment, counts]) => [segment, inOrder(counts)])) };
+}
+
+/** Decodes the field that `encodeTallies` returned, and throws INTERNAL for anything else. */
+export function decodeTallies(encoded: unknown, at: string): HasTallies['duringLoad'] {
+  if (encoded === undefined) return undefined;
+  const decoded: HasTallies = { duringLoad: new Map() };
+  for (const [segment, counts] of Object.entries(record(encoded, at))) {
+    for (const [name, amount] of Object.entries(record(counts, at))) {
+      if (!/^\w{1,32}$/.test(name)) throw unreadable(at, 'the name of a count is invalid');
+      const key = /^\d+$/.test(name) ? Number(name) : (name as TallyKey);
+      tally(decoded, count(Number(segment), at), key, count(amount, at));
+    }
+  }
+  return decoded.duringLoad;
+}

@@ -1,0 +1,217 @@
+import { decodeTallies, encodeTallies } from '../during-load.ts';
+import { decodeByNumber, decodeDetails, encodeDetails } from './encode-details.ts';
+import { encodeHistogram } from './encode-histogram.ts';
+import { decodeExtras, encodeExtras } from '../extras.ts';
+import {
+  zeroCounts,
+  errorCategories,
+  type ErrorCategory,
+  type IterationCounts,
+  type Interval,
+  type EncodedInterval,
+  type EncodedMeasurements,
+  type EncodedScenario,
+  type EncodedStep,
+  type Measurements,
+  type Status,
+  type StepMeasurements,
+} from '../measurements.ts';
+import { countNames } from '../merge.ts';
+import { stallFields, usageFields } from '../node-usage.ts';
+import { stepCounters, stepCounts } from '../step-counters.ts';
+import { count, histogram, list, record, unreadable, type Unchecked } from './unchecked.ts';
+import { noUsage, type Usage } from '../usage.ts';
+
+/**
+ * Encodes measurements so that equal ones have equal JSON text: keys have a fixed order, whatever was counted first.
+ */
+export function encodeMeasurements(measurements: Measurements): EncodedMeasurements {
+  return measurements.scenarios.map((scenario) => ({
+    ok: scenario.succeeded,
+    failed: scenario.failed,
+    ...(scenario.cutShort > 0 && { cutShort: scenario.cutShort }),
+    duration: encodeHistogram(scenario.durationUs),
+    steps: scenario.steps.map(encodeStep),
+    ...encodeExtras(scenario),
+    ...encodeTallies(scenario),
+  }));
+}
+
+function encodeStep(step: StepMeasurements): EncodedStep {
+  const counters = stepCounters.filter(({ name, isAlwaysEncoded }) => isAlwaysEncoded ?? step[name] > 0);
+  const givenUp = step.givenUpUs?.count ?? 0;
+  return {
+    n: step.requests + step.notBuilt - givenUp,
+    failed: step.failed - givenUp,
+    ...(step.waiting > 0 ? { waiting: step.waiting } : {}),
+    statuses: Object.fromEntries([...step.statuses].sort(([one], [other]) => (String(one) < String(other) ? -1 : 1))),
+    errors: inOrder(withTimeouts(step.errors, -givenUp)),
+    ...(step.errorReasons.size > 0 ? { errorReasons: inOrder(step.errorReasons) } : {}),
+    assertions: [step.assertionsPassed, step.assertionsFailed],
+    ...(step.failedAssertions.size > 0 ? { failedAssertions: encodeFailed(step.failedAssertions) } : {}),
+    ...Object.fromEntries(counters.map(({ name }) => [name, step[name]])),
+    bytes: [step.bytesSent, step.bytesReceived],
+    response: encodeHistogram(step.responseUs),
+    service: encodeHistogram(step.serviceUs),
+    lateness: encodeHistogram(step.latenessUs),
+    ...encodeDetails(step),
+    ...encodeExtras(step),
+    ...encodeTallies(step),
+    ...(step.stragglers !== null && {
+      stragglers: Object.fromEntries([...step.stragglers].map(([second, each]) => [second, encodeStep(each)])),
+    }),
+  };
+}
+
+function withTimeouts(errors: StepMeasurements['errors'], more: number): StepMeasurements['errors'] {
+  if (more === 0) return errors;
+  const changed = new Map(errors).set('timeout_error', (errors.get('timeout_error') ?? 0) + more);
+  if (changed.get('timeout_error') === 0) changed.delete('timeout_error');
+  return changed;
+}
+
+function inOrder<Value>(byError: ReadonlyMap<ErrorCategory, Value>): Partial<Record<ErrorCategory, Value>> {
+  return Object.fromEntries(
+    errorCategories.flatMap((error) => (byError.has(error) ? [[error, byError.get(error)!]] : [])),
+  );
+}
+
+/** An object lists such keys in ascending order, whatever was added first. */
+function encodeFailed(failed: StepMeasurements['failedAssertions']): NonNullable<EncodedStep['failedAssertions']> {
+  return Object.fromEntries([...failed].map(([index, { count, example }]) => [index, [count, example]]));
+}
+
+/**
+ * Decodes what `encodeMeasurements` returned. The input comes from the network, so this throws INTERNAL with the
+ * position of the first error. It leaves out what a version with these `rules` does not know.
+ */
+export function decodeMeasurements(encoded: unknown, rules: 1 | 2 | 3 = 3): Measurements {
+  return {
+    scenarios: list(encoded, 'measurements').map((each, index) => {
+      const at = `scenario ${index}`;
+      const scenario: Unchecked<EncodedScenario> = record(each, at);
+      return {
+        succeeded: count(scenario.ok, at),
+        failed: count(scenario.failed, at),
+        cutShort: rules >= 3 ? count(scenario.cutShort ?? 0, at) : 0,
+        durationUs: histogram(scenario.duration, at),
+        steps: list(scenario.steps, at).map((step, position) => decodeStep(step, `${at}, step ${position}`, rules)),
+        ...(scenario.extras !== undefined && { extras: decodeExtras(scenario.extras, at) }),
+        duringLoad: rules >= 3 ? decodeTallies(scenario.duringLoad, at) : undefined,
+      };
+    }),
+  };
+}
+
+function decodeStep(encoded: unknown, at: string, rules: number): StepMeasurements {
+  const keepsDetails = rules >= 2;
+  const step: Unchecked<EncodedStep> = record(encoded, at);
+  const [passed, failed] = list(step.assertions, at);
+  const [sent, received] = list(step.bytes, at);
+  const statuses = Object.entries(record(step.statuses, at));
+  const errors = record(step.errors, at);
+  const known = errorCategories.filter((error) => error in errors);
+  if (known.length !== Object.keys(errors).length) throw unreadable(at, 'unknown error category');
+  const times = { responseUs: histogram(step.response, at), serviceUs: histogram(step.service, at) };
+  const details = decodeDetails(keepsDetails ? step : {}, times, at);
+  const givenUp = details.givenUpUs?.count ?? 0;
+  return {
+    requests: count(count(step.n, at) - details.notBuilt, at) + givenUp,
+    failed: count(step.failed, at) + givenUp,
+    waiting: count(step.waiting ?? 0, at),
+    statuses: new Map(statuses.map(([status, times]) => [decodeStatus(status, at), count(times, at)])),
+    errors: withTimeouts(new Map(known.map((error) => [error, count(errors[error], at)])), givenUp),
+    errorReasons: decodeReasons(step.errorReasons ?? {}, at),
+    assertionsPassed: count(passed, at),
+    assertionsFailed: count(failed, at),
+    failedAssertions: decodeFailed(step.failedAssertions ?? {}, at),
+    bytesSent: count(sent, at),
+    bytesReceived: count(received, at),
+    responseUs: times.responseUs,
+    serviceUs: times.serviceUs,
+    latenessUs: histogram(step.lateness, at),
+    answers: details.answers,
+    phasesUs: details.phasesUs,
+    failedPhasesUs: details.failedPhasesUs,
+    brokenPhasesUs: details.brokenPhasesUs,
+    notBuilt: details.notBuilt,
+    unanswered: details.unanswered,
+    broken: details.broken,
+    givenUpUs: details.givenUpUs,
+    failedIterationsUs: details.failedIterationsUs,
+    overdue: details.overdue,
+    stragglers: keepsDetails ? decodeByNumber(step.stragglers, at, (each) => decodeStep(each, at, rules)) : null,
+    longWaitsUs: details.longWaitsUs,
+    examples: details.examples,
+    slowest: details.slowest,
+    ...stepCounts(({ name, isAlwaysEncoded }) => count(isAlwaysEncoded ? step[name] : (step[name] ?? 0), at)),
+    extras: decodeExtras(step.extras, at),
+    duringLoad: rules >= 3 ? decodeTallies(step.duringLoad, at) : undefined,
+  };
+}
+
+function decodeStatus(status: string, at: string): Status {
+  if (/^\d{1,5}$/.test(status)) return Number(status);
+  if (/^[a-z]\w{0,31}$/i.test(status)) return status;
+  throw unreadable(at, 'a status is neither a number nor a short name');
+}
+
+function decodeReasons(encoded: unknown, at: string): StepMeasurements['errorReasons'] {
+  const reasons = record(encoded, at);
+  const known = errorCategories.flatMap((error) => {
+    const reason = reasons[error];
+    return typeof reason === 'string' ? [[error, reason] as const] : [];
+  });
+  if (known.length !== Object.keys(reasons).length) throw unreadable(at, 'the reason of an error is not text');
+  return new Map(known);
+}
+
+function decodeFailed(encoded: unknown, at: string): StepMeasurements['failedAssertions'] {
+  const entries = Object.entries(record(encoded, at)).map(([index, entry]) => {
+    const [times, example] = list(entry, at);
+    if (typeof example !== 'string') throw unreadable(at, 'the example of a failed assertion is missing');
+    return [count(Number(index), at), { count: count(times, at), example }] as const;
+  });
+  return new Map(entries);
+}
+
+export function intervalToJson(interval: Interval): EncodedInterval {
+  const { number, final, inFlight } = interval;
+  return {
+    number,
+    final,
+    books: { ...interval.books },
+    inFlight,
+    measurements: encodeMeasurements(interval.measurements),
+    ...(interval.usage && { usage: interval.usage }),
+  };
+}
+
+/** Decodes what `intervalToJson` returned. Throws INTERNAL for anything else. */
+export function intervalFromJson(encoded: unknown): Interval {
+  const interval: Unchecked<EncodedInterval> = record(encoded, 'interval');
+  if (typeof interval.final !== 'boolean') throw unreadable('interval', 'final is not a boolean');
+  return {
+    number: count(interval.number, 'interval'),
+    final: interval.final,
+    books: decodeCounts(interval.books),
+    inFlight: count(interval.inFlight, 'interval'),
+    measurements: decodeMeasurements(interval.measurements),
+    ...(interval.usage !== undefined && { usage: decodeUsage(interval.usage) }),
+  };
+}
+
+/** The usage of a generator lacks the fields that only a node has. */
+function decodeUsage(encoded: unknown): Usage {
+  const usage = record(encoded, 'usage');
+  const fields = [...usageFields, ...stallFields].filter((field) => field in noUsage || field in usage);
+  return { ...noUsage, ...Object.fromEntries(fields.map((field) => [field, count(usage[field], `usage.${field}`)])) };
+}
+
+/** Throws INTERNAL if a count is missing or invalid. */
+export function decodeCounts(encoded: unknown): IterationCounts {
+  const books: Unchecked<IterationCounts> = record(encoded, 'books');
+  const read = zeroCounts();
+  for (const line of countNames) read[line] = count(books[line], `books.${line}`);
+  return read;
+}

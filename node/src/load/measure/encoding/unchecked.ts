@@ -1,0 +1,32 @@
+import { TuttiError } from '../../../lib/errors.ts';
+import { decodeHistogram } from './encode-histogram.ts';
+import type { Histogram } from '../histogram/histogram.ts';
+
+// These read the parts of encoded measurements. Each throws INTERNAL with the position `at` if its value is invalid.
+
+/** A value whose fields still need to be checked when they are read. */
+export type Unchecked<Shape> = { readonly [Field in keyof Shape]?: unknown };
+
+export function list(value: unknown, at: string): readonly unknown[] {
+  if (!Array.isArray(value)) throw unreadable(at, 'a list is missing');
+  return value;
+}
+
+export function record(value: unknown, at: string): Readonly<Record<string, unknown>> {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw unreadable(at, 'an object is missing');
+  return value as Readonly<Record<string, unknown>>;
+}
+
+export function count(value: unknown, at: string): number {
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
+  throw unreadable(at, `a count is ${String(value)}`);
+}
+
+export function histogram(value: unknown, at: string): Histogram {
+  if (typeof value === 'string') return decodeHistogram(value);
+  throw unreadable(at, 'a histogram is missing');
+}
+
+export function unreadable(at: string, why: string): TuttiError {
+  return new TuttiError('INTERNAL', `cannot read encoded measurements (${at}): ${why}`);
+}

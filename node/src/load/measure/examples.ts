@@ -1,0 +1,52 @@
+import { errorCategories } from '../plan/error-categories.ts';
+import type { RequestExample } from '../result/schema/report.ts';
+
+/** For each cause of a step, and for its slowest requests. */
+export const maxExamples = 3;
+export const maxBodyLength = 200;
+
+type Examples = readonly RequestExample[];
+
+export const noExamples: Examples = [];
+
+/** The text decides last, so that the same examples remain whatever the order of additions. */
+function earliestFirst(one: RequestExample, other: RequestExample): number {
+  if (one.atMs !== other.atMs) return one.atMs - other.atMs;
+  return JSON.stringify(one) < JSON.stringify(other) ? -1 : 1;
+}
+
+/** Returns the slowest of both lists, slowest first. */
+export function slowestOf(some: Examples, others: Examples): Examples {
+  if (others.length === 0) return some;
+  return [...some, ...others]
+    .sort((one, other) => other.ms - one.ms || earliestFirst(one, other))
+    .slice(0, maxExamples);
+}
+
+/** Returns the earliest failures of each cause in both lists. The first of each status comes before any repetition. */
+export function failuresOf(some: Examples, others: Examples): Examples {
+  if (others.length === 0) return some;
+  const all = [...some, ...others].sort(earliestFirst);
+  return errorCategories.flatMap((cause) => {
+    const ofCause = all.filter(({ error }) => error === cause);
+    const firsts = ofCause.filter((each) => ofCause.find(({ status }) => status === each.status) === each);
+    return [...firsts, ...ofCause.filter((each) => !firsts.includes(each))].slice(0, maxExamples);
+  });
+}
+
+/** Returns whether a later failure would get into `known`. This is quick, because every failure asks it. */
+export function addsToFailures(known: Examples, error: RequestExample['error'], status: number | undefined): boolean {
+  let count = 0;
+  let repeats = false;
+  let isNew = true;
+  for (const each of known) {
+    if (each.error !== error) continue;
+    if (each.status === status) isNew = false;
+    count++;
+  }
+  if (count >= maxExamples && isNew)
+    repeats = new Set(known.filter((each) => each.error === error).map((each) => each.status)).size < count;
+  return count < maxExamples || repeats;
+}
+
+export const withoutBodies = (examples: Examples): Examples => examples.map(({ body: _body, ...example }) => example);

@@ -1,0 +1,151 @@
+import { encodeHistogram } from './encoding/encode-histogram.ts';
+import { Histogram } from './histogram/histogram.ts';
+import { count, histogram, record, unreadable } from './encoding/unchecked.ts';
+
+/**
+ * The counters that only some plans have, each with the format of the log that keeps it (cluster/state/formats.ts).
+ * They belong to a step.
+ */
+const counterFormats = {
+  /** Requests that repeated a failed attempt. */
+  retries: 20,
+  /** How often the step needed at least one retry. */
+  retriedSteps: 20,
+  /** Responses, with the major version of HTTP as the key. Only for plans with `httpVersion`. */
+  httpVersions: 22,
+  /** The events, lines or messages of streamed responses. */
+  events: 22,
+  messagesSent: 22,
+  messagesReceived: 22,
+  /** Received messages that no step read before newer ones took their place. */
+  messagesDropped: 22,
+  /** WebSockets that were closed, with the close code as the key. */
+  closeCodes: 22,
+  /** A gauge like `waiting`: it goes up and down, and keeps its value from one interval to the next. */
+  openWebSockets: 22,
+};
+
+/** The same for times. Those of groups belong to a scenario, and their key is the position in its `groups`. */
+const timeFormats = {
+  succeededGroups: 20,
+  failedGroups: 20,
+  /** From the planned start of the request to the first event of its stream. */
+  firstEvent: 22,
+  /** The waits of streams that timed out, or were cut off by the end of the run, before their first event. */
+  noFirstEvent: 22,
+  eventGap: 22,
+};
+
+export type ExtraCounter = keyof typeof counterFormats;
+export type ExtraTime = keyof typeof timeFormats;
+
+const counterNames = Object.keys(counterFormats) as readonly ExtraCounter[];
+const timeNames = Object.keys(timeFormats) as readonly ExtraTime[];
+const formats: Readonly<Record<string, number>> = { ...counterFormats, ...timeFormats };
+
+/** Counters and histograms of microseconds, by name and key. Most have only the key 0. */
+export interface Extras {
+  readonly counts: Map<ExtraCounter, Map<number, number>>;
+  readonly timesUs: Map<ExtraTime, Map<number, Histogram>>;
+}
+
+/** A step or a scenario. It gets its extras with the first value, so that other plans pay nothing for them. */
+export interface HasExtras {
+  extras?: Extras | undefined;
+}
+
+export type EncodedExtras = Readonly<Record<string, Readonly<Record<string, number | string>>>>;
+
+/** Adds to a counter. Only a gauge takes a negative amount. */
+export function countExtra(into: HasExtras, name: ExtraCounter, amount = 1, key = 0): void {
+  const byKey = tableOf(extrasOf(into).counts, name);
+  const sum = (byKey.get(key) ?? 0) + amount;
+  if (sum === 0) byKey.delete(key);
+  else byKey.set(key, sum);
+}
+
+export function recordExtra(into: HasExtras, name: ExtraTime, us: number, key = 0): void {
+  histogramOf(into, name, key).record(us);
+}
+
+/** Records one pass through a group or a repeated step. `group` is its position in `groups` of the scenario. */
+export function recordGroup(scenario: HasExtras, group: number, us: number, hasFailed: boolean): void {
+  recordExtra(scenario, hasFailed ? 'failedGroups' : 'succeededGroups', us, group);
+}
+
+export const extraCount = ({ extras }: HasExtras, name: ExtraCounter): number => extras?.counts.get(name)?.get(0) ?? 0;
+
+/** Returns the values of a counter, in the order of their keys. */
+export function extraCounts({ extras }: HasExtras, name: ExtraCounter): readonly (readonly [number, number])[] {
+  return [...(extras?.counts.get(name) ?? [])].sort(([one], [other]) => one - other);
+}
+
+/** Returns an empty histogram if nothing was recorded. Do not change the result. */
+export function extraTimes({ extras }: HasExtras, name: ExtraTime, key = 0): Histogram {
+  return extras?.timesUs.get(name)?.get(key) ?? new Histogram();
+}
+
+export function addExtras(into: HasExtras, { extras }: HasExtras): void {
+  if (extras === undefined) return;
+  for (const [name, byKey] of extras.counts) for (const [key, amount] of byKey) countExtra(into, name, amount, key);
+  for (const [name, byKey] of extras.timesUs) for (const [key, us] of byKey) histogramOf(into, name, key).add(us);
+}
+
+/** Clears all but the gauge. */
+export function clearExtras(measured: HasExtras): void {
+  if (measured.extras === undefined) return;
+  const open = extraCount(measured, 'openWebSockets');
+  measured.extras = undefined;
+  if (open !== 0) countExtra(measured, 'openWebSockets', open);
+}
+
+/** Returns the field `extras`, or nothing if there are none. Equal extras have equal JSON text. */
+export function encodeExtras({ extras }: HasExtras): { readonly extras?: EncodedExtras } {
+  if (extras === undefined) return {};
+  const tables = [
+    ...counterNames.map((name) => [name, [...(extras.counts.get(name) ?? [])]] as const),
+    ...timeNames.map((name) => {
+      const byKey = [...(extras.timesUs.get(name) ?? [])];
+      return [name, byKey.map(([key, us]) => [key, encodeHistogram(us)] as const)] as const;
+    }),
+  ].filter(([, byKey]) => byKey.length > 0);
+  if (tables.length === 0) return {};
+  // An object lists whole numbers as keys in ascending order, whatever was added first.
+  return {
+    extras: Object.fromEntries(tables.map(([name, byKey]) => [name, Object.fromEntries<number | string>(byKey)])),
+  };
+}
+
+/** Decodes the field that `encodeExtras` returned, and throws INTERNAL for anything else. */
+export function decodeExtras(encoded: unknown, at: string): Extras | undefined {
+  if (encoded === undefined) return undefined;
+  const decoded: HasExtras = {};
+  for (const [name, byKey] of Object.entries(record(encoded, at))) {
+    if (!Object.hasOwn(formats, name)) throw unreadable(at, 'unknown measurement');
+    for (const [text, value] of Object.entries(record(byKey, at))) {
+      const key = count(Number(text), at);
+      if (name in counterFormats) countExtra(decoded, name as ExtraCounter, count(value, at), key);
+      else histogramOf(decoded, name as ExtraTime, key).add(histogram(value, at));
+    }
+  }
+  return decoded.extras;
+}
+
+/** Returns the format that keeps these extras, or 0 if there are none. */
+export const formatOfExtras = (extras: EncodedExtras = {}): number =>
+  Math.max(0, ...Object.keys(extras).map((name) => formats[name] ?? 0));
+
+const extrasOf = (measured: HasExtras): Extras => (measured.extras ??= { counts: new Map(), timesUs: new Map() });
+
+function tableOf<Name, Value>(tables: Map<Name, Map<number, Value>>, name: Name): Map<number, Value> {
+  let byKey = tables.get(name);
+  if (byKey === undefined) tables.set(name, (byKey = new Map<number, Value>()));
+  return byKey;
+}
+
+function histogramOf(measured: HasExtras, name: ExtraTime, key: number): Histogram {
+  const byKey = tableOf(extrasOf(measured).timesUs, name);
+  let us = byKey.get(key);
+  if (us === undefined) byKey.set(key, (us = new Histogram()));
+  return us;
+}

@@ -1,0 +1,101 @@
+import { bucketCount, bucketOf, middleOf, type Histogram } from './histogram.ts';
+import { lowerBounds } from './percentiles.ts';
+import type { Bins, Period } from '../../result/schema/report.ts';
+
+/** The middle of such a bucket is within 2.2 % of each of its values. */
+export const bucketsPerOctave = 16;
+/** The bins of a report are a quarter of an octave wide. */
+const bucketsPerBin = bucketsPerOctave / 4;
+
+/**
+ * A small histogram of microseconds, of which a run keeps thousands. It is plain JSON and never changes. `counts[i]`
+ * belongs to the bucket `first + i`, and bucket `n` begins at 2^(n / 16). If it is empty, all numbers are 0.
+ */
+export interface LogHistogram {
+  readonly first: number;
+  readonly counts: readonly number[];
+  readonly sum: number;
+  readonly min: number;
+  readonly max: number;
+}
+
+export const emptyLogHistogram: LogHistogram = { first: 0, counts: [], sum: 0, min: 0, max: 0 };
+
+/** The bucket here for each bucket of `Histogram`. */
+const coarseBuckets = Uint16Array.from({ length: bucketCount }, (_, bucket) =>
+  Math.floor(bucketsPerOctave * Math.log2(Math.max(1, middleOf(bucket)))),
+);
+
+/** Returns the bucket here of a whole number of microseconds. */
+export const coarseBucketOf = (whole: number): number => coarseBuckets[bucketOf(whole)]!;
+export const coarseMiddleOf = (bucket: number): number => 2 ** ((bucket + 0.5) / bucketsPerOctave);
+export const countOf = ({ counts }: LogHistogram): number => counts.reduce((total, each) => total + each, 0);
+
+/** Returns the same values in wider buckets. */
+export function coarsen(histogram: Histogram): LogHistogram {
+  if (histogram.count === 0) return emptyLogHistogram;
+  const counts: number[] = [];
+  let first = 0;
+  histogram.forEachBucket((bucket, count) => {
+    if (counts.length === 0) first = coarseBuckets[bucket]!;
+    const at = coarseBuckets[bucket]! - first;
+    while (counts.length <= at) counts.push(0);
+    counts[at]! += count;
+  });
+  return { first, counts, sum: histogram.sum, min: histogram.min, max: histogram.max };
+}
+
+/** Adds up the counts, so the result does not depend on the order or on what was merged before. */
+export function mergeHistograms(histograms: readonly LogHistogram[]): LogHistogram {
+  const filled = histograms.filter(({ counts }) => counts.length > 0);
+  if (filled.length <= 1) return filled[0] ?? emptyLogHistogram;
+  const first = Math.min(...filled.map((each) => each.first));
+  const end = Math.max(...filled.map((each) => each.first + each.counts.length));
+  const counts = new Array<number>(end - first).fill(0);
+  for (const each of filled) {
+    for (let at = 0; at < each.counts.length; at++) counts[each.first - first + at]! += each.counts[at]!;
+  }
+  return {
+    first,
+    counts,
+    sum: filled.reduce((sum, each) => sum + each.sum, 0),
+    min: Math.min(...filled.map(({ min }) => min)),
+    max: Math.max(...filled.map(({ max }) => max)),
+  };
+}
+
+/** Returns the percentiles by nearest rank, in milliseconds with three decimals. `unanswered` of the values are waits. */
+export function percentilesOf(histogram: LogHistogram, unanswered = 0): Period['response'] {
+  const { first, counts, sum, min, max } = histogram;
+  const count = countOf(histogram);
+  if (count === 0) return { count, min: 0, mean: 0, p50: 0, p90: 0, p95: 0, p99: 0, max: 0 };
+  const toMs = (us: number): number => Math.round(us) / 1_000;
+  const quantileMs = (q: number): number => {
+    const rank = Math.ceil(q * count);
+    if (rank === count) return toMs(max);
+    let at = 0;
+    for (let seen = counts[0]!; seen < rank; seen += counts[at]!) at++;
+    return toMs(Math.min(max, Math.max(min, coarseMiddleOf(first + at))));
+  };
+  return {
+    count,
+    min: toMs(min),
+    mean: toMs(sum / count),
+    p50: quantileMs(0.5),
+    p90: quantileMs(0.9),
+    p95: quantileMs(0.95),
+    p99: quantileMs(0.99),
+    max: toMs(max),
+    ...lowerBounds(['min', 'p50', 'p90', 'p95', 'p99', 'max'], count, unanswered),
+  };
+}
+
+export function binsOf({ first, counts }: LogHistogram): Bins {
+  const firstBin = Math.floor(first / bucketsPerBin);
+  const bins: number[] = [];
+  for (const [at, count] of counts.entries()) {
+    const bin = Math.floor((first + at) / bucketsPerBin) - firstBin;
+    bins[bin] = (bins[bin] ?? 0) + count;
+  }
+  return { first: firstBin, counts: bins };
+}

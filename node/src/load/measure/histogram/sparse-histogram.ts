@@ -1,0 +1,107 @@
+import { Histogram, wholeOf } from './histogram.ts';
+import { coarseBucketOf, coarseMiddleOf, emptyLogHistogram, type LogHistogram } from './log-histogram.ts';
+
+/** The numbers before the buckets in the encoded form. */
+const headLength = 5;
+const lastBucket = coarseBucketOf(wholeOf(Infinity));
+
+/**
+ * A histogram of microseconds with the wide buckets of a timeline. Every step has one for each phase, so it takes memory
+ * and time only for the buckets in use, and none for zeros, which most values of most phases are.
+ */
+export class SparseHistogram {
+  count = 0;
+  /** How many of the values are lower bounds, because the request was given up. */
+  unanswered = 0;
+  sum = 0;
+  min = Infinity;
+  max = 0;
+  /** Leaves out the zeros. */
+  #buckets: Map<number, number> | null = null;
+
+  record(us: number): void {
+    const whole = wholeOf(us);
+    this.count++;
+    if (whole < this.min) this.min = whole;
+    if (whole === 0) return;
+    if (whole > this.max) this.max = whole;
+    this.sum += whole;
+    this.#increase(coarseBucketOf(whole), 1);
+  }
+
+  add(other: SparseHistogram): void {
+    this.count += other.count;
+    this.unanswered += other.unanswered;
+    this.sum += other.sum;
+    this.min = Math.min(this.min, other.min);
+    this.max = Math.max(this.max, other.max);
+    other.#buckets?.forEach((count, bucket) => this.#increase(bucket, count));
+  }
+
+  toLogHistogram(): LogHistogram {
+    if (this.count === 0) return emptyLogHistogram;
+    const { sum, min, max } = this;
+    const first = coarseBucketOf(min);
+    const counts = new Array<number>(coarseBucketOf(max) - first + 1).fill(0);
+    counts[0] = this.count;
+    this.#buckets?.forEach((count, bucket) => {
+      counts[0]! -= count;
+      counts[bucket - first]! += count;
+    });
+    return { first, counts, sum, min, max };
+  }
+
+  /** Returns a histogram with the middles of the buckets, and with the exact sum, minimum and maximum. */
+  toHistogram(): Histogram {
+    const histogram = new Histogram();
+    const { first, counts, sum, min, max } = this.toLogHistogram();
+    if (this.count > 0) histogram.record(min);
+    if (this.count > 1) histogram.record(max);
+    counts.forEach((count, at) => {
+      const rest = count - Number(at === 0) - Number(at === counts.length - 1);
+      const middle = first + at === 0 ? 0 : coarseMiddleOf(first + at);
+      if (rest > 0) histogram.record(Math.min(max, Math.max(min, middle)), rest);
+    });
+    histogram.sum = sum;
+    return histogram;
+  }
+
+  /** Returns count, unanswered, sum, min and max, and for each bucket its distance from the previous one and its count. */
+  encode(): readonly number[] {
+    const encoded = [this.count, this.unanswered, this.sum, this.min, this.max];
+    let previous = -1;
+    for (const bucket of Uint16Array.from(this.#buckets?.keys() ?? []).sort()) {
+      encoded.push(bucket - previous, this.#buckets!.get(bucket)!);
+      previous = bucket;
+    }
+    return encoded;
+  }
+
+  /** Decodes what `encode` returned for a histogram that is not empty. Returns null for anything else. */
+  static decode(encoded: unknown): SparseHistogram | null {
+    if (!Array.isArray(encoded) || encoded.length < headLength || encoded.length % 2 === 0) return null;
+    if (!encoded.every((each) => Number.isSafeInteger(each) && each >= 0)) return null;
+    const numbers = encoded as readonly number[];
+    const histogram = new SparseHistogram();
+    let zeros = (histogram.count = numbers[0]!);
+    histogram.unanswered = numbers[1]!;
+    histogram.sum = numbers[2]!;
+    const min = (histogram.min = wholeOf(numbers[3]!));
+    const max = (histogram.max = wholeOf(numbers[4]!));
+    let bucket = -1;
+    for (let at = headLength; at < numbers.length; at += 2) {
+      bucket += numbers[at]!;
+      if (numbers[at] === 0 || numbers[at + 1] === 0 || bucket > lastBucket) return null;
+      zeros -= numbers[at + 1]!;
+      (histogram.#buckets ??= new Map()).set(bucket, numbers[at + 1]!);
+    }
+    const first = zeros > 0 ? 0 : numbers[headLength]! - 1;
+    const agrees = zeros >= 0 && first === coarseBucketOf(min) && Math.max(0, bucket) === coarseBucketOf(max);
+    return agrees && min <= max && max <= histogram.sum && histogram.unanswered <= histogram.count ? histogram : null;
+  }
+
+  #increase(bucket: number, count: number): void {
+    const buckets = (this.#buckets ??= new Map<number, number>());
+    buckets.set(bucket, (buckets.get(bucket) ?? 0) + count);
+  }
+}

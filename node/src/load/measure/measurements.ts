@@ -1,0 +1,182 @@
+import type { ErrorCategory } from '../plan/error-categories.ts';
+import type { AnswerTimes, Times } from './answer-times.ts';
+import type { EncodedTallies, HasTallies } from './during-load.ts';
+import type { EncodedExtras, HasExtras } from './extras.ts';
+import type { Histogram } from './histogram/histogram.ts';
+import type { IterationCounts } from './iteration-counts.ts';
+import type { Phase } from './phases.ts';
+import type { RequestExample } from '../result/schema/report.ts';
+import type { SparseHistogram } from './histogram/sparse-histogram.ts';
+import type { StepCounts } from './step-counters.ts';
+import type { Usage } from './usage.ts';
+
+export { errorCategories, type ErrorCategory } from '../plan/error-categories.ts';
+export { zeroCounts, type IterationCounts } from './iteration-counts.ts';
+
+/**
+ * The measurements of each scenario and step, in the order of the plan, so that merging adds them position by position.
+ * All times are in microseconds.
+ */
+export interface Measurements {
+  readonly scenarios: readonly ScenarioMeasurements[];
+}
+
+export interface ScenarioMeasurements extends HasExtras, HasTallies {
+  /** The number of iterations in which every step succeeded. */
+  succeeded: number;
+  failed: number;
+  /** Iterations in flight at the end that the target had not left waiting. Kept from the third rules on. */
+  cutShort: number;
+  /** The durations of finished iterations, including think time. */
+  readonly durationUs: Histogram;
+  readonly steps: readonly StepMeasurements[];
+}
+
+/** A number of up to five digits, or a name of up to 32 letters, digits and `_` that begins with a letter. */
+export type Status = number | string;
+
+/** What runs keep from the second rules on (`RunReport.run.rules`). Without it, the rest is what the first rules count. */
+export interface StepDetails {
+  /** Steps that could not be built. `failed` and `errors` include them, and `requests` does not. */
+  notBuilt: number;
+  /** Splits `responseUs` and `serviceUs` by status and outcome. */
+  readonly answers: AnswerTimes;
+  /** The waits of requests that timed out, or were still unanswered at the end. Null if there are none. */
+  unanswered: Times | null;
+  /** The waits of requests that failed without a response, but neither at once nor by a timeout. Null if there are none. */
+  broken: Times | null;
+  /**
+   * For each request that stayed unanswered through the time to finish, how long its iteration had taken. `requests`,
+   * `failed` and `errors` include them as timeouts, but their iterations have not ended.
+   */
+  givenUpUs: Histogram | null;
+  /** The durations of the iterations that failed at this step. They are part of the scenario's `durationUs`. */
+  failedIterationsUs: Histogram | null;
+  /** By the limit of a threshold in microseconds, how many requests were seen waiting beyond it. */
+  overdue: Map<number, number> | null;
+  /**
+   * Counts once more the requests that hung beyond the time window in which they began, by the second of the last `from` or
+   * `to` before their start. Only thresholds need them.
+   */
+  stragglers: Map<number, StepMeasurements> | null;
+  /** How long those of `waiting` had waited that had done so for over a second. Only the timeline needs it. */
+  longWaitsUs: SparseHistogram | null;
+  /** In the order of `phases`, for the requests that succeeded, and for the other ones that have a time. */
+  readonly phasesUs: (SparseHistogram | undefined)[];
+  readonly failedPhasesUs: (SparseHistogram | undefined)[];
+  /** The phase in which each of `broken` ended. `failedPhasesUs` has only those that it completed. */
+  readonly brokenPhasesUs: (SparseHistogram | undefined)[];
+  examples: readonly RequestExample[];
+  slowest: readonly RequestExample[];
+}
+
+export interface StepMeasurements extends StepCounts, StepDetails, HasExtras, HasTallies {
+  /** Requests that ended, either with a complete response or with an error. */
+  requests: number;
+  /** Requests that failed, for one of the causes in `errorCategories`. */
+  failed: number;
+  /**
+   * Requests that were sent and had not ended when the interval did. Added up over several intervals, it is roughly the
+   * seconds spent waiting.
+   */
+  waiting: number;
+  /** Responses by status. */
+  readonly statuses: Map<Status, number>;
+  readonly errors: Map<ErrorCategory, number>;
+  /** Why one of the requests failed, in words, for the categories that may have several reasons. */
+  readonly errorReasons: Map<ErrorCategory, string>;
+  assertionsPassed: number;
+  assertionsFailed: number;
+  /** The assertions that failed, by their position in the plan. */
+  readonly failedAssertions: Map<number, FailedAssertion>;
+  bytesSent: number;
+  bytesReceived: number;
+  /** From the planned start to the last byte of the response. Only for requests with a response. */
+  readonly responseUs: Histogram;
+  /** From sending the request to the last byte of the response. Only for requests with a response. */
+  readonly serviceUs: Histogram;
+  /** From the planned start to sending the request. For all requests sent. */
+  readonly latenessUs: Histogram;
+}
+
+export interface FailedAssertion {
+  count: number;
+  /** What one of the responses had instead, shortened. */
+  readonly example: string;
+}
+
+/** The measurements of one second of a run, from a generator or from a node that merged those of its generators. */
+export interface Interval {
+  /** The second of the run, counted from 0. It accounts for the arrivals planned in [number, number + 1) s. */
+  readonly number: number;
+  /** Whether this is the last interval. */
+  readonly final: boolean;
+  readonly books: IterationCounts;
+  /** The iterations in flight at the end of the interval. */
+  readonly inFlight: number;
+  readonly measurements: Measurements;
+  /** Absent from older nodes. In the interval of a node, it is a `NodeUsage`. */
+  readonly usage?: Usage;
+}
+
+/** The JSON form of `Measurements`, with histograms as text (results/encode-histogram.ts). */
+export type EncodedMeasurements = readonly EncodedScenario[];
+export interface EncodedScenario extends EncodedTallies {
+  readonly ok: number;
+  readonly failed: number;
+  readonly cutShort?: number;
+  readonly duration: string;
+  readonly steps: readonly EncodedStep[];
+  /** Omitted if empty. */
+  readonly extras?: EncodedExtras;
+}
+/** Each is omitted if it is empty. */
+export interface EncodedDetails {
+  readonly notBuilt?: number;
+  /** The lowest kind. If there are others, also its extremes, and the response and service times of each. */
+  readonly answers?: readonly [
+    kind: number,
+    extremes?: readonly number[],
+    others?: Readonly<Record<string, readonly string[]>>,
+  ];
+  readonly unanswered?: readonly string[];
+  readonly broken?: readonly string[];
+  readonly givenUp?: string;
+  readonly failedIterations?: string;
+  readonly overdue?: Readonly<Record<string, number>>;
+  readonly stragglers?: Readonly<Record<string, EncodedStep>>;
+  readonly failedPhases?: EncodedDetails['phases'];
+  readonly brokenPhases?: EncodedDetails['phases'];
+  readonly longWaits?: readonly number[];
+  readonly phases?: Readonly<Partial<Record<Phase, readonly number[]>>>;
+  readonly examples?: readonly RequestExample[];
+  readonly slowest?: readonly RequestExample[];
+}
+export interface EncodedStep extends Readonly<Partial<StepCounts>>, EncodedDetails, EncodedTallies {
+  /** Includes `notBuilt`, as older versions expect. Like `failed` and `errors`, it leaves out `givenUp`. */
+  readonly n: number;
+  readonly failed: number;
+  /** Omitted if zero. Version 0.1.0 ignores it, and loses nothing that it would report. */
+  readonly waiting?: number;
+  readonly statuses: Readonly<Record<string, number>>;
+  readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;
+  /** Omitted if empty. */
+  readonly errorReasons?: Readonly<Partial<Record<ErrorCategory, string>>>;
+  readonly assertions: readonly [passed: number, failed: number];
+  /** By the position of the assertion in the plan. Omitted if none failed. */
+  readonly failedAssertions?: Readonly<Record<string, readonly [count: number, example: string]>>;
+  readonly bytes: readonly [sent: number, received: number];
+  readonly response: string;
+  readonly service: string;
+  readonly lateness: string;
+  /** Omitted if empty. */
+  readonly extras?: EncodedExtras;
+}
+export interface EncodedInterval {
+  readonly number: number;
+  readonly final: boolean;
+  readonly books: Readonly<IterationCounts>;
+  readonly inFlight: number;
+  readonly measurements: EncodedMeasurements;
+  readonly usage?: Usage;
+}

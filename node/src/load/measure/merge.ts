@@ -1,0 +1,207 @@
+import { invariant } from '../../lib/invariant.ts';
+import { addTimes, AnswerTimes, createTimes } from './answer-times.ts';
+import { addTallies } from './during-load.ts';
+import { failuresOf, noExamples, slowestOf } from './examples.ts';
+import { addExtras, clearExtras } from './extras.ts';
+import { Histogram } from './histogram/histogram.ts';
+import type { IterationCounts, Measurements, ScenarioMeasurements, StepMeasurements } from './measurements.ts';
+import { SparseHistogram } from './histogram/sparse-histogram.ts';
+import { stepCounters, stepCounts } from './step-counters.ts';
+
+/** The part of a plan that determines the shape of its measurements. A `Plan` has this shape. */
+export interface MeasuredPlan {
+  readonly scenarios: readonly { readonly steps: readonly unknown[] }[];
+}
+
+const noCounts = stepCounts(() => 0);
+const ownCounts = [
+  'requests',
+  'failed',
+  'assertionsPassed',
+  'assertionsFailed',
+  'bytesSent',
+  'bytesReceived',
+  'notBuilt',
+] as const;
+const clearedCounts = [...ownCounts, ...stepCounters.map(({ name }) => name)];
+
+/** Creates empty measurements in the shape of the plan. */
+export function createMeasurements(plan: MeasuredPlan): Measurements {
+  return {
+    scenarios: plan.scenarios.map((scenario) => ({
+      succeeded: 0,
+      failed: 0,
+      cutShort: 0,
+      durationUs: new Histogram(),
+      steps: scenario.steps.map(createStep),
+    })),
+  };
+}
+
+export function createStep(): StepMeasurements {
+  return {
+    requests: 0,
+    failed: 0,
+    waiting: 0,
+    statuses: new Map(),
+    errors: new Map(),
+    errorReasons: new Map(),
+    assertionsPassed: 0,
+    assertionsFailed: 0,
+    failedAssertions: new Map(),
+    bytesSent: 0,
+    bytesReceived: 0,
+    responseUs: new Histogram(),
+    serviceUs: new Histogram(),
+    latenessUs: new Histogram(),
+    answers: new AnswerTimes(),
+    phasesUs: [],
+    failedPhasesUs: [],
+    brokenPhasesUs: [],
+    notBuilt: 0,
+    unanswered: null,
+    broken: null,
+    givenUpUs: null,
+    failedIterationsUs: null,
+    overdue: null,
+    stragglers: null,
+    longWaitsUs: null,
+    examples: noExamples,
+    slowest: noExamples,
+    // These come last, so that the fields that every request changes stay inside the object.
+    ...noCounts,
+    extras: undefined,
+    duringLoad: undefined,
+  };
+}
+
+/** Leaves `waiting` as it is, because those requests go on waiting in the next interval. */
+export function clearMeasurements({ scenarios }: Measurements): void {
+  for (const scenario of scenarios) {
+    scenario.succeeded = scenario.failed = scenario.cutShort = 0;
+    scenario.durationUs.reset();
+    clearExtras(scenario);
+    scenario.duringLoad?.clear();
+    for (const step of scenario.steps) {
+      for (const name of clearedCounts) step[name] = 0;
+      for (const map of [step.statuses, step.errors, step.errorReasons, step.failedAssertions]) map.clear();
+      for (const histogram of [step.responseUs, step.serviceUs, step.latenessUs]) histogram.reset();
+      step.answers.reset();
+      step.phasesUs.length = step.failedPhasesUs.length = step.brokenPhasesUs.length = 0;
+      step.unanswered = step.broken = step.longWaitsUs = null;
+      step.givenUpUs = step.failedIterationsUs = step.overdue = step.stragglers = null;
+      step.examples = step.slowest = noExamples;
+      clearExtras(step);
+      step.duringLoad?.clear();
+    }
+  }
+}
+
+/**
+ * Returns whether both have the same number of scenarios, with the same number of steps in each. Only then can one be
+ * added to the other.
+ */
+export function sameShape(a: MeasuredPlan, b: MeasuredPlan): boolean {
+  return (
+    a.scenarios.length === b.scenarios.length &&
+    a.scenarios.every((scenario, index) => scenario.steps.length === b.scenarios[index]!.steps.length)
+  );
+}
+
+/** Adds `from` to `into`, position by position, and leaves `from` unchanged. Throws if they have different shapes. */
+export function addMeasurements(into: Measurements, from: Measurements): void {
+  invariant(sameShape(into, from), 'cannot add measurements of different plans');
+  into.scenarios.forEach((scenario, index) => addScenario(scenario, from.scenarios[index]!));
+}
+
+function addScenario(into: ScenarioMeasurements, from: ScenarioMeasurements): void {
+  into.succeeded += from.succeeded;
+  into.failed += from.failed;
+  into.cutShort += from.cutShort;
+  into.durationUs.add(from.durationUs);
+  addExtras(into, from);
+  addTallies(into, from);
+  into.steps.forEach((step, index) => addStep(step, from.steps[index]!));
+}
+
+export function addStep(into: StepMeasurements, from: StepMeasurements): void {
+  for (const name of clearedCounts) into[name] += from[name];
+  into.waiting += from.waiting;
+  for (const [status, count] of from.statuses) into.statuses.set(status, (into.statuses.get(status) ?? 0) + count);
+  for (const [error, count] of from.errors) into.errors.set(error, (into.errors.get(error) ?? 0) + count);
+  for (const [error, reason] of from.errorReasons) {
+    const known = into.errorReasons.get(error);
+    // Whatever the order of additions, the same reason remains.
+    if (known === undefined || reason < known) into.errorReasons.set(error, reason);
+  }
+  for (const [index, { count, example }] of from.failedAssertions) {
+    const known = into.failedAssertions.get(index);
+    into.failedAssertions.set(index, {
+      count: count + (known?.count ?? 0),
+      // Whatever the order of additions, the same example remains.
+      example: known === undefined || example < known.example ? example : known.example,
+    });
+  }
+  into.answers.add(into, from.answers, from);
+  into.latenessUs.add(from.latenessUs);
+  if (from.unanswered !== null) addTimes((into.unanswered ??= createTimes()), from.unanswered);
+  if (from.longWaitsUs !== null) (into.longWaitsUs ??= new SparseHistogram()).add(from.longWaitsUs);
+  if (from.broken !== null) addTimes((into.broken ??= createTimes()), from.broken);
+  if (from.givenUpUs !== null) (into.givenUpUs ??= new Histogram()).add(from.givenUpUs);
+  if (from.failedIterationsUs !== null) (into.failedIterationsUs ??= new Histogram()).add(from.failedIterationsUs);
+  from.overdue?.forEach((count, limitUs) => addOverdue(into, limitUs, count));
+  from.stragglers?.forEach((step, second) => addStep(stragglersOf(into, second), step));
+  addPhases(into.phasesUs, from.phasesUs);
+  addPhases(into.failedPhasesUs, from.failedPhasesUs);
+  addPhases(into.brokenPhasesUs, from.brokenPhasesUs);
+  into.examples = failuresOf(into.examples, from.examples);
+  into.slowest = slowestOf(into.slowest, from.slowest);
+  addExtras(into, from);
+  addTallies(into, from);
+}
+
+function addPhases(into: StepMeasurements['phasesUs'], from: StepMeasurements['phasesUs']): void {
+  from.forEach((us, phase) => us && (into[phase] ??= new SparseHistogram()).add(us));
+}
+
+/** Returns the phases of the requests of either outcome, without `brokenPhasesUs`. */
+export function allPhasesOf({ phasesUs, failedPhasesUs }: StepMeasurements): Readonly<StepMeasurements['phasesUs']> {
+  if (failedPhasesUs.length === 0) return phasesUs;
+  const all: StepMeasurements['phasesUs'] = [];
+  addPhases(all, phasesUs);
+  addPhases(all, failedPhasesUs);
+  return all;
+}
+
+export function addOverdue(into: StepMeasurements, limitUs: number, count: number): void {
+  const overdue = (into.overdue ??= new Map<number, number>());
+  overdue.set(limitUs, (overdue.get(limitUs) ?? 0) + count);
+}
+
+/** Returns the stragglers of a second, and creates them if there are none yet. */
+export function stragglersOf(step: StepMeasurements, second: number): StepMeasurements {
+  const all = (step.stragglers ??= new Map<number, StepMeasurements>());
+  if (!all.has(second)) all.set(second, createStep());
+  return all.get(second)!;
+}
+
+/** Returns the measurements of all steps together. */
+export function sumOfSteps({ scenarios }: Measurements): StepMeasurements {
+  const sum = createStep();
+  for (const scenario of scenarios) for (const step of scenario.steps) addStep(sum, step);
+  return sum;
+}
+
+export const countNames = [
+  'fired',
+  'dropped',
+  'notFired',
+  'lost',
+  'answered',
+  'failed',
+  'heldUserMs',
+] as const satisfies (keyof IterationCounts)[];
+
+export function addCounts(into: IterationCounts, from: Readonly<IterationCounts>): void {
+  for (const line of countNames) into[line] += from[line];
+}

@@ -1,0 +1,105 @@
+import type { UsageReport } from '../result/schema/report.ts';
+import type { StallUsage, Usage } from './usage.ts';
+
+/** The usage of the generators of a node, with what their sums no longer tell. */
+export interface NodeUsage extends Usage {
+  readonly generators: number;
+  /** The highest `demandMs` of one second. */
+  readonly peakDemandMs: number;
+}
+
+/** What is kept of a node's usage during a run. */
+export interface UsageSoFar {
+  readonly total: NodeUsage;
+  /** That of the last interval in which time passed. */
+  readonly latest: NodeUsage;
+}
+
+type UsageField = Exclude<keyof NodeUsage, keyof StallUsage>;
+
+/**
+ * How the values of a field combine. A `level` adds up over the generators of one second, and its maximum counts over
+ * time. The log lists the values in this order, followed by those of `stallFields`.
+ */
+const kinds = {
+  elapsedMs: 'sum',
+  cpuMs: 'sum',
+  saturatedMs: 'sum',
+  demandMs: 'sum',
+  loopDelayUs: 'sum',
+  loopSamples: 'sum',
+  maxLoopDelayUs: 'maximum',
+  readLate: 'sum',
+  shed: 'sum',
+  waitedForSocket: 'sum',
+  connectionsOpened: 'sum',
+  mostConnections: 'level',
+  generators: 'level',
+  peakDemandMs: 'level',
+  usersNotStarted: 'sum',
+} as const satisfies Record<UsageField, 'sum' | 'maximum' | 'level'>;
+
+export const usageFields = Object.keys(kinds) as readonly UsageField[];
+export const stallFields = ['lateAfterStall', 'shedAfterStall', 'saturatedAfterStallMs'] as const;
+
+/** Returns an object with a value for each field that the usage of a node always has. */
+export function byUsageField<Value>(
+  valueOf: (field: UsageField, position: number) => Value,
+): Record<UsageField, Value> {
+  const entries = usageFields.map((field, position) => [field, valueOf(field, position)]);
+  return Object.fromEntries(entries) as Record<UsageField, Value>;
+}
+
+/** Returns the fields about stalls whose value is above 0. */
+export function stallUsage(valueOf: (field: keyof StallUsage, position: number) => number | undefined): StallUsage {
+  const entries = stallFields.map((field, position) => [field, valueOf(field, position) ?? 0] as const);
+  return Object.fromEntries(entries.filter(([, value]) => value > 0));
+}
+
+/** Completes the usage of one generator in one interval. That of a node stays as it is. */
+export function asNodeUsage(usage: Usage): NodeUsage {
+  // A generator that was held up reports several seconds at once. A short last interval is too noisy to scale up.
+  const peakDemandMs = Math.round((usage.demandMs * 1_000) / Math.max(1_000, usage.elapsedMs));
+  return { generators: 1, peakDemandMs, ...usage };
+}
+
+function combine(one: NodeUsage, other: NodeUsage, levels: 'sum' | 'maximum'): NodeUsage {
+  const always = byUsageField((field) =>
+    (kinds[field] === 'level' ? levels : kinds[field]) === 'sum'
+      ? one[field] + other[field]
+      : Math.max(one[field], other[field]),
+  );
+  return { ...always, ...stallUsage((field) => (one[field] ?? 0) + (other[field] ?? 0)) };
+}
+
+/** Merges what generators used in the same second. Returns undefined if none has reported it. */
+export function usageOfSecond(parts: readonly { readonly usage?: Usage }[]): NodeUsage | undefined {
+  const all = parts.flatMap(({ usage }) => (usage === undefined ? [] : [asNodeUsage(usage)]));
+  return all.length === 0 ? undefined : all.reduce((sum, usage) => combine(sum, usage, 'sum'));
+}
+
+/** Returns a node's usage with that of its next interval, if the interval has any. */
+export function withUsage(before: UsageSoFar | undefined, next: Usage | undefined): UsageSoFar | undefined {
+  if (next === undefined) return before;
+  const usage = asNodeUsage(next);
+  if (before === undefined) return { total: usage, latest: usage };
+  return { total: combine(before.total, usage, 'maximum'), latest: usage.elapsedMs > 0 ? usage : before.latest };
+}
+
+export function usageReport(usage: NodeUsage): UsageReport {
+  const { generators, elapsedMs, cpuMs, saturatedMs, loopDelayUs, loopSamples, maxLoopDelayUs } = usage;
+  const { readLate, shed, usersNotStarted, waitedForSocket } = usage;
+  return {
+    generators,
+    elapsedMs,
+    cpuMs,
+    saturatedMs,
+    peakDemandCores: usage.peakDemandMs / 1_000,
+    loopDelay: { mean: Math.round(loopDelayUs / Math.max(1, loopSamples)) / 1_000, max: maxLoopDelayUs / 1_000 },
+    readLate,
+    shed,
+    usersNotStarted,
+    waitedForSocket,
+    connections: { opened: usage.connectionsOpened, mostOpen: usage.mostConnections },
+  };
+}

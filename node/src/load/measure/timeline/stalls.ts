@@ -1,0 +1,177 @@
+import type { Stall } from '../../result/schema/report.ts';
+import {
+  coarseMiddleOf,
+  countOf,
+  emptyLogHistogram,
+  mergeHistograms,
+  type LogHistogram,
+} from '../histogram/log-histogram.ts';
+
+/** What a span shows of a stall, before the spans around it and the usual times are known. */
+export interface SpanStall extends Stall {
+  /** If no new request got stuck, but none was answered either: when the last of the stuck requests was sent. */
+  readonly lastSentMs?: number;
+}
+
+/** The part of a `Span` that tells whether requests were stuck. */
+interface Waits {
+  readonly from: number;
+  readonly to: number;
+  readonly errors: { readonly timeout_error?: number };
+  readonly waiting: number;
+  readonly responseUs: LogHistogram;
+  readonly unansweredUs?: LogHistogram;
+  readonly longWaitsUs?: LogHistogram;
+  readonly stall?: SpanStall;
+}
+
+/** The spans of a step, and what a quick response of it took in the whole run. */
+export interface StepWaits {
+  readonly series: readonly Waits[];
+  readonly usualMs: number;
+}
+
+const minStuckShare = 0.1;
+/** A step that always takes seconds is slow, but does not stall. */
+const minTimesUsual = 3;
+/** Waits are looked at once a second, so shorter stalls and gaps between them cannot be told. */
+const resolutionMs = 1_000;
+
+interface Bucket {
+  readonly bucket: number;
+  readonly count: number;
+  readonly waitUs: number;
+}
+
+/** Requests are overdue once they have waited for over a second, and longer than any response of the span took. */
+const overdueAfterUs = ({ responseUs }: Waits): number => Math.max(1e6, responseUs.max);
+const countIn = (buckets: readonly Bucket[]): number => buckets.reduce((sum, { count }) => sum + count, 0);
+
+/** Returns the overdue waits at the end of a span, the shortest first, and those that became overdue in its last second. */
+function overdueIn(span: Waits): { readonly all: readonly Bucket[]; readonly fresh: readonly Bucket[] } {
+  const { first, counts, min, max } = span.longWaitsUs ?? emptyLogHistogram;
+  const all = counts.flatMap((count, at) => {
+    const waitUs = Math.round(Math.min(max, Math.max(min, coarseMiddleOf(first + at))));
+    return count > 0 && waitUs > span.responseUs.max ? [{ bucket: first + at, count, waitUs }] : [];
+  });
+  return { all, fresh: all.filter(({ waitUs }) => waitUs <= overdueAfterUs(span) + 1e6) };
+}
+
+/**
+ * Returns the waits that count among the times of a span: those that were given up, and the longest overdue ones.
+ * Requests that hang pile up, and stay after the target has recovered. So beside responses, only as many count as got
+ * stuck in a time of the span's length.
+ */
+export function stuckIn(span: Waits): LogHistogram {
+  const { from, to, responseUs, unansweredUs = emptyLogHistogram, longWaitsUs } = span;
+  if (longWaitsUs === undefined) return unansweredUs;
+  const { all, fresh } = overdueIn(span);
+  const isSilent = fresh.length === 0 && responseUs.counts.length === 0;
+  let left = (isSilent ? countIn(all) : countIn(fresh) * (to - from)) - (span.errors.timeout_error ?? 0);
+  const longest = all.toReversed().flatMap(({ bucket, count, waitUs }): LogHistogram[] => {
+    const taken = Math.min(left, count);
+    left -= taken;
+    return taken > 0
+      ? [{ first: bucket, counts: [taken], sum: taken * waitUs, min: waitUs, max: longWaitsUs.max }]
+      : [];
+  });
+  return mergeHistograms([unansweredUs, ...longest]);
+}
+
+/**
+ * Returns the stall that a span shows, if there is one: the time in which the requests were sent that have newly got
+ * stuck, or the span itself if nothing was answered. A wider span has kept what its seconds showed.
+ */
+export function stallIn(span: Waits): SpanStall | undefined {
+  const { from, to, responseUs, unansweredUs, longWaitsUs = emptyLogHistogram } = span;
+  if (to - from > 1 || (unansweredUs ?? span.longWaitsUs) === undefined) return span.stall;
+  const { all, fresh } = overdueIn(span);
+  const timeoutUs = unansweredUs?.max ?? 0;
+  const longestWaitMs = Math.max(longWaitsUs.max, timeoutUs) / 1_000;
+  const beforeEnd = (us: number): number => Math.max(0, Math.round(to * 1_000 - us / 1_000));
+  // With a longer timeout, these requests have been counted when they became overdue.
+  const timedOut = timeoutUs < overdueAfterUs(span) + 1e6 ? (span.errors.timeout_error ?? 0) : 0;
+  const stuck = countIn(fresh) + timedOut;
+  const answered = countOf(responseUs);
+  if (stuck === 0) {
+    if (answered > 0 || all.length === 0) return undefined;
+    return { fromMs: from * 1_000, toMs: to * 1_000, longestWaitMs, lastSentMs: beforeEnd(all[0]!.waitUs) };
+  }
+  const isOutlier = answered > 0 && countIn(all) + timedOut === 1;
+  if (isOutlier || stuck < (stuck + answered) * minStuckShare) return undefined;
+  const waitsUs = [...fresh.map(({ waitUs }) => waitUs), ...(timedOut > 0 ? [timeoutUs, timeoutUs + 1e6] : [])];
+  // The requests of the last second are not overdue yet, but they pile up in the same way if the stall goes on.
+  const goesOn = fresh.length > 0 && (answered === 0 || span.waiting - countOf(longWaitsUs) >= stuck / 2);
+  const toMs = beforeEnd(goesOn ? overdueAfterUs(span) - 1e6 : Math.min(...waitsUs));
+  return { fromMs: beforeEnd(Math.max(...waitsUs)), toMs, longestWaitMs };
+}
+
+/** Returns one stall from the start of the first to the end of the last. */
+export function joinStalls(one: SpanStall, other: SpanStall): SpanStall {
+  return {
+    fromMs: Math.min(one.fromMs, other.fromMs),
+    toMs: Math.max(one.toMs, other.toMs),
+    longestWaitMs: Math.max(one.longestWaitMs, other.longestWaitMs),
+    ...(one.lastSentMs !== undefined &&
+      other.lastSentMs !== undefined && { lastSentMs: Math.max(one.lastSentMs, other.lastSentMs) }),
+  };
+}
+
+/**
+ * Returns the stalls up to `endMs`, the end of the load: the times in which the run as a whole was stuck, and some step
+ * for much longer than is usual for it.
+ */
+export function stallsOf(run: readonly Waits[], steps: readonly StepWaits[], endMs: number): readonly Stall[] {
+  const ofRun = stallsIn({ series: run, usualMs: 0 }, endMs);
+  if (ofRun.length === 0) return [];
+  const ofSteps = joined(steps.flatMap((step) => stallsIn(step, endMs)));
+  return ofRun.flatMap((stall) =>
+    ofSteps.flatMap((ofStep) => {
+      const fromMs = Math.max(stall.fromMs, ofStep.fromMs);
+      const toMs = Math.min(stall.toMs, ofStep.toMs, endMs);
+      const longestWaitMs = Math.min(stall.longestWaitMs, ofStep.longestWaitMs);
+      return toMs - fromMs < resolutionMs / 2 ? [] : [{ fromMs, toMs, longestWaitMs }];
+    }),
+  );
+}
+
+function stallsIn({ series, usualMs }: StepWaits, endMs: number): readonly Stall[] {
+  const found: Stall[] = [];
+  /** A request that was sent at this time or later has been answered. */
+  let answeredMs = -Infinity;
+  for (const span of series) {
+    // After the load, no new answers stand beside the few requests that hang.
+    if (span.from * 1_000 >= endMs) break;
+    const stall = stallIn(span);
+    // Silence says nothing if the target has answered a later request since: the other users may just be thinking.
+    const isOver = (stall?.lastSentMs ?? Infinity) + resolutionMs < answeredMs;
+    // Usual waits must not become the start of a stall that follows them.
+    if (stall !== undefined && !isOver && stall.longestWaitMs > usualMs * 1.5) found.push(stall);
+    if (span.responseUs.counts.length > 0) answeredMs = span.from * 1_000 - span.responseUs.min / 1_000;
+  }
+  return joined(found)
+    .map((stall) => ({
+      fromMs: stall.fromMs,
+      toMs: Math.max(stall.toMs, stall.fromMs + resolutionMs),
+      longestWaitMs: longestWaitOf(stall, series),
+    }))
+    .filter(({ longestWaitMs }) => longestWaitMs >= usualMs * minTimesUsual);
+}
+
+function joined(parts: readonly Stall[]): readonly Stall[] {
+  const stalls: Stall[] = [];
+  for (const stall of parts.toSorted((one, other) => one.fromMs - other.fromMs)) {
+    const last = stalls.at(-1);
+    if (last === undefined || stall.fromMs > last.toMs + resolutionMs) stalls.push(stall);
+    else stalls[stalls.length - 1] = joinStalls(last, stall);
+  }
+  return stalls;
+}
+
+/** The requests of a stall may go on waiting long after it. */
+function longestWaitOf({ fromMs, toMs, longestWaitMs }: Stall, series: readonly Waits[]): number {
+  return series.reduce((longest, { from, to, longWaitsUs, unansweredUs }) => {
+    const waitMs = Math.max(longWaitsUs?.max ?? 0, unansweredUs?.max ?? 0) / 1_000;
+    return waitMs > longest && from * 1_000 - waitMs <= toMs && to * 1_000 - waitMs >= fromMs ? waitMs : longest;
+  }, longestWaitMs);
+}

@@ -1,0 +1,177 @@
+import { extraCount } from '../extras.ts';
+import { errorCategories, type ErrorCategory, type Measurements, type StepMeasurements } from '../measurements.ts';
+import { coarsen, mergeHistograms, type LogHistogram } from '../histogram/log-histogram.ts';
+import { joinStalls, stallIn, type SpanStall } from './stalls.ts';
+
+/** The most spans in a series. A run of up to ten minutes keeps every second. */
+const maxSpans = 600;
+/** The series of all steps share this many spans, and so do those of all regions. */
+const sharedSpans = 2_400;
+/** Half of them are the latest seconds, which the figures of now need. */
+const minSpans = 12;
+
+/** What was measured in the seconds [from, to) of a run. */
+export interface Span {
+  readonly from: number;
+  readonly to: number;
+  readonly requests: number;
+  readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;
+  /** Added up over the ends of the seconds, like `inFlight`. */
+  readonly waiting: number;
+  readonly responseUs: LogHistogram;
+  /** These are omitted if they are empty. `longWaitsUs` are those at the end of the last second. */
+  readonly notBuilt?: number;
+  readonly events?: number;
+  /** Added up like `waiting`. */
+  readonly openWebSockets?: number;
+  readonly unansweredUs?: LogHistogram;
+  readonly longWaitsUs?: LogHistogram;
+  /** Only in a span of several seconds, which could not tell otherwise. */
+  readonly stall?: SpanStall;
+  /** Only in the series of the whole run. */
+  readonly iterations?: SpanIterations;
+}
+
+export interface SpanIterations {
+  readonly started: number;
+  readonly dropped: number;
+  readonly inFlight: number;
+}
+
+/** Spans in the order of time: one for each of the latest seconds, and wider ones before them. */
+export type Series = readonly Span[];
+
+/**
+ * The measurements of a run over time, in a bounded size however long the run is. It is plain JSON and never changes,
+ * and it does not depend on the order in which the seconds of the nodes were added.
+ */
+export interface Timeline {
+  readonly run: Series;
+  /** The steps of all scenarios, in the order of the plan. Empty if the plan has a single step. */
+  readonly steps: readonly Series[];
+  /** Sorted by name. */
+  readonly regions: readonly { readonly region: string; readonly series: Series }[];
+}
+
+export const emptyTimeline: Timeline = { run: [], steps: [], regions: [] };
+
+/** What some nodes of a region measured in one second. */
+export interface MeasuredSecond {
+  readonly second: number;
+  readonly region: string;
+  readonly measurements: Measurements;
+  readonly iterations: SpanIterations;
+}
+
+/** Returns the timeline with these measurements. Keeps no reference to them. */
+export function withSecond(timeline: Timeline, { second, region, measurements, iterations }: MeasuredSecond): Timeline {
+  const ofSteps = measurements.scenarios.flatMap(({ steps }) => steps.map((step) => spanOf(step, second)));
+  const whole = mergeSpans(ofSteps);
+  const seconds = Math.max(second + 1, timeline.run.at(-1)?.to ?? 0);
+  const regions = timeline.regions.some((each) => each.region === region)
+    ? timeline.regions
+    : [...timeline.regions, { region, series: [] }].sort((one, other) => (one.region < other.region ? -1 : 1));
+  const [stepLimit, regionLimit] = [shareOfSpans(ofSteps.length), shareOfSpans(regions.length)];
+  return {
+    run: compact(insert(timeline.run, { ...whole, iterations }), seconds, maxSpans),
+    steps:
+      ofSteps.length === 1
+        ? []
+        : ofSteps.map((span, step) => compact(insert(timeline.steps[step] ?? [], span), seconds, stepLimit)),
+    regions: regions.map((each) => ({
+      region: each.region,
+      series: compact(each.region === region ? insert(each.series, whole) : each.series, seconds, regionLimit),
+    })),
+  };
+}
+
+/** Returns one span for the time of all the given ones, of which there must be at least one. */
+export function mergeSpans(spans: readonly Span[]): Span {
+  if (spans.length === 1) return spans[0]!;
+  const sum = (of: (span: Span) => number | undefined): number =>
+    spans.reduce((total, span) => total + (of(span) ?? 0), 0);
+  const from = Math.min(...spans.map((span) => span.from));
+  const to = Math.max(...spans.map((span) => span.to));
+  const notBuilt = sum((span) => span.notBuilt);
+  const events = sum((span) => span.events);
+  const openWebSockets = sum((span) => span.openWebSockets);
+  const unanswered = spans.flatMap((span) => span.unansweredUs ?? []);
+  const longWaits = spans.flatMap((span) => (span.to === to ? (span.longWaitsUs ?? []) : []));
+  const stalls = to - from === 1 ? [] : spans.flatMap((span) => stallIn(span) ?? []);
+  return {
+    from,
+    to,
+    requests: sum(({ requests }) => requests),
+    errors: countErrors((error) => sum(({ errors }) => errors[error])),
+    waiting: sum(({ waiting }) => waiting),
+    responseUs: mergeHistograms(spans.map(({ responseUs }) => responseUs)),
+    ...(notBuilt > 0 && { notBuilt }),
+    ...(events > 0 && { events }),
+    ...(openWebSockets > 0 && { openWebSockets }),
+    ...(unanswered.length > 0 && { unansweredUs: mergeHistograms(unanswered) }),
+    ...(longWaits.length > 0 && { longWaitsUs: mergeHistograms(longWaits) }),
+    ...(stalls.length > 0 && { stall: stalls.reduce(joinStalls) }),
+    ...(spans[0]!.iterations && {
+      iterations: {
+        started: sum(({ iterations }) => iterations?.started),
+        dropped: sum(({ iterations }) => iterations?.dropped),
+        inFlight: sum(({ iterations }) => iterations?.inFlight),
+      },
+    }),
+  };
+}
+
+function spanOf(step: StepMeasurements, second: number): Span {
+  const { requests, errors, waiting, responseUs, notBuilt, unanswered, longWaitsUs } = step;
+  const events = extraCount(step, 'events');
+  const openWebSockets = extraCount(step, 'openWebSockets');
+  return {
+    from: second,
+    to: second + 1,
+    requests,
+    waiting,
+    errors: countErrors((error) => errors.get(error) ?? 0),
+    responseUs: coarsen(responseUs),
+    ...(notBuilt > 0 && { notBuilt }),
+    ...(events > 0 && { events }),
+    ...(openWebSockets > 0 && { openWebSockets }),
+    ...(unanswered !== null && { unansweredUs: coarsen(unanswered.responseUs) }),
+    ...(longWaitsUs !== null && { longWaitsUs: longWaitsUs.toLogHistogram() }),
+  };
+}
+
+function countErrors(countOf: (error: ErrorCategory) => number): Span['errors'] {
+  const errors: Partial<Record<ErrorCategory, number>> = {};
+  for (const error of errorCategories) {
+    const count = countOf(error);
+    if (count > 0) errors[error] = count;
+  }
+  return errors;
+}
+
+function shareOfSpans(seriesCount: number): number {
+  return Math.max(minSpans, Math.min(maxSpans, Math.floor(sharedSpans / seriesCount)));
+}
+
+function insert(series: Series, span: Span): Series {
+  return series.toSpliced(series.findLastIndex(({ from }) => from <= span.from) + 1, 0, span);
+}
+
+/**
+ * Merges spans until at most `limit` are left, for a run that has lasted `seconds`. The older ones are as wide as a
+ * power of two and begin at a multiple of it, so a span never has to be split when they become wider.
+ */
+function compact(series: Series, seconds: number, limit: number): Series {
+  const latest = Math.max(minSpans / 2, Math.floor(limit / 5));
+  const boundary = seconds - latest;
+  let width = 1;
+  while (boundary > width * (limit - latest)) width *= 2;
+  const startOf = ({ from }: Span): number => (from >= boundary ? from : from - (from % width));
+  const compacted: Span[] = [];
+  for (const span of series) {
+    const last = compacted.at(-1);
+    if (last === undefined || startOf(last) !== startOf(span)) compacted.push(span);
+    else compacted[compacted.length - 1] = mergeSpans([last, span]);
+  }
+  return compacted;
+}

@@ -1,0 +1,110 @@
+import { buildLoad } from './build-load.ts';
+import type { PlanData } from '../files/read-plan-data.ts';
+import { dataOf } from '../files/read-tables.ts';
+import { buildSteps } from './build-flow.ts';
+import { jsonOf, pairs, textOf } from './build-request.ts';
+import { defaultGracefulStopMs } from '../graceful-stop.ts';
+import type { PlanDocument } from '../yaml/document.ts';
+import type { Path } from '../problems.ts';
+import type { Auth, Plan, Scenario } from '../plan.ts';
+import type { AuthInput } from '../schema/auth.ts';
+import type { PlanInput } from '../schema/schema.ts';
+import { buildThresholds } from '../schema/thresholds.ts';
+
+type ScenarioInput = PlanInput['scenarios'][number];
+
+/**
+ * Builds the plan from the schema's output. Unquoted numbers and booleans that are used as text keep their spelling in
+ * the document.
+ */
+export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanData): Plan {
+  const { bodies, tables, largeFiles, protos } = data;
+  const { config, metadata, standby, setup, teardown, thresholds = [] } = input;
+  const iterations = 'iterations' in input.load ? input.load.iterations : undefined;
+  const httpVersion = String(config.httpVersion);
+  const { durationMs, workers, load } = buildLoad(input);
+  return {
+    version: '1.0',
+    metadata: {
+      name: metadata.name ?? null,
+      description: metadata.description ?? null,
+      author: metadata.author ?? null,
+      tags: metadata.tags,
+      tenant: metadata.tenant ?? null,
+      runId: metadata.run_id ?? null,
+    },
+    baseUrl: config.baseUrl.trim(),
+    timeoutMs: config.timeout,
+    durationMs,
+    ...(config.gracefulStop !== defaultGracefulStopMs && { gracefulStopMs: config.gracefulStop }),
+    workers,
+    skipTlsVerify: config.skipTlsVerify,
+    headers: buildGeneralHeaders(config.customHeaders, document),
+    resolve: config.resolveTargetAddr ?? null,
+    pool: { maxIdlePerHost: config.pool.maxIdlePerHost, idleTimeoutMs: config.pool.idleTimeoutSecs * 1000 },
+    ...(config.connections !== 'shared' && { connections: config.connections }),
+    ...(config.showBodies && { showBodies: true }),
+    ...(config.traceparent && { traceparent: true }),
+    // With `rows`, all scenarios share one table.
+    load:
+      iterations === undefined
+        ? load
+        : { ...load, iterations: iterations === 'rows' ? tables.tables[0]!.rowCount : iterations },
+    ...(standby !== undefined &&
+      standby.rps > 0 && { standby: { ratePerSecond: standby.rps, workers: standby.workers } }),
+    scenarios: input.scenarios.map((scenario, index) => ({
+      ...buildScenario(scenario, ['scenarios', index], document, data),
+      ...dataOf(tables, index, scenario.dataFile?.strategy),
+      ...((scenario.config?.cookies ?? config.cookies) === 'perIteration' && { cookies: 'perIteration' }),
+    })),
+    ...(tables.tables.length > 0 && { tables: tables.tables }),
+    ...(bodies.files.length > 0 && { files: bodies.files }),
+    ...(largeFiles.length > 0 && { largeFiles }),
+    ...buildThresholds(thresholds),
+    ...(config.auth !== undefined && { auth: buildAuth(config.auth, ['config', 'auth'], document) }),
+    ...buildVariables(input.variables ?? {}, document),
+    ...(setup !== undefined && {
+      setup: { name: 'setup', weight: 1, ...buildSteps(setup, ['setup'], document, data) },
+    }),
+    ...(teardown !== undefined && {
+      teardown: { name: 'teardown', weight: 1, ...buildSteps(teardown, ['teardown'], document, data) },
+    }),
+    ...(httpVersion !== '1.1' && { httpVersion: httpVersion === 'auto' ? 'auto' : '2' }),
+    ...(config.proxy !== undefined && { proxy: config.proxy.trim() }),
+    ...(protos.protos.length > 0 && { protos: protos.protos }),
+  };
+}
+
+function buildGeneralHeaders(input: PlanInput['config']['customHeaders'], document: PlanDocument): Plan['headers'] {
+  const isParsed = (headers: typeof input): headers is Plan['headers'] => Array.isArray(headers);
+  return isParsed(input) ? input : pairs(input, ['config', 'customHeaders'], document);
+}
+
+function buildScenario(input: ScenarioInput, path: Path, document: PlanDocument, data: PlanData): Scenario {
+  const { name, weight, config, auth } = input;
+  return {
+    name,
+    weight,
+    ...buildSteps(input.steps, [...path, 'steps'], document, data, config?.timeout),
+    ...(config !== undefined &&
+      config.retryCount > 0 && { retry: { count: config.retryCount, delayMs: config.retryDelay } }),
+    ...(auth !== undefined && { auth: buildAuth(auth, [...path, 'auth'], document) }),
+  };
+}
+
+function buildAuth(input: AuthInput, path: Path, document: PlanDocument): Auth {
+  const texts = Object.entries(input).flatMap(([key, value]) =>
+    value === undefined ? [] : [[key, textOf(value, [...path, key], document)] as const],
+  );
+  const absent = input.type === 'oauth2' && { clientSecret: null, scope: null, user: null, password: null };
+  return { ...absent, ...Object.fromEntries(texts) } as Auth;
+}
+
+function buildVariables(input: NonNullable<PlanInput['variables']>, document: PlanDocument): Pick<Plan, 'variables'> {
+  const variables = Object.entries(input).map(([name, value]) => {
+    const text = textOf(value, ['variables', name], document);
+    // A number such as 007 keeps its spelling, and so is text.
+    return { name, text, isJson: typeof value !== 'string' && jsonOf(value, ['variables', name], document) === text };
+  });
+  return variables.length === 0 ? {} : { variables };
+}

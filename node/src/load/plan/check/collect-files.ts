@@ -1,0 +1,45 @@
+import { planLimits } from '../limits.ts';
+import { type FileSummary, isOutside, type NamedFile, type PlanFiles, travellingBytes } from '../files/plan-files.ts';
+import { importsOf, isWellKnown, pathsOfImport } from '../grpc/imports.ts';
+
+/** Reads the files of a plan from one place. Both functions resolve with null if there is no such file. */
+export interface FileReader {
+  /** May stop, or give up with `tooLarge`, once it has more than can travel with a plan. */
+  readonly read: (path: string) => Promise<Buffer | 'tooLarge' | null>;
+  readonly summarize: (file: NamedFile) => Promise<FileSummary | null>;
+  /** Whether .proto files may import files from outside the folder of the plan. */
+  readonly mayLeaveFolder?: boolean;
+}
+
+/**
+ * Adds the files that a plan names to `given`, and those that they import. A file travels with the plan if there is room left for it, and is
+ * summarized otherwise. Missing files are left out; they are problems of the plan. Rejects if the reader does.
+ */
+export async function collectFiles(
+  named: readonly NamedFile[],
+  { read, summarize, mayLeaveFolder = false }: FileReader,
+  given: PlanFiles = {},
+): Promise<PlanFiles> {
+  const files = { ...given };
+  const found = new Set<string>();
+  /** Resolves with whether there is such a file. */
+  const add = async (file: NamedFile): Promise<boolean> => {
+    const key = JSON.stringify(file);
+    if (found.has(key)) return true;
+    const content = await read(file.path);
+    if (content === null) return false;
+    found.add(key);
+    const fits = content !== 'tooLarge' && travellingBytes(files) + content.length <= planLimits.filesBytes;
+    const entry = fits ? content.toString('base64') : await summarize(file);
+    if (entry !== null) files[file.path] = entry;
+    if (fits && file.importPaths !== undefined) await addImports(file.path, content.toString(), file.importPaths);
+    return true;
+  };
+  const addImports = async (importer: string, source: string, importPaths: readonly string[]): Promise<void> => {
+    for (const name of importsOf(source).filter((each) => !isWellKnown(each)))
+      for (const path of pathsOfImport(name, importer, importPaths))
+        if ((mayLeaveFolder || !isOutside(path)) && (await add({ path, formats: [], importPaths }))) break;
+  };
+  for (const file of named) await add(file);
+  return files;
+}

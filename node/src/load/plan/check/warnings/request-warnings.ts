@@ -1,0 +1,83 @@
+import { generalHeaders } from '../../../generator/protocols/request/request-headers.ts';
+import { sequencesOf, sharedVariables, variablesSetIn } from '../../flow.ts';
+import type { Plan, Step } from '../../plan.ts';
+import { isSecretName } from '../../template/template.ts';
+import { credentialHeader } from '../../../secrets/secret-mask.ts';
+
+/** Lists requests that are valid, but are not sent as people expect who come from other tools. */
+export function requestWarnings(plan: Plan): readonly string[] {
+  const hasContentType = plan.headers.some(isContentType);
+  return sequencesOf(plan).flatMap((sequence) =>
+    sequence.steps.flatMap((step) => {
+      const known = new Set([...sharedVariables(plan, sequence), ...variablesSetIn(plan, sequence, step)]);
+      // A message has no headers.
+      if (step.kind === 'send' || step.kind === 'receive') return withoutBraces({ ...step, path: '' }, known);
+      return [
+        ...withoutBraces(step, known),
+        ...(hasContentType ? [] : withoutContentType(step)),
+        ...credentialsElsewhere(plan, step),
+        ...unencodedBasic(step),
+      ];
+    }),
+  );
+}
+
+function unencodedBasic({ name, headers }: Step): string[] {
+  const isPlain = headers.some((each) => /^authorization$/i.test(each.name) && /^Basic [^(]*:/i.test(each.value));
+  if (!isPlain) return [];
+  return [
+    `"${name}" sends a user and a password after "Basic" without base64; write "auth: { type: basic, user: ..., password: ... }" in its scenario`,
+  ];
+}
+
+/** The Rust tool replaces `$name`, too. */
+function withoutBraces(step: Step, known: ReadonlySet<string>): string[] {
+  const { name, path, queryParams, headers, body } = step;
+  // The variables of GraphQL look the same, and belong to the query.
+  const texts = [
+    path,
+    ...[...queryParams, ...headers].map(({ value }) => value),
+    /"query"/.test(body ?? '') ? '' : body,
+  ];
+  const found = texts.flatMap((text) =>
+    [...(text ?? '').matchAll(/(?<!\$)\$([A-Za-z_]\w*)/g)].map((match) => match[1]!),
+  );
+  return [...new Set(found)]
+    .filter((variable) => known.has(variable))
+    .map((variable) => `"${name}" sends the text $${variable}; for the value of the variable, write \${${variable}}`);
+}
+
+/** Unlike a redirect, a step keeps all general headers on its way to another host. */
+function credentialsElsewhere(plan: Plan, step: Step): string[] {
+  const [own, base] = [originOf(step.path), originOf(plan.baseUrl)];
+  if (own === null || own === base || !plan.headers.some(isCredential)) return [];
+  const names = generalHeaders(plan, step)
+    .filter(isCredential)
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const verb = `${own}${base}`.includes('${') ? 'may send' : 'sends';
+  const without = names.map((name) => `${name}: null`).join(', ');
+  return [
+    `"${step.name}" ${verb} ${names.join(', ')} of customHeaders to another origin than that of baseUrl; write "headers: { ${without} }" in its request, or, if that is meant, repeat the value there`,
+  ];
+}
+
+const isCredential = ({ name }: { readonly name: string }): boolean => credentialHeader.test(name.toLowerCase());
+
+/** Returns the origin of a URL, or what stands for it if it has variables. Returns null for a relative path. */
+function originOf(template: string): string | null {
+  const [start, variable = ''] = /^https?:\/\/[^/?]*|^\$\{([^}]*)\}/i.exec(template) ?? [];
+  if (start === undefined || (variable !== '' && !isSecretName(variable))) return null;
+  return start.includes('${') ? start : (URL.parse(start)?.origin ?? start);
+}
+
+function withoutContentType({ name, body, headers, withoutHeaders = [] }: Step): string[] {
+  if (body === null || headers.some(isContentType) || withoutHeaders.includes('content-type')) return [];
+  const [kind, key] = /^\s*[{[]/.test(body) ? ['JSON', 'json'] : /^[^\s=&<]+=\S*$/.test(body) ? ['a form', 'form'] : [];
+  if (kind === undefined) return [];
+  return [
+    `"${name}" sends ${kind} without a Content-Type, which many servers refuse; write it under "${key}" instead of "body", or add the header`,
+  ];
+}
+
+const isContentType = ({ name }: { readonly name: string }): boolean => name.toLowerCase() === 'content-type';

@@ -1,0 +1,148 @@
+import { readFileSync } from 'node:fs';
+import { indexTable } from '../../files/index-table.ts';
+import { TableRows, type IndexedTable } from '../../files/table.ts';
+import type { DataTable, Plan, Step } from '../../plan.ts';
+import { scanTemplate } from '../../template/template.ts';
+import { clip } from '../../values/units.ts';
+import { formatCount } from '../../../../lib/text/format-number.ts';
+
+/** What the characters of a value do in a URL, if they do not arrive as they are. */
+const effects: Readonly<Record<string, string>> = {
+  '&': 'begins another parameter',
+  '+': 'arrives as a space',
+  '%': 'begins an escape',
+  '/': 'begins another part of the path',
+  '\\': 'arrives as "/"',
+  '?': 'begins the query',
+  '#': 'cuts off the rest of the URL',
+};
+
+/**
+ * The characters that matter at each place. Requests encode spaces and non-ASCII text themselves, and also `#` unless
+ * the path is a complete URL (generator/protocols/request/target.ts). A valid escape is taken to be meant.
+ */
+const harmful = {
+  path: { relative: /[/?]|%(?![\da-f]{2})/i, complete: /[/?#\\]|%(?![\da-f]{2})/i },
+  query: { relative: /[&+]|%(?![\da-f]{2})/i, complete: /[&+#]|%(?![\da-f]{2})/i },
+} as const;
+
+/** Clients and servers resolve such a part of a path, even if it is percent-encoded. */
+const dotSegment = /^\.\.?$/;
+
+/** A variable in the path of a step, or in its form-encoded body. */
+interface Use {
+  readonly step: string;
+  readonly variable: string;
+  readonly place: keyof typeof harmful | 'segment' | 'body';
+  readonly pattern: RegExp;
+}
+
+/**
+ * Lists the paths and form-encoded bodies whose meaning a value of the test data would change. It reads the first `maxRows` rows of each table,
+ * and of a large file only if it is on this machine.
+ */
+export function urlWarnings(plan: Plan, maxRows: number): readonly string[] {
+  return (plan.tables ?? []).flatMap((table, position) => {
+    const uses = plan.scenarios
+      .filter(({ data }) => data?.table === position)
+      .flatMap(({ steps }) => usesOfColumns(steps, table.columns, plan));
+    const rows = uses.length === 0 ? null : rowsOf(table, plan);
+    if (rows === null) return [];
+    const found = firstHarms(table, rows, uses, maxRows);
+    return [...new Set(uses.flatMap((use) => describeHarm(use, table, found.get(keyOf(use)))))];
+  });
+}
+
+function usesOfColumns(steps: readonly Step[], columns: readonly string[], plan: Plan): readonly Use[] {
+  const fromData = new Set(columns);
+  return steps.flatMap((step) => {
+    const uses = [...usesInPath(step), ...usesInBody(step, plan)].filter(({ variable }) => fromData.has(variable));
+    for (const { name } of step.extract) fromData.delete(name);
+    return uses;
+  });
+}
+
+function usesInPath({ name, path }: Step): readonly Use[] {
+  const kind = /^https?:\/\//i.test(path) ? 'complete' : 'relative';
+  let before = '';
+  return scanTemplate(path).parts.flatMap((part, at, parts): readonly Use[] => {
+    const place = before.includes('?') ? 'query' : 'path';
+    // A variable at the start of the path, in the host or in place of a whole parameter is meant to be a part of a URL.
+    const isValue = place === 'query' ? /=[^&]*$/.test(before) : !/^(?:https?:\/\/[^/]*)?$/i.test(before);
+    const next = parts[at + 1] ?? '/';
+    const isSegment = place === 'path' && before.endsWith('/') && typeof next === 'string' && /^[/?#]/.test(next);
+    before += typeof part === 'string' ? part : '1';
+    if (typeof part === 'string' || !isValue) return [];
+    const use = { step: name, variable: part.variable, place, pattern: harmful[place][kind] } as const;
+    return isSegment ? [use, { ...use, place: 'segment', pattern: dotSegment }] : [use];
+  });
+}
+
+function usesInBody({ name, body, headers, withoutHeaders = [] }: Step, plan: Plan): readonly Use[] {
+  const general = withoutHeaders.includes('content-type') ? [] : plan.headers;
+  const type = [...headers, ...general].find((header) => header.name.toLowerCase() === 'content-type');
+  if (body === null || !/^application\/x-www-form-urlencoded/i.test(type?.value ?? '')) return [];
+  let before = '';
+  return scanTemplate(body).parts.flatMap((part): readonly Use[] => {
+    const isValue = /=[^&]*$/.test(before);
+    before += typeof part === 'string' ? part : '1';
+    if (typeof part === 'string' || !isValue) return [];
+    return [{ step: name, variable: part.variable, place: 'body', pattern: harmful.query.relative }];
+  });
+}
+
+/** Returns null for a large file that is not at hand. */
+export function rowsOf(table: DataTable, { largeFiles }: Plan): Pick<IndexedTable, 'row'> | null {
+  if (table.large === undefined) return new TableRows(table);
+  const { location } = largeFiles![table.large.file]!;
+  const read = location === undefined ? null : indexTable(readFileSync(location), table.large, true);
+  return read?.ok === true ? read.value : null;
+}
+
+interface Harm {
+  /** From 1 on, without the row of the names. */
+  readonly row: number;
+  readonly character: string;
+}
+
+const keyOf = ({ variable, pattern }: Use): string => `${variable} ${pattern.source}`;
+
+/** Reads the rows only once, however many steps use them. */
+function firstHarms(
+  { columns, rowCount }: DataTable,
+  rows: Pick<IndexedTable, 'row'>,
+  uses: readonly Use[],
+  maxRows: number,
+): ReadonlyMap<string, Harm> {
+  const open = new Map(uses.map((use) => [keyOf(use), { column: columns.indexOf(use.variable), use }]));
+  const found = new Map<string, Harm>();
+  for (let index = 0; index < Math.min(rowCount, maxRows) && open.size > 0; index++) {
+    const cells = rows.row(index);
+    for (const [key, { column, use }] of open) {
+      const character = use.pattern.exec(cells[column]!.text)?.[0];
+      if (character === undefined) continue;
+      found.set(key, { row: index + 1, character });
+      open.delete(key);
+    }
+  }
+  return found;
+}
+
+/** Quotes no value, which may be a password. */
+function describeHarm({ step, variable, place }: Use, table: DataTable, harm: Harm | undefined): readonly string[] {
+  if (harm === undefined) return [];
+  const { row, character } = harm;
+  const remedy = {
+    path: `unless that is meant, percent-encode the values in the data ("${character}" is ${encodeURIComponent(character)})`,
+    segment: 'remove that row, or send the value in "queryParams"',
+    query: 'move the parameter from "path" to "queryParams", which encodes its value',
+    body: 'write the fields under "form" instead of "body", which encodes their values',
+  }[place];
+  const problem =
+    place === 'segment'
+      ? `is "${character}", which leads to another path`
+      : `has a "${character}", which ${effects[character]!}`;
+  return [
+    `"${step}" puts \${${clip(variable)}} into its ${place === 'body' ? 'form-encoded body' : 'URL'} as it is, but row ${formatCount(row)} of ${clip(table.name, 200)} ${problem}; ${remedy}`,
+  ];
+}

@@ -1,0 +1,183 @@
+import type { ASTNode, Environment, ParseError } from '@marcbachmann/cel-js';
+import { nearest } from '../../../lib/text/nearest.ts';
+import { celString, functionNames, namesIn } from '../template/expression-text.ts';
+import { compileRegex } from '../template/expressions.ts';
+import { planLimits } from '../limits.ts';
+import { isSecretName } from '../template/template.ts';
+import { clip, clipWord } from '../values/units.ts';
+import type { Binding } from '../template/used-variables.ts';
+import { fakeKinds } from './fake.ts';
+import { extensions } from './functions.ts';
+import { methodNames } from './overloads.ts';
+import { fieldTypes } from './subject.ts';
+import { environment, literalText, usesOf, variableOf, type Call, type Reference, type Uses } from './syntax.ts';
+
+/** Where an expression stands. */
+export interface Place {
+  readonly binding?: Binding | undefined;
+  /** What its value must be. Absent in a template. */
+  readonly result?: 'bool' | 'list';
+  /** Returns the type of a variable if it always has the same. */
+  readonly typeOf: (name: string) => 'string' | 'int' | null;
+}
+
+export interface ExpressionProblem {
+  /** The position in the expression. */
+  readonly at: number;
+  readonly message: string;
+}
+
+export interface CheckedExpression {
+  readonly problems: readonly ExpressionProblem[];
+  /** The variables that it reads, or only tests for being set. The caller checks that they exist. */
+  readonly variables: readonly { readonly name: string; readonly at: number; readonly isTest: boolean }[];
+}
+
+const maxLoops = 5;
+const maxLoopDepth = 2;
+/** Types are values in CEL, as in `type(x) == string`. */
+const typeNames = 'bool bytes double int list map null_type string type uint cel google optional'.split(' ');
+
+/** Checks the syntax, the functions, the types and the limits of an expression. No message quotes one of its strings. */
+export function checkExpression(source: string, place: Place): CheckedExpression {
+  const refused = (at: number, message: string): CheckedExpression => ({ problems: [{ at, message }], variables: [] });
+  if (source.length > planLimits.expressionLength)
+    return refused(
+      0,
+      `is longer than ${planLimits.expressionLength} characters; compute parts of it in a step with "set"`,
+    );
+  const code = source.replace(new RegExp(celString, 'g'), (text) => '"'.repeat(text.length));
+  if (code.includes('${')) return refused(code.indexOf('${'), 'is an expression already; write variables without ${}');
+  if (code.includes('//'))
+    return refused(code.indexOf('//'), 'has a comment; write it in YAML, after #, and put a URL in quotes');
+  let root: ASTNode;
+  try {
+    root = environment().parse(source).ast;
+  } catch (error) {
+    const { summary = 'too complex', range } = error as Partial<ParseError>;
+    return refused(range?.start ?? 0, `is not a valid expression (${clip(summary, 80)}); ${syntaxRemedy(code, place)}`);
+  }
+  const uses = usesOf(root);
+  const isType = ({ name }: Reference): boolean => typeNames.includes(name);
+  const problems = [
+    ...uses.references.flatMap((each) =>
+      problemAt(each.node, isType(each) ? typeNameProblem(each, uses) : referenceProblem(each, place)),
+    ),
+    ...uses.calls.flatMap((each) => problemAt(each, callProblem(each))),
+    ...problemAt(root, loopProblem(uses)),
+  ];
+  const ofVariables = uses.references.filter((each) => each.name !== place.binding && !isType(each));
+  const variables = ofVariables.flatMap((each) => {
+    const name = variableOf(each);
+    const isTest = each.isTest && each.name === 'vars' && each.keys.length === 1;
+    return name === null || isSecretName(name) ? [] : [{ name, at: each.node.start, isTest }];
+  });
+  if (problems.length > 0) return { problems, variables: [] };
+  // The library writes out each type, and that of a map with maps as keys multiplies with each loop.
+  const hasHugeTypes = uses.loopDepths.length > 1 && uses.keys.some(({ op }) => op !== 'value');
+  return { problems: hasHugeTypes ? [] : typeProblems(source, ofVariables, place), variables };
+}
+
+const problemAt = ({ start }: ASTNode, message: string | null): readonly ExpressionProblem[] =>
+  message === null ? [] : [{ at: start, message }];
+
+function syntaxRemedy(code: string, { result }: Place): string {
+  if (/(?<![=!<>])=(?!=)|===|!==/.test(code)) return 'compare with == or !=';
+  if (/\b(?:and|or|not)\b/.test(code)) return 'write &&, || and ! for and, or and not';
+  if (result === undefined) return 'write, for example, ${name} or ${n + 1}, or $${ for a literal ${';
+  return `write, for example, ${result === 'bool' ? 'size(ids) > 0 && state == "done"' : 'ids or [1, 2, 3]'}`;
+}
+
+function typeNameProblem({ name }: Reference, { calls }: Uses): string | null {
+  const isMeant = !['cel', 'google', 'optional'].includes(name) && calls.some(({ args }) => args[0] === 'type');
+  return isMeant ? null : `"${name}" is a reserved word; for a variable of this name, write vars.${name}`;
+}
+
+function referenceProblem(reference: Reference, { binding }: Place): string | null {
+  const { name, keys } = reference;
+  if (name === binding) {
+    const fields = Object.keys(fieldTypes[binding]);
+    const [field, header] = keys;
+    if (header !== undefined && ['body', 'data', 'text'].includes(field!) && fields.includes(field!))
+      return `${name}.${field!} is a text; for its JSON, write ${name}.json`;
+    if (field === undefined || !fields.includes(field))
+      return `${name} has ${field === undefined ? 'no value of its own' : `no field "${clipWord(field)}"`}; use ${fields.map((each) => `${name}.${each}`).join(', ')}`;
+    const lacksName = field === 'headers' && header === undefined;
+    return lacksName
+      ? "takes only the literal name of a header; write, for example, response.headers['content-type']"
+      : null;
+  }
+  const variable = variableOf(reference);
+  const isValid =
+    variable !== null && (name === 'env' || name === 'secret' ? isSecretName(variable) : !isSecretName(variable));
+  return isValid ? null : `${name} takes only a literal name; write ${name}.NAME or ${name}['NAME']`;
+}
+
+function callProblem(call: Call): string | null {
+  const [name] = call.args;
+  const [known, others] = call.op === 'call' ? [functionNames, methodNames] : [methodNames, functionNames];
+  if (!known.includes(name)) {
+    if (others.includes(name)) return `write this as ${call.op === 'call' ? `value.${name}(...)` : `${name}(value)`}`;
+    if (name === 'uuid') return 'uuid is a variable; write it without ()';
+    const near = nearest(name, known);
+    return `there is no function "${clipWord(name)}"; ${near === null ? 'docs/reference/expressions.md lists all' : `did you mean ${near}?`}`;
+  }
+  const text = literalText((call.op === 'call' ? call.args[1] : call.args[2])[0]);
+  if (name === 'fake' && !Object.hasOwn(fakeKinds, text ?? ''))
+    return `fake takes one of these in quotes: ${Object.keys(fakeKinds).join(', ')}`;
+  // A duration is read with a RegExp, which a long text of the target could keep busy.
+  if (name === 'duration' && (text === null || text.length > 40))
+    return 'duration takes only a literal text; write, for example, duration("90m")';
+  const regex = name === 'matches' && text !== null ? compileRegex(text) : null;
+  return regex?.ok === false ? `the argument of matches ${regex.message}` : null;
+}
+
+function loopProblem({ loopDepths }: Uses): string | null {
+  if (loopDepths.length <= maxLoops && Math.max(0, ...loopDepths) <= maxLoopDepth) return null;
+  return `has more than ${maxLoops} loops such as map and filter, or more than ${maxLoopDepth} inside each other; compute parts of it in a step with "set"`;
+}
+
+let declared: Environment | undefined;
+
+/** Tells the library the types of what tutti adds to CEL. */
+function declarations(): Environment {
+  if (declared !== undefined) return declared;
+  declared = environment().clone();
+  const unused = (): null => null;
+  for (const signature of [...Object.keys(extensions), 'list<int>.join(string): string'])
+    declared.registerFunction(signature.replace('timestamp', 'google.protobuf.Timestamp'), unused);
+  for (const operator of '+-*/')
+    for (const signature of [`int ${operator} double: double`, `double ${operator} int: double`])
+      declared.registerOperator(signature, unused);
+  return declared;
+}
+
+function typeProblems(
+  source: string,
+  references: readonly Reference[],
+  { binding, result, typeOf }: Place,
+): readonly ExpressionProblem[] {
+  const checker = declarations().clone();
+  if (binding !== undefined) checker.registerVariable({ name: binding, schema: fieldTypes[binding] });
+  for (const name of new Set(references.map((each) => each.name))) {
+    const type = name === 'env' || name === 'secret' ? 'map<string, string>' : typeOf(name);
+    if (type !== null && name !== 'vars' && !checker.hasVariable(name)) checker.registerVariable(name, type);
+  }
+  const { type = 'dyn', error } = checker.check(source);
+  // The library stumbles over the elements of an empty list, as in `[].all(e, e > 0)`. The run checks these types.
+  if (error !== undefined && !Reflect.has(error, 'summary')) return [];
+  if (error !== undefined) {
+    const texts = namesIn(source).variables.filter((name) => isSecretName(name) || typeOf(name) === 'string');
+    const remedy =
+      error.code === 'invalid_macro_argument'
+        ? "write, for example, has(vars.id), has(response.json.id) or 'shop-token' in vars"
+        : texts.length > 0
+          ? `${texts[0]!} is text, and int(${texts[0]!}) is its number`
+          : 'check the arguments, or convert a value with int(), double(), string() or hex()';
+    return [{ at: error.range?.start ?? 0, message: `the types do not fit (${clip(error.summary, 120)}); ${remedy}` }];
+  }
+  if (result === undefined || type === 'dyn' || type.startsWith(result)) return [];
+  const remedy =
+    result === 'bool' ? 'must be true or false; write a comparison' : 'must be a list; extract one with "pick: all"';
+  return [{ at: 0, message: `has the type ${type}, but ${remedy}` }];
+}

@@ -1,0 +1,152 @@
+import type { Faker } from '@faker-js/faker';
+import { createHash, createHmac } from 'node:crypto';
+import { hasMatch } from '../../../lib/text/regex-search.ts';
+import { compileRegex } from '../template/expressions.ts';
+import { planLimits } from '../limits.ts';
+import { ExpressionFailure, spend } from './budget.ts';
+import { createFaker, fakeKinds } from './fake.ts';
+import { dateOf, fromUnixMs, type Time } from './time.ts';
+import { fromJson, type Overloads } from './types.ts';
+import { limited, plainValue, toJson } from './values.ts';
+
+/** What functions read besides their arguments. */
+export interface Surroundings {
+  /** A number in [0, 1) with 53 random bits. */
+  random(): number;
+  unixMs(): number;
+}
+
+/** Those of the evaluation in progress. Evaluations never overlap. */
+export const current = { surroundings: null as Surroundings | null };
+const random = (): number => current.surroundings!.random();
+
+let faker: Faker | undefined;
+
+/** Loads the library of `fake` unless that has happened. */
+export const loadFaker = (): Faker => (faker ??= createFaker(random));
+
+/** The functions that tutti adds to CEL. The check of types reads their results from the signatures. */
+export const extensions: Overloads = {
+  'randomInt(int, int): int': randomInt,
+  'randomString(int): string': (length: bigint) => randomString(length, lettersAndDigits),
+  'randomString(int, string): string': (length: bigint, from: string) => {
+    spend(100 * from.length);
+    return randomString(length, Array.from(from));
+  },
+  'randomElement(list): dyn': (list: readonly unknown[]) => fromJson(randomElement(list)),
+  'fake(string): string': (kind: string) => {
+    spend(5000);
+    return fakeKinds[kind]!(loadFaker());
+  },
+  'now(): timestamp': () => fromUnixMs(current.surroundings!.unixMs()),
+  'formatDate(timestamp, string): string': (time: Time, format: string) => formatDate(dateOf(time), format),
+  'formatDate(int, string): string': (unixMs: bigint, format: string) => formatDate(new Date(Number(unixMs)), format),
+  'urlDecode(string): string': urlDecode,
+  'urlEncode(dyn): string': (value: unknown) => {
+    const encoded = encodeURIComponent(plainValue(value).text.toWellFormed());
+    spend(4 * encoded.length);
+    return encoded;
+  },
+  'base64(dyn): string': (value: unknown) => bytesOf(value).toString('base64'),
+  'base64Url(dyn): string': (value: unknown) => bytesOf(value).toString('base64url'),
+  'hex(dyn): string': (value: unknown) => bytesOf(value).toString('hex'),
+  'sha256(dyn): bytes': (value: unknown) => createHash('sha256').update(bytesOf(value)).digest(),
+  'hmacSha256(dyn, dyn): bytes': (key: unknown, value: unknown) =>
+    createHmac('sha256', bytesOf(key)).update(bytesOf(value)).digest(),
+  'toJson(dyn): string': toJson,
+};
+
+/** The methods of CEL that work tutti's way: `join` takes any values, and `matches` is limited like an assertion. */
+export const adaptedMethods: Overloads = {
+  'list.join()': join,
+  'list.join(string)': join,
+  'string.matches(string)': matches,
+};
+
+function randomInt(min: bigint, max: bigint): bigint {
+  if (min > max) throw new ExpressionFailure('the first number of randomInt is greater than the second');
+  const bits = (): bigint => BigInt(random() * 2 ** 53);
+  return min + (((bits() << 53n) | bits()) % (max - min + 1n));
+}
+
+const maxRandomLength = 100_000;
+const lettersAndDigits = Array.from('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789');
+
+function randomString(length: bigint, characters: readonly string[]): string {
+  if (length < 0 || length > maxRandomLength)
+    throw new ExpressionFailure(`randomString takes a length from 0 to ${maxRandomLength}`);
+  spend(40 * Number(length));
+  let text = '';
+  for (let left = Number(length); left > 0; left--) text += randomElement(characters);
+  return text;
+}
+
+function randomElement<Element>(list: readonly Element[]): Element {
+  if (list.length === 0) throw new ExpressionFailure('there is nothing to choose from');
+  return list[Math.floor(random() * list.length)]!;
+}
+
+const regexes = new Map<string, ReturnType<typeof compileRegex>>();
+
+function matches(text: string, source: string): boolean {
+  if (regexes.size > planLimits.regexes) regexes.clear();
+  // Compiling is not counted, because that would depend on the cache. The limit on blocking applies to it.
+  spend(10_000 + source.length);
+  const regex = regexes.get(source) ?? compileRegex(source);
+  if (!regex.ok) throw new ExpressionFailure(`the argument of matches ${regex.message}`, true);
+  regexes.set(source, regex);
+  return hasMatch(regex.value, text);
+}
+
+function join(list: readonly unknown[], separator = ''): string {
+  let text: string | null = null;
+  for (const each of list) {
+    const item: string = (text === null ? '' : separator) + plainValue(each).text;
+    spend(40 + 2 * item.length);
+    text = limited((text ?? '') + item);
+  }
+  return text ?? '';
+}
+
+function bytesOf(value: unknown): Buffer {
+  const content = value instanceof Uint8Array ? limited(value) : plainValue(value).text;
+  spend(1000 + 2 * content.length);
+  return Buffer.from(content);
+}
+
+/** Where each part of a date is in a text of ISO 8601, counted from its end. */
+const dateParts: Readonly<Record<string, readonly [from: number, to: number]>> = {
+  YYYY: [-24, -20],
+  yyyy: [-24, -20],
+  MM: [-19, -17],
+  DD: [-16, -14],
+  dd: [-16, -14],
+  HH: [-13, -11],
+  mm: [-10, -8],
+  ss: [-7, -5],
+  SSS: [-4, -1],
+};
+const datePart = new RegExp(Object.keys(dateParts).join('|'), 'g');
+
+function urlDecode(text: string): string {
+  spend(20 * text.length);
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    throw new ExpressionFailure('the argument of urlDecode is not percent-encoded UTF-8');
+  }
+}
+
+/** Always in UTC, so that all nodes agree. */
+function formatDate(date: Date, format: string): string {
+  spend(1000 + 50 * format.length);
+  if (Number.isNaN(date.getTime())) throw new ExpressionFailure('the time of formatDate is out of range');
+  const iso = date.toISOString();
+  if (format === 'iso') return iso;
+  if (format === 'http') return date.toUTCString();
+  if (format === 'unix') return String(Math.floor(date.getTime() / 1000));
+  if (format === 'unixMs') return String(date.getTime());
+  const text = format.replace(datePart, (part) => iso.slice(...dateParts[part]!));
+  if (text !== format) return text;
+  throw new ExpressionFailure('formatDate takes iso, http, unix, unixMs, or a pattern such as "YYYY-MM-DD HH:mm:ss"');
+}

@@ -1,0 +1,292 @@
+import type { ASTNode } from '@marcbachmann/cel-js';
+import type { Binding } from '../template/used-variables.ts';
+import { ExpressionFailure, spend } from './budget.ts';
+import { current, loadFaker, type Surroundings } from './functions.ts';
+import { noOverload } from './operators.ts';
+import { functionOf } from './overloads.ts';
+import { bodyFields, fieldReader, type Subject } from './subject.ts';
+import { environment, loopVariableOf, referenceOf, testOf, usesOf, variableOf, type Reference } from './syntax.ts';
+import {
+  Boxed,
+  double,
+  fromJson,
+  keysOf,
+  lookUp,
+  MapLiteral,
+  typeOf,
+  types,
+  uint,
+  wholeNumberOf,
+  type CelMap,
+} from './types.ts';
+
+/** The iteration in which an expression is evaluated. */
+export interface Scope extends Surroundings {
+  /** Returns the value of a variable for CEL, or undefined if it is not set. */
+  typed(name: string): unknown;
+  /** Says that a variable is not set, and why if that is known. */
+  whyUnset(name: string): string;
+}
+
+/** A compiled expression. */
+export interface Program {
+  readonly needsBody: boolean;
+  readonly neededHeaders: readonly string[];
+  /** Returns the value for CEL. Throws ExpressionFailure. Call it within `withBudget`, or its work is not limited. */
+  evaluate(scope: Scope, subject?: Subject): unknown;
+}
+
+const programs = new Map<string, Program>();
+
+/** Compiles an expression of a template, once for each text. Throws for one that validation would refuse. */
+export function programOf(source: string): Program {
+  let program = programs.get(source);
+  if (program === undefined) programs.set(source, (program = compileProgram(source)));
+  return program;
+}
+
+/** Compiles an expression, which sees its subject under the name `binding`. Throws for one that validation would refuse. */
+export function compileProgram(source: string, binding?: Binding): Program {
+  const { ast } = environment().parse(source);
+  const { references, calls } = usesOf(ast);
+  if (calls.some(({ args }) => args[0] === 'fake')) loadFaker();
+  const ofSubject = references.filter(({ name }) => name === binding);
+  const run = compile(ast, { source, binding, locals: [] });
+  return {
+    needsBody: ofSubject.some(({ keys }) => bodyFields.includes(keys[0]!)),
+    neededHeaders: ofSubject.flatMap(({ keys }) => (keys[0] === 'headers' ? [keys[1]!.toLowerCase()] : [])),
+    evaluate(scope, subject) {
+      current.surroundings = scope;
+      return run({ scope, subject, locals: [], rounds: 0 });
+    },
+  };
+}
+
+/** Where a node stands. `locals` are the variables of the loops around it, from the outermost on. */
+interface Context {
+  readonly source: string;
+  readonly binding: Binding | undefined;
+  readonly locals: readonly string[];
+}
+
+/** The state of one evaluation. */
+interface Frame {
+  readonly scope: Scope;
+  readonly subject: Subject | undefined;
+  readonly locals: unknown[];
+  rounds: number;
+}
+
+type Run<Result = unknown> = (frame: Frame) => Result;
+
+function compile(node: ASTNode, context: Context): Run {
+  const inner = (child: ASTNode): Run => compile(child, context);
+  const tested = testOf(node);
+  if (node.op === 'in' && tested !== null) {
+    const read = compileInput(tested, context);
+    if (read !== null) return (frame) => read(frame) !== undefined;
+  }
+  // The default takes all other binary operators.
+  // oxlint-disable-next-line typescript/switch-exhaustiveness-check
+  switch (node.op) {
+    case 'value': {
+      const value = literalOf(node, context.source);
+      return () => value;
+    }
+    case 'id':
+    case '.':
+    case '[]':
+      return compileAccess(node, context, true);
+    case 'list': {
+      const elements = node.args.map(inner);
+      return (frame) => {
+        spend(20 * elements.length);
+        return elements.map((element) => element(frame));
+      };
+    }
+    case 'map': {
+      const entries = node.args.map(([key, value]) => [inner(key), inner(value)] as const);
+      return (frame) => {
+        spend(300 + 60 * entries.length);
+        const map = new MapLiteral();
+        for (const [key, value] of entries) map.add(key(frame), value(frame));
+        return map;
+      };
+    }
+    case '?:': {
+      const [test, then, otherwise] = [asBool(inner(node.args[0])), inner(node.args[1]), inner(node.args[2])];
+      return (frame) => (test(frame) ? then(frame) : otherwise(frame));
+    }
+    case '&&':
+    case '||': {
+      const [left, right, decisive] = [asBool(inner(node.args[0])), asBool(inner(node.args[1])), node.op === '||'];
+      return (frame) => {
+        const first = attempt(left, frame);
+        if (first === decisive || right(frame) === decisive) return decisive;
+        if (first instanceof ExpressionFailure) throw first;
+        return !decisive;
+      };
+    }
+    case '+':
+      return compileSum(node.args, context);
+    case '!_':
+    case '-_':
+      return compileCall(node.op[0]!, [inner(node.args)]);
+    case 'call': {
+      const [name, args] = node.args;
+      if (tested === null) return compileCall(name, args.map(inner));
+      const read = compileAccess(args[0]!, context, false);
+      return (frame) => read(frame) !== undefined;
+    }
+    case 'rcall': {
+      const [name, receiver, args] = node.args;
+      const variable = loopVariableOf(node);
+      if (variable === null) return compileCall(`.${name}`, [receiver, ...args].map(inner));
+      const body = args.slice(1).map((arg) => compile(arg, { ...context, locals: [...context.locals, variable] }));
+      return compileLoop(name, inner(receiver), body, context.locals.length);
+    }
+    default:
+      return compileCall(node.op, (node.args as readonly ASTNode[]).map(inner));
+  }
+}
+
+function literalOf({ args: value, start, end }: ASTNode, source: string): unknown {
+  if (typeof value === 'number') return double(value);
+  if (typeof value !== 'object' || value === null) return value;
+  if (!(value instanceof Uint8Array)) return uint(value.valueOf() as bigint);
+  // The library keeps only the low byte of a character, so it gets the bytes of UTF-8 as characters.
+  return environment().parse(Buffer.from(source.slice(start, end)).toString('latin1')).ast.args;
+}
+
+function compileCall(name: string, args: readonly Run[]): Run {
+  const apply = functionOf(name, args.length);
+  const [a, b, c] = args;
+  return (frame) => apply(a?.(frame), b?.(frame), c?.(frame));
+}
+
+function compileSum(operands: readonly [ASTNode, ASTNode], context: Context): Run {
+  const [left, right] = [compile(operands[0], context), compile(operands[1], context)];
+  const add = functionOf('+', 2);
+  // JavaScript copies the parts of `a + b + c` once, and not for each plus.
+  const isLeftCounted = operands[0].op === '+';
+  return (frame) => {
+    const [a, b] = [left(frame), right(frame)];
+    if (typeof a !== 'string' || typeof b !== 'string') return add(a, b);
+    spend(2 * (b.length + (isLeftCounted ? 0 : a.length)));
+    return a + b;
+  };
+}
+
+/** Compiles a name, a field or an index. If its last step finds nothing, it fails if `isRequired`, or gives undefined. */
+function compileAccess(node: ASTNode, context: Context, isRequired: boolean): Run {
+  const reference = referenceOf(node);
+  const path = reference === null ? null : [reference.name, ...reference.keys].join('.');
+  const input = reference === null ? null : compileInput(reference, context);
+  if (input !== null) {
+    const variable = reference!.name === context.binding ? null : variableOf(reference!);
+    return (frame) => {
+      const value = input(frame);
+      if (value !== undefined || !isRequired) return value;
+      throw new ExpressionFailure(variable === null ? `there is no ${path!}` : frame.scope.whyUnset(variable));
+    };
+  }
+  if (node.op !== '.' && node.op !== '[]') throw new Error(`cannot read ${path ?? node.op}`);
+  const parent = compile(node.args[0], context);
+  const key: Run = node.op === '.' ? () => node.args[1] : compile(node.args[1], context);
+  return (frame) => {
+    const [container, index] = [parent(frame), key(frame)];
+    const value = elementOf(container, index);
+    if (value !== undefined || !isRequired) return value;
+    if (path !== null) throw new ExpressionFailure(`there is no ${path}`);
+    const shown = typeof index === 'string' ? index.slice(0, 200) : (wholeNumberOf(index) ?? `a ${typeOf(index)}`);
+    throw new ExpressionFailure(`no such key: ${shown}`, true);
+  };
+}
+
+function elementOf(container: unknown, key: unknown): unknown {
+  if (typeOf(container) === 'map') return lookUp(container as CelMap, key);
+  const index = wholeNumberOf(key);
+  if (!Array.isArray(container) || index === null) return undefined;
+  if (index >= 0 && index < container.length) return fromJson(container[Number(index)]);
+  throw new ExpressionFailure(`index out of bounds: ${index} in a list of ${container.length}`, true);
+}
+
+/**
+ * Compiles a reference that is exactly a variable, a type, or a field or header of the subject, and returns null for any
+ * other. Values are read on demand, so an expression pays only for what it comes to use.
+ */
+function compileInput(reference: Reference, { binding, locals }: Context): Run | null {
+  const { name, keys } = reference;
+  const slot = locals.lastIndexOf(name);
+  if (slot !== -1) return keys.length === 0 ? (frame) => frame.locals[slot] : null;
+  if (name === binding) {
+    if (keys.length !== (keys[0] === 'headers' ? 2 : 1)) return null;
+    const [read, header] = [fieldReader(keys[0]!), keys[1]?.toLowerCase()];
+    return ({ subject }) => (header === undefined ? read(subject!) : subject!.response!.headers(header)[0]);
+  }
+  if (keys.length !== (name === 'vars' || name === 'env' || name === 'secret' ? 1 : 0)) return null;
+  // The types of times have longer names in CEL, and `timestamp` is a variable.
+  const type = types.find((each) => each === name && each !== 'timestamp' && each !== 'duration');
+  const variable = variableOf(reference)!;
+  return type === undefined ? ({ scope }) => scope.typed(variable) : () => new Boxed('type', type);
+}
+
+function asBool(run: Run): Run<boolean> {
+  return (frame) => {
+    const value = run(frame);
+    if (typeof value === 'boolean') return value;
+    throw new ExpressionFailure(`a condition must be true or false, but has the type ${typeOf(value)}`);
+  };
+}
+
+/** `&&`, `||`, `all` and `exists` ignore a failure if another operand decides. */
+function attempt(run: Run<boolean>, frame: Frame): boolean | ExpressionFailure {
+  try {
+    return run(frame);
+  } catch (error) {
+    if (!(error instanceof ExpressionFailure)) throw error;
+    spend(5000);
+    return error;
+  }
+}
+
+const maxRounds = 100_000;
+
+/** `slot` is the place of the loop's variable in the frame. */
+function compileLoop(name: string, range: Run, body: readonly Run[], slot: number): Run {
+  const test = name === 'map' && body.length === 1 ? () => true : asBool(body[0]!);
+  const itemsOf = (frame: Frame): readonly unknown[] => {
+    const value = range(frame);
+    if (Array.isArray(value)) return value;
+    if (typeOf(value) !== 'map') throw noOverload(`.${name}`, [value]);
+    return keysOf(value as CelMap);
+  };
+  const beginRound = (frame: Frame, item: unknown): void => {
+    if (++frame.rounds > maxRounds) throw new ExpressionFailure(`its loops take more than ${maxRounds} rounds`);
+    spend(1000);
+    frame.locals[slot] = fromJson(item);
+  };
+  if (name === 'all' || name === 'exists') {
+    const decisive = name === 'exists';
+    return (frame) => {
+      let failure: ExpressionFailure | null = null;
+      for (const item of itemsOf(frame)) {
+        beginRound(frame, item);
+        const outcome = attempt(test, frame);
+        if (outcome === decisive) return decisive;
+        if (outcome instanceof ExpressionFailure) failure ??= outcome;
+      }
+      if (failure !== null) throw failure;
+      return !decisive;
+    };
+  }
+  const transform = name === 'map' ? body.at(-1)! : null;
+  return (frame) => {
+    const results: unknown[] = [];
+    for (const item of itemsOf(frame)) {
+      beginRound(frame, item);
+      if (test(frame)) results.push(transform === null ? item : transform(frame));
+    }
+    return name === 'exists_one' ? results.length === 1 : results;
+  };
+}

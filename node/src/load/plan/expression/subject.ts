@@ -1,0 +1,61 @@
+import type { Binding } from '../template/used-variables.ts';
+import { ExpressionFailure } from './budget.ts';
+import { double, fromJson } from './types.ts';
+
+/** What a step has received: a response, an event or a message. */
+export interface Subject {
+  readonly body: string;
+  /** Null if the body is not JSON. Long numbers in `exactValue` are BigInt. */
+  readonly json: { readonly exactValue: unknown } | null;
+  readonly response?: { readonly status: number; headers(name: string): readonly string[] };
+  readonly responseMs?: number;
+  /** Where the redirects of a request ended, and the cookies that its responses set. */
+  readonly path?: string;
+  readonly url?: string;
+  readonly cookies?: ReadonlyMap<string, string>;
+  /** Those of a server-sent event. */
+  readonly type?: string;
+  readonly id?: string;
+}
+
+/** The fields that conditions see, with their types in CEL. */
+export const fieldTypes: Readonly<Record<Binding, Readonly<Record<string, string>>>> = {
+  response: {
+    status: 'int',
+    headers: 'map<string, string>',
+    body: 'string',
+    json: 'dyn',
+    timeMs: 'double',
+    path: 'string',
+    url: 'string',
+    cookies: 'map<string, string>',
+  },
+  event: { data: 'string', json: 'dyn', type: 'string', id: 'string' },
+  message: { text: 'string', json: 'dyn' },
+};
+
+export const bodyFields: readonly string[] = ['body', 'data', 'text', 'json'];
+
+/** Returns a function that reads a field other than the headers. */
+export function fieldReader(field: string): (subject: Subject) => unknown {
+  switch (field) {
+    case 'status':
+      return ({ response }) => BigInt(response!.status);
+    case 'timeMs':
+      return ({ responseMs }) => (responseMs === undefined ? undefined : double(responseMs));
+    case 'cookies':
+      return ({ cookies }) => cookies;
+    case 'path':
+    case 'url':
+    case 'type':
+    case 'id':
+      return (subject) => subject[field] ?? '';
+    case 'json':
+      return ({ json }) => {
+        if (json === null) throw new ExpressionFailure('what was received is not JSON');
+        return fromJson(json.exactValue);
+      };
+    default:
+      return ({ body }) => body;
+  }
+}

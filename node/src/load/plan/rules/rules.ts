@@ -1,0 +1,223 @@
+import { contradictions } from './contradictions.ts';
+import type { PlanTables } from '../files/read-tables.ts';
+import { regexProblem } from '../template/expressions.ts';
+import { parseCustomHeaders } from '../values/headers.ts';
+import { withoutStrayOpenings } from '../template/literal-text.ts';
+import { fieldOf, type Finding, type Path } from '../problems.ts';
+import { planLimits } from '../limits.ts';
+import { allRawSteps, isRow, rawSequences, reportedNames, withInnerSteps, type RawStep } from '../raw-steps.ts';
+import { at, entriesAt, listAt } from '../raw-values.ts';
+import { headerFindings, requestFindings, textsIn, type PlacedTemplate } from './request-rules.ts';
+import { variableNameProblem } from '../schema/response.ts';
+import { keyFindings, mostSteps } from './step-keys.ts';
+import { variableFindings } from './step-variables.ts';
+import { clip, parseDurationMs } from '../values/units.ts';
+
+/**
+ * Checks the rules that involve several fields. It finds repeated names, mutually exclusive keys, and variables that no
+ * step sets. It works on the raw document, even if that does not fit the schema, so that all problems are reported at
+ * once.
+ */
+export function ruleFindings(root: unknown, data: PlanTables): readonly Finding[] {
+  const config = at(root, 'config');
+  const scenarios = listAt(root, 'scenarios');
+  const steps = allRawSteps(root);
+  const generalHeaders = generalHeaderNames(config);
+  const hasAuth = [config, ...scenarios].some((each) => at(each, 'auth') !== undefined);
+  const findings = [
+    ...duplicateNames(scenarios, ['scenarios']),
+    ...regexFindings(steps),
+    ...rawSequences(root).flatMap(sequenceFindings),
+    ...steps.flatMap((step) => stepFindings(step, hasAuth ? [...generalHeaders, 'authorization'] : generalHeaders)),
+    ...headerFindings(entriesAt(config, 'customHeaders'), ['config', 'customHeaders']),
+    ...authFindings(config, ['config'], generalHeaders),
+    ...scenarios.flatMap((scenario, index) => authFindings(scenario, ['scenarios', index], generalHeaders)),
+    ...constantFindings(root),
+    ...rowFindings(root, data),
+    ...variableFindings(root, data, [
+      ...customHeaderTemplates(config),
+      ...textsIn(at(config, 'auth'), ['config', 'auth']),
+    ]),
+  ];
+  const count = rawSequences(root).reduce((sum, sequence) => sum + reportedNames(sequence).length, 0);
+  if (count <= planLimits.stepsInAll) return findings;
+  const message = `the plan has ${count} steps in all; reduce them to ${planLimits.stepsInAll} or fewer`;
+  return [...findings, { path: ['scenarios'], at: 'key', message }];
+}
+
+/** Checks the steps of a scenario, the setup or the teardown as a whole. */
+function sequenceFindings(steps: readonly RawStep[]): readonly Finding[] {
+  const path = steps[0]?.path.slice(0, -1);
+  if (path === undefined) return [];
+  const ofKeys = keyFindings(steps);
+  const findings = [...ofKeys, ...duplicateStepNames(steps)];
+  const rows = withInnerSteps(steps).filter(({ step }) => isRow(step));
+  const add = (message: string): number => findings.push({ path, at: 'key', message });
+  if (path[0] === 'scenarios') {
+    if (
+      rows.length === 0 &&
+      ofKeys.length === 0 &&
+      steps.every(({ step }) => typeof step === 'object' && step !== null)
+    )
+      add('send nothing; add a step with "request"');
+    if (rows.length > 0 && rows.every(({ step }) => at(step, 'cache') !== undefined))
+      add('all have a cache, so a user would send nothing after its first iteration; remove one "cache"');
+  }
+  if (mostSteps(steps) > planLimits.stepsPerIteration)
+    add(
+      `may take more than ${planLimits.stepsPerIteration} steps in one iteration; reduce "max" or "times" of their loops`,
+    );
+  return findings;
+}
+
+function stepFindings({ step, path }: RawStep, generalHeaders: readonly string[]): readonly Finding[] {
+  return [
+    ...['request', 'websocket'].flatMap((key) => requestFindings(at(step, key), [...path, key], generalHeaders)),
+    ...headerFindings(entriesAt(at(step, 'grpc'), 'metadata'), [...path, 'grpc', 'metadata']),
+    ...thinkTimeFindings(at(step, 'thinkTime'), [...path, 'thinkTime']),
+    ...contradictions(step, path),
+    ...duplicateNames(listAt(step, 'extract'), [...path, 'extract']),
+  ];
+}
+
+/** `parent` is `config` or a scenario. */
+function authFindings(parent: unknown, path: Path, generalHeaders: readonly string[]): readonly Finding[] {
+  const auth = at(parent, 'auth');
+  if (auth === undefined) return [];
+  if (generalHeaders.includes('authorization'))
+    return [
+      {
+        path: [...path, 'auth'],
+        at: 'key',
+        message: 'cannot be combined with Authorization in customHeaders; remove one of them',
+      },
+    ];
+  const lacking = ['user', 'password'].filter((key) => at(auth, key) === undefined);
+  if (at(auth, 'type') !== 'oauth2' || lacking.length !== 1) return [];
+  return [
+    {
+      path: [...path, 'auth', lacking[0]!],
+      at: 'parent',
+      message: 'is missing; write both "user" and "password", or neither',
+    },
+  ];
+}
+
+function constantFindings(root: unknown): readonly Finding[] {
+  return entriesAt(root, 'variables').flatMap(([name, value]): readonly Finding[] => {
+    const path = ['variables', name];
+    const problem = variableNameProblem(name);
+    if (problem !== null) return [{ path, at: 'key', message: problem }];
+    const looksComputed = typeof value === 'string' && /\$\{(?:env|secret)\./.test(value);
+    return looksComputed
+      ? [{ path, message: 'is not a template; use the secret where it is needed, or in a step with "set"' }]
+      : [];
+  });
+}
+
+/** Checks that `iterations: rows` can use each row exactly once. */
+function rowFindings(root: unknown, { ofScenario }: PlanTables): readonly Finding[] {
+  if (at(at(root, 'load'), 'iterations') !== 'rows' || ofScenario.includes(null)) return [];
+  const path = ['load', 'iterations'];
+  const scenarios = listAt(root, 'scenarios');
+  if (ofScenario.some((table) => table !== 0))
+    return [{ path, message: 'needs the same data file in all scenarios; add "dataFile" to each, or write a number' }];
+  if (scenarios.some((each) => at(at(each, 'dataFile'), 'strategy') === 'random'))
+    return [
+      { path, message: 'cannot use each row once with "strategy: random"; remove the strategy, or write a number' },
+    ];
+  if (allRawSteps(root).some(({ step, path: [first] }) => first === 'scenarios' && at(step, 'cache') !== undefined))
+    return [
+      {
+        path,
+        message:
+          'cannot use each row once, because a user with a cached step keeps its row; remove "cache", or write a number',
+      },
+    ];
+  return [];
+}
+
+/** Returns the headers of `customHeaders` in either form, as far as they can be read. */
+function customHeaders(config: unknown): readonly (readonly [name: string, value: unknown])[] {
+  const written = at(config, 'customHeaders');
+  if (typeof written !== 'string') return entriesAt(config, 'customHeaders');
+  const parsed = parseCustomHeaders(written);
+  return parsed.ok ? parsed.value.map(({ name, value }) => [name, value]) : [];
+}
+
+function generalHeaderNames(config: unknown): readonly string[] {
+  const names = customHeaders(config).map(([name]) => name.toLowerCase());
+  return at(config, 'traceparent') === true ? [...names, 'traceparent'] : names;
+}
+
+/** A general header may use what any scenario extracts. Steps that do not have the value yet are sent without it. */
+function customHeaderTemplates(config: unknown): readonly PlacedTemplate[] {
+  const path = ['config', 'customHeaders'];
+  const isText = typeof at(config, 'customHeaders') === 'string';
+  return customHeaders(config).flatMap(([name, text]): readonly PlacedTemplate[] =>
+    typeof text === 'string' ? [{ path: isText ? path : [...path, name], text, lenient: 'text' }] : [],
+  );
+}
+
+function thinkTimeFindings(thinkTime: unknown, path: Path): Finding[] {
+  const min = durationAt(thinkTime, 'min');
+  const max = durationAt(thinkTime, 'max');
+  if (min === null || max === null || min <= max) return [];
+  return [{ path: [...path, 'min'], message: 'is longer than max; swap them' }];
+}
+
+/**
+ * Compiles each distinct expression once, up to a limit, because compiling is the most expensive part of the
+ * validation.
+ */
+function regexFindings(steps: readonly RawStep[]): Finding[] {
+  const problems = new Map<string, string | null>();
+  return steps.flatMap(placedRegexes).flatMap(({ path, text }): Finding[] => {
+    if (!problems.has(text)) {
+      if (problems.size > planLimits.regexes) return [];
+      problems.set(text, problems.size === planLimits.regexes ? tooManyRegexes : regexProblem(text));
+    }
+    const message = problems.get(text) ?? null;
+    return message === null ? [] : [{ path, message }];
+  });
+}
+
+const tooManyRegexes = `the plan has more than ${planLimits.regexes} different regular expressions; remove some`;
+
+function placedRegexes({ step, path }: RawStep): readonly { readonly path: Path; readonly text: string }[] {
+  return ['extract', 'assertions'].flatMap((list) =>
+    listAt(step, list).flatMap((item, place) => {
+      const type = at(item, 'type');
+      const text = type === 'bodyMatches' || type === 'regex' ? at(item, 'regex') : undefined;
+      if (typeof text !== 'string') return [];
+      return [{ path: [...path, list, place, 'regex'], text: type === 'regex' ? text : withoutStrayOpenings(text) }];
+    }),
+  );
+}
+
+const duplicateNames = (items: readonly unknown[], path: Path): readonly Finding[] =>
+  duplicates(items.map((item, index) => ({ name: at(item, 'name'), path: [...path, index] })));
+
+const duplicateStepNames = (steps: readonly RawStep[]): readonly Finding[] => duplicates(reportedNames(steps));
+
+function duplicates(items: readonly { readonly name: unknown; readonly path: Path }[]): readonly Finding[] {
+  const first = new Map<string, Path>();
+  return items.flatMap(({ name, path }): Finding[] => {
+    if (typeof name !== 'string') return [];
+    const earlier = first.get(name);
+    first.set(name, earlier ?? path);
+    if (earlier === undefined) return [];
+    const isSameList = fieldOf(earlier.slice(0, -1)) === fieldOf(path.slice(0, -1));
+    const other = isSameList ? `item ${Number(earlier.at(-1)) + 1} in this list` : fieldOf(earlier);
+    return [
+      { path: [...path, 'name'], message: `"${clip(name)}" is already the name of ${other}; choose another name` },
+    ];
+  });
+}
+
+export function durationAt(value: unknown, key: string): number | null {
+  const written = at(value, key);
+  if (typeof written !== 'number' && typeof written !== 'string') return null;
+  const parsed = parseDurationMs(written);
+  return parsed.ok ? parsed.value : null;
+}

@@ -1,0 +1,258 @@
+import { formatOf, type PlanTables } from '../files/read-tables.ts';
+import { TableRows } from '../files/table.ts';
+import type { LenientSyntax } from '../template/literal-text.ts';
+import type { DataTable } from '../plan.ts';
+import type { Finding, Path } from '../problems.ts';
+import { isRow, stepsAt, withInnerSteps, type RawStep } from '../raw-steps.ts';
+import { at, entriesAt, listAt } from '../raw-values.ts';
+import { requestTemplates, textsIn, type PlacedTemplate } from './request-rules.ts';
+import { builtinVariables } from '../template/template.ts';
+import { TemplateChecker, type Scope } from './step-templates.ts';
+
+/** A place that gives a variable a value. */
+interface Setter {
+  readonly name: string;
+  /** Null if the value may have any type. */
+  readonly type: 'string' | 'int' | null;
+  /** The row that extracts it. */
+  readonly row?: number;
+}
+
+/**
+ * Follows the flow of the setup, the scenarios and the teardown, and checks each template and expression against the
+ * variables that are set where it stands. `general` are the templates that apply to all steps.
+ */
+export function variableFindings(
+  root: unknown,
+  data: PlanTables,
+  general: readonly PlacedTemplate[],
+): readonly Finding[] {
+  const checker = new TemplateChecker();
+  const constants: readonly Setter[] = [
+    ...builtinVariables.map((name): Setter => ({
+      name,
+      type: name === 'uuid' || name === 'newUuid' ? 'string' : 'int',
+    })),
+    ...entriesAt(root, 'variables').map(([name]) => ({ name, type: null })),
+  ];
+  const setup = stepsAt(root, 'setup', []);
+  const afterSetup = scopeOf(constants, settersIn(setup));
+  checkSteps(setup, afterSetup, checker);
+  const ofSetup = settersIn(setup).map(({ name, type }) => ({ name, type }));
+  const startAfterSetup = (columns: readonly Setter[], own: readonly Setter[], table?: DataTable | null): Scope => ({
+    ...scopeOf([...constants, ...columns], [...own, ...ofSetup], table),
+    known: new Set([...afterSetup.known, ...columns.map(({ name }) => name)]),
+    possible: new Set(afterSetup.possible),
+  });
+  const ofScenarios = listAt(root, 'scenarios').flatMap((scenario, index) => {
+    const position = data.ofScenario[index];
+    const table = typeof position === 'number' ? data.tables[position] : position;
+    const dataFile = at(scenario, 'dataFile');
+    const isCsv = at(dataFile, 'rows') === undefined && formatOf(dataFile)?.format === 'csv';
+    const columns = (table?.columns ?? []).map((name): Setter => ({ name, type: isCsv ? 'string' : null }));
+    const steps = stepsAt(scenario, 'steps', ['scenarios', index]);
+    const own = settersIn(steps);
+    checkSteps(steps, startAfterSetup(columns, own, table), checker);
+    // Like a general header, `auth` is left out until its variables are set.
+    const atEnd = scopeOf([...constants, ...ofSetup, ...columns, ...own], [], table);
+    for (const template of textsIn(at(scenario, 'auth'), ['scenarios', index, 'auth']))
+      checker.template(template, atEnd);
+    return [...columns, ...own];
+  });
+  const teardown = stepsAt(root, 'teardown', []);
+  checkSteps(teardown, startAfterSetup([], settersIn(teardown)), checker);
+  const all = [...constants, ...ofSetup, ...ofScenarios, ...settersIn(teardown)];
+  const anywhere = scopeOf(all, [], data.ofScenario.includes(null) ? null : undefined);
+  for (const template of general) checker.template(template, anywhere);
+  return checker.findings;
+}
+
+/** `table` is null if the data cannot be read. */
+function scopeOf(given: readonly Setter[], later: readonly Setter[], table?: DataTable | null): Scope {
+  const everSet = new Map<string, number | null>();
+  for (const { name, row = null } of later) everSet.set(name, everSet.get(name) ?? row);
+  const types = new Map<string, Setter['type']>();
+  for (const { name, type } of [...given, ...later])
+    types.set(name, types.has(name) && types.get(name) !== type ? null : type);
+  return {
+    known: new Set(given.map(({ name }) => name)),
+    possible: new Set(),
+    isOpen: table === null,
+    everSet,
+    typeOf: (name) => types.get(name) ?? null,
+    belowTitle: namesBelowTitle(table),
+  };
+}
+
+/** A title above the names of the columns makes a file with another separator than commas look like a single column. */
+function namesBelowTitle(table: DataTable | null | undefined): () => readonly string[] {
+  let names: readonly string[] | null = null;
+  if (table?.columns.length !== 1 || table.large !== undefined) return () => [];
+  return () => (names ??= new TableRows(table).row(0)[0]!.text.split(/\s*[;\t|]\s*/));
+}
+
+function settersIn(steps: readonly RawStep[]): readonly Setter[] {
+  let rows = 0;
+  return withInnerSteps(steps).flatMap(({ step }) => {
+    const row = isRow(step) ? rows++ : rows;
+    const extracted = listAt(step, 'extract').flatMap((each): readonly Setter[] => {
+      const name = at(each, 'name');
+      const isText =
+        at(each, 'type') !== 'jsonPath' && at(each, 'pick') !== 'all' && (at(each, 'default') ?? '') === '';
+      return typeof name === 'string' ? [{ name, type: isText ? 'string' : null, row }] : [];
+    });
+    const others = [at(at(step, 'forEach'), 'as'), ...entriesAt(step, 'set').map(([name]) => name)];
+    return [...extracted, ...others.filter((name) => typeof name === 'string').map((name) => ({ name, type: null }))];
+  });
+}
+
+const branchOf = (scope: Scope): Scope => ({
+  ...scope,
+  known: new Set(scope.known),
+  possible: new Set(scope.possible),
+});
+
+/** Adds what a branch has set. Those for which `isCertain` holds are set whichever way the flow takes. */
+function merge(into: Scope, branch: Scope, isCertain: (name: string) => boolean): void {
+  for (const name of branch.possible) into.possible.add(name);
+  for (const name of branch.known) (isCertain(name) ? into.known : into.possible).add(name);
+}
+
+/** Checks steps in order, and adds what they set to the scope. */
+function checkSteps(steps: readonly RawStep[], scope: Scope, checker: TemplateChecker): void {
+  for (const raw of steps) {
+    const condition = at(raw.step, 'if');
+    if (condition === undefined) {
+      checkLoop(raw, scope, checker);
+      continue;
+    }
+    const [taken, other] = [branchOf(scope), branchOf(scope)];
+    const tested = checkBare(condition, [...raw.path, 'if'], scope, checker, { result: 'bool' });
+    // After `if: '!has(vars.x)'`, the variable is set on the other way.
+    const isNegated = typeof condition === 'string' && /^\s*!/.test(condition);
+    for (const name of tested) (isNegated ? other : taken).known.add(name);
+    checkLoop(raw, taken, checker);
+    checkSteps(stepsAt(raw.step, 'else', raw.path), other, checker);
+    merge(scope, taken, (name) => other.known.has(name));
+    merge(scope, other, (name) => taken.known.has(name));
+  }
+}
+
+function checkLoop(raw: RawStep, scope: Scope, checker: TemplateChecker): void {
+  const { step, path } = raw;
+  const forEach = at(step, 'forEach');
+  const element = at(forEach, 'as');
+  const inside = forEach === undefined ? scope : branchOf(scope);
+  checkBare(at(forEach, 'in'), [...path, 'forEach', 'in'], scope, checker, { result: 'list' });
+  if (typeof element === 'string') inside.known.add(element);
+  checkAction(raw, inside, checker);
+  checkUntil(raw, inside, checker);
+  if (inside === scope) return;
+  if (typeof element === 'string') inside.known.delete(element);
+  // The list may be empty.
+  merge(scope, inside, () => false);
+}
+
+/** The condition of a repeated step sees the response and what the step extracts from it, even if the step may fail. */
+function checkUntil({ step, path }: RawStep, scope: Scope, checker: TemplateChecker): void {
+  const until = at(at(step, 'repeat'), 'until');
+  if (until === undefined) return;
+  const isRepeatedStep = isRow(step) && at(step, 'websocket') === undefined;
+  const afterRound = branchOf(scope);
+  for (const name of extractedBy(step)) afterRound.known.add(name);
+  checkBare(until, [...path, 'repeat', 'until'], afterRound, checker, {
+    result: 'bool',
+    binding: isRepeatedStep ? 'response' : undefined,
+  });
+}
+
+const extractedBy = (step: unknown): readonly string[] =>
+  listAt(step, 'extract')
+    .map((each) => at(each, 'name'))
+    .filter((name) => typeof name === 'string');
+
+function checkAction(raw: RawStep, scope: Scope, checker: TemplateChecker): void {
+  const { step, path } = raw;
+  for (const [name, value] of entriesAt(step, 'set')) {
+    for (const template of textsIn(value, [...path, 'set', name], true)) checker.template(template, scope);
+    scope.known.add(name);
+  }
+  for (const template of templatesOf(raw)) checker.template(template, scope);
+  for (const [key, binding] of [
+    ['stream', 'event'],
+    ['receive', 'message'],
+    ['grpc', 'message'],
+  ] as const)
+    checkBare(at(at(step, key), 'until'), [...path, key, 'until'], scope, checker, { result: 'bool', binding });
+  const binding = at(step, 'receive') === undefined ? 'response' : 'message';
+  listAt(step, 'assertions').forEach((each, index) =>
+    checkBare(at(each, 'expect'), [...path, 'assertions', index, 'expect'], scope, checker, {
+      result: 'bool',
+      binding,
+    }),
+  );
+  const extracted = at(step, 'onFailure') === 'continue' ? scope.possible : scope.known;
+  for (const name of extractedBy(step)) extracted.add(name);
+  checkParallel(stepsAt(step, 'parallel', path), scope, checker);
+  checkSteps(stepsAt(step, 'steps', path), scope, checker);
+}
+
+function checkParallel(branches: readonly RawStep[], scope: Scope, checker: TemplateChecker): void {
+  if (branches.length === 0) return;
+  const before = branchOf(scope);
+  const taken = new Set<string>();
+  for (const branch of branches) {
+    const inside = branchOf(before);
+    checkSteps([branch], inside, checker);
+    merge(scope, inside, () => true);
+    const names = settersIn([branch]).map(({ name }) => name);
+    const shared = names.find((name) => taken.has(name));
+    const message = `sets \${${shared ?? ''}}, as does a step that runs at the same time; choose another name`;
+    if (shared !== undefined) checker.findings.push({ path: branch.path, message });
+    for (const name of names) taken.add(name);
+  }
+}
+
+/** Checks an expression without `${}`, unless the schema refuses it. Returns the variables that it tests for being set. */
+function checkBare(
+  source: unknown,
+  path: Path,
+  scope: Scope,
+  checker: TemplateChecker,
+  place: Parameters<TemplateChecker['expression']>[3],
+): readonly string[] {
+  return typeof source === 'string' && source.trim() !== '' ? checker.expression(source, { path }, scope, place) : [];
+}
+
+/** By the type of an extraction or assertion, and the key. */
+const lenientFields = new Map<string, LenientSyntax>([
+  ['jsonPath.jsonPath', 'jsonPath'],
+  ['jsonPath.path', 'jsonPath'],
+  ['bodyContains.text', 'text'],
+  ['bodyMatches.regex', 'regex'],
+]);
+
+/** Lists the fields of a step that can contain variables. */
+function templatesOf({ step, path }: RawStep): readonly PlacedTemplate[] {
+  const ofResponse = ['extract', 'assertions'].flatMap((list) =>
+    listAt(step, list).flatMap((item, index) =>
+      ['jsonPath', 'regex', 'css', 'path', 'expected', 'text', 'default'].flatMap((key) =>
+        textsIn(at(item, key), [...path, list, index, key], key === 'default').map((each) => {
+          const type = at(item, 'type');
+          const lenient = lenientFields.get(`${typeof type === 'string' ? type : ''}.${key}`);
+          return { ...each, isRegex: key === 'regex', ...(lenient !== undefined && { lenient }) };
+        }),
+      ),
+    ),
+  );
+  const below = (key: string, fields: readonly string[]): readonly PlacedTemplate[] =>
+    fields.flatMap((field) =>
+      textsIn(at(at(step, key), field), [...path, key, field], field === 'json' || field === 'message'),
+    );
+  return [
+    ...['request', 'websocket'].flatMap((key) => requestTemplates(at(step, key), [...path, key])),
+    ...below('send', ['text', 'json', 'base64']),
+    ...below('grpc', ['url', 'message', 'metadata']),
+    ...ofResponse,
+  ];
+}

@@ -1,0 +1,215 @@
+import { editDistance } from '../../../lib/text/nearest.ts';
+import { closingBrace, functionNames, namesIn, newerFunctionNames } from './expression-text.ts';
+import { sequencesOf, sharedVariables, variablesSetIn } from '../flow.ts';
+import { planLimits } from '../limits.ts';
+import type { Assertion, Extraction, Plan, Scenario, Step } from '../plan.ts';
+import { builtinVariables, isExpression, isSecretName, isVariableName } from './template.ts';
+import { clip } from '../values/units.ts';
+
+/**
+ * Version 0.1.0 had no variables in `customHeaders`, `bodyContains`, `bodyMatches` and JSONPaths. In these lenient
+ * fields, a `${` that begins no variable is therefore text. The parser escapes it, so that all templates of a `Plan`
+ * follow the same rules. Pages are full of texts such as `${user.name}`, so an expression counts as one here only if
+ * it calls a function, and all its functions and variables exist. A function that came after version 0.3.0 does not
+ * count, because that version sent and compared such text as it is.
+ */
+export type LenientSyntax = 'text' | 'regex' | 'jsonPath';
+
+/** A `${`, with the text up to its closing brace. `name` is null if there is no such brace. */
+interface Opening {
+  readonly name: string | null;
+  readonly following: string;
+  /** Returns whether it begins an expression with a call, whose variables all exist. */
+  readonly isCall: (isVariable: (name: string) => boolean) => boolean;
+}
+
+const isLenientFunction = (name: string): boolean => functionNames.includes(name) && !newerFunctionNames.includes(name);
+
+function openingAt(text: string, open: number, following: string, brace: string | undefined): Opening {
+  const isCall: Opening['isCall'] = (isVariable) => {
+    if (!following.includes('(')) return false;
+    const close = closingBrace(text, open, planLimits.expressionLength);
+    const { calls, variables } = namesIn(close === -1 ? '' : text.slice(open + 2, close));
+    return calls.length > 0 && calls.every(isLenientFunction) && variables.every(isVariable);
+  };
+  return { name: brace === '' ? null : following, following, isCall };
+}
+
+/** Older nodes misread `$${` in a JSONPath, but every version reads the escapes of its strings. */
+const escapes = { text: '$${', regex: '$${', jsonPath: '\\u0024{' } as const;
+const openings = /\$\$\{|\$\{(?=([^}$]*)(\}?))/g;
+const openingsInRegex = new RegExp(`\\\\[^]|${openings.source}`, 'g');
+const quotedStrings = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"/g;
+
+/** Escapes each `${` that `isText` chooses. A JSONPath has text only in quotes. */
+function escapeOpenings(text: string, syntax: LenientSyntax, isText: (opening: Opening) => boolean): string {
+  const escapeIn = (part: string): string =>
+    part.replace(
+      syntax === 'regex' ? openingsInRegex : openings,
+      (found, following: string, brace: string, at: number) => {
+        if (found === '$${') return escapes[syntax];
+        return found === '${' && isText(openingAt(part, at, following, brace)) ? escapes[syntax] : found;
+      },
+    );
+  return syntax === 'jsonPath' ? text.replace(quotedStrings, escapeIn) : escapeIn(text);
+}
+
+/**
+ * Escapes what is neither a variable nor probably meant as one, so that the rules for templates refuse only mistakes.
+ * `names` are the variables of the scenario, also those of later steps.
+ */
+export function keepOnlyLikelyVariables(text: string, syntax: LenientSyntax, names: readonly string[]): string {
+  let searches = 0;
+  const isVariable = (name: string): boolean => names.includes(name) || isSecretName(name);
+  return escapeOpenings(text, syntax, ({ following, isCall }) => {
+    const word = following.trim();
+    if (isVariable(word) || isCall(isVariable)) return false;
+    // Searching takes time, and no more problems than this are listed.
+    if (++searches > planLimits.problems) return true;
+    return !isNearMiss(word, names.slice(-planLimits.itemsPerList));
+  });
+}
+
+/** Words of their own that are one letter away from a built-in name. */
+const ordinaryWords = /^(?:use[ds]?|users|g?uid|uuids|iterations|timestamps)$/;
+
+function isNearMiss(word: string, names: readonly string[]): boolean {
+  const isWithin = (edits: number, written: string, name: string): boolean =>
+    Math.abs(written.length - name.length) <= edits && editDistance(written.toLowerCase(), name.toLowerCase()) <= edits;
+  const [, source, key] = /^([^.]*)\.(.*)$/s.exec(word) ?? [];
+  const editsOfEnv = key === key?.toUpperCase() ? 1 : 0;
+  if (source !== undefined && (isWithin(editsOfEnv, source, 'env') || isWithin(1, source, 'secret'))) return true;
+  const builtins: readonly string[] = builtinVariables;
+  return names.some((name) => isWithin(1, word, name) && !(builtins.includes(name) && ordinaryWords.test(word)));
+}
+
+/** Escapes each `${` of a regular expression that begins neither a name nor a call. */
+export const withoutStrayOpenings = (regex: string): string =>
+  escapeOpenings(regex, 'regex', ({ name, isCall }) => (name === null || isExpression(name)) && !isCall(() => true));
+
+/** Escapes what is not a variable in the lenient fields of a plan that was just built, and warns of each such field. */
+export function withLiteralText(plan: Plan): Plan {
+  const warnings = new Set<string>();
+  const escaped = mapLenientFields(plan, (text, { syntax, where, isVariable }) =>
+    escapeOpenings(text, syntax, ({ name, isCall }) => {
+      if ((name !== null && isVariable(name.trim())) || isCall(isVariable)) return false;
+      if (warnings.size < planLimits.problems) warnings.add(literalWarning(where, name));
+      return true;
+    }),
+  );
+  return warnings.size === 0 ? escaped : { ...escaped, warnings: [...warnings] };
+}
+
+function literalWarning(where: string, name: string | null): string {
+  const newer = newerFunctionNames.find((each) => name?.includes(`${each}(`));
+  if (newer !== undefined)
+    return `${where} calls ${newer}, which is not available there, so it stays text; compute the value in a step with "set" and use its variable, or write $\${ for the text`;
+  // Anything but a name may be part of a secret.
+  if (name === null || !isVariableName(name))
+    return `${where} has a "\${" that begins no variable, so it stays text; if that is meant, write $\${ (here, an expression must call a function, as in \${string(n + 1)})`;
+  const shown = clip(name);
+  const remedy = /^[A-Z][A-Z0-9_]+$/.test(name) ? `for an environment variable, write \${env.${shown}}; ` : '';
+  return `${where} has \${${shown}}, which is not a variable, so it stays text; ${remedy}if that is meant, write $\${${shown}}`;
+}
+
+/** Returns whether a lenient field has a variable or an escape, which version 0.1.0 would both take literally. */
+export function hasNewerTemplates(plan: Plan): boolean {
+  return someLenientField(plan, (text, { syntax, isVariable }) => {
+    const hasEscape = syntax !== 'jsonPath' && unescape(text, syntax) !== text;
+    return hasEscape || hasOpening(text, syntax, ({ name }) => name !== null && isVariable(name));
+  });
+}
+
+/**
+ * Converts a plan from a log entry or snapshot of a format without these templates (cluster/state/formats.ts), so that
+ * its text keeps its meaning. Returns null if there is nothing to convert.
+ */
+export function fromLiteralFields(plan: Plan): Plan | null {
+  // A plan with nothing but `$${` may be one of the second release, which did not raise the format for that.
+  if (!someLenientField(plan, (text, { syntax }) => hasOpening(text, syntax, () => true))) return null;
+  return mapLenientFields(plan, (text, { syntax }) =>
+    text.replace(syntax === 'regex' ? /\\[^]|\$\{/g : /\$\{/g, (found) => (found === '${' ? escapes[syntax] : found)),
+  );
+}
+
+/** The reverse of `fromLiteralFields`, for a plan without variables in its lenient fields. */
+export const toLiteralFields = (plan: Plan): Plan =>
+  mapLenientFields(plan, (text, { syntax }) => unescape(text, syntax));
+
+function unescape(text: string, syntax: LenientSyntax): string {
+  const escaped = { text: /\$\$\{/g, regex: /\\[^]|\$\$\{/g, jsonPath: /\\u0024\{|\\[^]/g }[syntax];
+  return text.replace(escaped, (found) => (found === escapes[syntax] ? '${' : found));
+}
+
+function hasOpening(text: string, syntax: LenientSyntax, matches: (opening: Opening) => boolean): boolean {
+  return [...text.matchAll(syntax === 'regex' ? openingsInRegex : openings)].some(
+    ({ 0: found, 1: following = '', 2: brace, index }) =>
+      found === '${' && matches(openingAt(text, index, following, brace)),
+  );
+}
+
+interface LenientField {
+  readonly syntax: LenientSyntax;
+  /** Names the field for people. */
+  readonly where: string;
+  readonly isVariable: (name: string) => boolean;
+}
+
+function someLenientField(plan: Plan, matches: (text: string, field: LenientField) => boolean): boolean {
+  let isFound = false;
+  mapLenientFields(plan, (text, field) => {
+    isFound ||= matches(text, field);
+    return text;
+  });
+  return isFound;
+}
+
+function mapLenientFields(plan: Plan, change: (text: string, field: LenientField) => string): Plan {
+  const variablesOf = (each: Scenario): readonly string[] => [
+    ...sharedVariables(plan, each),
+    ...variablesSetIn(plan, each),
+  ];
+  const isAmong = (names: readonly string[]): ((name: string) => boolean) => {
+    const known = new Set(names);
+    return (name) => known.has(name) || isSecretName(name);
+  };
+  const isInAnyScenario = isAmong(sequencesOf(plan).flatMap(variablesOf));
+  const headers = plan.headers.map(({ name, value }) => ({
+    name,
+    value: change(value, { syntax: 'text', where: `${name} in customHeaders`, isVariable: isInAnyScenario }),
+  }));
+  const changeSteps = (scenario: Scenario): Scenario => {
+    const isVariable = isAmong(variablesOf(scenario));
+    const changeStep = (step: Step): Step => {
+      const inItem =
+        (item: string, position: number): Change =>
+        (text, syntax) =>
+          change(text, { syntax, where: `${item} ${position + 1} of "${step.name}"`, isVariable });
+      return {
+        ...step,
+        extract: step.extract.map((each, position) => changeExtraction(each, inItem('extraction', position))),
+        assertions: step.assertions.map((each, position) => changeAssertion(each, inItem('assertion', position))),
+      };
+    };
+    return { ...scenario, steps: scenario.steps.map(changeStep) };
+  };
+  const { setup, scenarios, teardown } = plan;
+  return {
+    ...plan,
+    headers,
+    scenarios: scenarios.map(changeSteps),
+    ...(setup && { setup: changeSteps(setup) }),
+    ...(teardown && { teardown: changeSteps(teardown) }),
+  };
+}
+
+type Change = (text: string, syntax: LenientSyntax) => string;
+
+const changeExtraction = (extraction: Extraction, change: Change): Extraction =>
+  extraction.type === 'jsonPath' ? { ...extraction, jsonPath: change(extraction.jsonPath, 'jsonPath') } : extraction;
+
+function changeAssertion(assertion: Assertion, change: Change): Assertion {
+  if (assertion.type === 'bodyContains') return { ...assertion, text: change(assertion.text, 'text') };
+  if (assertion.type === 'bodyMatches') return { ...assertion, regex: change(assertion.regex, 'regex') };
+  return assertion.type === 'jsonPath' ? { ...assertion, path: change(assertion.path, 'jsonPath') } : assertion;
+}

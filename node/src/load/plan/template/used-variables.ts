@@ -1,0 +1,139 @@
+import { namesIn, newerFunctionNames, responseFieldsIn } from './expression-text.ts';
+import { isRepeatedStep, nodesOf, sequencesOf } from '../flow.ts';
+import { withLiteralText } from './literal-text.ts';
+import type { Assertion, Auth, Extraction, FlowNode, Plan, RequestContent, Step } from '../plan.ts';
+import { scanRegexTemplate } from './regex-template.ts';
+import { isExpression, placeholdersOf, scanTemplate, variablesOf, type Template } from './template.ts';
+
+/** The name under which a condition sees what a step has received. */
+export type Binding = 'response' | 'event' | 'message';
+
+/** Returns the name under which the assertions of a step, and the `until` of its `repeat`, see what it has received. */
+export const bindingOf = ({ kind }: Pick<Step, 'kind'>): Binding => (kind === 'receive' ? 'message' : 'response');
+
+/** Lists the variables that the plan uses anywhere, each once. */
+export function variablesIn(plan: Plan): ReadonlySet<string> {
+  const ofExpressions = bareExpressions(plan).flatMap((text) => namesIn(text).variables);
+  return new Set([...templatesIn(plan).flatMap(variablesOf), ...ofExpressions]);
+}
+
+/** Lists the expressions in the templates of a plan. */
+export function templateExpressions(plan: Plan): readonly string[] {
+  const listed = (each: Plan): readonly string[] => templatesIn(each).flatMap(placeholdersOf).filter(isExpression);
+  // A plan for nodes of version 0.1.0 lacks the escapes that tell text from expressions (`toLiteralFields`).
+  return listed(plan).length === 0 ? [] : listed(withLiteralText(plan));
+}
+
+const firstResponseFields: readonly string[] = ['status', 'headers', 'body', 'json', 'timeMs'];
+
+/** Returns whether an expression of the plan uses a function or a field of `response` that version 0.3.0 lacks. */
+export function hasNewerExpressions(plan: Plan): boolean {
+  const calls = [...bareExpressions(plan), ...templateExpressions(plan)].flatMap((text) => namesIn(text).calls);
+  // Anywhere else, `response` is a variable like any other.
+  const conditions = sequencesOf(plan).flatMap(({ steps, flow = [] }) => [
+    ...steps.filter((step) => bindingOf(step) === 'response').flatMap(expectationsOf),
+    ...nodesOf(flow).flatMap((node) => (node.type === 'repeat' && isRepeatedStep(node) ? (node.until ?? []) : [])),
+  ]);
+  return (
+    calls.some((name) => newerFunctionNames.includes(name)) ||
+    conditions.flatMap(responseFieldsIn).some((field) => !firstResponseFields.includes(field))
+  );
+}
+
+const expectationsOf = ({ assertions }: Step): readonly string[] =>
+  assertions.flatMap((each) => (each.type === 'expression' ? [each.expect] : []));
+
+/** Lists the expressions that need no `${}`. */
+function bareExpressions(plan: Plan): readonly string[] {
+  return sequencesOf(plan).flatMap(({ steps, flow = [] }) => [
+    ...steps.flatMap((step) => [step.until ?? '', ...expectationsOf(step)]),
+    ...nodesOf(flow).map(expressionOf),
+  ]);
+}
+
+function expressionOf(node: FlowNode): string {
+  if (node.type === 'if') return node.condition;
+  if (node.type === 'forEach') return node.in;
+  return (node.type === 'repeat' ? node.until : null) ?? '';
+}
+
+function templatesIn(plan: Plan): readonly Template[] {
+  const ofSequences = sequencesOf(plan).flatMap(({ steps, flow = [], auth }) => [
+    ...steps.flatMap((step) => [
+      ...requestTemplates(step),
+      ...step.extract.flatMap((each) => [...extractionTemplates(each), ...jsonTexts(each.default ?? '').map(partsOf)]),
+      ...step.assertions.flatMap(assertionTemplates),
+    ]),
+    ...nodesOf(flow)
+      .flatMap((node) => (node.type === 'set' ? node.values : []))
+      .flatMap(({ value }) => jsonTexts(value).map(partsOf)),
+    ...authTemplates(auth),
+  ]);
+  return [...plan.headers.map(({ value }) => partsOf(value)), ...authTemplates(plan.auth), ...ofSequences];
+}
+
+const partsOf = (text: string): Template => scanTemplate(text).parts;
+
+const authTemplates = (auth: Auth | undefined): readonly Template[] =>
+  Object.values(auth ?? {}).flatMap((text) => (typeof text === 'string' ? [partsOf(text)] : []));
+
+/** Matches a string in a template of JSON, or a variable in place of a value, whose name it captures. */
+export const jsonTemplateToken = /"(?:[^"\\]|\\.)*"|\$\{([^}]*)\}/g;
+
+function jsonTexts(json: string): readonly string[] {
+  const tokens = json.includes('${') ? (json.match(jsonTemplateToken) ?? []) : [];
+  return tokens
+    .filter((token) => token.includes('${'))
+    .map((token) => (token.startsWith('"') ? (JSON.parse(token) as string) : token));
+}
+
+function requestTemplates({ path, queryParams, headers, body, content }: Step): readonly Template[] {
+  const values = [...queryParams, ...headers].map(({ value }) => value);
+  return [path, ...values, body ?? '', ...textsOf(content)].map(partsOf);
+}
+
+function textsOf(content: RequestContent | undefined): readonly string[] {
+  switch (content?.type) {
+    case undefined:
+      return [];
+    case 'file':
+      return [];
+    case 'json':
+      return jsonTexts(content.text);
+    case 'form':
+      return content.fields.flatMap(({ name, value }) => [name, value]);
+    case 'multipart':
+      return content.parts.flatMap(({ name, value, filename = '' }) => [name, value, filename]);
+  }
+}
+
+function extractionTemplates(extraction: Extraction): readonly Template[] {
+  switch (extraction.type) {
+    case 'jsonPath':
+      return [partsOf(extraction.jsonPath)];
+    case 'regex':
+      return [scanRegexTemplate(extraction.regex).parts];
+    case 'css':
+      return [partsOf(extraction.css)];
+    case 'header':
+    case 'cookie':
+      return [];
+  }
+}
+
+function assertionTemplates(assertion: Assertion): readonly Template[] {
+  switch (assertion.type) {
+    case 'bodyContains':
+      return [partsOf(assertion.text)];
+    case 'bodyMatches':
+      return [scanRegexTemplate(assertion.regex).parts];
+    case 'jsonPath':
+      return [assertion.path, assertion.expected ?? ''].map(partsOf);
+    case 'headerExists':
+      return [partsOf(assertion.expected ?? '')];
+    case 'statusCode':
+    case 'responseTime':
+    case 'expression':
+      return [];
+  }
+}

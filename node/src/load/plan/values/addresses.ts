@@ -1,0 +1,102 @@
+import { planLimits } from '../limits.ts';
+import type { Plan } from '../plan.ts';
+import { isSecretName, scanTemplate, type Template } from '../template/template.ts';
+import { clip, type ParseResult } from './units.ts';
+
+/**
+ * Parses `host:address:port`: requests to that host connect to this address and port. An IPv6 address goes in brackets.
+ */
+export function parseResolveTarget(text: string): ParseResult<NonNullable<Plan['resolve']>> {
+  const example = 'write, for example, shop.example:10.0.0.7:8443 or shop.example:[fd00::7]:8443';
+  const match = /^([^:[\]\s]+):(?:\[([^[\]\s]+)\]|([^:[\]\s]+)):(\d+)$/.exec(text.trim());
+  if (match === null) return { ok: false, message: `"${clip(text)}" is not host:address:port; ${example}` };
+  const [, host, ipv6, ipv4, portText] = match;
+  const address = ipv6 ?? ipv4!;
+  if (ipv6 === undefined ? !isIpv4(address) : !isIpv6(address)) {
+    return { ok: false, message: `"${clip(address)}" is not an IP address; ${example}` };
+  }
+  const message = portProblem(portText!);
+  if (message !== null) return { ok: false, message };
+  return { ok: true, value: { host: host!.toLowerCase(), address, port: Number(portText) } };
+}
+
+function portProblem(digits: string): string | null {
+  const port = Number(digits);
+  return port >= 1 && port <= 65_535 ? null : `port ${clip(digits)} is out of range; use 1 to 65535`;
+}
+
+/** Returns why a text cannot be the plan's base URL, or null. The message quotes no URL, which may contain a password. */
+export function baseUrlProblem(text: string): string | null {
+  const example = 'write, for example, "https://shop.example"';
+  const { parts } = scanTemplate(text);
+  if (parts.some((part) => typeof part !== 'string')) {
+    if (hasOnlySecrets(parts)) return null;
+    return `baseUrl can only contain variables such as \${env.TARGET}; ${example}, and put others in the path`;
+  }
+  if (text.includes('${')) return `baseUrl contains a "\${" that is no variable; ${example}`;
+  const problem = absoluteUrlProblem(text);
+  if (problem !== null) return `${problem}; ${example}`;
+  if (/[?#]/.test(text))
+    return `contains a query or fragment; put the query in path or queryParams, and remove the fragment`;
+  return null;
+}
+
+const hasOnlySecrets = (parts: Template): boolean =>
+  parts.every((part) => typeof part === 'string' || isSecretName(part.variable));
+
+/** Returns why a text cannot be the URL of a proxy, or null. Without a scheme, it is http. The message does not quote it. */
+export function proxyProblem(text: string): string | null {
+  const example = 'write, for example, "http://proxy.example:3128"';
+  const { parts, problems } = scanTemplate(text);
+  if (problems.length > 0 || !hasOnlySecrets(parts))
+    return `can only contain variables such as \${env.PROXY}; ${example}`;
+  if (parts.some((part) => typeof part !== 'string')) return null;
+  const url = URL.parse(text.includes('://') ? text : `http://${text}`);
+  if (url !== null && url.protocol !== 'http:' && url.protocol !== 'https:')
+    return `is not an HTTP proxy, the only kind that tutti supports; ${example}`;
+  if (url === null || url.pathname !== '/' || url.search !== '' || url.hash !== '')
+    return `is not the URL of a host; ${example}, and percent-encode the user and the password`;
+  return null;
+}
+
+/** Returns the URL of the request that opens a WebSocket. */
+export const asHttpUrl = (path: string): string => path.replace(/^ws(?=s?:\/\/)/i, 'http');
+
+/**
+ * Returns why a template cannot be the path or whole URL of a request, or null. The values of its variables are not
+ * known yet.
+ */
+export function pathProblem(template: string): string | null {
+  if (template.length > planLimits.pathLength) return `is longer than ${planLimits.pathLength} characters; shorten it`;
+  const { parts } = scanTemplate(template);
+  const text = parts.map((part) => (typeof part === 'string' ? part : '1')).join('');
+  if (/[\s\p{Cc}\p{Cs}]/u.test(text))
+    return 'contains spaces, line breaks or control characters; write %20 for a space';
+  if (text.includes('#')) return 'contains a fragment, which HTTP clients never send; write %23 for a literal #';
+  if (/^https?:\/\//i.test(text)) return absoluteUrlProblem(text);
+  return null;
+}
+
+function absoluteUrlProblem(text: string): string | null {
+  if (!/^https?:\/\//i.test(text)) return 'does not start with http:// or https://';
+  if (/[\s\p{Cc}\p{Cs}]/u.test(text)) return 'contains a space or control character';
+  // Before an @, digits after a colon are a password.
+  const [, portText] = /^https?:\/\/[^/?#]*:(\d+)(?:[/?#][^@]*)?$/i.exec(text) ?? [];
+  const problem = portText === undefined ? null : portProblem(portText);
+  if (problem !== null) return problem;
+  if (!URL.canParse(text)) return 'is not a valid URL';
+  const url = new URL(text);
+  if (url.username !== '' || url.password !== '') {
+    return 'contains a user name or password; send an Authorization header instead';
+  }
+  return null;
+}
+
+function isIpv4(text: string): boolean {
+  const parts = text.split('.');
+  return parts.length === 4 && parts.every((part) => /^(0|[1-9]\d{0,2})$/.test(part) && Number(part) <= 255);
+}
+
+function isIpv6(text: string): boolean {
+  return text.includes(':') && URL.canParse(`http://[${text}]/`);
+}

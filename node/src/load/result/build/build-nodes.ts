@@ -1,0 +1,80 @@
+import { zeroCounts } from '../../measure/measurements.ts';
+import { addCounts } from '../../measure/merge.ts';
+import { usageReport } from '../../measure/node-usage.ts';
+import type { IterationReport, NodeReport, RunReport } from '../schema/report.ts';
+import type { ReportInput, ReportNode } from './report-input.ts';
+
+export const nodesOf = ({ nodes, run, plan, reportedSeconds }: ReportInput): readonly NodeReport[] =>
+  nodes.map((node) => ({
+    ...nodeOf(node, run.durationMs),
+    ...lostRowsOf(node, plan),
+    ...usageOf(node, reportedSeconds),
+  }));
+
+/**
+ * Adds up the iterations of all nodes. `unanswered` is counted separately instead of being derived from the other
+ * counts, so that counting errors show up.
+ */
+export function iterationsOf({
+  run,
+  planned,
+  users,
+  settled,
+  neverBegan,
+  nodes,
+  regions,
+}: ReportInput): IterationReport {
+  const books = zeroCounts();
+  // No node was ever assigned any of the arrivals.
+  if (neverBegan) books.notFired = planned ?? 0;
+  for (const node of nodes) {
+    addCounts(books, node.books);
+    books.lost += node.lost?.arrivals ?? 0;
+  }
+  const unanswered = nodes.reduce((sum, node) => sum + node.inFlight, 0);
+  const accounted = books.fired + books.dropped + books.notFired + books.lost;
+  const balanced =
+    settled &&
+    (planned === null || planned === accounted) &&
+    books.fired === books.answered + books.failed + unanswered;
+  const plannedUserMs = users === null ? null : users * run.durationMs;
+  const scenarios = regions.flatMap(({ measurements }) => measurements.scenarios);
+  const cutShort = scenarios.reduce((sum, scenario) => sum + scenario.cutShort, 0);
+  return { ...books, planned, plannedUserMs, unanswered, ...((run.rules ?? 1) >= 3 && { cutShort }), balanced };
+}
+
+export function connectionsOf({ nodes, mostConnections = 0 }: ReportInput): Pick<RunReport['totals'], 'connections'> {
+  const all = nodes.flatMap(({ usage }) => usage?.total ?? []);
+  if (all.length === 0) return {};
+  const opened = all.reduce((sum, usage) => sum + usage.connectionsOpened, 0);
+  const mostOpen = all.reduce((most, usage) => Math.max(most, usage.mostConnections), mostConnections);
+  return { connections: { opened, mostOpen } };
+}
+
+function usageOf(
+  { usage, state, lastInterval }: ReportNode,
+  reportedSeconds: number,
+): Pick<NodeReport, 'usage' | 'recentUsage'> {
+  if (usage === undefined) return {};
+  const isCurrent = state === 'running' && lastInterval + 1 >= reportedSeconds;
+  return { usage: usageReport(usage.total), ...(isCurrent && { recentUsage: usageReport(usage.latest) }) };
+}
+
+function lostRowsOf(
+  { lost }: ReportNode,
+  { scenarios, tables = [] }: ReportInput['plan'],
+): Pick<NodeReport, 'lostRows'> {
+  if (lost === null || lost.arrivals === 0) return {};
+  const files = tables.filter((_table, position) =>
+    scenarios.some(({ data }) => data?.strategy === 'unique' && data.table === position),
+  );
+  return files.length === 0 ? {} : { lostRows: files.map(({ name }) => ({ file: name, atMost: lost.arrivals })) };
+}
+
+function nodeOf(node: ReportNode, durationMs: number): NodeReport {
+  const { session, region, intervals, lastInterval, state, lost, clockErrorMs, startedLateMs, books } = node;
+  const untilMs = Math.min(durationMs, (lastInterval + 1) * 1_000);
+  const fromMs = Math.min(durationMs, (lastInterval + 1 - intervals) * 1_000);
+  const countedMs = untilMs - fromMs;
+  return { node: node.node, session, region, intervals, countedMs, state, lost, clockErrorMs, startedLateMs, books };
+}

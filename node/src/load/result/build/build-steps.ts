@@ -1,0 +1,144 @@
+import type { Assertion } from '../../plan/plan.ts';
+import { breakdownOf, percentilesOfStep, responseTimesOf } from './breakdown.ts';
+import { withoutBodies } from '../../measure/examples.ts';
+import {
+  errorCategories,
+  type FailedAssertion,
+  type Measurements,
+  type StepMeasurements,
+} from '../../measure/measurements.ts';
+import { percentiles } from '../../measure/histogram/percentiles.ts';
+import { requestRateOf } from '../rates.ts';
+import type {
+  AssertionFailure,
+  RegionReport,
+  RequestExample,
+  RunReport,
+  ScenarioReport,
+  StepReport,
+} from '../schema/report.ts';
+import { maskFailure } from '../../secrets/mask-assertion.ts';
+import { statusName } from '../../measure/statuses.ts';
+import { stepCounts } from '../../measure/step-counters.ts';
+import { binsOf, coarsen } from '../../measure/histogram/log-histogram.ts';
+import { featuresOf, groupOf } from './build-features.ts';
+import { duringLoadOf } from './build-rates.ts';
+import type { ReportedStep, ReportInput } from './report-input.ts';
+
+export function totalsOf(
+  { succeeded, failed }: Pick<ScenarioReport, 'succeeded' | 'failed'>,
+  allSteps: StepMeasurements,
+  durationMs: number,
+): RunReport['totals'] {
+  const duringLoad = duringLoadOf(allSteps);
+  return {
+    requests: allSteps.requests,
+    failedRequests: allSteps.failed,
+    requestsPerSecond: requestRateOf({ requests: allSteps.requests, ...duringLoad }, { durationMs }),
+    ...duringLoad,
+    iterations: succeeded + failed,
+    failedIterations: failed,
+    resent: allSteps.resent,
+    redirects: allSteps.redirects,
+    bytesSent: allSteps.bytesSent,
+    bytesReceived: allSteps.bytesReceived,
+    response: percentilesOfStep(allSteps, 'responseUs'),
+    service: percentilesOfStep(allSteps, 'serviceUs'),
+    lateness: percentiles(allSteps.latenessUs),
+    errors: errorsOf(allSteps),
+    ...reasonsOf(allSteps),
+    histogram: binsOf(coarsen(responseTimesOf(allSteps))),
+    ...breakdownOf(allSteps),
+    ...featuresOf(allSteps),
+  };
+}
+
+export function regionTotals(allSteps: StepMeasurements): NonNullable<RegionReport['totals']> {
+  const { requests, failed } = allSteps;
+  const response = percentilesOfStep(allSteps, 'responseUs');
+  return { requests, failedRequests: failed, response, ...duringLoadOf(allSteps), ...breakdownOf(allSteps) };
+}
+
+export function scenariosOf(plan: ReportInput['plan'], measurements: Measurements): readonly ScenarioReport[] {
+  return measurements.scenarios.map((scenario, index) => {
+    const { name, steps, groups = [] } = plan.scenarios[index]!;
+    return {
+      name,
+      succeeded: scenario.succeeded,
+      failed: scenario.failed,
+      duration: percentiles(scenario.durationUs),
+      ...duringLoadOf(scenario),
+      steps: scenario.steps.map((step, position) => stepOf(steps[position]!, step)),
+      ...(groups.length > 0 && { groups: groups.map((group, position) => groupOf(group.name, scenario, position)) }),
+    };
+  });
+}
+
+export function withExamples(
+  scenarios: readonly ScenarioReport[],
+  measurements: Measurements,
+  hasBodies: boolean,
+): readonly ScenarioReport[] {
+  return scenarios.map((scenario, index) => ({
+    ...scenario,
+    steps: scenario.steps.map((step, position) => {
+      const { examples, slowest } = measurements.scenarios[index]!.steps[position]!;
+      return {
+        ...step,
+        ...(examples.length > 0 && { examples: (hasBodies ? examples : withoutBodies(examples)).map(withStatusName) }),
+        ...(slowest.length > 0 && { slowest: slowest.map(withStatusName) }),
+      };
+    }),
+  }));
+}
+
+function withStatusName(example: RequestExample): RequestExample {
+  const { status, ...rest } = example;
+  const name = status === undefined ? status : statusName(status);
+  return typeof name === 'string' ? { ...rest, grpcStatus: name } : example;
+}
+
+function stepOf({ name, assertions = [] }: ReportedStep, step: StepMeasurements): StepReport {
+  const failures = [...step.failedAssertions].sort(([one], [other]) => one - other);
+  return {
+    name,
+    requests: step.requests,
+    failed: step.failed,
+    statuses: Object.fromEntries(step.statuses),
+    errors: errorsOf(step),
+    ...reasonsOf(step),
+    assertions: {
+      passed: step.assertionsPassed,
+      failed: step.assertionsFailed,
+      ...(failures.length > 0 ? { failures: failures.map((each) => failureOf(assertions, each)) } : {}),
+    },
+    ...stepCounts((counter) => step[counter.name]),
+    response: percentilesOfStep(step, 'responseUs'),
+    service: percentilesOfStep(step, 'serviceUs'),
+    lateness: percentiles(step.latenessUs),
+    ...duringLoadOf(step),
+    ...breakdownOf(step),
+    ...featuresOf(step),
+  };
+}
+
+function failureOf(
+  assertions: readonly Assertion[],
+  [index, { count, example }]: readonly [number, FailedAssertion],
+): AssertionFailure {
+  const assertion = assertions[index];
+  const shown = assertion === undefined ? { expected: 'unknown', example } : maskFailure(assertion, example);
+  return { number: index + 1, expected: shown.expected, failed: count, example: shown.example };
+}
+
+const reasonsOf = ({ errorReasons }: StepMeasurements): Pick<StepReport, 'errorReasons'> =>
+  errorReasons.size > 0 ? { errorReasons: Object.fromEntries(errorReasons) } : {};
+
+function errorsOf(step: StepMeasurements): StepReport['errors'] {
+  return Object.fromEntries(
+    errorCategories.flatMap((error) => {
+      const count = step.errors.get(error) ?? 0;
+      return count > 0 ? [[error, count]] : [];
+    }),
+  );
+}

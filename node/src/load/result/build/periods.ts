@@ -1,0 +1,108 @@
+import type { RecentFigures } from '../progress.ts';
+import type { Period, RunPeriod, RunReport } from '../schema/report.ts';
+import { binsOf, countOf, mergeHistograms, percentilesOf } from '../../measure/histogram/log-histogram.ts';
+import { stuckIn } from '../../measure/timeline/stalls.ts';
+import { mergeSpans, type Series, type Span, type Timeline } from '../../measure/timeline/timeline.ts';
+
+/** Long enough for steady percentiles, and short enough to show a change at once. */
+const recentSeconds = 5;
+
+/** Nearly all spans of a report were in the one before, a second earlier. */
+const periods = new WeakMap<Span, Period>();
+const runPeriods = new WeakMap<Span, RunPeriod>();
+
+type Parts = Pick<RunReport, 'scenarios' | 'regions'>;
+
+/** Returns these parts of a report with their timelines, and that of the run, up to the second `until`. */
+export function withTimelines(
+  { scenarios, regions }: Parts,
+  timeline: Timeline,
+  until: number,
+): Parts & { readonly timeline: readonly RunPeriod[] } {
+  const shown = (series: Series): Series => series.filter(({ from }) => from < until);
+  const withSeries = <Part extends object>(part: Part, series: Series | undefined): Part =>
+    series === undefined ? part : { ...part, timeline: shown(series).map(periodOf) };
+  const ofRegions = new Map(regions.length > 1 ? timeline.regions.map(({ region, series }) => [region, series]) : []);
+  let position = 0;
+  return {
+    scenarios: scenarios.map((scenario) => ({
+      ...scenario,
+      steps: scenario.steps.map((step) => withSeries(step, timeline.steps[position++])),
+    })),
+    regions: regions.map((each) => withSeries(each, ofRegions.get(each.region))),
+    timeline: shown(timeline.run).map(runPeriodOf),
+  };
+}
+
+export function periodOf(span: Span): Period {
+  const known = periods.get(span);
+  if (known !== undefined) return known;
+  const { from, to, requests, errors, waiting, responseUs, notBuilt, events, openWebSockets } = span;
+  const stuckUs = stuckIn(span);
+  const period = {
+    fromMs: from * 1_000,
+    toMs: to * 1_000,
+    requests,
+    failed: Object.values(errors).reduce((sum, count) => sum + count, 0),
+    ...(notBuilt !== undefined && { notBuilt }),
+    errors,
+    waiting: perSecond(waiting, span),
+    ...(openWebSockets !== undefined && { openWebSockets: perSecond(openWebSockets, span) }),
+    ...(events !== undefined && { events }),
+    response: percentilesOf(mergeHistograms([responseUs, stuckUs]), countOf(stuckUs)),
+  };
+  periods.set(span, period);
+  return period;
+}
+
+function runPeriodOf(span: Span): RunPeriod {
+  const known = runPeriods.get(span);
+  if (known !== undefined) return known;
+  const { started = 0, dropped = 0, inFlight = 0 } = span.iterations ?? {};
+  const period = {
+    ...periodOf(span),
+    started,
+    dropped,
+    inFlight: perSecond(inFlight, span),
+    histogram: binsOf(mergeHistograms([span.responseUs, stuckIn(span)])),
+  };
+  runPeriods.set(span, period);
+  return period;
+}
+
+const perSecond = (sum: number, { from, to }: Span): number => Math.round((100 * sum) / (to - from)) / 100;
+
+/** Returns the last seconds before `until`, with the requests waiting at their end. Null if none was measured. */
+export function recentPeriod(series: Series, until: number): Period | null {
+  const spans = recentSpans(series, until);
+  return spans.length === 0 ? null : { ...periodOf(mergeSpans(spans)), waiting: spans.at(-1)!.waiting };
+}
+
+/** Like `recentPeriod`, for the series of the whole run. */
+export function recentFigures(series: Series, until: number): RecentFigures | null {
+  const spans = recentSpans(series, until);
+  const last = spans.at(-1);
+  if (last === undefined) return null;
+  const { waiting, inFlight } = runPeriodOf(last);
+  return { ...runPeriodOf(mergeSpans(spans)), waiting, inFlight, silentMs: silentMs(series, series.lastIndexOf(last)) };
+}
+
+function recentSpans(series: Series, until: number): Series {
+  return series.filter(({ from, to }) => from >= until - recentSeconds && to <= until);
+}
+
+/**
+ * A second is silent only if requests were waiting both at its start and at its end. Otherwise the load may merely have
+ * paused, or the only request was sent just before the end. The events of a stream count as responses.
+ */
+function silentMs(series: Series, last: number): number {
+  const isSilent = (at: number): boolean =>
+    at > 0 &&
+    series[at]!.responseUs.counts.length === 0 &&
+    series[at]!.events === undefined &&
+    series[at]!.waiting > 0 &&
+    series[at - 1]!.waiting > 0;
+  let first = last + 1;
+  while (isSilent(first - 1)) first--;
+  return first > last ? 0 : (series[last]!.to - series[first]!.from) * 1_000;
+}

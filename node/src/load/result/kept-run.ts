@@ -1,0 +1,106 @@
+import { TuttiError } from '../../lib/errors.ts';
+import { visibleText } from '../../lib/escape/terminal.ts';
+import { clip, shortName } from '../plan/values/units.ts';
+import { doubtAbout } from '../judge/compare/obstacles.ts';
+import type { Percentiles, RunReport } from './schema/report.ts';
+import { type Headline, headlineOf } from '../../report/content/headline.ts';
+import { stepsOf } from '../../report/content/steps.ts';
+import { attemptsOf } from '../../report/content/times.ts';
+
+/** What a list of runs says about one of them. Times are in milliseconds. */
+export interface KeptRun {
+  /** Names this result even if a plan gives several runs the same id. In a bucket, it is the gs:// name of the object. */
+  readonly key: string;
+  readonly id: string;
+  /** When the load started or, if it never did, when the run was submitted. */
+  readonly at: string;
+  /** The name of the plan, or else its target. */
+  readonly plan: string;
+  readonly load: string | null;
+  readonly target: string | null;
+  /** Equal for runs of the same plan, target and load. Null if the run did not send the whole planned load as planned. */
+  readonly series: string | null;
+  readonly headline: Omit<Headline, 'notes'>;
+  readonly durationMs: number;
+  readonly requestsPerSecond: number;
+  /** The requests, and those that could not be built. */
+  readonly attempts: number;
+  readonly failed: number;
+  readonly response: Percentiles;
+}
+
+/** The answer to `GET /runs`, and what `tutti runs --json` prints. */
+export interface RunList {
+  /** The newest comes first. */
+  readonly runs: readonly KeptRun[];
+  /** A message for each file that cannot be read, with its name. */
+  readonly problems: readonly string[];
+}
+
+const maxStepsInOutline = 10;
+
+/** Identifies a plan without a name. Its hash would not do, because the limits from each baseline change its text. */
+const outlineOf = (report: RunReport): readonly string[] =>
+  stepsOf(report)
+    .slice(0, maxStepsInOutline)
+    .map(({ scenario, name }) => `${scenario}/${name}`);
+
+/** `fallbackAt` is the time of a run that never started. */
+export function summarize(report: RunReport, key: string, fallbackAt: string): KeptRun {
+  const { run, totals } = report;
+  const { outcome, tone, reason } = headlineOf(report);
+  const isAsPlanned = doubtAbout(report) === null && run.ended === 'completed' && report.loadChanges.length === 0;
+  return {
+    key,
+    id: run.id,
+    at: run.startedAt ?? fallbackAt,
+    plan: shortName(run.planName ?? run.target ?? null) ?? 'Unnamed plan',
+    load: run.load ?? null,
+    target: run.target ?? null,
+    series: isAsPlanned ? JSON.stringify([run.planName ?? outlineOf(report), run.target, run.load]) : null,
+    headline: { outcome, tone, reason },
+    durationMs: run.durationMs,
+    requestsPerSecond: totals.requestsPerSecond,
+    attempts: attemptsOf(totals),
+    failed: totals.failedRequests,
+    response: totals.response,
+  };
+}
+
+export const newestFirst = (runs: readonly KeptRun[]): readonly KeptRun[] =>
+  runs.toSorted((one, other) => Date.parse(other.at) - Date.parse(one.at));
+
+/** Returns what people can type to get this run of the list: its id, or its key if other runs have the same id. */
+export const nameOf = (run: KeptRun, runs: readonly KeptRun[]): string =>
+  run.key.startsWith('gs://') || runs.some(({ id, key }) => id === run.id && key !== run.key) ? run.key : run.id;
+
+const maxRunsNamed = 5;
+
+/**
+ * Returns the run with this key, else the newest with this id, else the one whose id begins with the name, with or without
+ * `run-`. Returns null if there is none. Throws RUN_NOT_FOUND if the name begins several ids.
+ */
+export function findRun(runs: readonly KeptRun[], name: string): KeptRun | null {
+  const exact = runs.find(({ key }) => key === name) ?? runs.find(({ id }) => id === name);
+  if (exact !== undefined || name === '') return exact ?? null;
+  const found = runs.filter(({ id }) => id.startsWith(name) || id.startsWith(`run-${name}`));
+  const ids = [...new Set(found.map(({ id }) => id))];
+  if (ids.length <= 1) return found[0] ?? null;
+  const named = ids.slice(0, maxRunsNamed).join(', ') + (ids.length > maxRunsNamed ? ', ...' : '');
+  throw new TuttiError(
+    'RUN_NOT_FOUND',
+    visibleText(`"${clip(name)}" matches ${ids.length} runs (${named}); give more of the id`),
+  );
+}
+
+/** Runs that describe the same test, the oldest first. */
+export type Trend = readonly [KeptRun, KeptRun, ...KeptRun[]];
+
+/** Returns a trend for each test that has at least two runs with responses. That of the newest run comes first. */
+export function trendsOf(runs: readonly KeptRun[]): readonly Trend[] {
+  const bySeries = new Map<string, readonly KeptRun[]>();
+  for (const run of runs)
+    if (run.series !== null && run.response.count > 0)
+      bySeries.set(run.series, [run, ...(bySeries.get(run.series) ?? [])]);
+  return [...bySeries.values()].filter((series): series is Trend => series.length > 1);
+}

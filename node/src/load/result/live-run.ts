@@ -1,0 +1,67 @@
+import { describeLoad } from '../plan/describe-load.ts';
+import type { LoadCurve, Plan } from '../plan/plan.ts';
+import { describeThreshold } from '../plan/thresholds.ts';
+import { buildReport, type ReportInput } from './build/build-report.ts';
+import { heldLoadOf } from '../judge/capacity/held-load.ts';
+import type { LiveRun, RunProgress } from './progress.ts';
+import type { RunEvent, RunReport } from './schema/report.ts';
+import { ValueMask } from '../secrets/mask-values.ts';
+import { recentPeriod, withTimelines } from './build/periods.ts';
+
+/** The load in force. */
+interface Terms extends Pick<Plan, 'workers' | 'durationMs'> {
+  readonly ratePerSecond: number | null;
+  readonly curve?: LoadCurve;
+}
+
+/** Returns what the page and the terminal draw. Standalone runs and clusters both use this. */
+export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: Terms, planned: Terms): LiveRun {
+  const { ratePerSecond, workers, durationMs, curve } = terms;
+  const users = ratePerSecond === null ? workers : null;
+  const hasCurve = curve !== undefined;
+  const isSameAmount = (ratePerSecond ?? workers) === (planned.ratePerSecond ?? planned.workers);
+  const isAsPlanned = hasCurve || (planned.curve === undefined && isSameAmount);
+  const load = { ratePerSecond, users, durationMs, hasCurve, isAsPlanned };
+  const { plan, settled, timeline, reportedSeconds } = input;
+  const whole = buildReport({ ...input, timeline: { run: timeline.run, steps: [], regions: [] } });
+  const regions = whole.regions.map((region) => ({ ...region, scenarios: [] }));
+  const report = { ...whole, regions, firedPerSecond: [], endedPerSecond: [] };
+  if (settled) {
+    // The rate that held depends on the timelines of the steps.
+    const held = heldLoadOf(input, withTimelines(whole, timeline, Infinity));
+    return { progress, report: { ...report, ...held }, load, recentSteps: [], recentRegions: [] };
+  }
+  let position = 0;
+  return {
+    progress,
+    report,
+    load,
+    recentSteps: plan.scenarios.map(({ steps }) =>
+      // A single step has no series of its own.
+      steps.map(() => recentPeriod(timeline.steps[position++] ?? timeline.run, reportedSeconds)),
+    ),
+    recentRegions: regions.map(({ region }) =>
+      recentPeriod(timeline.regions.find((each) => each.region === region)?.series ?? [], reportedSeconds),
+    ),
+  };
+}
+
+/** Returns what a report says about the plan of a run that is counted by these rules. */
+export function describeRun(
+  plan: Plan,
+  rules: RunReport['run']['rules'],
+): Pick<RunReport['run'], 'load' | 'plannedIterations' | 'target' | 'rules' | 'bodies'> {
+  return {
+    load: describeLoad(plan),
+    ...(plan.load.iterations !== undefined && { plannedIterations: plan.load.iterations }),
+    target: new ValueMask().url(plan.baseUrl),
+    ...(rules !== undefined && { rules, bodies: plan.showBodies ? 'shown' : 'withheld' }),
+  };
+}
+
+/** `threshold` is the position of the threshold that stopped the run, if one did. */
+export function stopEvent(plan: Plan, atMs: number, threshold: number | undefined): RunEvent {
+  const failed = threshold === undefined ? undefined : plan.thresholds?.[threshold];
+  const why = failed === undefined ? '' : `, because a threshold failed: ${describeThreshold(failed)}`;
+  return { atMs, kind: 'stopped', text: `the run was stopped${why}` };
+}

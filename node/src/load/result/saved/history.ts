@@ -1,0 +1,211 @@
+import { randomUUID } from 'node:crypto';
+import { mkdir, readdir, readFile, rename, rm, stat, statfs, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import * as z from 'zod';
+import { TuttiError } from '../../../lib/errors.ts';
+import { readBinaryFile } from '../../../lib/text/read-text.ts';
+import { jsonInSlices } from '../../../report/thread/report-renderer.ts';
+import { maxResultBytes } from '../../../report/formats.ts';
+import { type KeptRun, newestFirst, type RunList, summarize } from '../kept-run.ts';
+import type { RunReport } from '../schema/report.ts';
+import { decompress, readResult, unreadableResult } from './read-result.ts';
+
+export interface HistoryLimits {
+  /** With 0, nothing is added and nothing is deleted. */
+  readonly historyMaxRuns: number;
+  readonly historyMaxMib: number;
+}
+
+const mib = 1024 * 1024;
+/** A node's log is on the same disk, and needs the last of the space more than the history does. */
+const reservedMib = 256;
+const [resultEnd, summaryEnd] = ['.json.gz', '.summary'];
+/** Only files with such names are ever listed or deleted. */
+const ownName = /^(\d{4}-\d\d-\d\dT\d{6}\.\d{3}Z-[\w-]*)(\.json\.gz|\.summary|\.[\da-f-]{36}\.tmp)$/;
+/** No other process is still writing a file of this age. */
+const abandonedMs = 3_600_000;
+
+const [text, amount] = [z.string(), z.number()];
+const summaryShape = z.object({
+  /** The size of the result, by which a list notices that it is cut off. */
+  bytes: amount,
+  run: z.looseObject({
+    id: text,
+    at: z.iso.datetime(),
+    plan: text,
+    load: text.nullable(),
+    target: text.nullable(),
+    series: text.nullable(),
+    headline: z.object({ outcome: text, reason: text, tone: z.enum(['good', 'warning', 'bad', 'neutral']) }),
+    durationMs: amount,
+    requestsPerSecond: amount,
+    attempts: amount,
+    failed: amount,
+    response: z.looseObject({
+      count: amount,
+      p50: amount,
+      p95: amount,
+      p99: amount,
+      atLeast: z.array(text).optional(),
+    }),
+  }),
+});
+
+/**
+ * The last results in a folder: each as KEY.json.gz, with what a list says about it in KEY.summary. Each file appears whole
+ * or not at all, and there is no index, so several processes can share the folder without a lock.
+ */
+export class History {
+  readonly folder: string;
+  readonly #limits: HistoryLimits;
+  /** Settles when all results that this process has begun to keep are written. */
+  #writing: Promise<unknown> = Promise.resolve();
+
+  constructor(folder: string, limits: HistoryLimits = { historyMaxRuns: 0, historyMaxMib: 0 }) {
+    this.folder = folder;
+    this.#limits = limits;
+  }
+
+  /**
+   * Keeps a result under this id and time, and deletes the oldest ones beyond the limits. Does not call `report` if the run is kept already or is
+   * too old to be. Rejects with OUTPUT_FAILED.
+   */
+  keep(id: string, atUnixMs: number, report: () => RunReport): Promise<void> {
+    const time = new Date(atUnixMs).toISOString().replaceAll(':', '');
+    const key = `${time}-${id.replace(/[^\w-]/g, '_').slice(0, 60)}`;
+    const kept = this.#writing.then(() => this.#keep(key, report));
+    this.#writing = kept.catch(() => undefined);
+    return kept.catch((cause: unknown) => {
+      const message = `the result is not kept in ${this.folder}: ${(cause as Error).message}`;
+      throw new TuttiError('OUTPUT_FAILED', message, { cause });
+    });
+  }
+
+  /** Resolves when the results that this process has begun to keep are written, or have failed. */
+  async settled(): Promise<void> {
+    await this.#writing;
+  }
+
+  /** Never rejects: what cannot be read is among the `problems`. */
+  async list(): Promise<RunList> {
+    await this.#writing;
+    const [runs, problems]: [KeptRun[], string[]] = [[], []];
+    const keys = await this.#names().then(keysIn, (error: unknown) => {
+      problems.push(`${this.folder}: cannot be read: ${(error as Error).message}`);
+      return [];
+    });
+    for (const key of keys) {
+      try {
+        runs.push(await this.#summaryOf(key));
+      } catch (error) {
+        // Another process may have deleted the run in the meantime.
+        if ((await sizeOf(this.#path(key))) !== null) problems.push((error as Error).message);
+      }
+    }
+    return { runs: newestFirst(runs), problems };
+  }
+
+  /** Returns the result of a run in the list. Rejects with RESULT_UNREADABLE. */
+  async open(key: string): Promise<RunReport> {
+    return readResult(await this.#bytesOf(key), this.#path(key));
+  }
+
+  /** Like `open`, but returns the JSON, which only the checksum of gzip has checked. Parsing it would hold up a node. */
+  async json(key: string): Promise<Uint8Array> {
+    const bytes = await this.#bytesOf(key);
+    const json = await decompress(bytes, this.#path(key));
+    // Without gzip there is no checksum.
+    if (json === bytes) await readResult(bytes, this.#path(key));
+    return json;
+  }
+
+  #path(key: string, end = resultEnd): string {
+    return join(this.folder, key + end);
+  }
+
+  #bytesOf(key: string): Promise<Uint8Array> {
+    return readBinaryFile(this.#path(key), maxResultBytes).catch((error: unknown) => {
+      throw unreadableResult(this.#path(key), `cannot be read: ${(error as Error).message}`, error);
+    });
+  }
+
+  /** The newest come first. */
+  async #names(): Promise<readonly string[]> {
+    const names = await readdir(this.folder).catch((error: unknown) => {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+      throw error;
+    });
+    return names
+      .filter((name) => ownName.test(name))
+      .sort()
+      .reverse();
+  }
+
+  /** A summary only saves time. If it is missing or damaged, or its result has changed, the result is read instead. */
+  async #summaryOf(key: string): Promise<KeptRun> {
+    const saved = await readFile(this.#path(key, summaryEnd), 'utf8')
+      .then((json) => summaryShape.parse(JSON.parse(json)))
+      .catch(() => null);
+    if (saved?.bytes === (await sizeOf(this.#path(key)))) return { ...(saved.run as unknown as KeptRun), key };
+    return summarize(await this.open(key), key, timeOf(key));
+  }
+
+  async #keep(key: string, build: () => RunReport): Promise<void> {
+    const { historyMaxRuns, historyMaxMib } = this.#limits;
+    if (historyMaxRuns === 0) return;
+    const keys = keysIn(await this.#names());
+    // A node that restarts passes the runs in its log again.
+    if (keys.includes(key) || keys.filter((other) => other > key).length >= historyMaxRuns) return;
+    const report = build();
+    const result = await promisify(gzip)(await jsonInSlices(report));
+    if (result.length > historyMaxMib * mib) throw new Error(`it is larger than HISTORY_MAX_MIB (${historyMaxMib})`);
+    await mkdir(this.folder, { recursive: true, mode: 0o700 });
+    const { bavail, bsize } = await statfs(this.folder);
+    if (bavail * bsize - result.length < reservedMib * mib)
+      throw new Error(`less than ${reservedMib} MiB of the disk would be left`);
+    const summary = { bytes: result.length, run: summarize(report, key, timeOf(key)) };
+    await this.#write(key, summaryEnd, JSON.stringify(summary));
+    await this.#write(key, resultEnd, result);
+    await this.#prune();
+  }
+
+  async #write(key: string, end: string, content: string | Buffer): Promise<void> {
+    const draft = this.#path(key, `.${randomUUID()}.tmp`);
+    try {
+      await writeFile(draft, content, { mode: 0o600, flush: true });
+      await rename(draft, this.#path(key, end));
+    } finally {
+      await rm(draft, { force: true });
+    }
+  }
+
+  async #prune(): Promise<void> {
+    const { historyMaxRuns, historyMaxMib } = this.#limits;
+    const names = await this.#names();
+    const keys = keysIn(names);
+    let bytes = 0;
+    for (const [newer, key] of keys.entries()) {
+      bytes += (await sizeOf(this.#path(key))) ?? 0;
+      if (newer < historyMaxRuns && bytes <= historyMaxMib * mib) continue;
+      for (const end of [resultEnd, summaryEnd]) await rm(this.#path(key, end), { force: true });
+    }
+    const leftOver = names.filter((name) => name.endsWith('.tmp') || !keys.includes(ownName.exec(name)![1]!));
+    for (const path of leftOver.map((name) => join(this.folder, name))) {
+      const found = await stat(path).catch(() => null);
+      if (found !== null && Date.now() - found.mtimeMs > abandonedMs) await rm(path, { force: true });
+    }
+  }
+}
+
+const keysIn = (names: readonly string[]): readonly string[] =>
+  names.filter((name) => name.endsWith(resultEnd)).map((name) => name.slice(0, -resultEnd.length));
+
+const timeOf = (key: string): string => key.replace(/^(.{13})(..)(.{7}).*/, '$1:$2:$3');
+
+const sizeOf = (path: string): Promise<number | null> =>
+  stat(path).then(
+    ({ size }) => size,
+    () => null,
+  );

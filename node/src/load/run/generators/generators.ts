@@ -1,0 +1,85 @@
+import type { OnceResult } from '../../generator/run-once.ts';
+import type { SharedValues } from '../../generator/supplies.ts';
+import type { StripeTable } from '../../schedule/types.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { EncodedInterval } from '../../measure/measurements.ts';
+import type { IterationDispenser } from './iteration-dispenser.ts';
+import type { OncePart } from '../../result/build/once-reports.ts';
+
+/** The generators of a run on this node: child processes (generator-pool.ts), or fakes in tests. */
+export interface Generators {
+  /**
+   * Resolves when all generators are ready to start, or with the step that failed. Problems of the plan or the machine
+   * do not make it reject.
+   */
+  prepare(): Promise<PrepareOutcome>;
+  /** Absent unless the plan has a fixed number of iterations. */
+  readonly iterations?: IterationDispenser | undefined;
+  /**
+   * Runs the setup or the teardown on one prepared generator, or on a new one if all have died or are stuck. It fails if
+   * that generator dies or is closed, and never rejects.
+   */
+  runOnce(part: OncePart): Promise<OnceResult>;
+  /** Gives the values of the setup to all iterations and to the teardown. Call it before `start`. */
+  setValues(values: SharedValues): void;
+  /** The number of generators that can still send load. */
+  aliveCount(): number;
+  /**
+   * Starts the run at `startMs` of the machine's monotonic clock. If it is called again with another value, the
+   * generators adjust gradually.
+   */
+  start(startMs: number): void;
+  /** Replaces the list of tables. Call it before `setHorizon` moves beyond the start of the newest table. */
+  setTables(tables: readonly StripeTable[]): void;
+  setHorizon(horizonMs: number): void;
+  /** Starts nothing from `atMs` on. It may be called again with an earlier time. */
+  drain(atMs: number, deadlineMs: number): void;
+  /** Calls back once every living generator has read the orders so far. Call it at most once. */
+  confirm(onConfirmed: () => void): void;
+  /** Ends all generators and resolves once they have exited. May be called twice. */
+  close(): Promise<void>;
+}
+
+export type PrepareOutcome =
+  | { readonly ok: true; readonly generators: number }
+  | { readonly ok: false; readonly step: string; readonly message: string };
+
+export interface GeneratorsJob {
+  readonly plan: Plan;
+  /** The same on all nodes of a run, because it determines the scenario of each arrival. */
+  readonly seed: number;
+  /** The slot of this node in the stripe tables. */
+  readonly slot: string;
+  readonly prepareTimeoutMs: number;
+  /** The number of nodes that are expected to share the load. Absent if there is only this one. */
+  readonly nodes?: number;
+  /** How long generators may take to open connections before they are ready. */
+  readonly openWithinMs?: number;
+}
+
+export interface GeneratorsListener {
+  /** Reports how late a generator passed the start. Called once for each, before its first interval. */
+  onStarted(lateMs: number): void;
+  /** Receives one interval per second of the run, merged over the generators, in order and without gaps. */
+  onInterval(interval: EncodedInterval): void;
+  /** Reports that `Generators.iterations` has a request. */
+  onIterations?(): void;
+  /** Reports that a generator died or had an internal error. The others continue. */
+  onFault(message: string): void;
+}
+
+export type CreateGenerators = (job: GeneratorsJob, listener: GeneratorsListener) => Generators;
+
+/** Computes the seed of a run from its id with FNV-1a, so that all nodes use the same seed. */
+export function seedOf(runId: string): number {
+  let hash = 0x811c9dc5;
+  for (let index = 0; index < runId.length; index++) {
+    hash = Math.imul(hash ^ runId.charCodeAt(index), 0x01000193);
+  }
+  return hash >>> 0;
+}
+
+/** Returns how much longer a plan may take to prepare because of its large files: the time to read them at 10 MB/s. */
+export function readingTimeMs({ largeFiles = [] }: Plan): number {
+  return Math.round(largeFiles.reduce((sum, { bytes }) => sum + bytes, 0) / 10_000);
+}

@@ -1,0 +1,57 @@
+import type { Clock } from '../../../lib/clock.ts';
+import { deferred } from '../../../lib/async/deferred.ts';
+import type { OnceResult } from '../../generator/run-once.ts';
+import type { GeneratorProcess } from './generator-process.ts';
+import type { OncePart } from '../../result/build/once-reports.ts';
+
+/** A stop ends a setup, but nothing else ends a teardown, and no other run can start before it has ended. */
+const maxTeardownMinutes = 10;
+/** The values pass from node to node in one message, which can have 8 MiB. */
+const maxValuesMiB = 4;
+
+/** Has a generator run the setup or the teardown, and waits for the result. */
+export class OnceCall {
+  readonly #generator: GeneratorProcess;
+  readonly #part: OncePart;
+  readonly #settled = deferred<OnceResult>();
+  readonly #cancelTimer: (() => void) | undefined;
+
+  constructor(generator: GeneratorProcess, part: OncePart, clock: Clock) {
+    this.#generator = generator;
+    this.#part = part;
+    generator.send({ kind: 'runOnce', part });
+    if (part === 'setup') return;
+    this.#cancelTimer = clock.at(clock.nowMs() + maxTeardownMinutes * 60_000, () =>
+      this.#fail(`it did not end within ${maxTeardownMinutes} minutes`),
+    );
+  }
+
+  get result(): Promise<OnceResult> {
+    return this.#settled.promise;
+  }
+
+  answered(result: OnceResult): void {
+    if (
+      result.ok &&
+      this.#part === 'setup' &&
+      Buffer.byteLength(JSON.stringify(result.values)) > maxValuesMiB * 2 ** 20
+    )
+      return this.#fail(`its variables take more than ${maxValuesMiB} MiB; extract less, or use a dataFile`);
+    this.#settle(result);
+  }
+
+  /** Call this when any generator has exited. `reason` is null if the run has ended it. */
+  exited(generator: GeneratorProcess, reason: string | null): void {
+    if (generator !== this.#generator) return;
+    this.#fail(reason === null ? 'the run was stopped' : `its generator ended unexpectedly (${reason})`);
+  }
+
+  #fail(message: string): void {
+    this.#settle({ ok: false, message });
+  }
+
+  #settle(result: OnceResult): void {
+    this.#cancelTimer?.();
+    this.#settled.resolve(result);
+  }
+}

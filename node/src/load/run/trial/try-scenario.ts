@@ -1,0 +1,139 @@
+import type { Exchange } from '../../generator/http/exchange.ts';
+import type { TranscriptEntry } from '../../generator/protocols/protocols.ts';
+import { iterateOnce, type EndedIteration } from '../../generator/run-once.ts';
+import type { Decision } from '../../generator/scenario/flow/observer.ts';
+import type { Variables } from '../../generator/scenario/values/variables.ts';
+import type { StepContext } from '../../generator/scenario/step-protocol.ts';
+import type { RunInputs } from '../../generator/supplies.ts';
+import type { Plan, Scenario, Step } from '../../plan/plan.ts';
+import { describeAssertion } from '../../secrets/describe-assertion.ts';
+import type { ErrorCategory, StepMeasurements } from '../../measure/measurements.ts';
+import { allPhasesOf, createMeasurements } from '../../measure/merge.ts';
+import { phases, type Phase } from '../../measure/phases.ts';
+import { maskFailure } from '../../secrets/mask-assertion.ts';
+import { RunSecrets } from '../../secrets/run-secrets.ts';
+import { noMask } from '../../secrets/secret-mask.ts';
+import { RecordingClient, type ReceivedResponse, type SentRequest } from './recording-client.ts';
+import { type ExtractedValue, RecordingExtractor } from './recording-extractor.ts';
+
+/** What happened in one attempt at a step. */
+export interface TriedStep {
+  /** Its position in the steps of its scenario. */
+  readonly row: number;
+  readonly name: string;
+  /** More than one if redirects were followed, and none if the request could not be built. */
+  readonly exchanges: { readonly request: SentRequest; response: ReceivedResponse | null }[];
+  /** The messages and events that its protocol has reported. */
+  readonly transcript: TranscriptEntry[];
+  /** The milliseconds of each phase that the step had, added up over its redirects. Absent if it has no times. */
+  readonly phases?: Readonly<Partial<Record<Phase, number>>>;
+  readonly extracted: ExtractedValue[];
+  /** Null if the step succeeded. */
+  readonly failure: { readonly category: ErrorCategory; readonly reason: string | null } | null;
+  readonly failedAssertions: readonly {
+    /** Its position in the plan, from 1 on. */
+    readonly number: number;
+    readonly expected: string;
+    readonly found: string;
+  }[];
+}
+
+/** At each call, the `mask` of the inputs knows the secrets so far. Only the failures of steps are masked already. */
+export interface TrialListener {
+  onStep(step: TriedStep): void;
+  onDecision(decision: Decision, variables: Variables): void;
+  /** Returns why a request must not be sent, which fails its step, or null. */
+  refusalOf?(request: SentRequest): string | null;
+}
+
+type Attempt = Pick<TriedStep, 'exchanges' | 'transcript' | 'extracted'>;
+
+/**
+ * Runs one iteration of a scenario, a setup or a teardown with the code of the generators, think times included. Reports
+ * each attempt at a step when it has ended, and each decision of the flow.
+ */
+export async function tryScenario(
+  plan: Plan,
+  scenario: Scenario,
+  listener: TrialListener,
+  inputs: RunInputs & { readonly allowMetadataAddresses?: boolean },
+): Promise<EndedIteration> {
+  const { allowMetadataAddresses = false } = inputs;
+  const alone = { ...plan, scenarios: [scenario] };
+  const secrets = new RunSecrets(plan, inputs.secrets, inputs.mask);
+  const measurements = createMeasurements(alone);
+  // Parallel steps have attempts at the same time. A redirect is sent with the exchange of the request before it.
+  const attempts = new Map<StepContext | Step | Exchange, Attempt>();
+  const running = new Set<Attempt>();
+  let newest: Attempt;
+  const client = new RecordingClient(plan, allowMetadataAddresses, {
+    onRequest(request, exchange) {
+      if (!running.has(attempts.get(exchange)!)) attempts.set(exchange, newest);
+      attempts.get(exchange)!.exchanges.push({ request, response: null });
+    },
+    onResponse: (response, exchange) => void (attempts.get(exchange)!.exchanges.at(-1)!.response = response),
+    refusalOf: (request) => listener.refusalOf?.(request) ?? null,
+  });
+  const ended = await iterateOnce({
+    ...inputs,
+    plan,
+    scenario,
+    client,
+    measurements,
+    platform: { allowMetadataAddresses },
+    transcript: (context, entry) => attempts.get(context)!.transcript.push(entry),
+    extractorOf: (step) => new RecordingExtractor(step.extract, (found) => attempts.get(step)!.extracted.push(found)),
+    observer: {
+      attemptBegins(context, row) {
+        newest = { exchanges: [], transcript: [], extracted: [] };
+        attempts.set(context, newest).set(scenario.steps[row]!, newest);
+        running.add(newest);
+      },
+      attemptEnded(context, row) {
+        const { measured } = context;
+        const step = scenario.steps[row]!;
+        const attempt = attempts.get(context)!;
+        running.delete(attempt);
+        // This also teaches a lasting mask the secrets of the step, before the listener shows it.
+        const showsSecrets = context.mask() === noMask;
+        const outcome = { ...phasesOf(measured), ...outcomeOf(measured, step, showsSecrets) };
+        listener.onStep({ row, name: step.name, ...attempt, ...outcome });
+        // The next attempt at this step gets measurements of its own.
+        const rows = measurements.scenarios[0]!.steps as StepMeasurements[];
+        rows[row] = createMeasurements(alone).scenarios[0]!.steps[row]!;
+      },
+      decided(decision, variables) {
+        secrets.maskFor({ variables: variables.export(), secrets: variables.secrets(), headers: [], sent: [] });
+        listener.onDecision(decision, variables);
+      },
+    },
+  });
+  return ended!;
+}
+
+function phasesOf(step: StepMeasurements): Pick<TriedStep, 'phases'> {
+  const phasesUs = allPhasesOf(step);
+  const had = phases.flatMap((name, at) => {
+    const us = phasesUs[at] ?? step.brokenPhasesUs[at];
+    return us ? [[name, us.sum / 1_000] as const] : [];
+  });
+  return had.length === 0 ? {} : { phases: Object.fromEntries(had) };
+}
+
+function outcomeOf(
+  { errors, errorReasons, failedAssertions }: StepMeasurements,
+  { assertions }: Step,
+  showsSecrets: boolean,
+): Pick<TriedStep, 'failure' | 'failedAssertions'> {
+  const [category] = errors.keys();
+  return {
+    failure: category === undefined ? null : { category, reason: errorReasons.get(category) ?? null },
+    failedAssertions: [...failedAssertions].map(([position, { example }]) => ({
+      number: position + 1,
+      expected: showsSecrets
+        ? describeAssertion(assertions[position]!)
+        : maskFailure(assertions[position]!, example).expected,
+      found: example,
+    })),
+  };
+}

@@ -1,0 +1,92 @@
+import type { CurvePoint, LoadCurve } from '../plan/plan.ts';
+
+/**
+ * Totals are rounded to about 16 digits. Without this allowance, the first arrival after a time without load could be
+ * planned at the beginning of that time instead of its end.
+ */
+const totalTolerance = 1e-6;
+
+/** Returns the rate or the number of users at a run time, with fractions. At a jump, it is the new value. */
+export function valueAt(curve: LoadCurve, ms: number): number {
+  const withinMs = ms - cyclesBefore(curve, ms) * lastOf(curve).atMs;
+  const index = curve.points.findLastIndex(({ atMs }) => atMs <= withinMs);
+  const point = curve.points[index]!;
+  return point.value + (slopeAfter(curve, index) * (withinMs - point.atMs)) / 1000;
+}
+
+/** Returns the area under the curve from the start to a run time: iterations, or seconds that users spend. */
+export function totalAt(curve: LoadCurve, ms: number): number {
+  const cycles = cyclesBefore(curve, ms);
+  const last = lastOf(curve);
+  const withinMs = ms - cycles * last.atMs;
+  const index = curve.points.findLastIndex(({ atMs }) => atMs <= withinMs);
+  const { atMs, value, total } = curve.points[index]!;
+  const seconds = (withinMs - atMs) / 1000;
+  return cycles * last.total + total + seconds * (value + (slopeAfter(curve, index) * seconds) / 2);
+}
+
+/**
+ * Returns the run time at which the area under the curve reaches `total`: the last such time, if the curve stays at 0
+ * for a while. Returns Infinity if it never gets there. This solves the quadratic equation of a straight line, in the
+ * form that does not subtract nearly equal numbers.
+ */
+export function timeOfTotal(curve: LoadCurve, total: number): number {
+  const last = lastOf(curve);
+  const cycles = curve.repeats === true ? Math.floor((total + totalTolerance) / last.total) : 0;
+  const within = Math.max(0, total - cycles * last.total);
+  const index = curve.points.findLastIndex((point) => point.total <= within + totalTolerance);
+  const point = curve.points[index]!;
+  const slope = slopeAfter(curve, index);
+  if (point.value === 0 && slope === 0) return Infinity;
+  const rest = Math.max(0, within - point.total);
+  const endValue = Math.sqrt(Math.max(0, point.value ** 2 + 2 * slope * rest));
+  const seconds = rest === 0 ? 0 : (2 * rest) / (point.value + endValue);
+  const untilMs = curve.points[index + 1]?.atMs ?? Infinity;
+  return cycles * last.atMs + Math.min(untilMs, point.atMs + seconds * 1000);
+}
+
+/** Returns the number of virtual users at a run time. */
+export function usersAt(curve: LoadCurve, ms: number): number {
+  return Math.round(valueAt(curve, ms));
+}
+
+/** From run time `atMs` on, there are `users` virtual users, one more or one fewer than before. */
+export interface UserChange {
+  readonly atMs: number;
+  readonly users: number;
+}
+
+/**
+ * Lists the changes of the number of virtual users after a run time, one user at a time. A user comes or goes where the
+ * line is half way between two numbers, so that the users' time adds up to the area under the curve.
+ */
+export function* userChanges(curve: LoadCurve, afterMs: number): Generator<UserChange, undefined> {
+  let users = usersAt(curve, afterMs);
+  for (const [index, to] of curve.points.entries()) {
+    const from = curve.points[index - 1];
+    if (from === undefined || to.atMs <= afterMs) continue;
+    const target = Math.round(to.value);
+    while (users !== target) {
+      const next = users + Math.sign(target - users);
+      const share = ((users + next) / 2 - from.value) / (to.value - from.value);
+      users = next;
+      yield { atMs: Math.max(afterMs, from.atMs + share * (to.atMs - from.atMs)), users };
+    }
+  }
+}
+
+/** How many times the curve has started again by a run time. */
+function cyclesBefore(curve: LoadCurve, ms: number): number {
+  return curve.repeats === true ? Math.floor(ms / lastOf(curve).atMs) : 0;
+}
+
+/** Returns how much the value changes per second after a point. */
+function slopeAfter({ points }: LoadCurve, index: number): number {
+  const from = points[index]!;
+  const to = points[index + 1];
+  return to === undefined || to.atMs === from.atMs ? 0 : ((to.value - from.value) * 1000) / (to.atMs - from.atMs);
+}
+
+function lastOf({ points }: LoadCurve): CurvePoint {
+  return points.at(-1)!;
+}

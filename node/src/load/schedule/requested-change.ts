@@ -1,0 +1,72 @@
+import { TuttiError } from '../../lib/errors.ts';
+import { describeAmount } from '../plan/describe-load.ts';
+import { planLimits } from '../plan/limits.ts';
+import { isSameRate, isSameUsers } from './load-changes.ts';
+import type { LoadTerms } from './types.ts';
+
+/**
+ * Enough for a change every minute of a working day. Each adds a stripe table that is kept for the whole run and sent
+ * to every generator.
+ */
+export const maxLoadChanges = 500;
+
+/** What a user wants to change in a run that is in progress. The rest stays as it is. */
+export interface LoadChange {
+  readonly ratePerSecond?: number;
+  readonly users?: number;
+  /** Counted from the start of the run. */
+  readonly durationMs?: number;
+}
+
+/**
+ * Returns the terms after the change. A rate or a number of users replaces a curve. Throws PLAN_INVALID if a plan could
+ * not have these terms, if the load model would change, or if the run would end before `fromMs`, the run time at which
+ * the change takes effect.
+ */
+export function changedTerms(
+  terms: LoadTerms,
+  { ratePerSecond, users, durationMs }: LoadChange,
+  fromMs: number,
+): LoadTerms {
+  const isOpen = terms.ratePerSecond !== null;
+  if (isOpen && users !== undefined) throw invalid('this run has a rate (model rps), not a number of users');
+  if (!isOpen && ratePerSecond !== undefined) throw invalid('this run has users (model concurrent), not a rate');
+  if (users !== undefined && !Number.isInteger(users)) throw invalid('the number of users must be a whole number');
+  checkRange('the rate per second', ratePerSecond, planLimits.ratePerSecondMin, planLimits.ratePerSecond);
+  checkRange('the number of users', users, 1, planLimits.workers);
+  checkRange('the duration in milliseconds', durationMs, 1, planLimits.durationMs);
+  if (durationMs !== undefined && durationMs < fromMs + 1) {
+    const reached = inSeconds(Math.ceil(fromMs / 1_000) * 1_000);
+    throw invalid(
+      `the duration counts from the start of the run, so it must be more than ${reached}; to end the run, stop it`,
+    );
+  }
+  const keepsCurve = ratePerSecond === undefined && users === undefined;
+  return {
+    ratePerSecond: ratePerSecond ?? terms.ratePerSecond,
+    workers: users ?? terms.workers,
+    durationMs: durationMs === undefined ? terms.durationMs : Math.round(durationMs),
+    ...(keepsCurve && terms.curve && { curve: terms.curve }),
+  };
+}
+
+function checkRange(what: string, value: number | undefined, min: number, max: number): void {
+  if (value !== undefined && !(value >= min && value <= max))
+    throw invalid(`${what} must be from ${min} to ${max}, not ${value}`);
+}
+
+const inSeconds = (ms: number): string => `${Math.round(ms) / 1_000} s`;
+
+const invalid = (why: string): TuttiError => new TuttiError('PLAN_INVALID', `the load cannot change: ${why}`);
+
+/** Returns a sentence such as "the load changed: 50/s to 80/s", or null if the terms are the same. */
+export function describeChange(from: LoadTerms, to: LoadTerms): string | null {
+  const isRate = from.ratePerSecond !== null;
+  const parts = [
+    isRate && !isSameRate(from, to) ? [`${describeAmount(from)}/s to ${describeAmount(to)}/s`] : [],
+    isRate && from.workers !== to.workers ? [`workers ${from.workers ?? 'derived'} to ${to.workers ?? 'derived'}`] : [],
+    !isRate && !isSameUsers(from, to) ? [`workers ${describeAmount(from)} to ${describeAmount(to)}`] : [],
+    from.durationMs === to.durationMs ? [] : [`duration ${inSeconds(from.durationMs)} to ${inSeconds(to.durationMs)}`],
+  ].flat();
+  return parts.length === 0 ? null : `the load changed: ${parts.join(', ')}`;
+}

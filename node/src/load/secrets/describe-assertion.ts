@@ -1,0 +1,29 @@
+import type { Assertion } from '../plan/plan.ts';
+import { describeStatus } from '../plan/values/statuses.ts';
+import { clip, formatDurationMs } from '../plan/values/units.ts';
+
+/** Says what an assertion of the plan expects, as in `$.status is "active"`. Variables appear by name. */
+export function describeAssertion(assertion: Assertion): string {
+  return assertion.not ? `not (${describeCheck(assertion)})` : describeCheck(assertion);
+}
+
+function describeCheck(assertion: Assertion): string {
+  switch (assertion.type) {
+    case 'statusCode':
+      return `the status is ${describeStatus(assertion.expected)}`;
+    case 'responseTime':
+      return `the response takes at most ${formatDurationMs(assertion.maxMs)}`;
+    case 'jsonPath':
+      return `${clip(assertion.path)} ${isOrExists(assertion.expected)}`;
+    case 'headerExists':
+      return `the header ${clip(assertion.header)} ${isOrExists(assertion.expected ?? null)}`;
+    case 'bodyContains':
+      return `the body contains "${clip(assertion.text)}"`;
+    case 'bodyMatches':
+      return `the body matches ${clip(assertion.regex)}`;
+    case 'expression':
+      return clip(assertion.expect, 200);
+  }
+}
+
+const isOrExists = (expected: string | null): string => (expected === null ? 'exists' : `is "${clip(expected)}"`);

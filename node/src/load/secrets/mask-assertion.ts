@@ -1,0 +1,54 @@
+import { hidden } from '../../lib/known-values.ts';
+import { withoutCredentials } from '../plan/template/expression-text.ts';
+import type { Assertion } from '../plan/plan.ts';
+import { withoutQuotedCredentials } from '../plan/template/template.ts';
+import { describeAssertion } from './describe-assertion.ts';
+import type { AssertionFailure } from '../result/schema/report.ts';
+import { authScheme, namesCredential, ValueMask } from './mask-values.ts';
+
+/**
+ * Says what a failed assertion expected and what it found, without credentials. `found` is the generator's example: a
+ * value, which " instead of" and the value of a variable may follow, or words such as "no such value".
+ */
+export function maskFailure(assertion: Assertion, found: string): Pick<AssertionFailure, 'expected' | 'example'> {
+  const mask = new ValueMask();
+  const prose = (text: string): string => mask.prose(withoutQuotedCredentials(text), 'text');
+  // A header such as Location may hold a path, and an expression may find one. A path is not recognizable as a URL.
+  const withPaths = (text: string): string =>
+    prose(text.replace(/(?<=^"?|"|the path )\/[^\s"]*/g, (path) => mask.url(path)));
+  switch (assertion.type) {
+    case 'statusCode':
+    case 'responseTime':
+      return { expected: describeAssertion(assertion), example: found };
+    case 'bodyContains':
+      return { expected: describeAssertion({ ...assertion, text: prose(assertion.text) }), example: prose(found) };
+    case 'bodyMatches':
+      return { expected: describeAssertion({ ...assertion, regex: prose(assertion.regex) }), example: prose(found) };
+    case 'expression':
+      return {
+        expected: describeAssertion({ ...assertion, expect: prose(withoutCredentials(assertion.expect)) }),
+        example: withPaths(found),
+      };
+    case 'jsonPath':
+    case 'headerExists': {
+      const wanted = assertion.expected ?? null;
+      const subject = assertion.type === 'jsonPath' ? assertion.path : assertion.header;
+      const isCredential = [subject, ...(wanted?.match(/\$\{[\w.-]+\}/g) ?? [])].some(namesCredential);
+      const shown = (text: string): string => (isCredential ? mask.value('', text) : withPaths(text));
+      const masked =
+        assertion.type === 'jsonPath' ? { ...assertion, path: withoutQuotedCredentials(assertion.path) } : assertion;
+      return {
+        expected: describeAssertion(wanted === null ? masked : { ...masked, expected: shown(wanted) }),
+        example: isCredential ? withoutValues(found) : withPaths(found),
+      };
+    }
+  }
+}
+
+/** Keeps what tells nothing about a credential: its scheme, an empty text, null, true, false, and the generator's own words. */
+function withoutValues(found: string): string {
+  const [value = '', ...wanted] = found.split(' instead of "');
+  const [scheme = ''] = authScheme.exec(value.slice(1)) ?? [];
+  const shown = value.replace(/^"(?!"$).*/s, `"${scheme}${hidden}"`).replace(/^[[{\d*-].*/s, hidden);
+  return wanted.length === 0 ? shown : `${shown} instead of "${hidden}"`;
+}

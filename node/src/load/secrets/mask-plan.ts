@@ -1,0 +1,187 @@
+import {
+  type Alias,
+  type Document,
+  isAlias,
+  isCollection,
+  isMap,
+  isScalar,
+  isSeq,
+  parseDocument,
+  type Scalar,
+  visit,
+  type YAMLMap,
+} from 'yaml';
+import { hidden } from '../../lib/known-values.ts';
+import { withoutCredentials } from '../plan/template/expression-text.ts';
+import type { Mask } from '../plan/schema/fields.ts';
+import { annotatedSchema, type JsonSchema } from '../plan/schema/json-schema.ts';
+import { withoutQuotedCredentials } from '../plan/template/template.ts';
+import { readDocument } from '../plan/yaml/document.ts';
+import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
+import { isHarmlessHeader, namesCredential, ValueMask } from './mask-values.ts';
+import { SecretMask } from './secret-mask.ts';
+
+/** The masks of the keys of a mapping. `*` stands for any other key. Lists have the shape of their items. */
+interface Shape {
+  readonly [key: string]: Shape | Mask;
+  readonly '*': Mask;
+}
+
+/** The steps of a plan hold steps, so the shapes that are being built are remembered. */
+function shapeOf(schema: JsonSchema, inherited: Mask, open = new Map<unknown, Shape>()): Shape | Mask {
+  const mask = schema.mask ?? inherited;
+  const identity = (schema.items ?? schema).properties;
+  const known = open.get(identity);
+  if (known !== undefined) return known;
+  const shape: Shape = { '*': mask };
+  const withThis = identity === undefined ? open : new Map(open).set(identity, shape);
+  const own = keysOf(schema)
+    .map(([key, child]) => [key, shapeOf(child, mask, withThis)] as const)
+    .filter(([, inner]) => inner !== mask);
+  return own.length === 0 ? mask : Object.assign(shape, Object.fromEntries(own));
+}
+
+function keysOf({ properties = {}, items, oneOf = [], anyOf = [] }: JsonSchema): readonly [string, JsonSchema][] {
+  return [...Object.entries(properties), ...[items ?? [], oneOf, anyOf].flat().flatMap(keysOf)];
+}
+
+/** Unknown keys are hidden. */
+const planShape = shapeOf(annotatedSchema(), 'value');
+
+/**
+ * Returns a plan as YAML that can be shared. The values of headers, bodies, queries and test data become `***` whatever
+ * their names, because no list of names finds every secret. Variables stay, and comments are left out. Never throws; a
+ * text that is no YAML document within the limits of a plan becomes `***` as a whole. A large plan takes seconds.
+ */
+export function maskPlan(text: string): string {
+  const readable = [withoutLookAlikes(text), text].find((each) => readDocument(each).findings.length === 0);
+  if (readable === undefined) return `${hidden}\n`;
+  // With this schema every value is a text, so numbers stay as they were written.
+  const document = parseDocument(readable, { schema: 'failsafe', uniqueKeys: false, logLevel: 'silent' });
+  if (document.errors.length > 0 || !isMap(document.contents)) return `${hidden}\n`;
+  const masker = new DocumentMasker(document);
+  masker.mask(document.contents, planShape, '', null);
+  masker.hideCredentialsEverywhere();
+  return document.toString({ lineWidth: 0, directives: false, flowCollectionPadding: true });
+}
+
+class DocumentMasker {
+  readonly #values = new ValueMask();
+  readonly #targets = new Map<Alias, unknown>();
+  /** The texts as they were written. */
+  readonly #written = new Map<Scalar, string>();
+  /** How each text has been masked. Through aliases, the same text may be used in thousands of places. */
+  readonly #uses = new Map<Scalar, Set<string>>();
+
+  constructor(document: Document) {
+    const anchors = new Map<string, unknown>();
+    // A plan in JSON is usually one long line.
+    const isOneBlock = isMap(document.contents) && document.contents.flow === true;
+    document.comment = document.commentBefore = null;
+    visit(document, {
+      Node: (_key, node) => {
+        node.comment = node.commentBefore = null;
+        if (isAlias(node)) this.#targets.set(node, anchors.get(node.source));
+        else if (node.anchor !== undefined) anchors.set(node.anchor, node);
+        if (!isAlias(node)) delete node.tag;
+        if (isOneBlock && isCollection(node)) node.flow = false;
+        if (isOneBlock && isScalar(node) && /^[a-z]/i.test(textOf(node))) node.type = 'PLAIN';
+      },
+    });
+  }
+
+  /** `name` is the key above the node, and `parent` the mapping that has this key. */
+  mask(given: unknown, shape: Shape | Mask, name: string, parent: YAMLMap | null): void {
+    const node = this.#resolved(given);
+    if (isScalar(node)) this.#maskText(node, typeof shape === 'string' ? shape : shape['*'], name, parent);
+    if (isSeq(node)) for (const item of node.items) this.mask(item, shape, name, parent);
+    if (!isMap(node)) return;
+    if (shape === 'headerList') return this.mask(node, 'header', name, parent);
+    for (const { key, value } of node.items) {
+      const field = this.#textOf(key).trim();
+      const isListed = typeof shape !== 'string' && Object.hasOwn(shape, field);
+      // Users choose the keys of bodies, and `{password:hunter2}` is a single key.
+      if (shape === 'value' || shape === 'data') this.mask(key, 'prose', '', null);
+      this.mask(value, typeof shape === 'string' ? shape : shape[isListed ? field : '*']!, field, node);
+    }
+  }
+
+  hideCredentialsEverywhere(): void {
+    const mask = new SecretMask();
+    for (const credential of this.#values.credentials) mask.learn(credential);
+    for (const node of this.#uses.keys()) {
+      // The odd pieces are variables, which stay even if a password is "secret".
+      const pieces = textOf(node)
+        .split(/(\$\{[\w.-]+\})/)
+        .map((piece, index) => (index % 2 === 1 ? piece : mask.withoutKnown(piece)));
+      setText(node, pieces.join(''));
+    }
+  }
+
+  #maskText(node: Scalar, kind: Mask, name: string, parent: YAMLMap | null): void {
+    const written = this.#written.get(node) ?? textOf(node);
+    // This leaves the header out. In quotes, it would be its value.
+    if (kind === 'header' && node.type === 'PLAIN' && /^(?:null|Null|NULL|~|)$/.test(written)) return;
+    const subject = this.#subjectOf(name, parent);
+    const uses = this.#uses.get(node) ?? new Set();
+    const use = `${kind} ${namesCredential(subject)} ${kind === 'header' && isHarmlessHeader(subject)}`;
+    if (uses.has(use)) return;
+    const masked = this.#masked(withoutQuotedCredentials(written), kind, subject);
+    // A text that is used in several ways is shown only if all of them agree on what to hide.
+    const before = uses.size === 0 ? written : textOf(node);
+    if (masked !== written) setText(node, before === written || before === masked ? masked : hidden);
+    this.#written.set(node, written);
+    this.#uses.set(node, uses.add(use));
+  }
+
+  /** Returns the name that says what a value is. For assertions and parts of forms, it stands beside the value. */
+  #subjectOf(name: string, parent: YAMLMap | null): string {
+    const beside = (key: string): string => this.#textOf(parent?.get(key, true));
+    if (name === 'expected') return beside('path') || beside('header');
+    return name === 'value' ? beside('name') : name;
+  }
+
+  #masked(text: string, kind: Mask, subject: string): string {
+    const values = this.#values;
+    const name = namesCredential(subject) ? 'secret' : '';
+    switch (kind) {
+      case 'prose':
+      case 'url':
+      case 'headerList':
+      case 'body':
+        return values[kind](text);
+      case 'header':
+        return values.header(subject, text);
+      case 'expected':
+        return name === '' ? values.prose(text) : values.value(name, text);
+      case 'value':
+        return /^(?:true|false|null)$/.test(text) && name === '' ? text : values.value(name, text);
+      case 'proxy':
+        return text.includes('://') ? values.url(text) : values.url(`//${text}`).slice(2);
+      case 'secret':
+        return values.value('secret', text);
+      case 'expression':
+        return values.prose(withoutCredentials(text));
+      case 'data':
+        values.value(name, text);
+        return hidden;
+    }
+  }
+
+  #resolved(node: unknown): unknown {
+    return isAlias(node) ? this.#targets.get(node) : node;
+  }
+
+  #textOf(given: unknown): string {
+    const node = this.#resolved(given);
+    return isScalar(node) ? (this.#written.get(node) ?? textOf(node)) : '';
+  }
+}
+
+const textOf = ({ value }: Scalar): string => (typeof value === 'string' ? value : '');
+
+function setText(node: Scalar, text: string): void {
+  if (text === textOf(node)) return;
+  node.value = text;
+  if (!text.includes('\n')) node.type = 'QUOTE_SINGLE';
+}

@@ -1,0 +1,132 @@
+import { hidden } from '../../lib/known-values.ts';
+import { isSecretName, isVariableName, scanTemplate } from '../plan/template/template.ts';
+import { credentialField, credentialHeader, SecretMask } from './secret-mask.ts';
+
+/** Headers that say how to read a message, and nothing about who sends it. */
+const harmlessHeader =
+  /^(?:accept(?:-(?:charset|encoding|language))?|content-(?:type|encoding|language)|cache-control|connection|user-agent)$/i;
+export const authScheme = /^(?:Basic|Bearer|Digest|Negotiate|Token) +(?=\S)/i;
+/** In a response, `code` is mostly a status. It is a credential only where it is sent. */
+const everydayField = /^(?:code|authors?)$/;
+const url = /\b[a-z][a-z\d+.-]{0,30}:\/\/[^\s"'<>]+/gi;
+const variable = /\$\{[\w.-]+\}/g;
+/** A text with the colon that makes it a key, if it is one; a variable; or a number. */
+const jsonToken = /"([^"\\]*(?:\\.[^"\\]*)*)"(\s*:)?|\$\{[\w.-]+\}|-?\d[\d.eE+-]*/g;
+/** Ids and words are shorter, or lack digits or letters. */
+const minTokenLength = 20;
+
+/**
+ * Masks the texts of a plan by what they are. It collects the values that are credentials by their names, so that the caller
+ * can hide them in other places too.
+ */
+export class ValueMask {
+  readonly credentials = new Set<string>();
+
+  /** For a text that people read, such as a name: hides only URLs' secrets and what follows words such as `password:`. */
+  prose(text: string, rules: 'sent' | 'text' = 'sent'): string {
+    const masked = text.replace(url, (found) => this.url(found));
+    return this.#learning((mask) => mask[rules](masked));
+  }
+
+  /** Hides everything but the variables, which hold no secrets themselves. */
+  value(name: string, text: string): string {
+    this.#learning((mask) => mask.value(name, text));
+    return onlyVariables(text);
+  }
+
+  header(name: string, text: string): string {
+    if (isHarmlessHeader(name)) return this.prose(text);
+    this.#learning((mask) => mask.header(`${name}: ${text}`));
+    const [scheme = ''] = authScheme.exec(text) ?? [];
+    return scheme + onlyVariables(text.slice(scheme.length));
+  }
+
+  /** For `customHeaders`, where a comma separates the headers. */
+  headerList(text: string): string {
+    let followsCredential = false;
+    const pairs = text.split(/(?<!\\),/).map((pair) => {
+      const [, start, name = '', value = ''] = /^(\s*([\w-]+)\s*:\s*)(.*)$/s.exec(pair) ?? [];
+      if (start === undefined) return onlyVariables(pair.trim());
+      // If the backslash before a comma was forgotten, the rest of a credential looks like the name of a header.
+      const shownStart = followsCredential && /\d/.test(name) ? `${hidden}:` : start;
+      followsCredential = credentialHeader.test(name.toLowerCase());
+      return shownStart + this.header(name, value.trimEnd());
+    });
+    return pairs.join(',');
+  }
+
+  /** Keeps the structure and the keys of a body in JSON. */
+  body(text: string): string {
+    this.#learning((mask) => mask.sent(text));
+    if (!isJson(text.replace(variable, '0'))) return onlyVariables(text);
+    return text.replace(jsonToken, (token, content: string | undefined, colon: string | undefined) => {
+      if (content === undefined) return onlyVariables(token);
+      return colon === undefined ? `"${onlyVariables(content)}"` : `"${this.prose(content)}"${colon}`;
+    });
+  }
+
+  /** For a URL or a path. Hides the user and password, the values of the query, and segments that look like tokens. */
+  url(text: string): string {
+    const queryAt = text.search(/[?#]/);
+    const [address, query] = queryAt === -1 ? [text, ''] : [text.slice(0, queryAt), text.slice(queryAt)];
+    const shownAddress = address
+      .replace(/(?<=^[^/]*\/\/)(?:[^/]*|[^/:]*:(?!\d+\/).*)@/s, (user) => {
+        this.value('password', user.slice(user.indexOf(':') + 1, -1));
+        return `${hidden}@`;
+      })
+      .replace(/;([^;/=]*)=([^;/]*)/g, (_all, name: string, value: string) => `;${name}=${this.value(name, value)}`)
+      .replace(/(?<=(?<!:\/)\/)[^/;]+/g, (segment) => (isTokenLike(segment) ? onlyVariables(segment) : segment));
+    const shownQuery = query.replace(/(?<=^.|&)[^&]+/gs, (pair) => {
+      const equals = pair.indexOf('=');
+      const name = pair.slice(0, Math.max(0, equals));
+      // Base64 ends with equals signs, so what stands before them may be no name.
+      if (equals === -1 || isTokenLike(name) || /=$/.test(pair)) return onlyVariables(pair);
+      return `${name}=${this.value(name, pair.slice(equals + 1))}`;
+    });
+    return shownAddress + shownQuery;
+  }
+
+  /** A new mask for each text keeps the time from growing with the number of credentials. */
+  #learning(act: (mask: SecretMask) => string): string {
+    const mask = new SecretMask();
+    const masked = act(mask);
+    for (const value of mask.known) if (value !== hidden && !value.includes('${')) this.credentials.add(value);
+    return masked;
+  }
+}
+
+export const isHarmlessHeader = (name: string): boolean => harmlessHeader.test(name);
+
+/** Returns whether a header, a field or a JSONPath is named like a credential. */
+export function namesCredential(name: string): boolean {
+  const words = name.toLowerCase().match(/[\w-]+/g) ?? [];
+  return words.some((word) => !everydayField.test(word) && (credentialHeader.test(word) || credentialField.test(word)));
+}
+
+function onlyVariables(text: string): string {
+  return scanTemplate(text)
+    .parts.map((part) =>
+      typeof part !== 'string' && (isVariableName(part.variable) || isSecretName(part.variable))
+        ? `\${${part.variable}}`
+        : hidden,
+    )
+    .join('');
+}
+
+function isTokenLike(segment: string): boolean {
+  const words = segment.replace(variable, '/').match(/[\w%+=:~-]+/g) ?? [];
+  // The words of a slug, such as winter-jackets-2026, contain either letters or digits.
+  const isSlug = (word: string): boolean => word.split(/[-_]/).every((part) => /^(?:[a-z]*|\d{0,8})$/i.test(part));
+  const isRandomCase = (word: string): boolean => (word.match(/[a-z][A-Z]/g) ?? []).length * 6 > word.length;
+  return words.some((word) => word.length >= minTokenLength && (!isSlug(word) || isRandomCase(word)));
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch (error) {
+    if (error instanceof SyntaxError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,154 @@
+import type { Auth, Extraction, NameValue, Plan, Step } from '../plan/plan.ts';
+import type { SecretValues } from '../plan/secrets.ts';
+import { scanTemplate, variablesOf } from '../plan/template/template.ts';
+import { harmlessName, isCredentialHeader, isCredentialName, SecretMask } from './secret-mask.ts';
+
+interface Variable {
+  readonly name: string;
+  readonly text: string;
+  readonly isSecret?: true;
+}
+
+/** What an iteration holds at one moment. */
+export interface Held {
+  readonly variables: readonly Variable[];
+  /** The tokens of `auth`, and what was computed from secrets. */
+  readonly secrets: readonly string[];
+  /** Its cookies and the headers of its latest request, as lines such as `Accept: *`. */
+  readonly headers: readonly string[];
+  /** The path and the body of that request. */
+  readonly sent: readonly string[];
+}
+
+/** How many characters of each kind a mask learns from an iteration, whose variables may hold whole responses. */
+export const maxHeldLength = 8_192;
+
+/** Knows the secrets that all iterations of a run share, and makes the masks for what an iteration reports. */
+export class RunSecrets {
+  /** Knows the credentials in the plan, the values of this machine, and those of the setup. */
+  readonly mask: SecretMask;
+  readonly #isLasting: boolean;
+  readonly #ofMachine: ReadonlySet<string>;
+  /** The variables that the plan takes from a credential or sends as one, whatever their names. */
+  readonly #credentials = new Set<string>();
+  /** The variables whose looks say nothing: those of the plan, the columns of its data, and the ids that it extracts. */
+  readonly #harmless: Set<string>;
+  /** By the name of a variable. Every read of a variable asks this. */
+  readonly #holdsSecret = new Map<string, boolean>();
+
+  /** The plan must have its base URL filled in. With `lasting`, that mask serves all iterations, and forgets nothing. */
+  constructor(plan: Plan, secrets: SecretValues = {}, lasting?: SecretMask) {
+    const { variables = [], tables = [], baseUrl } = plan;
+    this.mask = lasting ?? new SecretMask();
+    this.mask.host = URL.parse(baseUrl)?.host ?? '';
+    this.#isLasting = lasting !== undefined;
+    this.#ofMachine = new Set(Object.values(secrets));
+    this.#harmless = new Set([...variables.map(({ name }) => name), ...tables.flatMap(({ columns }) => columns)]);
+    this.#learnPlan(plan);
+    this.share(variables);
+    for (const [name, value] of Object.entries(secrets)) {
+      const namesTarget = name.startsWith('env.') && !this.#credentials.has(name) && !isCredentialName(name);
+      if (namesTarget && baseUrl.includes(value)) this.mask.learnVariable('', URL.parse(baseUrl)?.pathname ?? '', true);
+      else this.mask.learn(value);
+    }
+  }
+
+  /** Learns the values of the setup. */
+  share(values: readonly Variable[]): void {
+    for (const value of values) this.#learnVariable(this.mask, value);
+    for (const { name, text } of values) {
+      const start = text.slice(0, maxHeldLength);
+      if (this.mask.withoutKnown(start) !== start) this.#holdsSecret.set(name, true);
+    }
+  }
+
+  /** Returns whether a variable holds a secret, so that what is computed from it is one too. */
+  holdsSecret(name: string): boolean {
+    let holds = this.#holdsSecret.get(name);
+    if (holds === undefined)
+      this.#holdsSecret.set(name, (holds = this.#credentials.has(name) || isCredentialName(name)));
+    return holds;
+  }
+
+  /** Returns a mask that also knows the secrets of an iteration. */
+  maskFor({ variables, secrets, headers, sent }: Held): SecretMask {
+    const mask = this.#isLasting ? this.mask : new SecretMask(this.mask);
+    const derived = secrets.filter((each) => !this.#ofMachine.has(each));
+    for (const secret of withinLimit(derived)) mask.learn(secret);
+    for (const line of withinLimit(headers))
+      if (isCredentialHeader(line.slice(0, line.indexOf(':')))) mask.header(line);
+    for (const text of withinLimit(sent)) mask.sent(text);
+    const texts = withinLimit(variables.map(({ text }) => text));
+    variables.forEach((variable, at) => this.#learnVariable(mask, { ...variable, text: texts[at]! }));
+    return mask;
+  }
+
+  #learnVariable(mask: SecretMask, { name, text, isSecret }: Variable): void {
+    if (isSecret === true || this.#credentials.has(name)) mask.learn(text);
+    else mask.learnVariable(name, text, !this.#harmless.has(name));
+  }
+
+  /** Masks the requests of the plan with marks in the place of their variables, and looks at what was hidden. */
+  #learnPlan(plan: Plan): void {
+    const scenarios = [...plan.scenarios, plan.setup ?? [], plan.teardown ?? []].flat();
+    const steps = scenarios.flatMap((scenario) => scenario.steps);
+    const placeholders: string[] = [];
+    const marked = (template: string): string =>
+      scanTemplate(template.slice(0, maxHeldLength))
+        .parts.map((part) => (typeof part === 'string' ? part : `\0mark${placeholders.push(part.variable) - 1}\0`))
+        .join('');
+    const found = new Set<string>();
+    const probe = (act: (mask: SecretMask) => unknown): void => {
+      const mask = new SecretMask();
+      act(mask);
+      for (const value of mask.known) found.add(value);
+    };
+    for (const { name, value } of [...plan.headers, ...steps.flatMap(({ headers }) => headers)])
+      probe((mask) => mask.header(`${name}: ${marked(value)}`));
+    for (const { name, value } of steps.flatMap(fieldsOf)) probe((mask) => mask.value(name, marked(value)));
+    for (const text of new Set(steps.flatMap(textsOf))) probe((mask) => mask.sent(marked(text)));
+    for (const { auth } of [plan, ...scenarios]) for (const text of credentialsOf(auth)) found.add(marked(text));
+    found.add(/:([^:@/]*)@/.exec(plan.proxy ?? '')?.[1] ?? '');
+    for (const value of found) {
+      const used = [...value.matchAll(/\0mark(\d+)\0/g)].map(([, at]) => ({
+        variable: placeholders[Number(at)] ?? '',
+      }));
+      for (const name of variablesOf(used)) this.#credentials.add(name);
+      if (used.length === 0) this.mask.learn(value);
+    }
+    for (const each of steps.flatMap(({ extract }) => extract)) {
+      const source = sourceOf(each);
+      if (isCredentialName(source)) this.#credentials.add(each.name);
+      else if (harmlessName.test(source)) this.#harmless.add(each.name);
+    }
+  }
+}
+
+/** Cuts the longest texts until all fit into `maxHeldLength`. A token of ordinary length stays whole. */
+function withinLimit(texts: readonly string[]): readonly string[] {
+  const long = texts.filter(({ length }) => length > 256).length;
+  return texts.map((text) => text.slice(0, Math.max(256, maxHeldLength / Math.max(1, long))));
+}
+
+const fieldsOf = ({ queryParams, content }: Step): readonly NameValue[] => [
+  ...queryParams,
+  ...(content?.type === 'form' ? content.fields : content?.type === 'multipart' ? content.parts : []),
+];
+
+const textsOf = ({ path, body, content }: Step): readonly string[] => [
+  path,
+  content?.type === 'json' ? content.text : (body ?? ''),
+];
+
+function credentialsOf(auth: Auth | undefined): readonly string[] {
+  if (auth === undefined || auth.type === 'google') return [];
+  if (auth.type === 'bearer') return [auth.token];
+  return [auth.password ?? '', auth.type === 'oauth2' ? (auth.clientSecret ?? '') : ''];
+}
+
+/** Returns the name of the field or the header that an extraction reads, if it has one. */
+function sourceOf(extraction: Extraction): string {
+  if (extraction.type === 'jsonPath') return /(\w*)\W*$/.exec(extraction.jsonPath)![1]!;
+  if (extraction.type === 'header') return isCredentialHeader(extraction.header) ? 'secret' : extraction.header;
+  return extraction.type === 'cookie' ? 'secret' : '';
+}

@@ -1,0 +1,216 @@
+import { fromBase64, hidden, hidePlaces, KnownValues, type Place } from '../../lib/known-values.ts';
+
+/** A value that only may be a secret, such as the cookie `theme=dark`, is not looked for elsewhere if it is shorter. */
+const minGuessedLength = 6;
+/** How much of a text an excerpt looks at, and how much if that leaves less than a report shows. */
+const excerptLengths = [1_024, 8_192];
+const shownLength = 300;
+
+/** Headers that may identify the user. A redirect to another origin does not get them either. */
+export const credentialHeader = /auth|cookie|token|secret|session|password|credential|(^|-)(api-?)?key$/;
+export const credentialField =
+  /passw|passphrase|secret|token|session|credential|api[-_]?key|authori[sz]ation|^(?:pass|pwd|auth|code)$/i;
+const otherCredential =
+  /[cx]srf|jwt|sessid|signature|(?:access|private).?key|(?:^|[_.-])(?:pin|otp|cv[cv]|sid|pwd?|pass)$/i;
+/** Fields such as `token_type` are about a secret, but hold none. */
+const aboutCredential = /(?:type|ur[il]|endpoint|expires(?:.?(?:in|at))?|(?<!ac)count|length)$/i;
+/** The values of such fields look random, but a person needs them to find an order or a user. */
+export const harmlessName = /(?:^|[_-]|(?=[A-Z]))(?:[Ii][Dd]|[Ss]ku|[Nn]ame|[Ee]mail|[Nn]umber|[Ss]lug)s?$/;
+
+/** Returns whether a field or a variable holds a credential. `code` does only where it is sent. */
+export const isCredentialName = (name: string): boolean =>
+  !/^code$/i.test(name) && !aboutCredential.test(name) && (credentialField.test(name) || otherCredential.test(name));
+
+export const isCredentialHeader = (name: string): boolean =>
+  credentialHeader.test(name.toLowerCase()) || isCredentialName(name);
+
+/**
+ * The name of a field in JSON, a URL or a form, up to its value. Names are matched from their start, so that long texts
+ * take no longer.
+ */
+const fieldStart = /(?<![\w.%-])([\w.%-]+)\\?["']?\s*([:=])(?!=)\s*/g;
+/** In quotes, in the escaped quotes of JSON in a JSON text, or without quotes. The closing quote is left out. */
+const fieldValue = /"(?:[^"\\]|\\.)*|\\"(?:[^"\\]|\\(?!"))*|'[^'\n]*|(?:(?:Basic|Bearer) )?[^\s&,;"'<>(){}[\]\\]+/sy;
+const multipartField = /(\bname="([^"\r\n]*)"[^\r\n]{0,300}\r\n(?:[^\r\n]+\r\n){0,5}\r\n)([^\r\n]*)/g;
+/** A JSON Web Token, what follows an authentication scheme, and the user and password of a URL. */
+const credentialForm =
+  /\beyJ[\w-]{7,}[\w.-]*|(?<=\b(?:Basic|Bearer) )(?=[\w.~+/=-]*[\d=])[\w.~+/=-]{8,}|(?<=:\/\/)[^\s/@"]+(?=@)/g;
+/** A text with the colon that makes it a key, if it is one, or a number. */
+const jsonToken = /"([^"\\]*(?:\\.[^"\\]*)*)"(\s*:)?|\d[\d.]*/g;
+const uuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
+/** A sentence that goes on after a colon, as in "auth: the token is empty" and "/token: timeout". */
+const sentence = /(?<=\/[\w.-]{1,40}): |(?<=\w): (?:[a-z]+ |\$\{)/y;
+
+/**
+ * Hides secrets in texts: the values that it was told, and what looks like a secret, such as the values of cookies, of
+ * headers such as Authorization and of fields such as `password`. What it has hidden once, it hides wherever it appears.
+ */
+export class SecretMask {
+  /** The values that it knows, without those of its base. */
+  readonly known = new Set<string>();
+  /** The host of the target, whose name may look random. */
+  host: string;
+  readonly #own = new KnownValues();
+  readonly #base: SecretMask | null;
+
+  /** It also knows the values of `base`, but adds none to it. */
+  constructor(base: SecretMask | null = null) {
+    this.#base = base;
+    this.host = base?.host ?? '';
+  }
+
+  /** Learns a secret of at least four characters. Of a list or an object in JSON it learns the values. */
+  learn(secret: string): void {
+    this.learnVariable('secret', secret);
+  }
+
+  /**
+   * Learns what may be secret in the value of a variable: everything if it is named like a credential, and with `isFromTarget`
+   * also the words that a person would not have written.
+   */
+  learnVariable(name: string, value: string, isFromTarget = false): void {
+    const isSecret = isCredentialName(name);
+    const learnText = (key: string, text: string): void => {
+      if (isSecret || isCredentialName(key)) this.#add(text, 4);
+      else if ((isFromTarget || /^(?:code|key)$/i.test(key)) && !harmlessName.test(key))
+        for (const word of unusualWords(text)) this.#add(word);
+    };
+    const isJson = /^(?:\{\s*"[^"]*"\s*:|\[\s*(?:[[{]|"[^]*"\s*[,\]]|\d+\s*[,\]]))/.test(value);
+    if (!isJson) return learnText(name, value);
+    let key = name;
+    for (const [token, text = token, colon] of value.matchAll(jsonToken)) {
+      if (colon === undefined) learnText(key, text);
+      else key = text;
+    }
+  }
+
+  /** Takes and returns a line such as `Authorization: Bearer ***`. */
+  header(line: string): string {
+    const colon = line.indexOf(':');
+    const name = line.slice(0, colon).toLowerCase();
+    if (!isCredentialHeader(name)) return this.text(line);
+    const value = line.slice(colon + 1).trim();
+    const hide = (secret: string): string => {
+      this.#add(secret);
+      return secret === '' ? '' : hidden;
+    };
+    if (name === 'cookie' || name === 'set-cookie') {
+      const pairs = name === 'cookie' ? /(^|; *)([^;=]*=)?([^;]*)/g : /(^)([^;=]*=)?([^;]*)/;
+      const shown = value.replace(pairs, (_, start: string, key: string | undefined, secret: string) =>
+        [start, key, hide(secret)].join(''),
+      );
+      return `${line.slice(0, colon)}: ${shown}`;
+    }
+    const [scheme = ''] = (name.endsWith('authorization') ? /^[\w-]+ +(?=\S)/ : /^Bearer +/).exec(value) ?? [];
+    if (/^basic /i.test(scheme)) this.#add(/:(.*)/s.exec(fromBase64(value.slice(scheme.length)))?.[1] ?? '', 4);
+    return `${line.slice(0, colon)}: ${scheme}${hide(value.slice(scheme.length))}`;
+  }
+
+  /** For a text from the target, or about it. */
+  text(text: string): string {
+    return this.#masked(text, false);
+  }
+
+  /** For a part of a request, where a `code` is a credential and not the number of an error. */
+  sent(text: string): string {
+    return this.#masked(text, true);
+  }
+
+  /** Returns the value of a variable, or what hides it. */
+  value(name: string, value: string): string {
+    if (value === '' || !isCredentialName(name)) return this.text(value);
+    this.#add(value);
+    return hidden;
+  }
+
+  /**
+   * Masks the start of a text of any length, for a report. A report is kept and shared, so this also hides long random
+   * words other than UUIDs.
+   */
+  excerpt(text: string): string {
+    let masked = '';
+    for (const length of excerptLengths) {
+      const start = text.length > length ? `${text.slice(0, length)}...` : text;
+      const random = [...start.matchAll(/(?<!%\w?)[\w+~-]{20,}/g)].filter(
+        ([word]) => isRandom(word) && !uuid.test(word) && !this.host.includes(word),
+      );
+      masked = this.#masked(start, false, random.map(placeOf));
+      if (text.length <= length || masked.replace(/\s+/g, ' ').length > shownLength) break;
+    }
+    return masked;
+  }
+
+  /** Hides only the values that it knows. */
+  withoutKnown(text: string): string {
+    return hidePlaces(text, this.#knownPlaces(text));
+  }
+
+  /** Every rule sees the original text, because what one hides may be the name by which another finds a value. */
+  #masked(text: string, isSent: boolean, more: readonly Place[] = []): string {
+    const places = [...fieldPlaces(text, isSent), ...[...text.matchAll(credentialForm)].map(placeOf)];
+    for (const { from, to } of places) {
+      const found = text.slice(from, to);
+      this.#add(text[to] === '@' ? found.slice(found.indexOf(':') + 1) : found);
+    }
+    return hidePlaces(text, [...places, ...more, ...this.#knownPlaces(text)]);
+  }
+
+  #knownPlaces(text: string): readonly Place[] {
+    return [...this.#own.placesIn(text), ...(this.#base === null ? [] : this.#base.#knownPlaces(text))];
+  }
+
+  #add(value: string, minLength = minGuessedLength): void {
+    if (value.length < minLength || /^(?:true|false|null)$/.test(value) || this.known.has(value)) return;
+    this.known.add(value);
+    this.#own.add(value.replace(/^(?:Basic|Bearer) /, ''));
+  }
+}
+
+/** Hides nothing, for `tutti try --show-secrets`. */
+export const noMask: SecretMask = Object.assign(
+  new SecretMask(),
+  { header: unchanged, text: unchanged, sent: unchanged, excerpt: unchanged },
+  { value: (_name: string, value: string): string => value },
+);
+
+function unchanged(text: string): string {
+  return text;
+}
+
+/** Names such as ERR_HTTP2_STREAM_ERROR and NullPointerException change less often between digits, letters and cases. */
+const isRandom = (word: string): boolean =>
+  (word.match(/\d(?=[a-zA-Z])|[A-Z](?=\d)|[a-z](?=[A-Z\d])/g) ?? []).length >= 6;
+
+/** Returns the words that are long, or mix letters and digits. Origins, dates and email addresses are left out. */
+function unusualWords(text: string): readonly string[] {
+  const words = text
+    .replace(/\bhttps?:\/\/[\w.:-]+(?![^\s/]*@)|\b\d{4}-\d\d-\d\d[T\d:.+Z-]*/g, ' ')
+    .split(/[\s?&]|=(?=[^=])/);
+  return words
+    .flatMap((word) => (word.startsWith('/') ? word.split('/') : /^[\w.+-]+@[\w-]+\.[\w.-]+$/.test(word) ? [] : word))
+    .filter((word) => word.length >= 16 || (word.length >= 8 && /\d/.test(word) && /[a-z]/i.test(word)));
+}
+
+const placeOf = ({ 0: found, index }: RegExpExecArray): Place => ({ from: index, to: index + found.length });
+
+function fieldPlaces(text: string, isSent: boolean): readonly Place[] {
+  const places: Place[] = [];
+  for (const { 1: head = '', 2: name = '', 3: value = '', index } of text.matchAll(multipartField))
+    if (isCredentialName(name) || name === 'code')
+      places.push({ from: index + head.length, to: index + head.length + value.length });
+  let end = 0;
+  for (const { 0: start, 1: name = '', 2: sign, index } of text.matchAll(fieldStart)) {
+    const isCode = /^code$/i.test(name);
+    if (index < end || !(isCode || isCredentialName(name))) continue;
+    sentence.lastIndex = index + name.length;
+    if (!isSent && sentence.test(text)) continue;
+    fieldValue.lastIndex = index + start.length;
+    const [whole = ''] = fieldValue.exec(text) ?? [];
+    const value = whole.replace(/^(?:\\?["'])?(?:(?:Basic|Bearer) )?/, '');
+    end = index + start.length + whole.length;
+    const namesError =
+      /^-?\d{1,9}$/.test(value) || (sign === ':' && /^(?:[a-z]*\d{0,5}(?:[_. -]|$)){1,8}$/i.test(value));
+    if (!isCode || isSent || !namesError) places.push({ from: end - value.length, to: end });
+  }
+  return places.filter(({ from, to }) => from < to);
+}

@@ -1,0 +1,61 @@
+import { highest, linearScale, logScale, countLabel, type Scale } from '../html/scales.ts';
+import type { Colors, TextLines } from '../text/layout.ts';
+import type { Capacity, SearchRun } from '../../load/judge/capacity/capacity.ts';
+import { decisiveRuns } from '../../load/judge/capacity/search.ts';
+
+export interface Plot {
+  readonly runs: readonly SearchRun[];
+  readonly x: Scale;
+  readonly y: Scale;
+}
+
+/** Returns the runs and axes for a chart of response time over rate, or null if there is too little to draw. */
+export function plotOf(capacity: Capacity, lowest: 'p50' | 'p95'): Plot | null {
+  const runs = decisiveRuns(capacity.runs).filter(({ response }) => response.count > 0);
+  if (runs.length < 2) return null;
+  const y = logScale(
+    Math.min(...runs.map(({ response }) => response[lowest])),
+    highest(runs.map(({ response }) => response.p95)),
+  );
+  return { runs, x: linearScale(runs.at(-1)!.ratePerSecond, countLabel), y };
+}
+
+const height = 11;
+const maxWidth = 72;
+const labelWidth = 7;
+
+/** Draws the chart with characters. Lines join the points, which differ in shape as well as in colour. */
+export function chartLines({ runs, x, y }: Plot, colors: Colors, width: number): TextLines {
+  const columns = Math.max(20, Math.min(maxWidth, width - labelWidth - 6));
+  const columnOf = (rate: number): number => Math.round(x.at(rate) * (columns - 1));
+  const rowOf = (ms: number): number => Math.round((1 - y.at(ms)) * (height - 1));
+  const points = runs.map((run) => ({ ...run, column: columnOf(run.ratePerSecond), row: rowOf(run.response.p95) }));
+  const grid = Array.from({ length: height }, () => new Array<string>(columns).fill(' '));
+  points.slice(1).forEach((to, at) => {
+    const from = points[at]!;
+    const length = Math.max(to.column - from.column, Math.abs(to.row - from.row));
+    const between = (axis: 'row' | 'column', step: number): number =>
+      Math.round(from[axis] + ((to[axis] - from[axis]) * step) / length);
+    for (let step = 1; step < length; step++) grid[between('row', step)]![between('column', step)] = colors.dim('·');
+  });
+  const [held, failed, notSent] = [colors.green('●'), colors.red('×'), colors.yellow('○')];
+  for (const { row, column, result } of points)
+    grid[row]![column] = result === 'held' ? held : result === 'failed' ? failed : notSent;
+  const hasNotSent = runs.some(({ result }) => result !== 'held' && result !== 'failed');
+  const labels = new Map(y.ticks.map(({ value, label }) => [rowOf(value), label]));
+  const ticks = new Set(x.ticks.map(({ value }) => columnOf(value)));
+  const rates = x.ticks.reduce(
+    (line, { value, label }) => `${line.padEnd(labelWidth + columnOf(value) - Math.floor(label.length / 2))} ${label}`,
+    '',
+  );
+  return [
+    `${colors.bold('p95 over iterations/s')}   ${held} held  ${failed} failed${hasNotSent ? `  ${notSent} not sent in full` : ''}`,
+    ...grid.map((cells, row) =>
+      (
+        colors.dim(`${(labels.get(row) ?? '').padStart(labelWidth)}${labels.has(row) ? '┤' : '│'}`) + cells.join('')
+      ).trimEnd(),
+    ),
+    colors.dim(`${' '.repeat(labelWidth)}└${grid[0]!.map((_, column) => (ticks.has(column) ? '┬' : '─')).join('')}`),
+    colors.dim(rates),
+  ];
+}

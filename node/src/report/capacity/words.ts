@@ -1,0 +1,110 @@
+import { shortName } from '../../load/plan/values/units.ts';
+import { figures, type Table, texts } from '../tables/tables.ts';
+import { formatRunTime, formatShare } from '../../lib/text/format-number.ts';
+import type { Headline } from '../content/headline.ts';
+import { ratesText, shortRate } from '../content/held-text.ts';
+import { formatTime } from '../content/times.ts';
+import type { Capacity, SearchRun } from '../../load/judge/capacity/capacity.ts';
+import { decisiveRuns } from '../../load/judge/capacity/search.ts';
+
+/** A search in the words that the terminal, HTML and Markdown share. The caller escapes them for its medium. */
+
+export const titleOf = ({ planName, target }: Capacity): string => shortName(planName ?? target)!;
+
+const atRate = ({ ratePerSecond }: SearchRun): string => `at ${shortRate(ratePerSecond)}/s`;
+
+/** Returns the answer as one sentence, and what to do next. */
+export function headlineOfCapacity({ outcome, reason, held, limit }: Capacity): Headline {
+  const rates = held && ratesText(held.ratePerSecond, held.requestsPerSecond);
+  const atLeast = rates === null ? 'no rate could be tested' : `the target holds at least ${rates}`;
+  const failure = limit && `${atRate(limit)}, ${limit.reason}`;
+  const known = [rates === null ? 'no rate has held so far' : `${rates} held`, failure ?? 'no limit was found'].join(
+    '; ',
+  );
+  const unfinished = (word: string, ...notes: readonly string[]): Headline => ({
+    outcome: word,
+    tone: 'warning',
+    reason: known,
+    notes,
+  });
+  switch (outcome) {
+    case 'found':
+      return { outcome: 'Capacity', tone: 'good', reason: `the target holds ${rates}; ${failure}`, notes: [] };
+    case 'max':
+      return {
+        outcome: 'Held',
+        tone: 'good',
+        reason: `${atLeast}, which is --max`,
+        notes: ['raise --max to find its limit'],
+      };
+    case 'none': {
+      const remedy = 'check the plan with tutti try, lower --min, or raise --duration if one iteration takes long';
+      return { outcome: 'Failed', tone: 'bad', reason: `even the lowest rate failed: ${failure}`, notes: [remedy] };
+    }
+    case 'generators':
+      return {
+        ...unfinished('Inconclusive', limit!.reason!, 'use more generators or machines'),
+        reason: `${atLeast}; ${atRate(limit!)}, the generators were the limit`,
+      };
+    case 'workers':
+      return {
+        ...unfinished('Inconclusive', 'raise or remove config.workers'),
+        reason: `${atLeast}; ${atRate(limit!)}, the plan's limit on iterations in flight was reached`,
+      };
+    case 'notRecovered':
+      return unfinished('Inconclusive', `the target did not recover from the overload: at the lowest rate, ${reason}`);
+    case 'unstable':
+      return unfinished('Inconclusive', 'the target held a rate at one time and not at another; raise --duration');
+    case 'lost':
+      return unfinished('Inconclusive', `load or measurements were missing in three runs in a row: ${reason}`);
+    case 'stopped':
+      return unfinished('Stopped');
+    case 'aborted':
+      return unfinished('Aborted', reason!);
+  }
+}
+
+const resultWords: Readonly<Record<SearchRun['result'], string>> = {
+  held: 'held',
+  failed: 'failed',
+  generators: 'generators too slow',
+  workers: 'too few workers',
+  lost: 'incomplete',
+  stopped: 'stopped',
+  aborted: 'aborted',
+};
+
+/** Says in a word or two how a run went. */
+export function resultText({ purpose, result }: SearchRun): string {
+  if (purpose === 'probe' && result === 'failed') return 'not recovered yet';
+  if (purpose !== 'search' && result === 'held') return purpose === 'probe' ? 'recovered' : 'confirmed';
+  return resultWords[result];
+}
+
+/** Returns a row for each rate that was tested. */
+export function rateTable({ runs }: Capacity): Table {
+  return {
+    columns: [
+      ...figures('Iterations/s', 'Requests/s', 'p50', 'p95', 'p99', 'Failed', 'Time'),
+      ...texts('Result', 'Why'),
+    ],
+    rows: decisiveRuns(runs).map((run) => ({
+      cells: [
+        shortRate(run.ratePerSecond),
+        shortRate(run.requestsPerSecond),
+        ...(['p50', 'p95', 'p99'] as const).map((name) => formatTime(run.response, name)),
+        formatShare(run.failedShare, 1),
+        formatRunTime(run.sentMs),
+        resultText(run),
+        run.reason ?? '',
+      ],
+      ...(run.result !== 'held' && { badColumn: 7, isWarning: run.result !== 'failed' }),
+      ...(run.result === 'held' && run.purpose === 'confirm' && { goodColumn: 7 }),
+    })),
+  };
+}
+
+export function ruleNote({ thresholds }: Capacity): string {
+  const own = thresholds.length === 0 ? '' : ` It must also meet ${thresholds.join('; ')}.`;
+  return `A rate holds if few requests fail and response times do not keep growing.${own}`;
+}

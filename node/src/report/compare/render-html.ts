@@ -1,0 +1,98 @@
+import { type Markup, markup } from '../../lib/escape/markup.ts';
+import { area, chart } from '../html/chart.ts';
+import { documentOf } from '../html/document.ts';
+import { highest, linearScale, logScale } from '../html/scales.ts';
+import { note, table } from '../html/table.ts';
+import { seriesColors } from '../series-colors.ts';
+import { capitalized, formatMs, formatShare } from '../../lib/text/format-number.ts';
+import { headlineText } from '../content/headline.ts';
+import type { ComparedStep, Comparison } from '../../load/judge/compare/comparison.ts';
+import { distributionsOf } from '../../load/judge/compare/distributions.ts';
+import { sides } from '../../load/judge/compare/obstacles.ts';
+import {
+  headlineOfComparison,
+  leftOutNote,
+  methodNote,
+  notableChanges,
+  runText,
+  stepTable,
+  titleOf,
+  valueText,
+} from './words.ts';
+
+/** How every such file begins. */
+export const comparisonHtmlStart = '<!doctype html>\n<!-- tutti.comparison/1 -->\n';
+
+/** The chart of a step takes about 10 KB. */
+const maxSteps = 100;
+
+/** Renders a comparison as one page that needs no scripts and no other files. */
+export function renderComparisonHtml(comparison: Comparison): string {
+  const headline = headlineOfComparison(comparison);
+  const steps = notableChanges(comparison, maxSteps);
+  const facts = [
+    ...sides.map((side) => [capitalized(side), runText(comparison[side])] as const),
+    ...(comparison.after.target === undefined ? [] : [['Target', comparison.after.target] as const]),
+  ];
+  const body = markup`<header>
+<p class="note">Comparison of two load tests</p>
+<h1>${titleOf(comparison)}</h1>
+<dl class="facts">${facts.map(([label, value]) => markup`<div><dt>${label}</dt><dd>${value}</dd></div>`)}</dl>
+</header>
+<main>
+<div class="verdict ${headline.tone}"><h2>${headlineText(headline)}</h2>
+${headline.notes.map((each) => markup`<p>${capitalized(each)}.</p>`)}<p class="note">${methodNote}</p></div>
+${steps.map(section)}${leftOutNote(comparison, steps.length).map(note)}</main>
+<footer>Made by tutti</footer>`;
+  return comparisonHtmlStart + documentOf(`${titleOf(comparison)} · ${headline.outcome}`, body);
+}
+
+function section(step: ComparedStep): Markup {
+  return markup`<section><h2>${step.title}</h2>
+<div class="compared">${table(step.title, stepTable(step))}${distributionChart(step)}</div></section>\n`;
+}
+
+/** Draws both distributions over each other, as shares, so that runs of different length line up. */
+function distributionChart(step: ComparedStep): Markup | null {
+  const bins = distributionsOf(step);
+  if (bins.length === 0) return null;
+  const x = logScale(bins[0]!.fromMs, bins.at(-1)!.toMs);
+  const y = linearScale(
+    highest(bins.flatMap(({ before, after }) => [before, after])) * 100,
+    (value) => `${Number(value.toPrecision(3))} %`,
+  );
+  return chart({
+    title: 'Share of responses by response time',
+    x,
+    y,
+    legend: sides.map((side) => ({ name: side, color: seriesColors[side] })),
+    shapes: sides.map((side) =>
+      area(
+        bins.map((bin) => ({ ...bin, value: bin[side] * 100 })),
+        x,
+        y,
+        seriesColors[side],
+      ),
+    ),
+    marks: sides
+      .flatMap((side) => {
+        const value = step.p95[side];
+        return value === null
+          ? []
+          : [
+              {
+                value,
+                label: 'p95',
+                tip: `p95 ${side}: ${valueText(step.p95, 'p95', side)}`,
+                color: seriesColors[side],
+              },
+            ];
+      })
+      .sort((one, other) => one.value - other.value),
+    tips: bins.map(({ fromMs, toMs, before, after }) => ({
+      from: fromMs,
+      to: toMs,
+      text: `${formatMs(fromMs)} to ${formatMs(toMs)}: before ${formatShare(before, 1)}, after ${formatShare(after, 1)}`,
+    })),
+  });
+}

@@ -1,0 +1,185 @@
+import { shortName } from '../../load/plan/values/units.ts';
+import { figures, type Row, type Table, texts } from '../tables/tables.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import type { Headline } from '../content/headline.ts';
+import { formatBound } from '../content/times.ts';
+import { runTimeText } from '../content/verdict-text.ts';
+import {
+  type Change,
+  type ComparedFigure,
+  comparedFigures,
+  type ComparedStep,
+  type Comparison,
+} from '../../load/judge/compare/comparison.ts';
+
+/** The words and tables of a comparison that all its formats share. The caller escapes them for its medium. */
+
+export const methodNote =
+  'The range says how large a change may really be, given the noise within both runs. ' +
+  'A figure is worse or better only if its whole range is. To be judged, p95 needs 200 requests, and p99 needs 1,000.';
+
+/** A change that is this large deserves a look, even if it is not certain. */
+const largeChange = { time: 0.25, share: 0.01 };
+
+export const titleOf = ({ after }: Comparison): string =>
+  shortName(after.planName ?? after.target ?? null) ?? 'Unnamed plan';
+
+/** Identifies a run in one line. */
+export function runText(run: RunReport['run']): string {
+  const started = run.startedAt === null ? null : `${run.startedAt.slice(0, 16).replace('T', ' ')} UTC`;
+  return [run.id, started, runTimeText(run), run.load].filter(Boolean).join(' · ');
+}
+
+interface Found extends Change {
+  readonly step: string;
+  readonly figure: ComparedFigure;
+}
+
+/** Failures come first, and then the largest changes. */
+function changesOf({ steps }: Comparison): readonly Found[] {
+  const all = steps.flatMap((step) => comparedFigures.map((figure) => ({ ...step[figure], step: step.title, figure })));
+  const size = ({ figure, change }: Found): number =>
+    Math.abs(figure === 'failed' ? (change ?? 0) : Math.log1p(change ?? 0));
+  return all.sort((a, b) => Number(b.figure === 'failed') - Number(a.figure === 'failed') || size(b) - size(a));
+}
+
+function sentenceOf(found: Found): string {
+  const { step, figure, change } = found;
+  const values = `from ${valueText(found, figure, 'before')} to ${valueText(found, figure, 'after')}`;
+  const direction = change! > 0 ? 'rose' : 'fell';
+  const where = step === 'All steps' ? 'all steps' : `step ${step}`;
+  if (figure === 'failed') return `the failures of ${where} ${direction} ${values}`;
+  return `the ${figure} of ${where} ${direction} by ${percent(Math.abs(change!)).replace('+', '')}, ${values}`;
+}
+
+export function headlineOfComparison(comparison: Comparison): Headline {
+  const { outcome, obstacles } = comparison;
+  const changes = changesOf(comparison);
+  const [large] = changes.filter(
+    ({ judgement, figure, change, before, after }) =>
+      judgement !== 'worse' &&
+      (figure === 'failed'
+        ? (change ?? 0) > largeChange.share
+        : (change ?? 0) > largeChange.time && after! - before! >= 1),
+  );
+  const doubts =
+    large === undefined || outcome === 'worse' ? [] : [`not certain, but worth a longer run: ${sentenceOf(large)}`];
+  const notes = [...doubts, ...comparison.notes];
+  switch (outcome) {
+    case 'notComparable':
+      return {
+        outcome: 'Not comparable',
+        tone: 'warning',
+        reason: obstacles[0]!,
+        notes: [...obstacles.slice(1), ...comparison.notes],
+      };
+    case 'notJudged':
+      return {
+        outcome: 'Not judged',
+        tone: 'warning',
+        reason: comparison.notes[0]!,
+        notes: [...doubts, ...comparison.notes.slice(1)],
+      };
+    case 'unclear':
+      return {
+        outcome: 'No clear change',
+        tone: large ? 'warning' : 'good',
+        reason: 'no difference stands out from the noise',
+        notes,
+      };
+    case 'worse':
+    case 'better': {
+      const [first, ...others] = changes.filter(({ judgement }) => judgement === outcome);
+      const more = `${formatCounted(others.length, 'more figure')} ${others.length === 1 ? 'is' : 'are'} ${outcome}`;
+      const [word, tone] =
+        outcome === 'worse' ? (['Worse', 'bad'] as const) : (['Better', large ? 'warning' : 'good'] as const);
+      return { outcome: word, tone, reason: sentenceOf(first!), notes: others.length === 0 ? notes : [more, ...notes] };
+    }
+  }
+}
+
+export function valueText(change: Change, figure: ComparedFigure, side: 'before' | 'after'): string {
+  const value = change[side];
+  if (value === null) return '-';
+  return figure === 'failed' ? formatShare(value, 1) : formatBound(value, change.atLeast?.includes(side));
+}
+
+/** Formats a fraction in percent, with its sign. */
+function percent(fraction: number, unit = ' %'): string {
+  const size = Math.abs(fraction) * 100;
+  if (size < 0.05) return `0${unit}`;
+  return `${fraction < 0 ? '-' : '+'}${size > 99_999 ? '>99999' : size.toFixed(size < 9.95 ? 1 : 0)}${unit}`;
+}
+
+const judgementWords = { worse: 'worse', better: 'better', unclear: 'no clear change' } as const;
+
+/** A percentile that falls between a fast and a slow group of requests gets a range whose ends tell nothing. */
+const widestRangeFactor = 10;
+
+const unitOf = (figure: ComparedFigure): string => (figure === 'failed' ? ' points' : ' %');
+
+function rangeText({ interval, judgement }: Change, figure: ComparedFigure): string {
+  if (interval === null) return '';
+  const [low, high] = interval;
+  if (figure !== 'failed' && judgement === 'unclear' && 1 + high > widestRangeFactor * (1 + low)) return 'very wide';
+  return `${percent(low, '')} to ${percent(high, unitOf(figure))}`;
+}
+
+function rowOf(change: Change, figure: ComparedFigure): Row {
+  const { judgement } = change;
+  return {
+    cells: [
+      figure,
+      valueText(change, figure, 'before'),
+      valueText(change, figure, 'after'),
+      change.change === null ? '-' : percent(change.change, unitOf(figure)),
+      rangeText(change, figure),
+      judgement === null ? 'not judged' : judgementWords[judgement],
+    ],
+    ...(judgement === 'worse' && { badColumn: 5 }),
+    ...(judgement === 'better' && { goodColumn: 5 }),
+  };
+}
+
+/** Returns a row for each figure of a step. Failures are left out if neither run had any. */
+export function stepTable(step: ComparedStep): Table {
+  const { before, after } = step.requestsPerSecond;
+  const shown = comparedFigures.filter((figure) => figure !== 'failed' || step.failed.before || step.failed.after);
+  const rates = [
+    'per s',
+    formatRate(before),
+    formatRate(after),
+    before > 0 && !step.ratesNotComparable ? percent(after / before - 1) : '-',
+    '',
+    step.ratesNotComparable ? 'not compared' : '',
+  ];
+  return {
+    columns: [...texts('Figure'), ...figures('Before', 'After', 'Change', 'Range', 'Judgement')].map((column) => ({
+      ...column,
+      isKey: column.title === 'Change' || column.title === 'Judgement',
+    })),
+    rows: [...shown.map((figure) => rowOf(step[figure], figure)), { cells: rates }],
+  };
+}
+
+/** Chooses the steps that got worse, then those that got better, then by p95. They stay in the order of the plan. */
+export function notableChanges({ steps }: Comparison, count: number): readonly ComparedStep[] {
+  const has = (step: ComparedStep, wanted: string): number =>
+    Number(comparedFigures.some((figure) => step[figure].judgement === wanted));
+  const ranked = steps.toSorted(
+    (a, b) =>
+      has(b, 'worse') - has(a, 'worse') ||
+      has(b, 'better') - has(a, 'better') ||
+      (b.p95.change ?? 0) - (a.p95.change ?? 0),
+  );
+  const chosen = new Set(ranked.slice(0, count));
+  return steps.filter((step) => chosen.has(step));
+}
+
+/** Says how many steps are not among those shown, if any. */
+export function leftOutNote({ steps }: Comparison, shown: number, lister = '--json'): readonly string[] {
+  return steps.length > shown
+    ? [`${formatCounted(steps.length - shown, 'more step')} changed less; ${lister} lists all.`]
+    : [];
+}

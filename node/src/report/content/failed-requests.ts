@@ -1,0 +1,59 @@
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { isTotalFailure } from '../../load/judge/total-failure.ts';
+import { formatCount, formatCounted, formatShare } from '../../lib/text/format-number.ts';
+import { meaningsIn, errorsByCount } from '../text/measurement-sections.ts';
+import { stepsOf } from './steps.ts';
+import { attemptsOf } from './times.ts';
+
+/** A threshold may allow more failed requests than this, but a green headline above them would mislead. */
+const maxAcceptedShare = 0.01;
+
+export interface FailedRequests {
+  /** Such as "135 of 280 requests failed (48.2 %), most often in step Log in, and no threshold judges that". */
+  readonly text: string;
+  /** Whether they are few, and a threshold judges them. */
+  readonly isAccepted: boolean;
+}
+
+/** Says how many requests failed, and where: a run can pass with many. Returns null if none did. */
+export function failedRequests(report: RunReport): FailedRequests | null {
+  const { failedRequests: failed, notBuilt = 0 } = report.totals;
+  if (failed === 0) return null;
+  const attempts = attemptsOf(report.totals);
+  const isJudged = areFailuresJudged(report);
+  const isUnjudged = isJudged === false && !isTotalFailure(report);
+  const share = formatShare(failed, attempts) + (notBuilt > 0 ? `; ${formatCount(notBuilt)} not built` : '');
+  const parts = [
+    `${formatCount(failed)} of ${formatCounted(attempts, notBuilt > 0 ? 'step' : 'request')} failed (${share})`,
+    ...placeOfFailures(report),
+    ...(isUnjudged ? ['and no threshold judges that'] : []),
+  ];
+  return { text: parts.join(', '), isAccepted: isJudged === true && failed < attempts * maxAcceptedShare };
+}
+
+function placeOfFailures(report: RunReport): readonly string[] {
+  const steps = stepsOf(report);
+  const [worst, next] = steps.toSorted((one, other) => other.failed - one.failed);
+  if (worst === undefined || next === undefined) return [];
+  return [`${next.failed === 0 ? 'all' : 'most often'} in step ${worst.title}`];
+}
+
+/** Says that nearly no iteration succeeded, with the most frequent cause. Returns null otherwise. */
+export function totalFailure(report: RunReport): string | null {
+  if (!isTotalFailure(report)) return null;
+  const { failedRequests: failed, iterations, failedIterations, errors } = report.totals;
+  const succeeded = iterations - failedIterations;
+  const what =
+    failed === attemptsOf(report.totals)
+      ? 'every request failed'
+      : `${succeeded === 0 ? 'none' : `only ${formatCount(succeeded)}`} of ${formatCounted(iterations, 'iteration')} succeeded`;
+  const [most] = errorsByCount(errors);
+  return `${what}${most === undefined ? '' : `, mostly because of ${most[0]}: ${meaningsIn(report)[most[0]]}`}`;
+}
+
+/** Returns whether a threshold about failures covers a step that has some, or null if an earlier release does not say. */
+function areFailuresJudged({ run, thresholds = [] }: RunReport): boolean | null {
+  if (thresholds.some(({ judgesFailures, passed }) => judgesFailures && (passed !== null || run.ended === null)))
+    return true;
+  return run.rules === undefined && thresholds.some(({ unit }) => unit !== 'ms') ? null : false;
+}

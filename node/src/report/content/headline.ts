@@ -1,0 +1,86 @@
+import { exitCodes } from '../../lib/exit-codes.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { exitCodeOf } from '../../load/judge/verdict.ts';
+import { failedRequests, totalFailure } from './failed-requests.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
+import { heldText } from './held-text.ts';
+import { cappedIterations, teardownFailure } from './once-text.ts';
+import { stallsText } from './stalls.ts';
+import { flatteredThresholds, thresholdFailure } from '../text/threshold-section.ts';
+import { isDoubtful, runTimeText } from './verdict-text.ts';
+
+/** How a run went. The texts contain names from the plan, so the caller escapes them for its medium. */
+export interface Headline {
+  /** Such as "Failed" or "Passed with failures". It begins with Passed or Completed if and only if the exit code is 0. */
+  readonly outcome: string;
+  /** Why, such as "1 of 2 thresholds failed". */
+  readonly reason: string;
+  /** The only colour above the figures. */
+  readonly tone: 'good' | 'warning' | 'bad' | 'neutral';
+  /** What else went wrong, and the highest rate that held, as sentences without a full stop. */
+  readonly notes: readonly string[];
+}
+
+/** Puts the outcome of a run into the words that the terminal, the page and the report files share. */
+export function headlineOf(report: RunReport): Headline {
+  const headline = outcomeOf(report);
+  const more = [tooShortText(report), heldText(report)].filter((text) => text !== null);
+  return { ...headline, notes: [...headline.notes, ...more] };
+}
+
+function tooShortText({ tooShortFor: [first, ...others] = [] }: RunReport): string | null {
+  if (first === undefined) return null;
+  const more = others.length > 0 ? ` and ${formatCounted(others.length, 'other scenario')}` : '';
+  return `the run was too short for "${first}"${more} to reach a steady load, so a longer run would have other rates`;
+}
+
+function outcomeOf(report: RunReport): Headline {
+  const { run, verdict, thresholds = [] } = report;
+  if (verdict.kind === 'aborted') {
+    const [outcome, tone] = run.ended === 'stopped' ? (['Stopped', 'warning'] as const) : (['Aborted', 'bad'] as const);
+    return { outcome, tone, reason: 'the run ended before its start', notes: [] };
+  }
+  const failed = failedRequests(report);
+  const flattered = flatteredThresholds(report);
+  const stalled = stallsText(report);
+  const failures = [thresholdFailure(report), totalFailure(report), teardownFailure(report)].filter(
+    (text) => text !== null,
+  );
+  const findings = [
+    ...failures,
+    ...thresholds.filter(({ stoppedRun }) => stoppedRun).map(({ text }) => `the run was stopped because of ${text}`),
+    flattered,
+    failed?.text ?? null,
+    stalled,
+    cappedIterations(report),
+  ].filter((text) => text !== null);
+  const headline = (outcome: string, tone: Headline['tone'], ...first: readonly string[]): Headline => {
+    const [reason = '', ...notes] = [...first, ...findings];
+    return { outcome, tone, reason, notes };
+  };
+  const isWorrying = flattered !== null || failed?.isAccepted === false;
+  const doubt = 'the figures do not describe the planned load';
+
+  if (run.ended === null) {
+    if (failures.length > 0) return headline('Failing', 'bad');
+    if (isDoubtful(verdict)) return headline('In progress', 'warning', doubt);
+    if (failed === null) return headline('In progress', 'neutral', 'nothing has failed so far');
+    return headline('In progress', isWorrying ? 'warning' : 'neutral');
+  }
+  const code = exitCodeOf(report);
+  if (code === exitCodes.stopped) return headline('Stopped', 'warning', `the run ended at ${runTimeText(run)}`);
+  if (code === exitCodes.aborted) return headline('Aborted', 'bad', run.ended);
+  if (failures.length > 0) return headline('Failed', 'bad');
+  if (isDoubtful(verdict)) return headline('Inconclusive', 'warning', doubt);
+  // Without thresholds, nothing has judged the target.
+  const judged = thresholds.filter(({ passed }) => passed === true).length;
+  const word = judged === 0 ? 'Completed' : 'Passed';
+  if (isWorrying) return headline(`${word} with failures`, 'warning');
+  if (stalled !== null)
+    return { ...headline(`${word} with stalls`, 'warning', stalled), notes: failed ? [failed.text] : [] };
+  if (judged === 0) return headline(word, 'good', 'no request failed, and no threshold judges the times');
+  return headline(word, 'good', `${judged} of ${formatCounted(thresholds.length, 'threshold')} passed`);
+}
+
+/** Returns the headline as one sentence, without a full stop. */
+export const headlineText = ({ outcome, reason }: Headline): string => `${outcome}: ${reason}`;

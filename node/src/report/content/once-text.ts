@@ -1,0 +1,37 @@
+import type { RunProgress } from '../../load/result/progress.ts';
+import type { OnceReport, RunReport } from '../../load/result/schema/report.ts';
+import { formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
+
+/** The setup, the teardown and a fixed number of iterations in words. */
+
+/** Says how the setup and the teardown went, if the plan has them. */
+export function onceFacts(report: RunReport): readonly (readonly [label: string, text: string])[] {
+  return (['setup', 'teardown'] as const).flatMap((name) => {
+    const once = report[name];
+    return once === undefined ? [] : [[name, describeOnce(once)] as const];
+  });
+}
+
+function describeOnce({ state, node, durationMs, reason }: OnceReport): string {
+  const time = durationMs === undefined ? '' : ` after ${formatMs(durationMs)}`;
+  return `${state}${time}${node === undefined ? '' : ` on node ${node}`}${reason === undefined ? '' : `: ${reason}`}`;
+}
+
+/** Returns why the target may not have been cleaned up, or null. */
+export function teardownFailure({ teardown }: RunReport): string | null {
+  if (teardown?.state !== 'failed' && teardown?.state !== 'skipped') return null;
+  const { state, reason } = teardown;
+  return `the teardown ${state === 'failed' ? 'failed' : 'did not run'}${reason === undefined ? '' : `: ${reason}`}`;
+}
+
+/** Says that the duration ended a run before all its iterations were due. Returns null otherwise. */
+export function cappedIterations({ run: { ended, plannedIterations = 0 }, books }: RunReport): string | null {
+  if (ended !== 'completed' || books.planned === null || books.planned >= plannedIterations) return null;
+  return `the duration ended the run after ${iterationsText(books.planned, plannedIterations)}`;
+}
+
+/** Returns, for example, "120 of 500 iterations". */
+export const iterationsText = (count: number, planned: number): string =>
+  `${formatCount(count)} of ${formatCounted(planned, 'iteration')}`;
+
+export const stageText = ({ stage }: RunProgress): string | null => (stage ? `running the ${stage}` : null);

@@ -1,0 +1,55 @@
+import type { LiveRun } from '../../load/result/progress.ts';
+import type { Period, StepReport } from '../../load/result/schema/report.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
+import { hasAnswers } from './times.ts';
+
+/** A step that got no response in the last seconds, although one is overdue. */
+export interface SilentStep {
+  /** With the name of its scenario, if the plan has several. */
+  readonly name: string;
+  readonly waiting: number;
+  /** Such as "no response in the last 5 s, 80 requests waiting". */
+  readonly text: string;
+}
+
+/** In the first second of a run, even a fast target may not have answered yet. */
+const minPeriodMs = 2_000;
+/** A response is overdue after this wait, or after the longer one if the step has not yet shown how long it takes. */
+const minWaitMs = 2_000;
+const minFirstWaitMs = 5_000;
+const minTimesUsual = 1.5;
+
+/**
+ * Returns the steps that get no response, the one with the most waiting requests first. The figures of the whole run hide
+ * them as long as other steps get responses. The caller escapes the names for its medium.
+ */
+export function silentSteps({
+  report: { scenarios },
+  recentSteps,
+}: Pick<LiveRun, 'report' | 'recentSteps'>): readonly SilentStep[] {
+  const silent = scenarios.flatMap((scenario, at) =>
+    scenario.steps.flatMap((step, index) => {
+      const recent = recentSteps[at]?.[index] ?? null;
+      if (recent === null) return [];
+      const { fromMs, toMs, waiting } = recent;
+      if (waiting === 0 || toMs - fromMs < minPeriodMs || isAnswered(recent) || !isOverdue(recent, step)) return [];
+      const name = scenarios.length > 1 ? `${scenario.name}: ${step.name}` : step.name;
+      const text = `no response in the last ${(toMs - fromMs) / 1_000} s, ${formatCounted(waiting, 'request')} waiting`;
+      return [{ name, waiting, text }];
+    }),
+  );
+  return silent.sort((one, other) => other.waiting - one.waiting);
+}
+
+/** A stream answers with its events, and a step that sends a WebSocket message succeeds without a time. */
+const isAnswered = ({ response, events = 0, requests, failed, notBuilt = 0 }: Period): boolean =>
+  hasAnswers(response) || events > 0 || requests + notBuilt > failed;
+
+/** In a period without answers, the response times are those of the requests that have waited for long. */
+function isOverdue({ response, errors }: Period, step: StepReport): boolean {
+  if (errors.timeout_error !== undefined) return true;
+  const usual = step.outcomes?.succeeded ?? step.response;
+  if (hasAnswers(usual)) return response.max >= Math.max(minWaitMs, usual.p95 * minTimesUsual);
+  // A stream that has sent events and has never ended may just be pausing.
+  return (step.stream?.events ?? 0) === 0 && response.max >= minFirstWaitMs;
+}

@@ -1,0 +1,40 @@
+import type { RunEvent, RunReport, Stall } from '../../load/result/schema/report.ts';
+import { formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+
+/** An event of the run, or a stall of its target. */
+export interface Happening extends Omit<RunEvent, 'kind'> {
+  readonly kind: RunEvent['kind'] | 'stall';
+}
+
+const lengthOf = ({ fromMs, toMs }: Stall): number => toMs - fromMs;
+
+export const stallText = (stall: Stall): string =>
+  `the target stalled for ${formatRunTime(lengthOf(stall))}, and requests waited up to ${formatMs(stall.longestWaitMs)}`;
+
+/** The charts mark all stalls, but more than these would bury the other events. */
+const maxStallsTold = 10;
+
+/** Returns the events and the longest stalls, in the order of time. */
+export function happeningsOf({ events = [], stalls = [] }: RunReport): readonly Happening[] {
+  const longest = stalls.toSorted((one, other) => lengthOf(other) - lengthOf(one)).slice(0, maxStallsTold);
+  const told = longest.map((stall): Happening => ({ atMs: stall.fromMs, kind: 'stall', text: stallText(stall) }));
+  return [...events, ...told].sort((one, other) => one.atMs - other.atMs);
+}
+
+/** Returns for how long the target stalled in a span of run time, by default the whole run. */
+export function stalledMs({ stalls = [] }: RunReport, { fromMs, toMs } = { fromMs: 0, toMs: Infinity }): number {
+  return stalls.reduce(
+    (sum, stall) => sum + Math.max(0, Math.min(toMs, stall.toMs) - Math.max(fromMs, stall.fromMs)),
+    0,
+  );
+}
+
+/** Sums up the stalls of a run. Returns null if there were none. */
+export function stallsText(report: RunReport): string | null {
+  const { stalls = [] } = report;
+  if (stalls.length === 0) return null;
+  const length = formatRunTime(stalledMs(report));
+  return stalls.length === 1
+    ? `the target stalled for ${length}, at ${formatRunTime(stalls[0]!.fromMs)}`
+    : `the target stalled ${formatCount(stalls.length)} times, for ${length} in all`;
+}

@@ -1,0 +1,43 @@
+import type { GroupReport, RunReport, ScenarioReport, StepReport } from '../../load/result/schema/report.ts';
+import { formatCount } from '../../lib/text/format-number.ts';
+
+interface Named {
+  readonly scenario: string;
+  /** The name, after that of the scenario if the plan has several. */
+  readonly title: string;
+}
+
+export type NamedStep = StepReport & Named;
+type Scenarios = Pick<RunReport, 'scenarios'>;
+
+/** Lists the steps of all scenarios, in the order of the plan. */
+export const stepsOf = (report: Scenarios): readonly NamedStep[] => partsOf(report, ({ steps }) => steps);
+
+export const groupsOf = (report: Scenarios): readonly (GroupReport & Named)[] =>
+  partsOf(report, ({ groups = [] }) => groups);
+
+function partsOf<Part extends { readonly name: string }>(
+  { scenarios }: Scenarios,
+  listOf: (scenario: ScenarioReport) => readonly Part[],
+): readonly (Part & Named)[] {
+  return scenarios.flatMap((each) =>
+    listOf(each).map((part) => ({
+      ...part,
+      scenario: each.name,
+      title: scenarios.length > 1 ? `${each.name} / ${part.name}` : part.name,
+    })),
+  );
+}
+
+/** Chooses the steps that failed most often, then the slowest ones. They stay in the order of the plan. */
+export function notableSteps(steps: readonly NamedStep[], count: number): readonly NamedStep[] {
+  const worstFirst = steps.toSorted((a, b) => b.failed - a.failed || b.response.p95 - a.response.p95);
+  const chosen = new Set(worstFirst.slice(0, count));
+  return steps.filter((step) => chosen.has(step));
+}
+
+/** Returns, for example, "200 × 1,204, 503 × 12". */
+export const statusesText = (statuses: StepReport['statuses']): string =>
+  Object.entries(statuses)
+    .map(([status, count]) => `${status} × ${formatCount(count)}`)
+    .join(', ');

@@ -1,0 +1,84 @@
+import type { RunPeriod, RunReport } from '../../load/result/schema/report.ts';
+import { formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
+import { errorsByCount } from '../text/measurement-sections.ts';
+import { happeningsOf } from './stalls.ts';
+
+export interface Moment {
+  readonly atMs: number;
+  /** A sentence without a full stop. It may contain what users wrote. */
+  readonly text: string;
+  /** Charts mark what happened between the start and the end with this number, counted from 1. */
+  readonly mark: number | null;
+}
+
+type Told = Omit<Moment, 'mark'>;
+
+/** A shorter pause is no more than a slow response. */
+const minSilenceMs = 2_000;
+/** With a slow target and a low rate, there is a pause before every response. */
+const maxSilences = 3;
+
+/** Tells what happened to the run and to its target, in the order of time. */
+export function storyOf(report: RunReport): readonly Moment[] {
+  const { run, verdict, timeline = [] } = report;
+  if (verdict.kind === 'aborted' || run.startedAt === null) return [];
+  const between = [
+    ...(report.events ? happeningsOf(report) : eventsOfOlderNode(report)),
+    ...(run.rules === undefined ? silences(timeline) : []),
+    ...firstFailure(timeline),
+  ];
+  const end = run.ended === null ? [] : [{ atMs: run.durationMs, text: endOf(run), mark: null }];
+  return [
+    { atMs: 0, text: startOf(report), mark: null },
+    ...between.sort((a, b) => a.atMs - b.atMs).map(({ atMs, text }, index) => ({ atMs, text, mark: index + 1 })),
+    ...end,
+  ].sort((a, b) => a.atMs - b.atMs);
+}
+
+function startOf({ run, missing }: RunReport): string {
+  const load = run.load === undefined ? '' : `: ${run.load}`;
+  return `the load started${load}${missing.length === 0 ? '' : `; not connected: ${missing.join(', ')}`}`;
+}
+
+function endOf({ state, ended }: RunReport['run']): string {
+  if (ended === 'completed') return 'the load ended as planned';
+  return state === 'aborted' ? `the run was aborted: ${ended ?? ''}` : 'the load ended early';
+}
+
+function eventsOfOlderNode({ nodes, stripeChanges, withoutMajority }: RunReport): readonly Told[] {
+  return [
+    ...nodes.flatMap(({ node, lost }) => (lost === null ? [] : [{ atMs: lost.fromMs, text: `node ${node} was lost` }])),
+    ...stripeChanges.map(({ fromMs, reason }) => ({ atMs: fromMs, text: reason })),
+    ...withoutMajority.map(({ fromMs, toMs }) => ({
+      atMs: fromMs,
+      text: `no iterations could start until ${formatRunTime(toMs)}, because the cluster had no majority`,
+    })),
+  ];
+}
+
+/** Finds the longest times in which requests were waiting and none got a response, for a run that has no `stalls`. */
+function silences(timeline: readonly RunPeriod[]): readonly Told[] {
+  const spans: { fromMs: number; toMs: number; waiting: number }[] = [];
+  for (const { fromMs, toMs, waiting, response } of timeline) {
+    if (response.count > 0 || waiting < 1) continue;
+    const last = spans.at(-1);
+    if (last?.toMs === fromMs) Object.assign(last, { toMs, waiting: Math.max(last.waiting, waiting) });
+    else spans.push({ fromMs, toMs, waiting });
+  }
+  return spans
+    .map(({ fromMs, toMs, waiting }) => ({ atMs: fromMs, lengthMs: toMs - fromMs, waiting: Math.round(waiting) }))
+    .filter(({ lengthMs }) => lengthMs >= minSilenceMs)
+    .sort((a, b) => b.lengthMs - a.lengthMs)
+    .slice(0, maxSilences)
+    .map(({ atMs, lengthMs, waiting }) => ({
+      atMs,
+      text: `no response arrived for ${formatRunTime(lengthMs)}, with up to ${formatCounted(waiting, 'request')} waiting`,
+    }));
+}
+
+function firstFailure(timeline: readonly RunPeriod[]): readonly Told[] {
+  const first = timeline.find(({ failed }) => failed > 0);
+  if (first === undefined) return [];
+  const causes = errorsByCount(first.errors).map(([cause]) => cause);
+  return [{ atMs: first.fromMs, text: `the first requests failed (${causes.join(', ')})` }];
+}

@@ -1,0 +1,50 @@
+import { shortName } from '../../load/plan/values/units.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { featureFacts } from './feature-text.ts';
+import { capitalized, formatCount, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import { onceFacts } from './once-text.ts';
+import { attemptsOf, formatTime } from './times.ts';
+import { connectionsText } from './usage-text.ts';
+import { runTimeText } from './verdict-text.ts';
+
+export const planNameOf = ({ run }: RunReport): string => shortName(run.planName) ?? 'Unnamed plan';
+
+/** Returns the name of the plan, or its target if it has none. */
+export const titleOf = (report: RunReport): string =>
+  shortName(report.run.planName ?? report.run.target ?? null) ?? planNameOf(report);
+
+/** Lists what identifies the run, as labels and values. */
+export function factsOf(report: RunReport): readonly (readonly [label: string, value: string])[] {
+  const { run, nodes, totals } = report;
+  const nodeCount = new Set(nodes.map(({ node }) => node)).size;
+  return Object.entries({
+    Target: run.target ?? null,
+    Run: run.id,
+    Tenant: run.tenant,
+    Started: run.startedAt?.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC') ?? null,
+    Duration: runTimeText(run),
+    Load: run.load ?? null,
+    Nodes: nodeCount === 0 ? null : formatCount(nodeCount),
+    Connections: totals.connections === undefined ? null : connectionsText(totals.connections),
+    ...Object.fromEntries(
+      [...onceFacts(report), ...featureFacts(report)].map(([label, text]) => [capitalized(label), text]),
+    ),
+  }).filter((fact): fact is [string, string] => fact[1] !== null);
+}
+
+export interface KeyFigure {
+  readonly label: string;
+  readonly value: string;
+  readonly isBad?: boolean;
+}
+
+/** The figures that people look for first. */
+export function keyFigures({ totals }: RunReport): readonly KeyFigure[] {
+  const { requests, failedRequests, requestsPerSecond, response } = totals;
+  return [
+    { label: 'Requests', value: formatCount(requests) },
+    { label: 'Per second', value: formatRate(requestsPerSecond) },
+    { label: 'Failed', value: formatShare(failedRequests, attemptsOf(totals)), isBad: failedRequests > 0 },
+    ...(['p50', 'p95', 'p99'] as const).map((label) => ({ label, value: formatTime(response, label) })),
+  ];
+}

@@ -1,0 +1,115 @@
+import { hasLoadRates } from '../../load/result/rates.ts';
+import type { Breakdown, Percentiles, Rank, RunReport } from '../../load/result/schema/report.ts';
+import { formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
+
+/** Response times and shares of failures in words that do not flatter the target. */
+
+export type Times = Omit<Percentiles, 'p999'>;
+export type TimeName = Exclude<Rank, 'p999'> | 'mean';
+
+/** Returns whether the value includes requests without an answer, which might have taken any longer time. */
+export const isLowerBound = ({ unanswered = 0, atLeast = [] }: Times, name: TimeName): boolean =>
+  name === 'mean' ? unanswered > 0 : atLeast.includes(name);
+
+/** Formats a time, or a lower bound as "≥ 2.00 s". */
+export const formatBound = (ms: number, isAtLeast = false): string => `${isAtLeast ? '≥ ' : ''}${formatMs(ms)}`;
+
+/** Formats a percentile, which does not exist without requests. */
+export const formatTime = (times: Times | null | undefined, name: TimeName): string =>
+  times == null || times.count === 0 ? '-' : formatBound(times[name], isLowerBound(times, name));
+
+export const timesText = (times: Times): string =>
+  (['p50', 'p95', 'p99', 'max'] as const).map((each) => `${each} ${formatTime(times, each)}`).join(', ');
+
+/** Like `formatTime`, for a narrow column: 12.3ms. */
+export const compactTime = (times: Times | undefined, name: TimeName): string =>
+  formatTime(times, name).replaceAll(' ', '');
+
+export const hasAnswers = ({ count, unanswered = 0 }: Times): boolean => count > unanswered;
+
+interface Attempts {
+  readonly requests: number;
+  readonly notBuilt?: number | undefined;
+}
+
+/** Returns what failures are a share of: a step that could not be built has failed, but it is no request. */
+export const attemptsOf = ({ requests, notBuilt = 0 }: Attempts): number => requests + notBuilt;
+
+export const failedShare = (counts: Attempts & { readonly failed: number }): string =>
+  formatShare(counts.failed, attemptsOf(counts));
+
+/** Smaller differences are within what two samples of the same times show. */
+const minRatio = 1.25;
+const minDifferenceMs = 1;
+
+/** Returns the times of successful and of failed requests if they differ, and otherwise nothing. */
+export function differingOutcomes({
+  outcomes,
+  failed: failures,
+  notBuilt = 0,
+}: Breakdown & { readonly failed: number }): readonly (readonly [outcome: string, times: Times])[] {
+  if (outcomes === undefined || outcomes.succeeded.count === 0 || outcomes.failed.count === 0) return [];
+  const { succeeded, failed } = outcomes;
+  const differs = (name: 'p50' | 'p95'): boolean => {
+    const [low, high] = [Math.min(succeeded[name], failed[name]), Math.max(succeeded[name], failed[name])];
+    return high > low * minRatio && high - low > minDifferenceMs;
+  };
+  if (!differs('p50') && !differs('p95')) return [];
+  // A refused request, for one, has no time, so this row may count fewer than have failed.
+  return [
+    ['succeeded', succeeded],
+    [failed.count < failures - notBuilt ? 'failed, with a time' : 'failed', failed],
+  ];
+}
+
+/** Says what the response times include as a lower bound, and what they leave out. These belong next to the percentiles. */
+export function timeNotes(report: RunReport): readonly string[] {
+  const { unanswered = 0 } = report.totals.response;
+  const missing = missingTimes(report);
+  return [
+    ...(unanswered > 0
+      ? [`≥ is a lower bound: ${formatCounted(unanswered, 'request')} waited in vain for an answer.`]
+      : []),
+    ...(missing.length > 0 ? [`Not included in these times: ${missing.join(', ')}.`] : []),
+    ...(hasInflatedRates(report)
+      ? ['The rates are too high: by the rules of an earlier release, they include requests after the end of the load.']
+      : []),
+  ];
+}
+
+/** Returns whether a run by earlier rules has more than 5 % of its requests after the second that follows its load. */
+function hasInflatedRates({ run, totals, timeline = [] }: RunReport): boolean {
+  const later = timeline.filter(({ fromMs }) => fromMs >= run.durationMs + 1_000);
+  return !hasLoadRates(run) && later.reduce((sum, { requests }) => sum + requests, 0) > totals.requests * 0.05;
+}
+
+function missingTimes({ run, totals, books, nodes, scenarios }: RunReport): readonly string[] {
+  const { requests, response, errors } = totals;
+  const notBuilt = totals.notBuilt ?? errors.template_error ?? 0;
+  // Their responses may have arrived, but the lost node cannot report them, so they do not count against the target.
+  const whenLost = nodes
+    .filter(({ state }) => state === 'lost')
+    .reduce((sum, node) => sum + node.books.fired - node.books.answered - node.books.failed, 0);
+  // By the first rules, no request without a response has a time, and a step that was not built is a request.
+  const hasFirstRules = run.rules === undefined;
+  // A step that only sends a WebSocket message succeeds without a time.
+  const untimed = scenarios
+    .flatMap(({ steps }) => steps)
+    .reduce((sum, step) => sum + (step.response.count === 0 ? attemptsOf(step) - step.failed : 0), 0);
+  const failed = Math.max(0, requests - response.count - untimed - (hasFirstRules ? notBuilt : 0));
+  // While the run is in progress, these are simply in flight.
+  const atEnd = hasFirstRules && run.ended !== null ? books.unanswered - whenLost : 0;
+  const parts = [
+    [failed, 'request', 'that failed without a response'],
+    [notBuilt, 'step', 'that could not be built'],
+    [atEnd, 'iteration', 'unanswered at the end'],
+    [whenLost, 'iteration', 'in flight on a node that was lost'],
+  ] as const;
+  return parts.filter(([count]) => count > 0).map(([count, noun, rest]) => `${formatCounted(count, noun)} ${rest}`);
+}
+
+/** Returns why a report has no phases and no examples, or null if it has them. */
+export const firstRulesNote = ({ run }: RunReport): string | null =>
+  run.rules === undefined
+    ? 'This run was counted by the rules of an earlier release, so it has no phases and no examples.'
+    : null;

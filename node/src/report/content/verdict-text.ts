@@ -1,0 +1,61 @@
+import type { RunReport, Verdict } from '../../load/result/schema/report.ts';
+import { formatRunTime } from '../../lib/text/format-number.ts';
+
+/**
+ * How far the measurements can be trusted, in words. It says nothing about the target, so it has no colour of its own. The
+ * texts contain names, so the caller escapes them for its medium.
+ */
+export interface VerdictText {
+  /** In capitals, such as "VALID" or "DEGRADED, AND STOPPED at 5.4 s of 20.0 s". */
+  readonly title: string;
+  /** What the title means, such as "the load was sent as planned, and all measurements arrived". */
+  readonly meaning: string;
+  /** The title and its meaning as one sentence, without a full stop. */
+  readonly sentence: string;
+  /** The reasons, followed by the notes. */
+  readonly reasons: readonly string[];
+}
+
+/** Puts the verdict of a report into the words that the terminal, the page and the report files share. */
+export function verdictText(report: RunReport): VerdictText {
+  const [title, meaning] = wordsOf(report);
+  const { reasons, notes = [] } = report.verdict;
+  const marked = notes.map((note) => `note: ${note}`);
+  return { title, meaning, sentence: `${title}: ${meaning}`, reasons: [...reasons, ...marked] };
+}
+
+/** Returns how long the run took, such as "20.0 s", or "5.4 s of 20.0 s" if it has not reached its planned end. */
+export function runTimeText({ durationMs, plannedDurationMs, plannedIterations }: RunReport['run']): string {
+  const reached = formatRunTime(durationMs);
+  return durationMs >= plannedDurationMs || plannedIterations !== undefined
+    ? reached
+    : `${reached} of ${formatRunTime(plannedDurationMs)}`;
+}
+
+function wordsOf({ run, verdict: { kind, limitedBy } }: RunReport): readonly [title: string, meaning: string] {
+  if (kind === 'aborted') return ['ABORTED before the start', meanings.aborted];
+  const word = kind === 'running' ? 'VALID' : kind.toUpperCase();
+  const meaning = limitedBy === undefined ? meanings[kind] : limits[limitedBy];
+  // While the run is in progress, the verdict can still change.
+  if (run.ended === null) return [`${word} SO FAR`, meaning];
+  if (run.ended !== 'stopped' || run.durationMs >= run.plannedDurationMs) return [word, meaning];
+  // If a run was stopped early, the verdict covers only the time up to the stop.
+  if (kind === 'valid') return [`VALID UNTIL IT WAS STOPPED at ${runTimeText(run)}`, `until then, ${meanings.valid}`];
+  return [`${word}, AND STOPPED at ${runTimeText(run)}`, meaning];
+}
+
+const meanings = {
+  valid: 'the load was sent as planned, and all measurements arrived',
+  running: 'the load is being sent as planned',
+  'generator-limited': 'the generators could not send the load as planned',
+  degraded: 'part of the load or of the measurements is missing',
+  aborted: 'no load was sent',
+} as const satisfies Record<Verdict['kind'], string>;
+
+const limits = {
+  inFlight: 'the target answers too slowly for this rate, or workers is too low',
+  stall: 'a stall of the target kept the load from being sent as planned',
+} as const satisfies Record<NonNullable<Verdict['limitedBy']>, string>;
+
+/** Returns whether the verdict says that the figures do not describe the planned load. */
+export const isDoubtful = ({ kind }: Verdict): boolean => kind === 'degraded' || kind === 'generator-limited';

@@ -1,0 +1,152 @@
+import { csvLine } from '../lib/escape/csv.ts';
+import { errorCategories } from '../load/measure/measurements.ts';
+import { phases } from '../load/measure/phases.ts';
+import { requestRateOf } from '../load/result/rates.ts';
+import type { Breakdown, Features, Percentiles, RunReport, StepReport } from '../load/result/schema/report.ts';
+import { headlineOf } from './content/headline.ts';
+import { stalledMs } from './content/stalls.ts';
+import { groupsOf, stepsOf } from './content/steps.ts';
+import { requestsOfRegion, requestsOfRun } from './tables/tables.ts';
+
+const times = ['min', 'mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
+const firstColumns = ['run_id', 'scope', 'region', 'scenario', 'step', 'from_ms', 'to_ms', 'requests', 'failed'];
+
+/** How every such file begins, after a byte-order mark if it has one. */
+export const csvStart = csvLine(firstColumns);
+
+interface CsvRow extends Breakdown, Features {
+  readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group';
+  readonly events?: number;
+  readonly openWebSockets?: number;
+  readonly outcome?: string;
+  readonly heldPerSecond?: number;
+  readonly stalledMs?: number;
+  readonly region?: string;
+  readonly scenario?: string;
+  readonly name?: string;
+  readonly fromMs?: number;
+  readonly toMs?: number;
+  readonly requests: number;
+  readonly failed: number;
+  readonly errors: StepReport['errors'];
+  readonly response: Partial<Percentiles> | null;
+}
+
+type LaterColumn = readonly [
+  name: string,
+  cellOf: (row: CsvRow, run: RunReport['run']) => string | number | null | undefined,
+];
+
+const timeColumns = (name: string, timesOf: (row: CsvRow) => Percentiles | undefined): readonly LaterColumn[] =>
+  (['p50', 'p95', 'p99'] as const).map((time) => [
+    `${name}_${time}_ms`,
+    (row) => (timesOf(row)?.count ? rounded(timesOf(row)?.[time]) : null),
+  ]);
+
+const firstCauses = errorCategories.slice(0, errorCategories.indexOf('local_error') + 1);
+const laterCauses = errorCategories.slice(firstCauses.length);
+
+/** These come last, so that the columns of earlier releases keep their positions. */
+const laterColumns: readonly LaterColumn[] = [
+  ['target', (_row, { target }) => target],
+  ['outcome', ({ outcome }) => outcome],
+  ['not_built', ({ notBuilt = 0 }, { rules }) => rules && notBuilt],
+  ['unanswered', ({ response }, { rules }) => rules && (response?.unanswered ?? 0)],
+  ['lower_bounds', ({ response }) => response?.atLeast?.join(' ')],
+  ...timeColumns('succeeded', ({ outcomes }) => outcomes?.succeeded),
+  ...timeColumns('failed', ({ outcomes }) => outcomes?.failed),
+  ...phases.map((phase): LaterColumn => [
+    `${phase.replace(/[A-Z]/, (letter) => `_${letter.toLowerCase()}`)}_ms`,
+    (row) => rounded(row.phases?.[phase]?.perRequest),
+  ]),
+  ['stalled_ms', (row, { rules }) => rules && rounded(row.stalledMs)],
+  ...laterCauses.map((cause): LaterColumn => [cause, ({ errors }) => errors[cause] ?? 0]),
+  ['retries', ({ retries }) => retries?.requests],
+  ['retried_steps', ({ retries }) => retries?.steps],
+  ['http1_responses', ({ httpVersions }) => httpVersions?.['1.1']],
+  ['http2_responses', ({ httpVersions }) => httpVersions?.['2']],
+  ['events', ({ stream, events }) => stream?.events ?? events],
+  ['stream_events_per_second', ({ stream }) => rounded(stream?.eventsPerSecond ?? undefined)],
+  ...timeColumns('first_event', ({ stream }) => stream?.firstEvent),
+  ...timeColumns('event_gap', ({ stream }) => stream?.eventGap),
+  ['messages_sent', ({ webSocket }) => webSocket?.messagesSent],
+  ['messages_received', ({ webSocket }) => webSocket?.messagesReceived],
+  ['messages_dropped', ({ webSocket }) => webSocket?.messagesDropped],
+  ['open_websockets', ({ openWebSockets }) => openWebSockets],
+  ['held_iterations_per_second', ({ heldPerSecond }) => rounded(heldPerSecond)],
+];
+
+/** Renders one table with a row for the run and for each step, region, period and group (docs/reference/reports.md). */
+export function renderCsv(report: RunReport): string {
+  const header = [
+    ...firstColumns,
+    'requests_per_second',
+    ...times.map((time) => `${time}_ms`),
+    ...firstCauses,
+    ...laterColumns.map(([name]) => name),
+  ];
+  const lines = [header, ...rowsOf(report).map((row) => cellsOf(row, report.run))].map(csvLine);
+  const text = `${lines.join('\n')}\n`;
+  // Excel needs the mark to recognize UTF-8, but it is in the way of scripts.
+  return /[^\n -~]/.test(text) ? `\ufeff${text}` : text;
+}
+
+function rowsOf(report: RunReport): readonly CsvRow[] {
+  const { regions, timeline = [], totals } = report;
+  return [
+    {
+      scope: 'run',
+      outcome: headlineOf(report).outcome,
+      stalledMs: stalledMs(report),
+      ...(report.held && { heldPerSecond: report.held.ratePerSecond ?? 0 }),
+      ...requestsOfRun(report),
+      errors: totals.errors,
+    },
+    ...stepsOf(report).map((step) => ({ scope: 'step' as const, ...step })),
+    ...(regions.length > 1 ? regions : []).flatMap((each) => {
+      const { region } = each;
+      const steps = stepsOf(each);
+      const errors = Object.fromEntries(
+        errorCategories.map((cause) => [cause, steps.reduce((sum, step) => sum + (step.errors[cause] ?? 0), 0)]),
+      );
+      return [
+        { scope: 'region' as const, region, ...requestsOfRegion(each), errors },
+        ...steps.map((step) => ({ scope: 'region_step' as const, region, ...step })),
+      ];
+    }),
+    ...timeline.map((period) => ({ scope: 'period' as const, ...period, stalledMs: stalledMs(report, period) })),
+    ...groupsOf(report).map(({ scenario, name, failed, duration, duringLoad }) => ({
+      scope: 'group' as const,
+      scenario,
+      name,
+      requests: duration.count,
+      failed,
+      errors: {},
+      response: duration,
+      ...(duringLoad && { duringLoad }),
+    })),
+  ];
+}
+
+function cellsOf(row: CsvRow, run: RunReport['run']): readonly (string | number | null)[] {
+  const { scope, region = null, scenario = null, name = null, fromMs = 0, toMs = run.durationMs } = row;
+  const { requests, failed, errors, response } = row;
+  const perSecond = toMs > fromMs ? requestRateOf(row, { durationMs: toMs - fromMs }) : undefined;
+  return [
+    run.id,
+    scope,
+    region,
+    scenario,
+    name,
+    rounded(fromMs),
+    rounded(toMs),
+    requests,
+    failed,
+    rounded(perSecond),
+    ...times.map((time) => (response?.count === 0 ? null : rounded(response?.[time]))),
+    ...firstCauses.map((cause) => errors[cause] ?? 0),
+    ...laterColumns.map(([, cellOf]) => cellOf(row, run) ?? null),
+  ];
+}
+
+const rounded = (value: number | undefined): number | null => (value === undefined ? null : Number(value.toFixed(3)));

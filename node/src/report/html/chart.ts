@@ -1,0 +1,183 @@
+import { type Markup, markup, type MarkupPart } from '../../lib/escape/markup.ts';
+import type { Moment } from '../content/story.ts';
+import { formatRunTime } from '../../lib/text/format-number.ts';
+import type { Span } from './columns.ts';
+import type { Scale } from './scales.ts';
+import { type Color, colors, seriesColors } from '../series-colors.ts';
+
+/**
+ * Shapes are drawn in a square of this size, which is stretched to the chart. Labels are placed in percent instead, so a
+ * chart fits any width without a script, and its text keeps its size.
+ */
+const size = 1_000;
+
+export const xOf = (scale: Scale, value: number): number => Math.round(scale.at(value) * size);
+export const yOf = (scale: Scale, value: number): number => Math.round((1 - scale.at(value)) * size);
+const percent = (share: number): string => `${Number((share * 100).toFixed(2))}%`;
+
+/** The attribute applies where a CI system blocks style sheets; the class adapts the colour to a dark page. */
+export const painted = (color: Color): Markup => markup`class="${color}" color="${colors[color][0]}"`;
+
+/** An entry of a legend. */
+export const key = (name: string, color: Color): Markup =>
+  markup`<span><svg ${painted(color)} aria-hidden="true" width="9" height="9"><rect width="9" height="9" fill="currentColor"/></svg> ${name}</span> `;
+
+/** A vertical line with a label above the chart. */
+export interface Mark {
+  readonly value: number;
+  readonly label: string;
+  readonly tip: string;
+  /** Of the line. */
+  readonly color?: Color;
+}
+
+/** What the pointer shows between two values of the horizontal axis. */
+export interface Tip {
+  readonly from: number;
+  readonly to: number;
+  readonly text: string;
+}
+
+export interface Chart {
+  readonly title: string;
+  readonly note?: string;
+  readonly x: Scale;
+  readonly y: Scale;
+  readonly shapes: MarkupPart;
+  readonly legend?: readonly { readonly name: string; readonly color: Color }[];
+  readonly marks: readonly Mark[];
+  readonly tips?: readonly Tip[];
+  readonly isSmall?: boolean;
+  /** The time after this is shaded, because rates fall there without any fault of the target. */
+  readonly loadEndMs?: number;
+  readonly stalls?: readonly Span[];
+}
+
+const maxLabelsOnPhone = 6;
+
+export function chart({
+  title,
+  note,
+  x,
+  y,
+  shapes,
+  legend = [],
+  marks,
+  tips = [],
+  isSmall,
+  loadEndMs,
+  stalls = [],
+}: Chart): Markup {
+  const loadEnd = loadEndMs === undefined ? size : xOf(x, loadEndMs);
+  const afterLoad =
+    loadEnd === size ? null : markup`<rect x="${loadEnd}" width="${size - loadEnd}" height="${size}" opacity=".12"/>`;
+  const stalled = boxes(
+    stalls.map(({ fromMs, toMs }) => ({ left: xOf(x, fromMs), right: xOf(x, toMs), top: 0, bottom: size })),
+    seriesColors.stall,
+    0.12,
+  );
+  const keys = legend.map(({ name, color }) => key(name, color));
+  const rows = y.ticks.map(({ value, label }) => {
+    const at = percent(1 - y.at(value));
+    return markup`<line x2="100%" y1="${at}" y2="${at}" stroke="currentColor" opacity=".18"/><text x="-6" y="${at}" dy="4" text-anchor="end">${label}</text>`;
+  });
+  const columns = x.ticks.map(
+    ({ value, label }, index) =>
+      markup`<text${x.ticks.length > maxLabelsOnPhone && index % 2 === 1 ? markup` class="minor"` : null} x="${percent(x.at(value))}" y="100%" dy="17" text-anchor="middle">${label}</text>`,
+  );
+  const areas = tips.map(
+    ({ from, to, text }) =>
+      markup`<rect x="${xOf(x, from)}" width="${xOf(x, to) - xOf(x, from)}" height="${size}"><title>${text}</title></rect>`,
+  );
+  // The line breaks make room for the labels where the style sheet is blocked, as it is by Jenkins.
+  return markup`<figure><figcaption><strong>${title}</strong> <span>${keys}</span></figcaption>
+<div class="plot"><br><svg role="img" aria-label="${title}" width="100%" height="${isSmall === true ? 110 : 190}" overflow="visible" font-size="11" fill="currentColor">${rows}${columns}
+${stretched(markup`${afterLoad}${stalled}${shapes}<g class="tips" fill-opacity="0">${areas}</g>`)}${marksOf(marks, x)}</svg><br><br></div>
+${note === undefined ? null : markup`<p class="note">${note}</p>`}</figure>\n`;
+}
+
+/** Returns shapes without axes, small enough for a cell of a table. */
+export function sparkline(shapes: MarkupPart): Markup {
+  return markup`<svg aria-hidden="true" width="96" height="18" overflow="visible"><line x2="96" y1="18" y2="18" stroke="currentColor" opacity=".18"/>${stretched(shapes)}</svg>`;
+}
+
+const stretched = (shapes: MarkupPart): Markup =>
+  markup`<svg viewBox="0 0 ${size} ${size}" preserveAspectRatio="none" overflow="visible">${shapes}</svg>`;
+
+/** Labels that are closer than this share of the width would overlap on a phone. */
+const minLabelDistance = 0.02;
+const labelWidthPerCharacter = 0.022;
+/** A run may have a thousand events, whose lines would cover the chart. */
+const maxShownOfGroup = 4;
+
+function marksOf(marks: readonly Mark[], x: Scale): readonly Markup[] {
+  const groups: Mark[][] = [];
+  for (const mark of marks) {
+    const group = groups.at(-1) ?? [];
+    const [first] = group;
+    const room = minLabelDistance + labelWidthPerCharacter * mark.label.length * Math.min(2, group.length);
+    if (first !== undefined && x.at(mark.value) - x.at(first.value) < room) group.push(mark);
+    else groups.push([mark]);
+  }
+  return groups.map((group) => {
+    const [first] = group as [Mark];
+    const last = group.at(-1)!;
+    const drawn = group.length > maxShownOfGroup ? [first, last] : group;
+    const lines = [...new Map(drawn.map(({ value, color }) => [percent(x.at(value)), color]))].map(
+      ([at, color]) =>
+        markup`<line${color ? markup` ${painted(color)}` : null} x1="${at}" x2="${at}" y1="-3" y2="100%" stroke="currentColor" stroke-dasharray="3 3"/>`,
+    );
+    const label = first.label === last.label ? first.label : `${first.label}–${last.label}`;
+    const tips = group.slice(0, maxShownOfGroup).map(({ tip }) => tip);
+    return markup`<g class="mark"><title>${tips.join('; ')}</title>${lines}<text x="${percent(x.at(first.value))}" y="-7" text-anchor="middle">${label}</text></g>`;
+  });
+}
+
+/** Marks the numbered moments of the story. */
+export function storyMarks(story: readonly Moment[]): readonly Mark[] {
+  return story.flatMap(({ atMs, mark, text }) =>
+    mark === null ? [] : [{ value: atMs, label: String(mark), tip: `${formatRunTime(atMs)}: ${text}` }],
+  );
+}
+
+/** A value over a span of time. Null: nothing was measured. */
+export interface Point extends Span {
+  readonly value: number | null;
+}
+
+/** Draws a line through the middle of each span. It is interrupted where there is no value or no span. */
+export function line(points: readonly Point[], x: Scale, y: Scale, color: Color): Markup {
+  const joins = (a: Point | undefined, b: Point | undefined): boolean =>
+    a?.value != null && b?.value != null && a.toMs === b.fromMs;
+  const path = points.map((point, index) => {
+    if (point.value === null) return '';
+    const height = yOf(y, point.value);
+    const start = joins(points[index - 1], point) ? '' : `M${xOf(x, point.fromMs)} ${height}`;
+    const end = joins(point, points[index + 1]) ? '' : `H${xOf(x, point.toMs)}`;
+    return `${start} ${xOf(x, (point.fromMs + point.toMs) / 2)} ${height}${end}`;
+  });
+  return markup`<path ${painted(color)} d="${path.join('')}" fill="none" stroke="currentColor" stroke-width="1.6" stroke-linejoin="round" stroke-linecap="round" vector-effect="non-scaling-stroke"/>`;
+}
+
+/** Draws adjacent bins as one translucent shape with an outline, so that several can lie over each other. */
+export function area(bins: readonly (Span & { readonly value: number })[], x: Scale, y: Scale, color: Color): Markup {
+  const steps = bins.map(({ toMs, value }) => `V${yOf(y, value)}H${xOf(x, toMs)}`).join('');
+  return markup`<path ${painted(color)} d="M${xOf(x, bins[0]?.fromMs ?? 0)} ${size}${steps}V${size}" fill="currentColor" fill-opacity=".28" stroke="currentColor" stroke-width="1.4" vector-effect="non-scaling-stroke"/>`;
+}
+
+export interface Box {
+  readonly left: number;
+  readonly right: number;
+  readonly top: number;
+  readonly bottom: number;
+}
+
+/** Fills rectangles. None is so small that it disappears. */
+export function boxes(all: readonly Box[], color: Color, opacity = 1): Markup | null {
+  if (all.length === 0) return null;
+  const path = all.map(
+    ({ left, right, top, bottom }) =>
+      `M${left} ${bottom}H${Math.max(right, left + 2)}V${Math.min(top, bottom - 6)}H${left}z`,
+  );
+  return markup`<path ${painted(color)} d="${path.join('')}" fill="currentColor" opacity="${opacity}" shape-rendering="crispEdges"/>`;
+}

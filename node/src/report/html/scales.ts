@@ -1,0 +1,77 @@
+import { formatCount } from '../../lib/text/format-number.ts';
+
+/** An axis of a chart. */
+export interface Scale {
+  /** Returns where a value lies on the axis, from 0 to 1. */
+  readonly at: (value: number) => number;
+  readonly ticks: readonly { readonly value: number; readonly label: string }[];
+}
+
+const clamped = (share: number): number => Math.min(1, Math.max(0, share));
+const short = (value: number): string => String(Number(value.toPrecision(3)));
+
+/** Labels a tick in few characters: 0.5, 2,000, 50k, 1.5M. */
+export function countLabel(value: number): string {
+  if (value >= 1e6) return `${short(value / 1e6)}M`;
+  if (value >= 1e4) return `${short(value / 1e3)}k`;
+  return value >= 1e3 ? formatCount(value) : short(value);
+}
+
+export const msLabel = (ms: number): string => (ms >= 1_000 ? `${short(ms / 1_000)} s` : `${short(ms)} ms`);
+
+/** Math.max would overflow the stack with a long list. */
+export const highest = (values: readonly number[]): number => values.reduce((most, value) => Math.max(most, value), 0);
+
+/** Returns an axis from 0 to a round number above `max`. */
+export function linearScale(max: number, label: (value: number) => string): Scale {
+  // The margin keeps a constant line away from the upper edge.
+  const needed = max > 0 ? max * 1.04 : 1;
+  const magnitude = 10 ** Math.floor(Math.log10(needed / 5));
+  const step = magnitude * ([1, 2, 2.5, 5].find((factor) => factor * magnitude * 5 >= needed) ?? 10);
+  const steps = Math.ceil(needed / step);
+  return {
+    at: (value) => clamped(value / (steps * step)),
+    ticks: Array.from({ length: steps + 1 }, (_, index) => ({ value: index * step, label: label(index * step) })),
+  };
+}
+
+/** Returns a logarithmic axis for response times, which begins and ends at round numbers. */
+export function logScale(minMs: number, maxMs: number): Scale {
+  const least = Math.max(0.001, minMs);
+  const most = Math.max(least * 2, maxMs);
+  const decades = Math.log10(most / least);
+  const round = (factors: readonly number[]): readonly number[] =>
+    Array.from({ length: 13 }, (_, index) => factors.map((factor) => factor * 10 ** (index - 3))).flat();
+  const ends = round([1, 2, 5]);
+  const low = ends.findLast((value) => value <= least) ?? least;
+  const high = ends.find((value) => value >= most) ?? most;
+  const ticks = (decades > 3.3 ? round([1]) : decades > 2 ? round([1, 3]) : ends).filter(
+    (value) => value >= low && value <= high,
+  );
+  return {
+    at: (value) => clamped(Math.log(value / low) / Math.log(high / low)),
+    ticks: ticks.map((value) => ({ value, label: msLabel(value) })),
+  };
+}
+
+const timeUnits = [
+  { name: 's', ms: 1_000, steps: [1, 2, 5, 10, 15, 30] },
+  { name: 'min', ms: 60_000, steps: [1, 2, 5, 10, 15, 30] },
+  { name: 'h', ms: 3_600_000, steps: [1, 2, 4, 6, 12] },
+  { name: 'd', ms: 86_400_000, steps: [1, 2, 5] },
+] as const;
+/** More labels would run into each other on a phone. */
+const maxTimeSteps = 6.5;
+
+/** Returns an axis of run time, from the start to `endMs`. */
+export function timeScale(endMs: number): Scale {
+  const choices = timeUnits.flatMap(({ name, ms, steps }) => steps.map((step) => ({ name, step, stepMs: step * ms })));
+  const { name, step, stepMs } = choices.find((each) => endMs / each.stepMs <= maxTimeSteps) ?? choices.at(-1)!;
+  return {
+    at: (ms) => clamped(ms / endMs),
+    ticks: Array.from({ length: Math.floor(endMs / stepMs) + 1 }, (_, index) => ({
+      value: index * stepMs,
+      label: index === 0 ? '0' : `${index * step} ${name}`,
+    })),
+  };
+}

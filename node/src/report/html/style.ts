@@ -1,0 +1,97 @@
+import type { Markup } from '../../lib/escape/markup.ts';
+import { colors } from '../series-colors.ts';
+
+const palette = (scheme: 0 | 1): string =>
+  Object.entries(colors)
+    .map(([name, values]) => `.${name} { color: ${values[scheme]} }`)
+    .join(' ');
+
+export const style: Markup = {
+  source: `
+:root { color-scheme: light; --page: #f5f6f8; --card: #fff; --text: #181c25; --soft: #565e6d; --line: #dfe2e8;
+  --good: #17753f; --warning: #935800; --bad: #c0272d; --link: #1d4ed8 }
+${palette(0)}
+@media screen and (prefers-color-scheme: dark) {
+  :root { color-scheme: dark; --page: #0f1218; --card: #181c25; --text: #e8eaef; --soft: #a3abba; --line: #2d3442;
+    --good: #58cd8b; --warning: #efb650; --bad: #ff8a8a; --link: #8ab8ff }
+  ${palette(1)}
+}
+* { box-sizing: border-box }
+body { max-width: 1440px; margin: 0 auto; padding: 28px clamp(12px, 3vw, 36px) 40px; background: var(--page);
+  color: var(--text); font: 15px/1.5 system-ui, -apple-system, "Segoe UI", Roboto, sans-serif; overflow-wrap: anywhere }
+h1 { margin: 0 0 10px; font-size: clamp(22px, 4vw, 30px); line-height: 1.2 }
+h2 { margin: 36px 0 12px; font-size: 19px }
+h3 { margin: 22px 0 8px; font-size: 15px }
+p, dl, dd, figure, pre, ul { margin: 0 }
+a { color: var(--link); text-decoration: none }
+a:hover { text-decoration: underline }
+nav { display: flex; flex-wrap: wrap; gap: 4px 20px; margin-top: 18px; font-size: 14px }
+footer { margin-top: 36px }
+dt, footer, .note { color: var(--soft); font-size: 13px }
+.note { margin-top: 6px }
+.facts { display: flex; flex-wrap: wrap; gap: 6px 32px; margin-bottom: 20px }
+.verdict, .figures div, figure, .table, details, pre { border: 1px solid var(--line); border-radius: 8px; background: var(--card) }
+.verdict { padding: 14px 18px; border-left: 5px solid currentColor }
+.verdict h2 { margin: 0 0 2px; font-size: clamp(18px, 3vw, 22px) }
+.verdict p { color: var(--text) }
+.verdict .note, .verdict ul { color: var(--soft); font-size: 13px }
+.verdict ul { margin-top: 6px; padding-left: 20px }
+.good { color: var(--good) } .warning { color: var(--warning) } .bad { color: var(--bad) }
+.figures { display: grid; grid-template-columns: repeat(6, 1fr); gap: 12px; margin-top: 12px }
+.figures div { padding: 10px 14px }
+.figures dd { font-size: clamp(18px, 2vw, 24px); font-weight: 600; white-space: nowrap }
+.charts { display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 12px }
+.charts > :last-child:nth-child(odd) { grid-column: 1 / -1 }
+.compared { display: grid; grid-template-columns: minmax(0, 1fr); gap: 12px }
+@media (min-width: 1140px) { .compared { grid-template-columns: 660px minmax(0, 1fr) } }
+figure { padding: 12px 14px }
+figcaption { display: flex; flex-wrap: wrap; gap: 0 12px; align-items: baseline; font-size: 13px }
+.legend { margin-bottom: 8px; font-size: 13px }
+.legend span, figcaption span span { margin-right: 6px; white-space: nowrap }
+figcaption strong { margin-right: auto; font-size: 15px }
+.plot { padding: 24px 14px 22px 42px; color: var(--soft) }
+svg { display: block; overflow: visible; print-color-adjust: exact }
+.plot br { display: none }
+.legend svg, figcaption svg { display: inline }
+.tips rect:hover { fill-opacity: .15 }
+.mark line { opacity: .7; pointer-events: none }
+.mark text { fill: var(--text); font-weight: 600 }
+/* The shadow at the right edge shows that there is more to scroll to. */
+.table { overflow-x: auto; background: linear-gradient(to left, var(--card) 50%, transparent) right / 40px 100% no-repeat local,
+  linear-gradient(to left, #8888, transparent) right / 16px 100% no-repeat, var(--card) }
+.table + .table, .note + .table, details { margin-top: 12px }
+table { width: 100%; border-collapse: collapse; font-size: 14px; font-variant-numeric: tabular-nums }
+th, td { padding: 7px 12px; text-align: left; vertical-align: top; white-space: nowrap }
+th { color: var(--soft); font-size: 13px; font-weight: 600 }
+tbody td { border-top: 1px solid var(--line) }
+td svg { margin-top: 2px }
+td.bad, td.warning, td.good, .total td { font-weight: 600 }
+.long { min-width: 170px; white-space: normal }
+.bar { width: 40%; min-width: 110px }
+.n { width: 1%; text-align: right }
+summary { padding: 9px 14px; cursor: pointer; font-weight: 600 }
+details .charts { gap: 0 }
+details figure { padding-top: 0; border: 0 }
+details figcaption strong { font-size: 13px }
+pre { padding: 14px; font: 13px/1.5 ui-monospace, Menlo, Consolas, monospace; white-space: pre-wrap }
+@media screen and (max-width: 860px) {
+  .charts { grid-template-columns: minmax(0, 1fr) }
+  .figures { grid-template-columns: repeat(3, 1fr); gap: 8px }
+  .figures div { padding: 8px 10px }
+}
+@media screen and (max-width: 520px) {
+  .minor { display: none }
+  .early { display: table-cell }
+  th, td { padding-inline: 8px }
+  .long, td:first-child:has(+ .early) { min-width: 140px; white-space: normal }
+}
+@media print {
+  body { padding: 0; background: none; zoom: .72 }
+  nav { display: none }
+  figure, tr, details, .verdict { break-inside: avoid }
+  h2, h3 { break-after: avoid }
+  .table { overflow: visible; background: none }
+  ::details-content { content-visibility: visible }
+}
+`,
+};

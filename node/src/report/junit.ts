@@ -1,0 +1,159 @@
+import { visibleText } from '../lib/escape/terminal.ts';
+import { type Markup, markup, markupLines } from '../lib/escape/markup.ts';
+import { exitCodes } from '../lib/exit-codes.ts';
+import { phases } from '../load/measure/phases.ts';
+import type { GroupReport, RunReport, StepReport, ThresholdReport } from '../load/result/schema/report.ts';
+import { formatCount, formatCounted } from '../lib/text/format-number.ts';
+import { bodiesNote } from './content/examples.ts';
+import { totalFailure } from './content/failed-requests.ts';
+import { assertionLines, exampleLines } from './text/failure-sections.ts';
+import { featureLines } from './content/feature-text.ts';
+import { headlineOf, headlineText } from './content/headline.ts';
+import { onceFacts, teardownFailure } from './content/once-text.ts';
+import { phaseText } from './content/phase-text.ts';
+import { caveatOf, describeActual } from './text/threshold-section.ts';
+import { attemptsOf, differingOutcomes, timeNotes, timesText } from './content/times.ts';
+import { verdictText } from './content/verdict-text.ts';
+import { isTotalFailure } from '../load/judge/total-failure.ts';
+import { exitCodeOf } from '../load/judge/verdict.ts';
+import { planNameOf } from './content/summary.ts';
+import { problemsOf } from './tables/tables.ts';
+
+/** How every such file begins. */
+export const junitStart = '<?xml version="1.0" encoding="UTF-8"?>\n<!-- tutti.report/1 -->\n';
+
+/** A step may have a hundred assertions. The JSON result lists them all. */
+const maxAssertions = 10;
+
+interface TestCase {
+  readonly name: string;
+  readonly outcome: 'passed' | 'failure' | 'skipped';
+  readonly message: string;
+  readonly details?: readonly string[];
+}
+
+interface Suite {
+  readonly name: string;
+  readonly cases: readonly TestCase[];
+  readonly timeMs?: number;
+}
+
+/**
+ * Renders JUnit XML with a test case for the verdict, each threshold and each step. Once the run has ended, a case fails
+ * if and only if the exit code is not 0, so failed requests alone fail none.
+ */
+export function renderJunit(report: RunReport): string {
+  const { run, scenarios, thresholds = [] } = report;
+  const suites: readonly Suite[] = [
+    { name: 'run', cases: [verdictCase(report)], timeMs: run.durationMs },
+    ...(thresholds.length === 0 ? [] : [{ name: 'thresholds', cases: thresholds.map(thresholdCase) }]),
+    ...scenarios.map(({ name, steps, groups = [] }) => ({
+      name: `scenario ${name}`,
+      cases: [...steps.map((step) => stepCase(step, report)), ...groups.map(groupCase)],
+    })),
+  ];
+  const all = suites.flatMap(({ cases }) => cases);
+  const root = markup`<testsuites name="${planNameOf(report)}" ${countsOf(all, run.durationMs)}>
+${suites.map((suite) => suiteOf(suite, report))}</testsuites>\n`;
+  return junitStart + root.source;
+}
+
+function verdictCase(report: RunReport): TestCase {
+  const { sentence, reasons } = verdictText(report);
+  const headline = headlineOf(report);
+  const { target } = report.run;
+  const details = [
+    ...reasons,
+    headlineText(headline),
+    ...headline.notes,
+    target === undefined ? null : `target: ${target}`,
+    ...onceFacts(report).map(([label, text]) => `${label}: ${text}`),
+    ...timeNotes(report),
+    bodiesNote(report),
+  ].filter((line) => line !== null);
+  const common = { name: 'verdict', details };
+  if (report.verdict.kind === 'running') return { ...common, outcome: 'skipped', message: 'the run is in progress' };
+  // Each threshold has a case of its own.
+  const isGood = exitCodeOf({ ...report, thresholds: [] }) === exitCodes.ok;
+  return {
+    ...common,
+    outcome: isGood ? 'passed' : 'failure',
+    message: totalFailure(report) ?? teardownFailure(report) ?? sentence,
+  };
+}
+
+function thresholdCase(threshold: ThresholdReport): TestCase {
+  const { text: name, passed, actual, stoppedRun } = threshold;
+  if (passed === null) return { name, outcome: 'skipped', message: 'the run did not reach what this threshold judges' };
+  const measured = actual === null ? describeActual(threshold) : `measured ${describeActual(threshold)}`;
+  const message = stoppedRun === true ? `${measured}, which stopped the run` : measured;
+  return { name, outcome: passed ? 'passed' : 'failure', message, details: [caveatOf(threshold) ?? []].flat() };
+}
+
+/** Never fails, because the cases of its steps do. */
+function groupCase({ name: group, failed, duration }: GroupReport): TestCase {
+  const name = `group ${group}`;
+  if (duration.count === 0) return { name, outcome: 'skipped', message: 'this group has not ended once' };
+  const message = `ended ${formatCounted(duration.count, 'time')}, ${formatCount(failed)} failed`;
+  return { name, outcome: 'passed', message, details: [`total time: ${timesText(duration)}`] };
+}
+
+function stepCase(step: StepReport, report: RunReport): TestCase {
+  const { name, requests, failed, response } = step;
+  if (attemptsOf(step) === 0) return { name, outcome: 'skipped', message: 'no request of this step has ended' };
+  return {
+    name,
+    outcome: failed > 0 && isTotalFailure(report) ? 'failure' : 'passed',
+    message: `${formatCounted(requests, 'request')}, ${formatCount(failed)} failed`,
+    details: [
+      ...(response.count === 0 ? [] : [`response time: ${timesText(response)}`]),
+      ...differingOutcomes(step).map(
+        ([outcome, times]) => `${formatCount(times.count)} ${outcome}: ${timesText(times)}`,
+      ),
+      ...phases.flatMap((phase) => (step.phases?.[phase] ? [phaseText(phase, step.phases[phase])] : [])),
+      ...featureLines(step),
+      ...problemsOf(step).map(({ cause, count, meaning }) => `${formatCount(count)} ${cause}: ${meaning}`),
+      ...assertionLines(step, maxAssertions),
+      ...exampleLines(step),
+    ],
+  };
+}
+
+const seconds = (ms: number): string => (ms / 1_000).toFixed(3);
+
+function countsOf(cases: readonly TestCase[], timeMs: number): Markup {
+  const failures = cases.filter(({ outcome }) => outcome === 'failure').length;
+  return markup`tests="${cases.length}" failures="${failures}" errors="0" time="${seconds(timeMs)}"`;
+}
+
+function suiteOf({ name, cases, timeMs = 0 }: Suite, report: RunReport): Markup {
+  const { startedAt } = report.run;
+  const skipped = cases.filter(({ outcome }) => outcome === 'skipped').length;
+  const timestamp = startedAt === null ? null : markup` timestamp="${startedAt.slice(0, 19)}"`;
+  // CI systems follow a case from run to run by its class and name, so neither contains a figure or the id of the run.
+  const classname = `${planNameOf(report)}.${name}`;
+  const elements = withUniqueNames(cases).map(
+    (each) => markup`    <testcase classname="${classname}" name="${each.name}" time="${seconds(timeMs)}">
+      ${outcomeElement(each)}
+    </testcase>\n`,
+  );
+  return markup`  <testsuite name="${name}" ${countsOf(cases, timeMs)} skipped="${skipped}"${timestamp}>
+${elements}  </testsuite>\n`;
+}
+
+/** Some CI systems show only one of several cases with the same name. */
+function withUniqueNames(cases: readonly TestCase[]): readonly TestCase[] {
+  const seen = new Map<string, number>();
+  return cases.map((each) => {
+    const count = (seen.get(each.name) ?? 0) + 1;
+    seen.set(each.name, count);
+    return count === 1 ? each : { ...each, name: `${each.name} (${count})` };
+  });
+}
+
+function outcomeElement({ outcome, message, details = [] }: TestCase): Markup {
+  if (outcome === 'skipped') return markup`<skipped message="${message}"/>`;
+  const text = markupLines([message, ...details].map(visibleText).join('\n'));
+  if (outcome === 'passed') return markup`<system-out>${text}</system-out>`;
+  return markup`<failure message="${message}" type="tutti">${text}</failure>`;
+}

@@ -1,0 +1,57 @@
+import { markdownCell, markdownText } from '../../lib/escape/markdown.ts';
+import { clip } from '../../load/plan/values/units.ts';
+import { formatCount } from '../../lib/text/format-number.ts';
+import type { Table } from '../tables/tables.ts';
+
+/** GitHub accepts 65,536 characters in a comment. The rest is left for what a pipeline adds. */
+const maxBytes = 60_000;
+const maxRows = 64;
+const maxTextLength = 300;
+
+export const icons = { good: '✅', warning: '⚠️', bad: '❌', neutral: '⏳' } as const;
+
+/** Joins the blocks of a comment for a pull request, with as many rows in each table as let it fit into one. */
+export function commentOf(start: string, blocksOf: (rows: number) => readonly string[]): string {
+  for (let rows = maxRows; ; rows /= 2) {
+    const text = `${start}\n${blocksOf(rows).join('\n\n')}\n`;
+    if (rows === 1 || new TextEncoder().encode(text).length <= maxBytes) return text;
+  }
+}
+
+export const inLine = (text: string): string => markdownText(clip(text, maxTextLength));
+
+export const section = (title: string, blocks: readonly string[]): readonly string[] =>
+  blocks.length === 0 ? [] : [`### ${title}`, ...blocks];
+
+export const folded = (title: string, blocks: readonly string[]): readonly string[] =>
+  blocks.length === 0 ? [] : [`<details><summary>${title}</summary>`, ...blocks, '</details>'];
+
+export const noted = (blocks: readonly string[], note: string | null): readonly string[] =>
+  blocks.length === 0 || note === null ? blocks : [...blocks, note];
+
+const moreOf = (count: number): readonly string[] =>
+  count > 0 ? [`The JSON result has ${formatCount(count)} more.`] : [];
+
+export function listOf(items: readonly string[], most: number): readonly string[] {
+  if (items.length === 0) return [];
+  const lines = items.slice(0, most).map((item) => `- ${item}`);
+  return [lines.join('\n'), ...moreOf(items.length - most)];
+}
+
+export function tableOf({ columns, rows }: Table, most = Infinity): readonly string[] {
+  if (rows.length === 0) return [];
+  const lines = [
+    columns.map(({ title }) => title),
+    columns.map(({ kind }) => (kind === 'text' ? ':--' : '--:')),
+    ...rows.slice(0, most).map(({ cells, badColumn, goodColumn }) =>
+      cells.map((cell, column) => {
+        const text = columns[column]!.kind === 'text' ? markdownCell(clip(cell, maxTextLength)) : unbroken(cell);
+        return column === badColumn || column === goodColumn ? `**${text}**` : text;
+      }),
+    ),
+  ];
+  return [lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n'), ...moreOf(rows.length - most)];
+}
+
+/** Keeps a number and its unit on one line in a narrow column. */
+const unbroken = (figure: string): string => figure.replace(/(?<=[\d≥]) (?!\()/g, '\u00a0');

@@ -1,0 +1,66 @@
+import type { ErrorCategory } from '../load/measure/measurements.ts';
+import type { Phase } from '../load/measure/phases.ts';
+
+/** The colours of the charts, on a light and on a dark page. web/page.css has the same values. */
+export const colors = {
+  blue: ['#3b5bdb', '#7392ff'],
+  teal: ['#0c9488', '#35c9b8'],
+  violet: ['#a550d8', '#c98cf2'],
+  orange: ['#dd7a10', '#f5a742'],
+  red: ['#d9363e', '#ff6b70'],
+  pink: ['#e060a8', '#f79ad0'],
+  brown: ['#8c5a2b', '#b98a5e'],
+  yellow: ['#b59a00', '#e6d34a'],
+  lime: ['#5c9e1a', '#9bd45a'],
+  olive: ['#6b7a3a', '#aebd7c'],
+  sky: ['#2aa3dd', '#7fd0f7'],
+  grey: ['#8b93a1', '#7d8696'],
+} as const;
+
+export type Color = keyof typeof colors;
+
+/** A series has the same colour in every run, on the page and in the HTML report. */
+export const seriesColors = {
+  requests: 'blue',
+  failed: 'red',
+  iterations: 'teal',
+  dropped: 'red',
+  waiting: 'orange',
+  p50: 'blue',
+  p95: 'violet',
+  p99: 'orange',
+  max: 'grey',
+  stall: 'red',
+  events: 'violet',
+  webSockets: 'sky',
+  before: 'grey',
+  after: 'blue',
+} as const satisfies Record<string, Color>;
+
+export const phaseColors = {
+  blocked: 'orange',
+  lookup: 'sky',
+  connect: 'brown',
+  tls: 'teal',
+  send: 'lime',
+  firstByte: 'blue',
+  download: 'violet',
+} as const satisfies Record<Phase, Color>;
+
+const causeColors: Readonly<Partial<Record<string, Color>>> = {
+  server_error: 'red',
+  timeout_error: 'orange',
+  client_error: 'violet',
+  assertion_failed: 'pink',
+  connect_error: 'brown',
+  reset_error: 'yellow',
+  tls_error: 'teal',
+  dns_error: 'sky',
+  protocol_error: 'blue',
+  local_error: 'lime',
+  template_error: 'grey',
+  auth_error: 'olive',
+} satisfies Record<ErrorCategory, Color>;
+
+/** A newer node may report a cause that this version does not know. */
+export const colorOfCause = (cause: string): Color => causeColors[cause] ?? 'grey';

@@ -1,0 +1,73 @@
+import type { RunReport, StepReport } from '../../load/result/schema/report.ts';
+import { bodiesNote, exampleText, slowestRequests } from '../content/examples.ts';
+import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
+import { type Colors, wrap, type TextLines } from './layout.ts';
+import { notableSteps, statusesText, stepsOf } from '../content/steps.ts';
+
+/** The sections of the text report that say what went wrong in each step, and which requests were the slowest. */
+
+/** A plan may have hundreds of steps, and a step a hundred assertions. The JSON result lists them all. */
+const maxSteps = 10;
+const maxAssertions = 5;
+
+/** Lists the steps that failed, with their statuses, failed assertions and examples. */
+export function failuresByStep(report: RunReport, colors: Colors, width: number): TextLines {
+  const failing = stepsOf(report).filter(({ failed, assertions }) => failed > 0 || assertions.failures !== undefined);
+  if (failing.length === 0) return [];
+  const lines = notableSteps(failing, maxSteps).flatMap((step) => [
+    ...wrap(`  step ${step.title}: ${formatCount(step.failed)} failed`, width, '      '),
+    ...[...statusLines(step), ...reasonLines(step, report), ...assertionLines(step)].flatMap((line) =>
+      wrap(`    ${line}`, width, '      '),
+    ),
+    ...exampleLines(step).flatMap((line) => wrap(`    ${line}`, width, '        ')),
+  ]);
+  const note = bodiesNote(report);
+  const more = failing.length - maxSteps;
+  return [
+    colors.bold('failures by step'),
+    ...lines,
+    ...(more > 0 ? [`  and ${formatCounted(more, 'more step')} (see the JSON result)`] : []),
+    ...(note === null ? [] : wrap(note, width, '').map(colors.dim)),
+  ];
+}
+
+const statusLines = ({ statuses }: StepReport): TextLines =>
+  Object.keys(statuses).length === 0 ? [] : [`statuses: ${statusesText(statuses)}`];
+
+/** The list of errors has one reason for each kind, but each step has expressions and conditions of its own. */
+const reasonLines = ({ errorReasons }: StepReport, { totals }: RunReport): TextLines =>
+  (['template_error', 'auth_error', 'assertion_failed'] as const).flatMap((error) => {
+    const reason = errorReasons?.[error];
+    return reason === undefined || reason === totals.errorReasons?.[error] ? [] : [`${error}: ${reason}`];
+  });
+
+/** Says which assertions of a step failed, the most frequent first, and what one response had instead. */
+export function assertionLines({ assertions: { failures = [] } }: StepReport, most = maxAssertions): TextLines {
+  const lines = failures
+    .toSorted((one, other) => other.failed - one.failed)
+    .slice(0, most)
+    .map(
+      ({ number, expected, failed, example }) =>
+        `assertion ${number} failed ${formatCounted(failed, 'time')}: ${expected}; found, for example, ${example}`,
+    );
+  const more = failures.length - lines.length;
+  return more > 0 ? [...lines, `${formatCounted(more, 'more assertion')} failed`] : lines;
+}
+
+/** Lists the examples of a step's failures. A body that only repeats the one before is left out. */
+export function exampleLines({ examples = [] }: StepReport): TextLines {
+  return examples.flatMap((example, at) => {
+    const { body = '' } = example;
+    const isNew = body !== '' && body !== examples[at - 1]?.body;
+    return [`example: ${exampleText(example)}`, ...(isNew ? [`  body: ${body}`] : [])];
+  });
+}
+
+const maxSlowest = 5;
+
+export function slowest(report: RunReport, colors: Colors, width: number): TextLines {
+  const lines = slowestRequests(report, maxSlowest).flatMap((each) =>
+    wrap(`  step ${each.step}: ${exampleText(each)}`, width, '    '),
+  );
+  return lines.length === 0 ? [] : [colors.bold('slowest requests'), ...lines];
+}

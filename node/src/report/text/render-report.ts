@@ -1,0 +1,91 @@
+import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
+import { shortName } from '../../load/plan/values/units.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { featureTables } from '../tables/feature-tables.ts';
+import { failuresByStep, slowest } from './failure-sections.ts';
+import { headlineOf, type Headline } from '../content/headline.ts';
+import { errors, minTableLines, steps, totals } from './measurement-sections.ts';
+import { events, iterationCounts, majorityGaps, nodes, timeline, usage } from './run-sections.ts';
+import { phaseSection } from '../content/phase-text.ts';
+import { tableLines } from './table-lines.ts';
+import { thresholdSections } from './threshold-section.ts';
+import { colorsFor, wrap, type TextLines, type Colors } from './layout.ts';
+import { runTimeText, verdictText } from '../content/verdict-text.ts';
+import { clip } from './width.ts';
+
+export interface TextOptions {
+  /** Whether to use ANSI colours. The caller checks NO_COLOR and whether it writes to a terminal. */
+  readonly color: boolean;
+  /** The width of the terminal in columns. */
+  readonly width: number;
+}
+
+/** A terminal of 24 rows shows this much of the summary, besides its prompt and the names of four files. */
+const lastScreenLines = 19;
+
+/**
+ * Renders the report as text that a first-time reader understands, without a final line break. The times, the
+ * thresholds and the headline come last, where a terminal still shows them. Names in it cannot control the terminal or add lines.
+ */
+export function renderReport(given: RunReport, options: TextOptions): string {
+  const report = mapTexts(given, visibleText);
+  const colors = colorsFor(options.color);
+  const { width } = options;
+  // An empty line stands between two sections.
+  const aboveOutcome = lastScreenLines - outcome(report, colors, width).length - 1;
+  const { all, last } = thresholdSections(report, colors, width, aboveOutcome - minTableLines - 1);
+  const times = (): TextLines => steps(report, colors, width, aboveOutcome - (last.length > 0 ? last.length + 1 : 0));
+  // A run that never started has no measurements, and a page of empty tables would look like a result.
+  const parts =
+    report.verdict.kind === 'aborted'
+      ? [title, iterationCounts, outcome]
+      : [
+          title,
+          timeline,
+          iterationCounts,
+          majorityGaps,
+          nodes,
+          usage,
+          events,
+          () => all,
+          slowest,
+          phaseSection,
+          failuresByStep,
+          errors,
+          ...featureTables(report).map((each) => () => tableLines(each.table, colors, width)),
+          totals,
+          times,
+          () => last,
+          outcome,
+        ];
+  const sections = parts.map((part) => part(report, colors, width));
+  const filled = sections.filter((section) => section.length > 0);
+  return filled.map((section) => section.join('\n')).join('\n\n');
+}
+
+function title({ run }: RunReport, colors: Colors, width: number): TextLines {
+  const how = run.ended === null ? run.state : run.state === 'aborted' ? 'aborted' : run.ended;
+  const load = run.load === undefined ? [] : [run.load];
+  const parts = [shortName(run.planName) ?? 'unnamed plan', `run ${run.id}`, runTimeText(run), how, ...load];
+  const target = run.target === undefined ? [] : wrap(`target ${run.target}`, width, '  ');
+  return [colors.bold(clip(parts.join('  ·  '), width)), ...target];
+}
+
+/** The verdict begins its line, where scripts look for it. */
+function outcome(report: RunReport, colors: Colors, width: number): TextLines {
+  const { outcome: word, reason, tone, notes } = headlineOf(report);
+  const { sentence, reasons } = verdictText(report);
+  const painted = (line: string): string => colors.bold(tone === 'neutral' ? line : colors[toneColors[tone]](line));
+  return [
+    ...wrap(`${word.toUpperCase()}: ${reason}`, width, '  ').map(painted),
+    ...[...notes, sentence].flatMap((line) => wrap(line, width, '  ')),
+    ...reasons.flatMap((each) => wrap(`  - ${each}`, width, '    ')),
+  ];
+}
+
+export const toneColors = {
+  good: 'green',
+  warning: 'yellow',
+  bad: 'red',
+  neutral: undefined,
+} as const satisfies Record<Headline['tone'], keyof Colors | undefined>;

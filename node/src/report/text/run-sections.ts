@@ -1,0 +1,191 @@
+import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+import type { NodeReport, RunReport } from '../../load/result/schema/report.ts';
+import { alignColumns, sparkline, wrap, type TextLines, type Colors } from './layout.ts';
+import { happeningsOf } from '../content/stalls.ts';
+import { usageColumns, usageNote } from '../content/usage-text.ts';
+import { clip } from './width.ts';
+
+/** The sections of the text report that describe the course of the run: timeline, iterations, nodes and events. */
+
+export function timeline(report: RunReport, colors: Colors, width: number): TextLines {
+  // Omit the seconds in which the run drained: no iterations start then, but that is not a dip.
+  const seconds = Math.ceil(report.run.durationMs / 1000);
+  // The last measurements of a lost node are missing, so there may be no real dip.
+  const known = report.nodes.some(({ lost }) => lost !== null) ? ', as far as measured' : '';
+  return [
+    ...chart(`iterations fired per second${known}`, report.firedPerSecond.slice(0, seconds), colors, width),
+    ...chart(`successful requests per second${known}`, successes(report).slice(0, seconds), colors, width),
+  ];
+}
+
+/** An outage of the target shows here, because iterations go on starting during it. */
+function successes({ timeline = [] }: RunReport): readonly number[] {
+  const series = new Array<number>(Math.ceil((timeline.at(-1)?.toMs ?? 0) / 1_000)).fill(0);
+  for (const { fromMs, toMs, requests, notBuilt = 0, failed } of timeline)
+    series.fill(((requests + notBuilt - failed) * 1_000) / (toMs - fromMs), fromMs / 1_000, Math.ceil(toMs / 1_000));
+  return series;
+}
+
+function chart(title: string, series: readonly number[], colors: Colors, width: number): TextLines {
+  if (series.length === 0) return [];
+  // Math.min(...series) would overflow the stack if the run took two days.
+  const lowest = series.reduce((least, count) => Math.min(least, count));
+  const highest = series.reduce((most, count) => Math.max(most, count));
+  const scale =
+    lowest === highest
+      ? `  ${formatCount(lowest)} in every second`
+      : `  lowest ${formatCount(lowest)} (second ${series.indexOf(lowest)}), highest ${formatCount(highest)}`;
+  return [colors.bold(title), `  ${sparkline(series, width - 2)}`, colors.dim(scale)];
+}
+
+export function iterationCounts({ run, verdict, books }: RunReport, colors: Colors, width: number): TextLines {
+  const { planned, fired, dropped, notFired, lost, answered, failed, unanswered } = books;
+  const title = colors.bold('iterations by outcome');
+  const second: CountsLine = ['fired', fired, { answered, failed, unanswered }];
+  const first: CountsLine | null =
+    planned === null
+      ? null
+      : [
+          run.ended === 'stopped' && verdict.kind !== 'aborted' ? 'planned until the stop' : 'planned',
+          planned,
+          { fired, dropped, 'not fired': notFired, lost },
+        ];
+  const closed = '  nothing planned ahead: each user starts its next iteration when the previous one ends';
+  const held = books.heldUserMs === 0 ? [] : [`  users were held back for ${formatRunTime(books.heldUserMs)} in total`];
+  return [
+    title,
+    ...(first === null ? wrap(closed, width, '    ') : countsLine(run, first, colors, width)),
+    ...countsLine(run, second, colors, width),
+    ...held,
+    ...cutShortNote(books).flatMap((note) => wrap(`  ${note}`, width, '    ')),
+  ];
+}
+
+/** Explains the unanswered iterations that are no fault of the target, if there are any. */
+function cutShortNote({ cutShort = 0, unanswered }: RunReport['books']): readonly string[] {
+  if (cutShort === 0) return [];
+  return [
+    `${formatCount(cutShort)} of ${formatCount(unanswered)} unanswered were only cut short by the end of the run; ` +
+      'config.gracefulStop sets the time to finish',
+  ];
+}
+
+type CountsLine = readonly [name: string, whole: number, parts: Readonly<Record<string, number>>];
+
+function countsLine(run: RunReport['run'], [name, whole, parts]: CountsLine, colors: Colors, width: number): TextLines {
+  const sum = Object.values(parts).reduce((left, right) => left + right, 0);
+  const terms = Object.entries(parts).map(([part, count]) => `${formatCount(count)} ${part}`);
+  const withCheck = (counts: string, check: string, color: (text: string) => string): TextLines => {
+    const lines = wrap(`  ${name} ${formatCount(whole)}${counts}`, width, '    ');
+    const last = lines.at(-1)!;
+    const fits = last.length + 3 + check.length <= width;
+    return fits ? [...lines.slice(0, -1), `${last}   ${color(check)}`] : [...lines, `    ${color(check)}`];
+  };
+  // While the run is in progress, the counts need not add up yet.
+  if (run.ended === null) return withCheck(`: ${terms.join(', ')}`, 'so far', colors.dim);
+  const equation = ` = ${terms.join(' + ')}`;
+  if (whole === sum) return withCheck(equation, 'adds up', colors.green);
+  return withCheck(equation, `DOES NOT ADD UP: off by ${formatCount(Math.abs(whole - sum))}`, colors.red);
+}
+
+/** The JSON result lists them all. */
+const maxSpansShown = 10;
+
+/** Shows when the cluster had no majority, and how many iterations that cost. */
+export function majorityGaps({ withoutMajority: spans }: RunReport, colors: Colors, width: number): TextLines {
+  if (spans.length === 0) return [];
+  const lines = spans.slice(0, maxSpansShown).flatMap(({ agreedMs, fromMs, toMs, arrivals }) => {
+    const due = arrivals === null ? '' : ` (${formatCount(arrivals)} were planned)`;
+    const span = `  ${formatRunTime(agreedMs)} to ${formatRunTime(toMs)}: no iterations could start from ${formatRunTime(fromMs)} on${due}`;
+    return wrap(span, width, '    ');
+  });
+  const more = spans.length - maxSpansShown;
+  const title = colors.bold('no leader with a majority of the nodes');
+  return [
+    title,
+    ...lines.map(colors.red),
+    ...(more > 0 ? [`  and ${formatCount(more)} more times (see the JSON result)`] : []),
+  ];
+}
+
+/** A longer line would continue at the start of the next one, where it could look like a verdict. */
+const maxRegionLength = 30;
+/** In narrower terminals, the table omits how late each node started. */
+const minWidthForStart = 76;
+
+export function nodes(report: RunReport, colors: Colors, width: number): TextLines {
+  if (report.nodes.length === 0) return [];
+  const table = alignColumns(
+    report.nodes.map((node) => [
+      `  ${node.node}`,
+      clip(node.region, maxRegionLength),
+      `${formatRunTime(node.countedMs)} measured`,
+      ...(width >= minWidthForStart ? [startOf(node)] : []),
+      node.state === 'lost' ? 'LOST' : node.state,
+    ]),
+    width,
+  );
+  const lines = report.nodes.flatMap((node, index) => {
+    const line = table[index]!;
+    return [node.state === 'lost' ? colors.red(line) : line, ...lostOf(node, width)];
+  });
+  const absent = `  not connected when the run started: ${report.missing.join(', ')}`;
+  const missing = report.missing.length === 0 ? [] : wrap(absent, width, '    ').map(colors.red);
+  return [colors.bold('nodes'), ...lines, ...missing];
+}
+
+/** Narrower terminals omit these columns. */
+const minUsageWidths: Readonly<Record<string, number>> = {
+  Generators: 70,
+  Saturated: 58,
+  Connections: 96,
+  'Most open': 96,
+};
+
+/** Shows whether the generators were the limit. */
+export function usage(report: RunReport, colors: Colors, width: number): TextLines {
+  const columns = Object.entries(usageColumns).filter(([title]) => width >= (minUsageWidths[title] ?? 0));
+  const rows = report.nodes.flatMap(({ node, usage: used }) =>
+    used === undefined ? [] : [[`  ${node}`, ...columns.map(([, cell]) => cell(used))]],
+  );
+  if (rows.length === 0) return [];
+  const [head, ...body] = alignColumns([['usage', ...columns.map(([title]) => title.toLowerCase())], ...rows], width);
+  return [colors.bold(head!), ...body, ...wrap(usageNote, width, '').map(colors.dim)];
+}
+
+/** The JSON result lists them all. */
+const maxEventsShown = 30;
+
+/** Tells what happened to the run. Older nodes report only when the load was changed or redistributed. */
+export function events(report: RunReport, colors: Colors, width: number): TextLines {
+  const all = report.events
+    ? happeningsOf(report)
+    : report.stripeChanges.map(({ fromMs, reason }) => ({ atMs: fromMs, text: reason }));
+  if (all.length === 0) return [];
+  const lines = all
+    .slice(0, maxEventsShown)
+    .flatMap(({ atMs, text }) => wrap(`  at ${formatRunTime(atMs)}: ${text}`, width, '    '));
+  const more = all.length - maxEventsShown;
+  return [
+    colors.bold('events'),
+    ...lines,
+    ...(more > 0 ? [`  and ${formatCount(more)} more (see the JSON result)`] : []),
+  ];
+}
+
+function startOf({ startedLateMs, clockErrorMs }: NodeReport): string {
+  if (startedLateMs === null) return 'start unknown';
+  const error = clockErrorMs === null || clockErrorMs === 0 ? '' : ` (±${formatMs(clockErrorMs)})`;
+  return `started ${formatMs(Math.max(0, startedLateMs))} late${error}`;
+}
+
+function lostOf({ lost, lostRows = [] }: NodeReport, width: number): TextLines {
+  if (lost === null) return [];
+  const arrivals = lost.arrivals === null ? '' : ` (${formatCount(lost.arrivals)} planned iterations)`;
+  const unmeasured = `    no measurements from ${formatRunTime(lost.fromMs)} to ${formatRunTime(lost.toMs)}${arrivals}`;
+  const rows = lostRows.map(({ file, atMost }) => {
+    const which = atMost === null ? 'the rows' : `up to ${formatCounted(atMost, 'row')}`;
+    return `    ${which} of ${file} were lost with the node, and no other node uses them`;
+  });
+  return [unmeasured, ...rows].flatMap((line) => wrap(line, width, '      '));
+}

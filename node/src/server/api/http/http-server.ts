@@ -1,0 +1,158 @@
+import fastify, { type FastifyInstance } from 'fastify';
+import { TuttiError } from '../../../lib/errors.ts';
+import { visibleJson } from '../../../lib/escape/json.ts';
+import type { Log } from '../../../lib/log.ts';
+import { limitConnections } from '../../../lib/net/limit-connections.ts';
+import { limitAnswers, maxAnswerBytes } from './answers.ts';
+import { answerBrokenRequest, answerUnknownExpectation } from './broken-request.ts';
+import { checkHost, checkOrigin } from './access.ts';
+import { errorBody, errorHandler, sendRefusal } from './errors.ts';
+import { type ApiCertificate, httpOrHttps, httpsHost, serveSecurely } from './https.ts';
+import { addressesOf, listen } from './listen.ts';
+import { refuseUnknownParameters } from './parameters.ts';
+
+/** The largest plan that the parser accepts. */
+const maxBodyBytes = 1024 * 1024;
+/** Enough for people, dashboards and scrapers. More requests at a time are an attack or a mistake. */
+const maxRequests = 256;
+/** Twice the limit for requests, so that there are always idle connections to close for a new one. */
+const connectionLimits = { connections: 2 * maxRequests, unreadBytes: 4 * maxAnswerBytes };
+/** What supervisors and load balancers ask, whatever else is going on. */
+const alwaysAnswered: ReadonlySet<string> = new Set(['/ready', '/health', '/health/cluster']);
+const defaultLimits = { requestTimeoutMs: 15_000, timeoutCheckMs: 1_000 };
+
+export interface HttpServer {
+  /** Contains the actual port, even if the settings asked for port 0. */
+  readonly address: { readonly host: string; readonly port: number };
+  close(): Promise<void>;
+}
+
+export interface HttpServerOptions {
+  readonly host: string;
+  readonly port: number;
+  /** The host names of this machine. IP addresses are always accepted. */
+  readonly ownNames: ReadonlySet<string>;
+  /** Null, or not given: the server speaks plain HTTP. */
+  readonly certificate?: ApiCertificate | null;
+  readonly log: Log;
+  readonly limits?: {
+    /** From the first to the last byte of a request, so that a slow client cannot hold a connection forever. */
+    readonly requestTimeoutMs: number;
+    /** How often node:http looks for requests that take too long. Its default is longer than the time limit. */
+    readonly timeoutCheckMs: number;
+  };
+}
+
+/**
+ * The routes have no JSON schemas, so Fastify never has to load its schema compilers, which make up a fifth of a node's
+ * modules and take a tenth of its start time.
+ */
+const noSchemas = (): never => {
+  throw new Error('a route has a JSON schema, but this server has no schema compiler');
+};
+
+/**
+ * Starts an HTTP server that refuses requests from strangers and stays reachable however many clients there are.
+ * `setting` names the setting that contains the address. Rejects with ADDRESS_IN_USE or SETTINGS_INVALID if the server
+ * cannot listen.
+ */
+export async function startHttpServer(
+  options: HttpServerOptions,
+  setting: string,
+  addRoutes: (server: FastifyInstance) => void,
+): Promise<HttpServer> {
+  const answerError = errorHandler(options.log);
+  const { requestTimeoutMs, timeoutCheckMs } = options.limits ?? defaultLimits;
+  const server = fastify({
+    ...httpOrHttps(options.certificate ?? null, {
+      connectionsCheckingInterval: timeoutCheckMs,
+      handshakeTimeout: requestTimeoutMs,
+      // Node.js swaps the two limits if the one for the headers (60 s by default) is longer than the one for the whole
+      // request.
+      headersTimeout: requestTimeoutMs,
+      // `checkHost` refuses a request without a Host, as it does one with a wrong Host.
+      requireHostHeader: false,
+    }),
+    bodyLimit: maxBodyBytes,
+    requestTimeout: requestTimeoutMs,
+    clientErrorHandler: answerBrokenRequest,
+    frameworkErrors: (error, request, reply) => void answerError(error, request, reply),
+    connectionTimeout: 60_000,
+    forceCloseConnections: true,
+    schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
+  });
+  const answering = limitConnections(server.server, connectionLimits);
+  server.server.on('checkExpectation', answerUnknownExpectation);
+  server.addHook('onRequest', async (request, reply) => {
+    if (answering() > maxRequests && !alwaysAnswered.has(request.routeOptions.url ?? '')) {
+      void reply.header('connection', 'close');
+      throw new TuttiError('BUSY', `this server is answering ${maxRequests} other requests; try again later`);
+    }
+    await sendRefusal(
+      reply,
+      checkHost(request.headers.host, options.ownNames) ??
+        checkOrigin(request.headers.origin, `${request.protocol}://${request.headers.host ?? ''}`),
+    );
+  });
+  const endConnections = options.certificate == null ? null : serveSecurely(server.server, options.certificate);
+  // People read the answers with curl, on a terminal that would obey escape sequences in the names of a plan.
+  server.setReplySerializer((payload) => visibleJson(JSON.stringify(payload)));
+  limitAnswers(server);
+  server.setErrorHandler(answerError);
+  answerUnknownRoutes(server);
+  refuseUnknownParameters(server);
+  addRoutes(server);
+  try {
+    const host = options.certificate == null ? options.host : httpsHost(options.host);
+    await listen(server, await addressesOf(host), options.port);
+  } catch (error) {
+    throw listenError(error, options, setting);
+  }
+  const address = server.server.address();
+  const port = typeof address === 'object' && address !== null ? address.port : options.port;
+  const close = (): Promise<void> => {
+    endConnections?.();
+    return server.close();
+  };
+  return { address: { host: options.host, port }, close };
+}
+
+const knownMethods = ['GET', 'HEAD', 'POST', 'PUT', 'DELETE'] as const;
+
+/** Answers 405 with `Allow` (RFC 9110, section 15.5.6) if the path exists for another method, and 404 otherwise. */
+function answerUnknownRoutes(server: FastifyInstance): void {
+  server.setNotFoundHandler((request, reply) => {
+    const url = request.url.split('?', 1)[0]!;
+    const allowed = knownMethods.filter((method) => server.hasRoute({ method, url }));
+    const asked = `${request.method} ${request.url}`;
+    if (allowed.length === 0) {
+      return reply.code(404).send(errorBody('NOT_FOUND', `no such route: ${asked}`, false));
+    }
+    const allow = allowed.join(', ');
+    const message = `${asked}: method not allowed; ${url} accepts ${allow}`;
+    return reply
+      .code(405)
+      .header('allow', allow)
+      .send(errorBody('METHOD_NOT_ALLOWED', message, false));
+  });
+}
+
+/** Explains why a server cannot listen. */
+function listenError(
+  thrown: unknown,
+  at: { readonly host: string; readonly port: number },
+  setting: string,
+): TuttiError {
+  const code = (thrown as NodeJS.ErrnoException).code;
+  const where = `${at.host}:${at.port}`;
+  if (code === 'EADDRINUSE') {
+    return new TuttiError(
+      'ADDRESS_IN_USE',
+      `${setting}: ${where} is in use by another process; stop that process or choose another port`,
+      { cause: thrown },
+    );
+  }
+  return new TuttiError('SETTINGS_INVALID', `${setting}: cannot listen on ${where} (${code ?? String(thrown)})`, {
+    cause: thrown,
+  });
+}

@@ -1,0 +1,168 @@
+import { readFileSync } from 'node:fs';
+import { createServer, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
+import { buffer } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
+import { afterEach, expect, it, onTestFinished } from 'vitest';
+import { serveCatalog } from '../../../../../examples/shop/grpc.ts';
+import { FrameSplitter } from '../../../../../node/src/load/generator/protocols/grpc/framing.ts';
+import { extraCount, extraTimes } from '../../../../../node/src/load/measure/extras.ts';
+import { example, planOf } from '../../../../unit/load/plan/a-plan.ts';
+import { closeAll, listen } from '../a-client.ts';
+import { iterate, nearMetadata, planWith, startEngine } from './run-steps.ts';
+
+afterEach(closeAll);
+
+const files = { 'data/catalog.proto': readFileSync('examples/data/catalog.proto', 'base64') };
+const call = (method: string, keys = '', stepKeys = ''): string =>
+  `- { grpc: { proto: data/catalog.proto, method: shop.Catalog/${method}, ${keys} }, ${stepKeys} }`;
+
+const frame = (bytes: Buffer, flag = 0): Buffer => Buffer.concat([Buffer.from([flag, 0, 0, 0, bytes.length]), bytes]);
+/** A Product with only an id. */
+const productBytes = (id: string): Buffer => Buffer.concat([Buffer.from([0x0a, id.length]), Buffer.from(id)]);
+const product = (id: string): Buffer => frame(productBytes(id));
+const grpcHead = { ':status': 200, 'content-type': 'application/grpc' };
+
+type Respond = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => unknown;
+
+async function serve(respond: Respond): Promise<string> {
+  const server = createServer().on(
+    'stream',
+    (stream, headers) =>
+      void respond(
+        stream.on('error', () => undefined),
+        headers,
+      ),
+  );
+  return `http://127.0.0.1:${await listen(server)}`;
+}
+
+const answer =
+  (body: readonly Buffer[], trailers: Record<string, string> = { 'grpc-status': '0' }, head = {}): Respond =>
+  (stream) => {
+    stream.respond({ ...grpcHead, ...head }, { waitForTrailers: true });
+    stream.on('wantTrailers', () => stream.sendTrailers(trailers)).end(Buffer.concat(body));
+  };
+const only =
+  (head: object): Respond =>
+  (stream) =>
+    stream.respond({ ...head }, { endStream: true });
+
+it('grpc.yaml works with the sample shop, which uses @grpc/grpc-js', async () => {
+  const { server, port } = await serveCatalog('127.0.0.1:0');
+  onTestFinished(() => server.forceShutdown());
+  const { steps, failure, values } = await iterate(
+    planOf(example('grpc.yaml').replace('18081 #', `${port} #`).replace('timeout: 2s', 'timeout: 10m'), files),
+  );
+  expect([failure, values]).toEqual(['', { product: 'p-18' }]);
+  expect(steps.map(({ statuses }) => [...statuses].join())).toEqual(['OK,1', 'OK,1', 'NOT_FOUND,1']);
+  const times = (['firstEvent', 'eventGap'] as const).map((name) => extraTimes(steps[0]!, name).count);
+  expect([extraCount(steps[0]!, 'events'), ...times, extraCount(steps[1]!, 'events')]).toEqual([10, 1, 9, 0]);
+});
+
+it('a call has its message, metadata, credentials and deadline, and reads trailers', async () => {
+  let seen: object = {};
+  const url = await serve(async (stream, headers) => {
+    seen = { ...headers, body: (await buffer(stream)).toString('hex') };
+    const compressed = frame(gzipSync(productBytes('p')), 1);
+    answer([compressed], { 'grpc-status': '0', 'x-cost': '3' }, { 'grpc-encoding': 'gzip' })(stream, headers);
+  });
+  const extract = 'extract: [{ type: header, name: cost, header: x-cost }, { type: regex, name: body, regex: ".+" }]';
+  const step = call(
+    'Get',
+    'message: { productId: "${user}" }, metadata: { x-tenant: north }',
+    `timeout: 5m, ${extract}`,
+  );
+  const { values } = await iterate(planWith(`${url}/api`, step, 'auth: { type: bearer, token: abc }', files));
+  expect(values).toEqual({ cost: '3', body: '{"id":"p","name":"","priceCents":"0"}' });
+  expect(seen).toMatchObject({
+    ':path': '/shop.Catalog/Get',
+    'content-type': 'application/grpc',
+    te: 'trailers',
+    'grpc-timeout': '300000m',
+    'x-tenant': 'north',
+    authorization: 'Bearer abc',
+    body: product('0').toString('hex'),
+  });
+});
+
+it.each<[string, string, Respond]>([
+  ['client_error', 'PERMISSION_DENIED', only({ ...grpcHead, 'grpc-status': '7' })],
+  ['timeout_error', 'DEADLINE_EXCEEDED', only({ ...grpcHead, 'grpc-status': '4' })],
+  ['server_error', 'DATA_LOSS', answer([product('p')], { 'grpc-status': '15' })],
+  ['server_error', 'UNKNOWN', answer([], { 'grpc-status': '200' })],
+  [
+    'server_error: the target answered with HTTP status 502 and no gRPC status',
+    'UNAVAILABLE',
+    only({ ':status': 502 }),
+  ],
+  [
+    'protocol_error: the response is not gRPC; check the URL',
+    'UNKNOWN',
+    answer([Buffer.from('<html>')], {}, { 'content-type': 'text/html' }),
+  ],
+  ['protocol_error: the response has no gRPC status', 'UNKNOWN', answer([product('p')], {})],
+  ['protocol_error: the response has no message', 'INTERNAL', answer([])],
+  ['protocol_error: the response has more than one message', 'INTERNAL', answer([product('p'), product('q')])],
+  ['protocol_error: the response ends in the middle of a message', 'INTERNAL', answer([product('p').subarray(0, 6)])],
+  [
+    'protocol_error: the target sent a message that is not a shop.Product; check the .proto file',
+    'INTERNAL',
+    answer([frame(Buffer.from([0x0a, 9]))]),
+  ],
+  ['protocol_error: the target sent a message of more than 10 MiB', 'INTERNAL', answer([Buffer.from([0, 1, 0, 0, 0])])],
+  ['reset_error: the stream was reset (INTERNAL_ERROR)', '', (stream) => stream.close(2)],
+])('a call fails with %s (%s)', async (expected, status, respond) => {
+  const { steps, failure } = await iterate(planWith(await serve(respond), call('Get'), '', files));
+  expect([failure, [...steps[0]!.statuses.keys()].join()]).toEqual([expected, status]);
+});
+
+it('until leaves an endless stream, and fails one that ends too soon', async () => {
+  const step = call(
+    'Search',
+    `until: 'message.json.id == "b"'`,
+    'extract: [{ type: jsonPath, name: id, jsonPath: $.id }]',
+  );
+  const endless = await serve((stream) => {
+    stream.respond(grpcHead);
+    stream.write(Buffer.concat(['a', 'b', 'c'].map(product)));
+  });
+  const left = await iterate(planWith(endless, step, '', files));
+  expect([left.failure, left.values, extraCount(left.steps[0]!, 'events')]).toEqual(['', { id: 'b' }, 2]);
+  const short = await iterate(planWith(await serve(answer([product('a')])), step, '', files));
+  expect(short.failure).toBe('assertion_failed: the stream ended before a message met "until"');
+});
+
+it('messages may be split anywhere', () => {
+  const body = Buffer.concat([product('a'), frame(Buffer.alloc(0)), product('bc')]);
+  for (let size = 1; size <= body.length; size++) {
+    const [splitter, messages] = [new FrameSplitter(), [] as string[]];
+    for (let at = 0; at < body.length; at += size) {
+      splitter.push(body.subarray(at, at + size));
+      for (let next = splitter.next(); next !== null; next = splitter.next()) messages.push(next.bytes.toString('hex'));
+    }
+    expect([messages, splitter.hasRest]).toEqual([['0a0161', '', '0a026263'], false]);
+  }
+});
+
+it('a variable that does not fit its field sends nothing, and neither does a metadata address', async () => {
+  const step = `- set: { id: '\${[1, 2]}' }\n${call('Get', 'message: { productId: "${id}" }')}`;
+  const unfit = await iterate(planWith('http://shop.test', step, '', files), nearMetadata);
+  expect(unfit.failure).toBe('template_error: message.productId: must be a text');
+  const refused = await iterate(planWith('http://shop.test', call('Get'), '', files), nearMetadata);
+  expect(refused.failure).toMatch(/^connect_error: .*metadata address/);
+});
+
+it('a failed call has an example with its message, and a silent stream fails at the end of the run', async () => {
+  let onSearch = (): void => undefined;
+  const searched = new Promise<void>((resolve) => (onSearch = resolve));
+  const missing = only({ ...grpcHead, 'grpc-status': '5', 'grpc-message': 'no caf%C3%A9 100%' });
+  const url = await serve((stream, headers) =>
+    headers[':path']!.endsWith('Get') ? missing(stream, headers) : onSearch(),
+  );
+  const steps = `${call('Get', '', 'onFailure: continue')}\n${call('Search')}`;
+  const engine = await startEngine(planWith(url, steps, 'showBodies: true', files));
+  await searched;
+  const [get, search] = (await engine.end(5_000)).steps;
+  expect(get!.examples).toMatchObject([{ status: 5, body: '{"code":"NOT_FOUND","message":"no café 100%"}' }]);
+  expect([[...search!.errors], extraTimes(search!, 'noFirstEvent').count]).toEqual([[['timeout_error', 1]], 1]);
+});

@@ -1,0 +1,44 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { ClusterClient } from '../../../../node/src/cli/cluster/client.ts';
+import type { ProgressLine } from '../../../../node/src/cli/terminal/progress-line.ts';
+import { sendPlan } from '../../../../node/src/cli/cluster/submit.ts';
+import { followRun } from '../../../../node/src/cli/cluster/watch.ts';
+
+/** Returns a client of a node that gives these answers, by path. */
+async function clientOf(answers: Readonly<Record<string, object>>): Promise<ClusterClient> {
+  const server = createServer((request, response) => {
+    const answer = answers[request.url!.split('?')[0]!] ?? {};
+    request.resume().on('end', () => response.writeHead('error' in answer ? 400 : 200).end(JSON.stringify(answer)));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const nodes = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`];
+  return new ClusterClient({ nodes, token: null, patienceMs: 60_000 });
+}
+
+const large = { 'users.csv': { bytes: 5_000_000, sha256: '0'.repeat(64), tables: [] } };
+
+it.each([
+  ['large files', 'an earlier release', 'UPGRADE_NEEDED', large, {}],
+  ['large files', 'this release', 'PEER_FAILED', large, { readable_format: 18 }],
+  ['small files', 'an earlier release', 'PEER_FAILED', { 'users.csv': 'YQ==' }, {}],
+])('a form with %s that %s refuses, in any words, fails with %s', async (_files, _node, code, files, health) => {
+  const client = await clientOf({ '/health': health, '/config': { error: { code: 'BAD_REQUEST', message: 'no' } } });
+  await expect(sendPlan(client, { displayName: 'plan', text: '', files }, 'key')).rejects.toMatchObject({ code });
+});
+
+it('never takes the result of the next run for that of the run it has followed', async () => {
+  const client = await clientOf({
+    '/health/cluster': { node_id: 'a', leader_id: 'a', term: 1, problems: [] },
+    '/run': { runId: 'first', state: 'finished' },
+    '/result': { run: { id: 'second' }, books: {} },
+  });
+  // Other test files share this process, so it must not keep the command's handlers of signals.
+  const on = vi.spyOn(process, 'on').mockReturnThis();
+  onTestFinished(() => on.mockRestore());
+  const line = { show: () => undefined, say: () => undefined, end: () => undefined } as unknown as ProgressLine;
+  await expect(followRun(client, 'first', line, { patience: '1' })).rejects.toThrow('second has started since');
+});

@@ -1,0 +1,92 @@
+import { describe, expect, it } from 'vitest';
+import { describeRun } from '../../../../node/src/cli/plan/validate.ts';
+import { changed, minimal, planOf } from '../../load/plan/a-plan.ts';
+
+const rate = (load: string, config = ''): string =>
+  changed('{model: concurrent}', load).replace('duration: 10s', `duration: 60s${config}`);
+const thinking = (text: string, time: string): string => `${text}        thinkTime: ${time}\n`;
+
+describe('what tutti validate says of a run', () => {
+  it('is the number of its requests', () => {
+    expect(describeRun(planOf(rate('{model: rps, target: 5}')))).toEqual([
+      'requests  300 in 300 iterations, if all succeed',
+    ]);
+  });
+
+  it('is a plot of a load that changes, and its exact area', () => {
+    const lines = describeRun(
+      planOf(rate('{model: rps, stages: [{target: 100, duration: 30s}, {target: 0, duration: 30s}]}')),
+    );
+    const half = '▁▂▃▄▅▆▇█';
+    expect(lines[0]).toMatch(new RegExp(`^load {6}[${half}]{60}$`));
+    const plot = lines[0]!.slice(10);
+    expect([plot[0], plot[29], plot[30], plot[59]]).toEqual(['▁', '█', '█', '▁']);
+    expect(lines.slice(1)).toEqual([
+      `          0 s${' '.repeat(51)}60.0 s`,
+      'requests  3,000 in 3,000 iterations, if all succeed',
+    ]);
+  });
+
+  it('is the least and the most that a flow sends, and what else the plan does', () => {
+    const get = 'request: {method: GET, path: /}';
+    const text = `${changed('{model: concurrent}', '{model: rps, target: 5, iterations: 10}').replace('duration: 10s', 'proxy: ann:sample@proxy:3128')}
+      - { ${get}, repeat: { until: response.status == 200, max: 5 } }
+      - if: user > 1
+        steps: [{ forEach: { in: '[1]', as: a, max: 3 }, parallel: [{ ${get} }, { ${get} }] }]
+        else: [{ ${get}, repeat: { times: 2 } }]
+    config: { retryCount: 2 }
+setup: [{ ${get} }]`;
+    expect(describeRun(planOf(text))).toEqual([
+      'requests  20 to 120 in 10 iterations, if all succeed',
+      'setup     1 request before the load, outside the figures',
+      'flow      2 to 12 requests in an iteration of "look"',
+      'retries   up to 2 for each request of "look", which add to these numbers',
+      'proxy     ***@proxy:3128',
+    ]);
+  });
+
+  it('is a limit if users think between their requests', () => {
+    const text = thinking(changed('duration: 10s', 'duration: 60s\n  workers: 4'), '{min: 1s, max: 3s}');
+    expect(describeRun(planOf(text))).toEqual(['requests  at most about 124, because of the think time']);
+  });
+
+  it.each([
+    [
+      'too few workers for the rate',
+      thinking(rate('{model: rps, target: 75}', '\n  workers: 25'), '3s'),
+      '25 workers with 3s of think time allow 8.3 iterations/s, not 75; set config.workers to more than 225, or shorten thinkTime',
+    ],
+    [
+      'more think time than the default number of iterations allows',
+      thinking(rate('{model: rps, target: 75}'), '10s'),
+      '375 iterations at a time, the default, with 10s of think time allow 37.5 iterations/s, not 75; set config.workers to more than 750, or shorten thinkTime',
+    ],
+    [
+      'iterations that are longer than the run',
+      thinking(minimal, '20s'),
+      'an iteration of "look" has 20s of think time, so a run of 10s is too short to reach a steady load; set config.duration to at least 40s',
+    ],
+    [
+      'iterations that are longer than the time to finish',
+      thinking(minimal.replace('duration: 10s', 'duration: 10m'), '35s'),
+      'an iteration of "look" has 35s of think time, but gets only 30s to finish after the load, so the last ones are cut short; set config.gracefulStop to 40s',
+    ],
+    [
+      'Basic credentials that are not encoded',
+      changed('path: /', 'path: /, headers: {Authorization: "Basic ann:${user}"}'),
+      '"Step 1" sends a user and a password after "Basic" without base64; write "auth: { type: basic, user: ..., password: ... }" in its scenario',
+    ],
+    [
+      'a path in typographic quotes',
+      changed('path: /', 'path: “/”'),
+      'the path of "Step 1" begins with a typographic quote, which is sent; write " or no quotes',
+    ],
+  ])('is a warning of %s', (_, text, warning) => {
+    expect(describeRun(planOf(text)).filter((line) => line.startsWith('warning'))).toEqual([`warning   ${warning}`]);
+  });
+
+  it('is no warning if the workers just suffice', () => {
+    const text = thinking(rate('{model: rps, target: 75}', '\n  workers: 225'), '3s');
+    expect(describeRun(planOf(text))).toHaveLength(1);
+  });
+});

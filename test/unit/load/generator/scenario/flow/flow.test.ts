@@ -1,0 +1,179 @@
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { extraCount } from '../../../../../../node/src/load/measure/extras.ts';
+import { failuresByStep } from '../../../../../../node/src/report/text/failure-sections.ts';
+import { colorsFor } from '../../../../../../node/src/report/text/layout.ts';
+import { get, runFlow, type FlowRun } from './run-flow.ts';
+
+/** The total time of each group in the report, rounded to 10 ms. */
+function groupsOf(run: FlowRun): Readonly<Record<string, string>> {
+  const { groups = [] } = run.report().scenarios[0]!;
+  const passes = groups.map(({ name, succeeded, failed, duration }) => [
+    name,
+    `${succeeded} succeeded, ${failed} failed, ${Math.round(duration.max / 10) * 10} ms`,
+  ]);
+  return Object.fromEntries(passes) as Readonly<Record<string, string>>;
+}
+const outcomeOf = (run: FlowRun): string => `${run.total('answered')} answered, ${run.total('failed')} failed`;
+const untilDone = { until: 'response.json.state == "done"', every: '500ms', max: 3 };
+
+describe('conditions and loops', () => {
+  it('take the branch that the values choose, and no more elements than max', () => {
+    const odd = { if: 'n % 2 == 1', steps: [get('/odd/${n}')], else: [get('/even/${n}')] };
+    const run = runFlow({
+      steps: [
+        { set: { numbers: [1, 2, 3, 4], none: [] } },
+        { forEach: { in: 'numbers', as: 'n', max: 3 }, steps: [odd] },
+        { forEach: { in: 'none', as: 'n', max: 3 }, steps: [get('/never')] },
+      ],
+    });
+    expect(run.paths).toEqual(['/odd/1', '/even/2', '/odd/3']);
+    expect(run.report().scenarios[0]!.steps.map(({ requests }) => requests)).toEqual([2, 1, 0]);
+  });
+
+  it('poll through 404, think only after the last round, and measure the whole wait', () => {
+    const run = runFlow(
+      { steps: [get('/job', { name: 'poll', repeat: untilDone, thinkTime: '1s' }), get('/next')] },
+      (_, count) => (count < 3 ? { status: 404 } : { body: '{"state":"done"}' }),
+    );
+    expect(run.timesMs).toEqual([0, 600, 1_200, 2_300]);
+    expect(run.report().scenarios[0]!.steps[0]).toMatchObject({ failed: 0, statuses: { 404: 2, 200: 1 } });
+    expect(groupsOf(run)).toEqual({ 'poll (total)': '1 succeeded, 0 failed, 1300 ms' });
+    expect(run.steps.latenessUs.max).toBeLessThan(2_000);
+  });
+
+  it('fail a step that reaches max, and say why', () => {
+    const run = runFlow({ steps: [get('/job', { repeat: untilDone }), get('/never')] }, () => ({
+      body: '{"state":"new"}',
+    }));
+    expect(run.paths).toEqual(['/job', '/job', '/job']);
+    expect(outcomeOf(run)).toBe('0 answered, 1 failed');
+    expect(run.steps.failed).toBe(1);
+    expect(run.steps.errorReasons.get('assertion_failed')).toContain('was still false after 3 rounds');
+  });
+
+  it('give each round the values of the round before', () => {
+    const extract = ['page', 'next'].map((name) => ({ type: 'jsonPath', name, jsonPath: '$.next' }));
+    const steps = [{ set: { page: 1 } }, get('/${page}', { extract, repeat: { until: 'next == 4', max: 9 } })];
+    const run = runFlow({ steps }, (path) => ({ body: `{"next":${Number(path.slice(1)) + 1}}` }));
+    expect(run.paths).toEqual(['/1', '/2', '/3']);
+  });
+
+  it('count every failed round of `times`, but let only the last end the iteration', () => {
+    const run = runFlow({ steps: [get('/', { repeat: { times: 3 } })] }, (_, count) => ({
+      status: count < 3 ? 500 : 200,
+    }));
+    expect(run.steps).toMatchObject({ requests: 3, failed: 2 });
+    expect(outcomeOf(run)).toBe('1 answered, 0 failed');
+  });
+
+  it('fail the next step with the reason if an expression has no value', () => {
+    const run = runFlow({ steps: [get('/'), { set: { zero: 0 } }, { if: '1 / zero > 0', steps: [get('/never')] }] });
+    expect(run.report().scenarios[0]!.steps[1]).toMatchObject({ requests: 0, failed: 1, notBuilt: 1 });
+    expect(run.steps.errorReasons.get('template_error')).toMatch(/^if: .*zero/);
+  });
+
+  it('give the reason of each step in the text report', () => {
+    const steps = ['${1 / user}', '${randomElement([])}'].map((value) => get(`/${value}`, { onFailure: 'continue' }));
+    const report = runFlow({ steps }).report();
+    const text = [report.totals.errorReasons!.template_error, ...failuresByStep(report, colorsFor(false), 200)].join();
+    expect(['division by zero', 'nothing to choose from'].map((why) => text.split(why).length - 1)).toEqual([1, 1]);
+  });
+
+  it('let other steps go on during a long loop without requests, and do not overflow the stack', () => {
+    const count = { repeat: { times: 200 }, steps: [{ repeat: { times: 100 }, steps: [{ set: { n: '${n + 1}' } }] }] };
+    const run = runFlow({ steps: [{ set: { n: 0 } }, { parallel: [count, get('/during/${n}')] }, get('/after/${n}')] });
+    expect(Number(run.paths[0]!.split('/')[2])).toBeLessThan(100);
+    expect(run.paths[1]).toBe('/after/20000');
+  });
+
+  it('end with the run', () => {
+    const run = runFlow({ steps: [get('/', { repeat: { times: 1_000, every: '1s' } })] });
+    expect(run.timesMs.at(-1)).toBeLessThan(31_000);
+    expect(run.report().books).toMatchObject({ fired: 1, unanswered: 1, balanced: true });
+  });
+});
+
+describe('groups', () => {
+  it('leave out think times, and parallel steps last as long as the slowest', () => {
+    const page = { name: 'page', parallel: [get('/slow'), get('/fast', { thinkTime: '2s' })] };
+    const run = runFlow(
+      { steps: [{ name: 'visit', steps: [get('/', { thinkTime: '1s' }), page, get('/last')] }] },
+      (path) => ({
+        ms: path === '/slow' ? 300 : 100,
+      }),
+    );
+    expect(run.timesMs).toEqual([0, 1_100, 1_100, 3_200]);
+    expect(groupsOf(run)).toEqual({ visit: '1 succeeded, 0 failed, 500 ms', page: '1 succeeded, 0 failed, 300 ms' });
+  });
+
+  it('fail once if several parallel steps fail, unless these may fail', () => {
+    const answer = (path: string): object => ({ status: path === '/bad' ? 500 : 200 });
+    const flow = (more: object): object => ({
+      steps: [{ name: 'page', parallel: [get('/bad', more), get('/bad', more), get('/good')] }, get('/next')],
+    });
+    const strict = runFlow(flow({}), answer);
+    expect(strict.steps).toMatchObject({ requests: 3, failed: 2, failedIterationsUs: { count: 1 } });
+    expect(groupsOf(strict)).toEqual({ page: '0 succeeded, 1 failed, 100 ms' });
+    const lenient = runFlow(flow({ onFailure: 'continue' }), answer);
+    expect(lenient.steps).toMatchObject({ requests: 4, failed: 2 });
+    expect(outcomeOf(lenient)).toBe('1 answered, 0 failed');
+  });
+});
+
+it('a user whose iteration fails waits the think times that it skips', () => {
+  const rounds = { repeat: { times: 3 }, steps: [get('/', { thinkTime: '1s' })] };
+  const steps = [{ name: 'group', steps: [rounds], thinkTime: '500ms' }];
+  const closed = { config: { workers: 1, duration: '8s' }, load: { model: 'concurrent' } };
+  expect(runFlow({ steps }, () => ({ status: 500 }), closed).timesMs).toEqual([0, 3_600, 7_200]);
+});
+
+describe('retries', () => {
+  const config = { timeout: '3s', retryCount: 2, retryDelay: '200ms' };
+
+  it('count every attempt as a request, and their waits neither as response time nor as lateness', () => {
+    const run = runFlow({ config, steps: [get('/')] }, (_, count) => [{ status: 503 }, { ms: 60_000 }, {}][count - 1]!);
+    expect(run.timesMs).toEqual([0, 300, 3_500]);
+    expect(run.steps).toMatchObject({ requests: 3, failed: 2 });
+    expect([extraCount(run.steps, 'retries'), extraCount(run.steps, 'retriedSteps')]).toEqual([2, 1]);
+    expect(outcomeOf(run)).toBe('1 answered, 0 failed');
+    expect(run.steps.responseUs.max).toBeLessThan(105_000);
+    expect(run.steps.latenessUs.max).toBeLessThan(2_000);
+  });
+
+  it.each([
+    [429, 3],
+    [502, 3],
+    [504, 3],
+    [500, 1],
+    [404, 1],
+  ])('send a request that always gets %i %i times', (status, times) => {
+    const run = runFlow({ config, steps: [get('/')] }, () => ({ status }));
+    expect(run.paths).toHaveLength(times);
+    expect(outcomeOf(run)).toBe('0 answered, 1 failed');
+  });
+
+  it('leave a status alone that the step expects', () => {
+    const steps = [get('/', { assertions: [{ type: 'statusCode', expected: 429 }] })];
+    expect(runFlow({ config, steps }, () => ({ status: 429 })).paths).toHaveLength(1);
+  });
+
+  it.each([
+    ['2', 2_000],
+    ['Sun, 01 Mar 2026 12:00:01 GMT', 1_000],
+    ['Sun Mar  1 12:00:01 2026', 1_000],
+    ['3600', 3_000],
+    ['0', 200],
+    ['soon', 200],
+  ])('wait for Retry-After: %s', (value, waitMs) => {
+    const now = vi.spyOn(Date, 'now').mockReturnValue(Date.UTC(2026, 2, 1, 12));
+    onTestFinished(() => now.mockRestore());
+    const answer = (_: string, count: number): object =>
+      count === 1 ? { status: 429, headers: [`Retry-After: ${value}`] } : {};
+    expect(runFlow({ config, steps: [get('/')] }, answer).timesMs).toEqual([0, 100 + waitMs]);
+  });
+
+  it('use the timeout of the step before that of the scenario', () => {
+    const run = runFlow({ config, steps: [get('/', { timeout: '1s' })] }, () => ({ ms: 2_000 }));
+    expect(run.timesMs).toEqual([0, 1_200, 2_400]);
+  });
+});

@@ -1,0 +1,138 @@
+import { DomUtils, parseDocument } from 'htmlparser2';
+import { describe, expect, it } from 'vitest';
+import { compareRuns } from '../../../../../node/src/load/judge/compare/compare.ts';
+import { distributionsOf } from '../../../../../node/src/load/judge/compare/distributions.ts';
+import { renderComparisonHtml } from '../../../../../node/src/report/compare/render-html.ts';
+import { renderComparisonMarkdown } from '../../../../../node/src/report/compare/render-markdown.ts';
+import { renderComparisonText } from '../../../../../node/src/report/compare/render-text.ts';
+import { criticalT, sum } from '../../../../../node/src/load/judge/compare/statistics.ts';
+import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';
+import { largestReport, reports } from '../../../report/reports.ts';
+import { simulate, type SimulatedRun } from './simulate.ts';
+
+const run = (seed: number, steps: NonNullable<SimulatedRun['steps']>, rest: SimulatedRun = {}): RunReport =>
+  simulate(seed, { seconds: 16, drift: 0.01, steps, ...rest });
+const textOf = (before: RunReport, after: RunReport): string =>
+  renderComparisonText(compareRuns(before, after), { color: false, width: 300 });
+const usual = run(1, { home: {} });
+
+describe('a comparison', () => {
+  it('judges each step by itself', () => {
+    const before = run(1, { home: {}, search: {}, cart: {}, pay: {} });
+    const after = run(2, { home: {}, search: { factor: 2 }, cart: { factor: 0.5 }, pay: { failedShare: 0.2 } });
+    const { outcome, steps } = compareRuns(before, after);
+    expect(outcome).toBe('worse');
+    expect(steps.slice(0, 4).map(({ title, p50, failed }) => [title, p50.judgement, failed.judgement])).toEqual([
+      ['home', 'unclear', null],
+      ['search', 'worse', null],
+      ['cart', 'better', null],
+      ['pay', 'unclear', 'worse'],
+    ]);
+    expect(steps[1]!.p50.change).toBeCloseTo(1, 0);
+    expect(steps[4]!.title).toBe('All steps');
+    expect(textOf(before, after)).toMatch(/^WORSE: the failures of step pay rose from 0 % to \d\d\.\d %\n\d+ more/m);
+  });
+
+  it('does not take one bad moment for a change, but points at it', () => {
+    const batches = usual.totals.batches!.map((batch, at) => (at === 3 ? { ...batch, failed: batch.attempts } : batch));
+    const [scenario] = usual.scenarios;
+    const scenarios = [{ ...scenario!, steps: [{ ...scenario!.steps[0]!, failed: 200 }] }];
+    const after = { ...usual, scenarios, totals: { ...usual.totals, batches } };
+    expect(textOf(usual, after)).toMatch(
+      /^NO CLEAR CHANGE.*\nnot certain.*failures of step home rose from 0 % to 12.5 %/m,
+    );
+  });
+
+  it('does not call a lower bound faster, or judge a percentile of few requests', () => {
+    const faster = run(2, { home: { factor: 0.5 } }, { rate: 100, seconds: 8 });
+    const [step] = faster.scenarios[0]!.steps;
+    const steps = [{ ...step!, response: { ...step!.response, unanswered: 50, atLeast: ['p95'] as const } }];
+    const { p50, p95, p99 } = compareRuns(usual, { ...faster, scenarios: [{ ...faster.scenarios[0]!, steps }] })
+      .steps[0]!;
+    expect([p50.judgement, p95.judgement, p99.judgement]).toEqual(['better', null, null]);
+  });
+
+  it.each<[string, () => RunReport, string]>([
+    [
+      'another rate',
+      () => run(2, { home: {} }, { rate: 50 }),
+      'the load differs: 100 iterations/s, then 50 iterations/s',
+    ],
+    [
+      'a load that was changed',
+      () => ({ ...usual, books: { ...usual.books, planned: 2_400 } }),
+      'on average 100 iterations/s, then 150',
+    ],
+    ['a lost node', reports.degraded, 'the second run is not valid (degraded)'],
+    ['a run in progress', reports.running, 'the second run had not ended'],
+    ['a run that never began', reports.aborted, 'the second run is not valid (aborted)'],
+    ['other steps', () => run(2, { other: {} }), 'the runs have no step in common'],
+  ])('judges nothing after %s', (_what, after, why) => {
+    const { outcome, obstacles, steps } = compareRuns(usual, after());
+    expect(outcome).toBe('notComparable');
+    expect(obstacles.join()).toContain(why);
+    expect(steps.filter(({ p50 }) => p50.judgement !== null)).toEqual([]);
+  });
+
+  it('shows the changes of older or very short runs, and says why it cannot judge them', () => {
+    const { batches: _, ...totals } = usual.totals;
+    const older = textOf({ ...usual, totals }, run(2, { home: { factor: 2 } }));
+    expect(older).toMatch(/p95 .* \+\d+ % +not judged/);
+    expect(older).toContain('NOT JUDGED: an earlier release measured the first run');
+    expect(textOf(usual, run(2, { home: {} }, { seconds: 4 }))).toContain(
+      'NOT JUDGED: a judgement needs runs of at least',
+    );
+  });
+
+  it('gives no figures for the range of a median that falls between a fast and a slow step', () => {
+    const steps = { fast: {}, slow: { factor: 1_000 } };
+    const text = textOf(run(1, steps), run(2, steps));
+    expect(text.match(/very wide/g)).toHaveLength(1);
+    expect(text).toMatch(/All steps\n +p50 .* very wide +no clear change/);
+  });
+
+  it('notes another number of iterations', () => {
+    const withCount = (plannedIterations: number): RunReport => ({
+      ...usual,
+      run: { ...usual.run, plannedIterations },
+    });
+    expect(compareRuns(withCount(150), withCount(300)).notes).toContain(
+      'the duration differs: 150 iterations, then 300 iterations',
+    );
+  });
+
+  it('names new steps, and then leaves out all steps together', () => {
+    const { steps, notes } = compareRuns(run(1, { a: {}, b: {} }), run(2, { a: {}, new: {}, b: {} }));
+    expect(steps.map(({ title }) => title)).toEqual(['a', 'b']);
+    expect(notes).toEqual(['steps that only the second run has: new']);
+  });
+
+  it.each([
+    [1, 0.05, 12.706],
+    [4, 0.05, 2.776],
+    [7, 0.05, 2.365],
+    [7, 0.001, 5.408],
+  ])('agrees with the tables of t for %d degrees at %d', (degrees, probability, expected) => {
+    expect(criticalT(degrees, probability)).toBeCloseTo(expected, 2);
+  });
+});
+
+describe('the formats of a comparison', () => {
+  const name = '<script>a|b</script>\u001b[2J';
+  const comparison = compareRuns(run(1, { [name]: {} }), run(2, { [name]: { factor: 2 } }));
+
+  it('draw both distributions whole, and keep names as text', () => {
+    const bins = distributionsOf(comparison.steps[0]!);
+    for (const side of ['before', 'after'] as const) expect(sum(bins.map((bin) => bin[side]))).toBeCloseTo(1);
+    const page = parseDocument(renderComparisonHtml(comparison));
+    expect(DomUtils.getElementsByTagName('path', page)).toHaveLength(2);
+    expect(DomUtils.getElementsByTagName('script', page)).toEqual([]);
+    expect(renderComparisonMarkdown(comparison)).toMatch(/^\| `<script>a\\\|b.*` \| p50 \|.*\*\*worse\*\* \|$/m);
+    expect(renderComparisonText(comparison, { color: false, width: 80 })).not.toContain('\u001b');
+  });
+
+  it('fit the largest plan into a comment', () => {
+    const largest = largestReport();
+    expect(Buffer.byteLength(renderComparisonMarkdown(compareRuns(largest, largest)))).toBeLessThan(60_000);
+  });
+});

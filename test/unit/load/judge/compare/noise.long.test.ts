@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import { compareRuns } from '../../../../../node/src/load/judge/compare/compare.ts';
+import type { Comparison } from '../../../../../node/src/load/judge/compare/comparison.ts';
+import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';
+import { simulate } from './simulate.ts';
+
+const runs = 300;
+/** Comparing costs far less than simulating, so each run is in several pairs. */
+const partners = 10;
+
+it('calls at most 5 % of equal pairs different, and finds a p95 that is 20 % slower in 95 %', () => {
+  const usual = Array.from({ length: runs }, (_, seed) => simulate(seed));
+  // Only the slowest tenth is slower, so the median gives no hint.
+  const slower = Array.from({ length: runs }, (_, seed) =>
+    simulate(runs + seed, { steps: { home: { tailFactor: 1.2 } } }),
+  );
+  const shareOfPairs = (later: readonly RunReport[], counts: (comparison: Comparison) => boolean): number =>
+    usual
+      .flatMap((before, at) =>
+        Array.from({ length: partners }, (_, partner) => compareRuns(before, later[(at + partner + 1) % runs]!)),
+      )
+      .filter(counts).length /
+    (runs * partners);
+  const calledDifferent = shareOfPairs(usual, ({ outcome }) => outcome !== 'unclear');
+  const found = shareOfPairs(slower, ({ steps }) => steps[0]!.p95.judgement === 'worse');
+  expect(calledDifferent).toBeLessThanOrEqual(0.05);
+  expect(found).toBeGreaterThanOrEqual(0.95);
+}, 300_000);

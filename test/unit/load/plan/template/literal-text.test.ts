@@ -1,0 +1,139 @@
+import { describe, expect, it } from 'vitest';
+import { formatOf } from '../../../../../node/src/cluster/state/formats.ts';
+import { differInLoadAlone } from '../../../../../node/src/cluster/state/reducer/load-change.ts';
+import { apply, initialState } from '../../../../../node/src/cluster/state/reducer/reducer.ts';
+import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
+import type { ClusterState } from '../../../../../node/src/cluster/state/state.ts';
+import { compileAssertion } from '../../../../../node/src/load/generator/scenario/response/assertion.ts';
+import { toLiteralFields } from '../../../../../node/src/load/plan/template/literal-text.ts';
+import type { Assertion, Plan } from '../../../../../node/src/load/plan/plan.ts';
+import { secretsIn } from '../../../../../node/src/load/plan/secrets.ts';
+import { shortName } from '../../../../../node/src/load/plan/values/units.ts';
+import { agents } from '../../../cluster/state/reducer/script.ts';
+import { aResponse, someVariables } from '../../generator/scenario/a-response.ts';
+import { changed, inStep, minimal, planOf, problemsOf } from '../a-plan.ts';
+
+const afterLogin = (assertion: string): string => `${inStep('extract: [{type: jsonPath, name: token, jsonPath: $.a}]')}\
+      - request: {method: GET, path: /}
+        assertions: [${assertion}]
+`;
+const withHeaders = (headers: string): string =>
+  afterLogin('').replace('10s', () => `10s\n  customHeaders: ${headers}`);
+const lastAssertion = ({ scenarios }: Plan): Assertion => scenarios[0]!.steps.at(-1)!.assertions[0]!;
+const holds = (assertion: Assertion, body: string): boolean =>
+  compileAssertion(assertion).passes(aResponse({ body, variables: someVariables({ token: 'T' }) }));
+const submission = (plan: Plan) =>
+  ({
+    kind: 'submitRun',
+    term: 1,
+    runId: 'run-1',
+    submissionId: 'one',
+    source: null,
+    planText: '',
+    plan,
+    planHash: 'hash',
+    expected: agents,
+    missing: [],
+    submittedAtUnixMs: 1,
+  }) as const;
+
+describe('in the fields that version 0.1.0 took literally', () => {
+  it.each([
+    ['{type: bodyContains, text: "Dear ${customer}"}', 'Dear ${customer}'],
+    ['{type: bodyContains, text: "${a.b} ${} ${ ${token} $${token}"}', '${a.b} ${} ${ T ${token}'],
+    ['{type: bodyMatches, regex: "^[${]+x{2}$"}', '{$xx'],
+    [`{type: bodyMatches, regex: '^\\$\${token}[\${name}]+$'}`, '$T{name}'],
+    [`{type: jsonPath, path: "$['\${layout}']", expected: 1}`, '{"${layout}": 1}'],
+    [`{type: jsonPath, path: "$['\${token}'][?@ == '\${layout}']"}`, '{"T": ["x", "${layout}"]}'],
+  ])('what is no variable stays text, with a warning: %s', (assertion, body) => {
+    const plan = planOf(afterLogin(assertion));
+    expect(holds(lastAssertion(plan), body)).toBe(true);
+    expect(holds(lastAssertion(plan), '{}')).toBe(false);
+    expect(plan.warnings).toEqual([
+      expect.stringMatching(/^assertion 1 of "Step 2" has .* stays text; .*write \$\$\{/),
+    ]);
+  });
+
+  it('a function that version 0.3.0 lacked stays text, and the warning says how to use it', () => {
+    const plan = planOf(afterLogin('{type: bodyContains, text: "${hex(base64Url(token))}"}'));
+    expect(holds(lastAssertion(plan), '${hex(base64Url(token))}')).toBe(true);
+    expect(plan.warnings).toEqual([expect.stringMatching(/calls base64Url, .*stays text.*"set"/)]);
+    expect(formatOf(submission(plan))?.number).toBe(10);
+  });
+
+  it.each(['duration', 'guid', 'users', 'en.title', 'tokenized'])('an ordinary word is no near miss: %s', (word) => {
+    expect(planOf(withHeaders(`"A: \${${word}}"`)).warnings).toHaveLength(1);
+  });
+
+  it('the remedy of the warning gives the same plan without it', () => {
+    const { warnings, ...plan } = planOf(withHeaders('"X: ${API_KEY}, Y: ${token}"'));
+    expect(warnings).toEqual([
+      'X in customHeaders has ${API_KEY}, which is not a variable, so it stays text; for an environment variable, write ${env.API_KEY}; if that is meant, write $${API_KEY}',
+    ]);
+    expect(planOf(withHeaders('"X: $${API_KEY}, Y: ${token}"'))).toEqual(plan);
+  });
+
+  it.each([
+    [withHeaders('"A: ${tokn}"'), 'no step sets ${tokn} (for text, write $${tokn}); did you mean ${token}?'],
+    [withHeaders('"A: ${token, B: }"'), 'has no closing brace'],
+    [withHeaders('"A: ${secrets.key}"'), 'did you mean secret.NAME?'],
+    [afterLogin('{type: bodyMatches, regex: "${Token}"}'), 'did you mean ${token}?'],
+    [afterLogin('{type: jsonPath, path: "$[${position}]"}'), 'sets ${position}'],
+    [afterLogin('{type: jsonPath, path: $.a, expected: "${customer}"}'), 'sets ${customer}; known variables'],
+  ])('a mistake is still refused: %#', (text, message) => {
+    expect(problemsOf(text)).toEqual([expect.stringContaining(message)]);
+  });
+
+  it('an escape needs a format that version 0.1.0 cannot read, and the plan as it was written does not', () => {
+    const plan = planOf(withHeaders('"X: ${layout}"'));
+    expect(formatOf(submission(plan))?.number).toBe(10);
+    expect(toLiteralFields(plan).headers).toEqual([{ name: 'X', value: '${layout}' }]);
+    expect(formatOf(submission(toLiteralFields(plan)))).toBeNull();
+  });
+});
+
+describe('a run that version 0.1.0 started', () => {
+  const text = '${user} ${env.KEY} $${a} ${';
+  const base = planOf(minimal);
+  const assertions = [
+    { type: 'bodyContains', text },
+    { type: 'jsonPath', path: `$['${text}']`, expected: null },
+  ] as const;
+  const [scenario] = base.scenarios;
+  const written: Plan = {
+    ...base,
+    headers: [{ name: 'X', value: text }],
+    scenarios: [{ ...scenario!, steps: [{ ...scenario!.steps[0]!, assertions }] }],
+  };
+  const stateAfter = (plan: Plan, format?: number): ClusterState =>
+    apply(initialState, { ...submission(plan), ...(format !== undefined && { format }) }, { index: 1, term: 1 }).state;
+  const state = stateAfter(written);
+
+  it('has no variables in these fields', () => {
+    const { plan } = state.run!;
+    const body = JSON.stringify({ [text]: 1 });
+    expect(plan.scenarios[0]!.steps[0]!.assertions.map((each) => holds(each, body))).toEqual([true, true]);
+    expect(secretsIn(plan)).toEqual([]);
+    expect(stateAfter(written, 10).run!.plan).toEqual(written);
+  });
+
+  it('is stored in snapshots as that version expects it, and keeps its meaning in later formats', () => {
+    const snapshot = encodeSnapshot(state);
+    expect(JSON.parse(Buffer.from(snapshot).toString())).toMatchObject({ version: 6, run: { plan: written } });
+    expect(decodeSnapshot(snapshot)).toEqual(state);
+    expect(decodeSnapshot(encodeSnapshot({ ...state, format: 13 })).run).toEqual(state.run);
+  });
+
+  it('can take a new load from its own plan', () => {
+    const { warnings: _, ...plan } = planOf(changed('10s', '10s\n  customHeaders: "X: ${layout}"'));
+    expect(differInLoadAlone(stateAfter(toLiteralFields(plan)).run!.plan, plan)).toBe(true);
+  });
+});
+
+it('the texts of metadata can have any length, as in version 0.1.0', () => {
+  const long = '😀'.repeat(300);
+  const { metadata } = planOf(`${minimal}metadata: {name: ${long}, tenant: ${long}, run_id: ${long}, tags: [${long}]}`);
+  expect(metadata).toMatchObject({ name: long, tenant: long, runId: long, tags: [long] });
+  expect(shortName(long)).toBe(`${'😀'.repeat(98)}...`);
+  expect(shortName('a'.repeat(200))).toHaveLength(200);
+});

@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+import { changedTerms } from '../../../../node/src/load/schedule/requested-change.ts';
+
+const points = [
+  { atMs: 0, value: 10, total: 0 },
+  { atMs: 60_000, value: 50, total: 1_800 },
+];
+const ramp = {
+  ratePerSecond: 50,
+  workers: 200,
+  durationMs: 60_000,
+  curve: { model: 'ramp', points },
+} as const;
+const users = { ratePerSecond: null, workers: 5, durationMs: 60_000 };
+
+it('a new rate replaces a curve, and a new duration keeps it', () => {
+  expect(changedTerms(ramp, { ratePerSecond: 7.5 }, 0)).toEqual({
+    ratePerSecond: 7.5,
+    workers: 200,
+    durationMs: 60_000,
+  });
+  expect(changedTerms(ramp, { durationMs: 90_000 }, 0)).toEqual({ ...ramp, durationMs: 90_000 });
+  expect(changedTerms(users, { users: 9 }, 0)).toEqual({ ...users, workers: 9 });
+});
+
+it.each([
+  [ramp, { users: 3 }, 'has a rate'],
+  [users, { ratePerSecond: 3 }, 'has users'],
+  [users, { users: 2.5 }, 'whole number'],
+  [users, { users: 1_000_001 }, 'from 1 to 1000000'],
+  [ramp, { ratePerSecond: 0 }, 'from 0.001 to 10000000'],
+  [ramp, { durationMs: 30_000 }, 'counts from the start of the run, so it must be more than 38 s'],
+  [ramp, { durationMs: -1 }, 'the duration'],
+])('refuses a load that a plan could not have (%#)', (terms, change, why) => {
+  expect(() => changedTerms(terms, change, 37_200)).toThrow(why);
+});

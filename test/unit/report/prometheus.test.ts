@@ -1,0 +1,65 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { expect, it } from 'vitest';
+import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
+import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { createMeasurements } from '../../../node/src/load/measure/merge.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
+import { input, node } from '../load/result/sample.ts';
+
+it('the time that users were held back is a counter in seconds over all nodes', async () => {
+  const nodes = [node('a', { heldUserMs: 1_500 }), node('b', { heldUserMs: 250 })];
+  const { text } = await renderMetrics(buildReport(input({ planned: null, users: 5, nodes })), null);
+  expect(text).toContain('# HELP tutti_users_held_seconds_total ');
+  expect(text).toContain('# TYPE tutti_users_held_seconds_total counter');
+  expect(text).toMatch(/^tutti_users_held_seconds_total\{run_id="r-1",tenant=""\} 1\.75$/m);
+});
+
+it('counters of errors are there before the first error, under both names', async () => {
+  const { text } = await renderMetrics(buildReport(input({ nodes: [node('a', {})] })), null);
+  for (const name of ['tutti_request_errors_total', 'tutti_request_errors_by_category']) {
+    const samples = text.split('\n').filter((line) => line.startsWith(`${name}{`) && line.includes('"timeout_error"'));
+    expect(samples.length).toBeGreaterThan(0);
+    expect(samples.every((line) => line.endsWith(' 0'))).toBe(true);
+  }
+});
+
+/** A report with `count` steps, each with a sample of its own in most metrics. */
+function reportOfSteps(count: number): RunReport {
+  const steps = Array.from({ length: count }, (_, index) => ({ name: `step ${index}` }));
+  const plan = { scenarios: [{ name: 'large', steps }] };
+  return buildReport(input({ plan, regions: [{ region: 'eu', measurements: createMeasurements(plan) }] }));
+}
+
+it('each metric of a large plan is described once and has every step', async () => {
+  const { text } = await renderMetrics(reportOfSteps(1_200), null);
+  const lines = text.split('\n');
+  expect(lines.filter((line) => line.startsWith('# TYPE tutti_requests_total '))).toHaveLength(1);
+  const steps = lines.filter((line) => line.startsWith('tutti_requests_total{'));
+  expect(new Set(steps).size).toBe(1_200);
+  expect(text).not.toContain('tutti_metrics_omitted');
+});
+
+it('a node can do other work while it renders the metrics of a large plan', async () => {
+  const rendered = renderMetrics(reportOfSteps(1_200), null, { pause: nextTurn }).then(() => 'rendered');
+  expect(await Promise.race([rendered, nextTurn('other work')])).toBe('other work');
+});
+
+it('metrics that would make the page too large are left out as a whole, and named', async () => {
+  const report = reportOfSteps(100);
+  const maxBytes = 30_000;
+  const { text } = await renderMetrics(report, null, { maxBytes });
+  const omitted = [...text.matchAll(/^tutti_metrics_omitted\{metric="(\w+)"\} 1$/gm)].map(([, name]) => name!);
+  expect(omitted).toContain('tutti_request_errors_total');
+  for (const name of omitted) expect(text).not.toContain(`\n${name}{`);
+  expect(text.match(/^tutti_requests_total\{/gm)).toHaveLength(100);
+  expect(text).toContain('tutti_iterations_total{');
+  expect(text.slice(0, text.indexOf('# HELP tutti_metrics_omitted')).length).toBeLessThanOrEqual(maxBytes);
+});
+
+it('a long tenant, which earlier versions accepted, is shortened on each line', async () => {
+  const { run } = input();
+  const report = buildReport(input({ run: { ...run, id: 'r'.repeat(1e6), tenant: 't'.repeat(1e6) } }));
+  const { text } = await renderMetrics(report, null);
+  expect(text).toContain(`{run_id="${'r'.repeat(200)}",tenant="${'t'.repeat(200)}"`);
+  expect(Math.max(...text.split('\n').map((line) => line.length))).toBeLessThan(1_000);
+});
