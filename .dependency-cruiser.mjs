@@ -76,7 +76,7 @@ export default {
       'load/(plan|measure|judge)/',
       'lib/',
     ),
-    only('load/generator', 'load/(plan|schedule|measure|secrets|judge)/', 'load/result/schema/', 'lib/'),
+    only('load/generator', 'load/(plan|schedule|measure|secrets)/', 'load/result/schema/', 'lib/'),
     only('load', 'report/', 'settings/', 'lib/'),
     only('report', 'load/(plan|measure|secrets|judge|result)/', 'lib/'),
     only('cluster/state', 'load/(plan|schedule|measure|secrets|judge|result)/', 'lib/'),

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
-import { exitCodeOf } from '../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../node/src/load/judge/exit-code.ts';
 
 /**
  * Expects a complete run and the exit code of its verdict. On a busy machine the code may not be 0: one late request of

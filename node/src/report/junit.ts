@@ -15,7 +15,7 @@ import { caveatOf, describeActual } from './text/threshold-section.ts';
 import { attemptsOf, differingOutcomes, timeNotes, timesText } from './content/times.ts';
 import { verdictText } from './content/verdict-text.ts';
 import { isTotalFailure } from '../load/judge/total-failure.ts';
-import { exitCodeOf } from '../load/judge/verdict.ts';
+import { exitCodeOf } from '../load/judge/exit-code.ts';
 import { planNameOf } from './content/summary.ts';
 import { problemsOf } from './tables/tables.ts';
 

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { CloudStatus } from '../../../infra/src/cloud/status/status.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { exitCodeOf } from '../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { project, type Programs, secureTargetUrl, SimulatedCloud } from './simulated-cloud.ts';
 import { type Started, UserMachine } from './user-machine.ts';

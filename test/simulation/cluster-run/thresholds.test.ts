@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { agentKey } from '../../../node/src/cluster/state/state.ts';
-import { exitCodeOf } from '../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { checkFinished } from './checks.ts';
 import { planText, SimulatedCluster } from './simulated-cluster.ts';
 

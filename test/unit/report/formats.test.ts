@@ -5,7 +5,7 @@ import { derivedFormats, formatOfName } from '../../../node/src/report/formats.t
 import { isReport, renderAs } from '../../../node/src/report/render.ts';
 import { storyOf } from '../../../node/src/report/content/story.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { exitCodeOf } from '../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { eventfulReport, largestReport, reports } from './reports.ts';
 
 it.each([

@@ -5,7 +5,7 @@ import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { colors } from '../../../node/src/report/series-colors.ts';
 import { headlineOf } from '../../../node/src/report/content/headline.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
-import { exitCodeOf } from '../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { reports, threshold } from './reports.ts';
 
 it.each<[keyof typeof reports, string, string]>([

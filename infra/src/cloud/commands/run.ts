@@ -3,7 +3,7 @@ import { progressLine } from '../../../../node/src/cli/terminal/progress-line.ts
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { bucketOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, type CommandOptions, textsOf } from '../command.ts';
 import { requireConfirmation } from '../confirm.ts';

@@ -1,6 +1,6 @@
 import { checkOutputFiles, printReport } from '../../../../node/src/cli/output.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { bucketOf } from '../../outputs.ts';
 import { describeEgress } from '../../plan/egress.ts';
 import { loadCloudPlan } from '../../plan-file.ts';

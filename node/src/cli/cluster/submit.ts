@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import { hasLoadRates } from '../../load/result/rates.ts';
-import { exitCodeOf } from '../../load/judge/verdict.ts';
+import { exitCodeOf } from '../../load/judge/exit-code.ts';
 import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';

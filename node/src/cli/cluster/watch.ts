@@ -5,7 +5,7 @@ import { exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
 import type { LiveRun, LiveView, RunProgress } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { exitCodeOf } from '../../load/judge/verdict.ts';
+import { exitCodeOf } from '../../load/judge/exit-code.ts';
 import type { ClusterClient } from './client.ts';
 import { addClusterOptions, clientOf, type ClusterOptions, nodesOf } from './connect.ts';
 import { announceLeaderChanges } from './leader-changes.ts';

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
-import { exitCodeOf } from '../../load/judge/verdict.ts';
+import { exitCodeOf } from '../../load/judge/exit-code.ts';
 import type { RunControls } from '../../load/run/standalone.ts';
 import type { LocalPlan } from '../../server/standalone/local-runs.ts';
 import { readingToken, readSettings } from '../../settings/read.ts';

@@ -1,66 +1,26 @@
-import { exitCodes, type ExitCode } from '../../lib/exit-codes.ts';
-import type { Histogram } from '../measure/histogram/histogram.ts';
-import { changesOutcome, changesPercentiles, type Delays, type JudgedThreshold } from './late-effect.ts';
-import type { StepMeasurements } from '../measure/measurements.ts';
-import type { NodeUsage, UsageSoFar } from '../measure/node-usage.ts';
-import { phases } from '../measure/phases.ts';
-import { isOftenSaturated, processorReasons } from './processor-limit.ts';
 import { formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
-import type { IterationReport, NodeReport, RunReport, Verdict } from '../result/schema/report.ts';
-import { isTotalFailure } from './total-failure.ts';
-
-/**
- * A request is late if it was sent this long after its planned start. On an idle machine, timers are about 1 ms late
- * (p99), so only an overloaded generator is this late.
- */
-export const lateAboveMs = 100;
-/**
- * Most people read no percentile above the 99th, and that still describes the target if fewer requests than this are
- * late.
- */
-const maxLateShare = 0.01;
-/** One pause of the machine exceeds `maxLateShare` in a short run. Up to this share, what counts is the effect. */
-const maxHarmlessLateShare = 0.05;
-/**
- * Applies to planned arrivals, to the users' time, and to responses. With a lower limit, a single pause of the machine
- * would make a good run degraded.
- */
-const maxMissingShare = 0.001;
+import { phases } from '../measure/phases.ts';
+import { lateAboveMs } from '../measure/usage.ts';
+import type { RunReport, Verdict } from '../result/schema/report.ts';
+import { judgeDelays, type JudgedDelays } from './delays.ts';
+import { isOftenSaturated, processorReasons } from './processor-limit.ts';
+import {
+  afterStall,
+  isCauseOfDrops,
+  longestLoopDelayMs,
+  maxLateShare,
+  maxMissingShare,
+  mayBeMissing,
+  ofAll,
+  plannedOf,
+  sumOf,
+  usagesOf,
+  weighsDelays,
+  type VerdictInput,
+} from './verdict-input.ts';
 
 const inFlightCause =
   'because the maximum number was already in flight (the target responds too slowly for this rate, or workers is too low)';
-
-/** A node that has had a share of the load of a run in progress, and whose measurements have stopped arriving. */
-export interface OutOfContact {
-  readonly node: string;
-  readonly sinceMs: number;
-}
-
-export interface VerdictInput {
-  readonly run: RunReport['run'];
-  readonly isStandalone?: boolean;
-  readonly hasThinkTime: boolean;
-  readonly settled: boolean;
-  readonly neverBegan: boolean;
-  readonly nodesFiring: number | null;
-  readonly outOfContact?: readonly OutOfContact[];
-  readonly books: IterationReport;
-  readonly late: { readonly requests: number; readonly of: number };
-  /** The measurements of all steps together. */
-  readonly allSteps: StepMeasurements;
-  /** Their response times, with the waits of the requests that got no answer. */
-  readonly responseUs: Histogram;
-  readonly thresholds: readonly JudgedThreshold[];
-  /** Requests that failed because the generating machine lacked a resource. */
-  readonly localErrors: { readonly requests: number; readonly of: number };
-  /** Iterations whose first request could not be built. The target cannot have caused that. */
-  readonly unsent?: number;
-  readonly nodes: readonly (Pick<NodeReport, 'node' | 'state' | 'lost' | 'books'> & {
-    readonly inFlight: number;
-    readonly usage?: UsageSoFar;
-  })[];
-  readonly withoutMajority: RunReport['withoutMajority'];
-}
 
 /**
  * Judges whether the measurements describe the load that the plan asks for. Missing data takes precedence over late
@@ -82,90 +42,6 @@ export function verdictOf(judged: VerdictInput): Verdict {
 
 function abortReason({ ended }: RunReport['run']): string {
   return ended === 'stopped' ? 'it was stopped' : (ended ?? 'no reason given');
-}
-
-/** A node also reports its last run after an upgrade, so runs by earlier rules are judged as they were then. */
-const weighsDelays = ({ run }: VerdictInput): boolean => (run.rules ?? 1) >= 3;
-
-/** Returns the usage of each node, with how a sentence refers to the node. */
-function usagesOf(judged: VerdictInput): readonly { readonly name: string; readonly usage: NodeUsage }[] {
-  return judged.nodes.flatMap(({ node, usage }) =>
-    usage === undefined ? [] : [{ name: judged.isStandalone ? 'this machine' : `node ${node}`, usage: usage.total }],
-  );
-}
-
-const sumOf = (judged: VerdictInput, field: keyof NodeUsage): number =>
-  usagesOf(judged).reduce((sum, { usage }) => sum + (usage[field] ?? 0), 0);
-
-const afterStall = (judged: VerdictInput, field: 'lateAfterStall' | 'shedAfterStall'): number =>
-  weighsDelays(judged) ? sumOf(judged, field) : 0;
-
-const longestLoopDelayMs = (judged: VerdictInput): number =>
-  Math.max(0, ...usagesOf(judged).map(({ usage }) => usage.maxLoopDelayUs / 1_000));
-
-/** If two causes of drops exceed the limit together, at least one of them exceeds half of it. */
-function isCauseOfDrops(judged: VerdictInput, dropped: number): boolean {
-  return judged.books.dropped > mayBeMissing(judged) && dropped > mayBeMissing(judged) / 2;
-}
-
-interface JudgedDelays {
-  /** Whether requests were sent late, or responses read late, through the fault of the generators and to an effect. */
-  readonly isLate: boolean;
-  readonly isReadLate: boolean;
-  readonly reasons: readonly string[];
-  readonly stallReasons: readonly string[];
-  readonly notes: readonly string[];
-}
-
-/** Sorts late requests and responses into those that a stall of the target caused, harmless ones, and the others. */
-function judgeDelays(judged: VerdictInput): JudgedDelays {
-  const { late, books, allSteps, thresholds } = judged;
-  const [stallLate, stallShed] = [afterStall(judged, 'lateAfterStall'), afterStall(judged, 'shedAfterStall')];
-  const [sent, read] = [Math.max(0, late.requests - stallLate), sumOf(judged, 'readLate')];
-  const [isLate, isReadLate] = [sent > late.of * maxLateShare, read > late.of * maxLateShare];
-  const latestMs = allSteps.latenessUs.max / 1_000;
-  const own = { sent, read, longestMs: latestMs + (read > 0 ? longestLoopDelayMs(judged) + lateAboveMs : 0) };
-  const decides = (delays: Delays): boolean => thresholds.some((each) => changesOutcome(delays, each));
-  const texts = [
-    isLate && `${ofAll(sent, late.of)} requests were sent more than ${lateAboveMs} ms after their planned start`,
-    isReadLate &&
-      `${ofAll(read, late.of)} responses may have waited more than ${lateAboveMs} ms for a busy generator to ` +
-        'read them, so the target may be faster than the times say',
-  ].filter((text) => text !== false);
-  const isHarmless =
-    weighsDelays(judged) &&
-    texts.length > 0 &&
-    Math.max(sent, read) <= Math.max(1, late.of * maxHarmlessLateShare) &&
-    !changesPercentiles(own, judged.responseUs) &&
-    !decides(own);
-  const stallTexts = stallLate + stallShed > 0 ? [stallText(judged, stallLate, stallShed)] : [];
-  const stallMatters =
-    (stallShed > 0 && isCauseOfDrops(judged, Math.min(sumOf(judged, 'shed'), books.dropped))) ||
-    (stallLate > late.of * maxLateShare && decides({ sent: stallLate, read: 0, longestMs: latestMs }));
-  return {
-    isLate: isLate && !isHarmless,
-    isReadLate: isReadLate && !isHarmless,
-    reasons: isHarmless ? [] : texts,
-    stallReasons: stallMatters ? stallTexts : [],
-    notes: [
-      ...(isHarmless ? texts : []).map(
-        (text) => `${text}; this changes no threshold's outcome, and p50 and p95 by at most 5 % or 1 ms`,
-      ),
-      ...(stallMatters ? [] : stallTexts),
-    ],
-  };
-}
-
-function stallText({ late, books, allSteps }: VerdictInput, lateRequests: number, shed: number): string {
-  const effects = [
-    lateRequests > 0 &&
-      `${ofAll(lateRequests, late.of)} requests were sent up to ${formatMs(allSteps.latenessUs.max / 1_000)} late`,
-    shed > 0 && `${ofAll(shed, plannedOf(books))} planned iterations were dropped`,
-  ];
-  return (
-    'the target stalled first, so that each request needed a new connection, and these could not be opened as fast: ' +
-    effects.filter((effect) => effect !== false).join(', and ')
-  );
 }
 
 function limitedReasons(judged: VerdictInput, { isLate, isReadLate, reasons }: JudgedDelays): readonly string[] {
@@ -227,8 +103,6 @@ function briefCauses(judged: VerdictInput): readonly string[] {
     ? causes
     : ['for moments, the generators had more work than processor time (add cores, or spread the load more evenly)'];
 }
-
-const ofAll = (part: number, whole: number): string => `${formatCount(part)} of ${formatCount(whole)}`;
 
 /**
  * Returns whether the machines themselves kept load from starting in time: there is no cluster, or it had a majority
@@ -340,49 +214,6 @@ function byNode(
   return found.map(([node, amount]) => `${node}: ${written(amount)}`).join(', ');
 }
 
-/**
- * Returns the number of planned iterations. A closed model plans none, so this is the number of iterations that it
- * accounted for.
- */
-function plannedOf(books: IterationReport): number {
-  return books.planned ?? books.fired + books.dropped + books.notFired + books.lost;
-}
-
-/** Returns how many planned iterations need not start in a valid run. A plan with a fixed number means all of them. */
-function mayBeMissing({ run, books }: VerdictInput): number {
-  return run.plannedIterations === undefined ? plannedOf(books) * maxMissingShare : 0;
-}
-
 function inSeconds(ms: number): string {
   return `${(ms / 1_000).toFixed(1)} s`;
-}
-
-/**
- * Returns the exit code of `tutti run` and `tutti submit --wait`. Failed requests are a finding, not a failure of the
- * tool, unless a threshold of the plan limits them or nearly nothing succeeded.
- */
-export function exitCodeOf(
-  report: Pick<RunReport, 'run' | 'verdict' | 'thresholds' | 'totals' | 'teardown'>,
-): ExitCode {
-  const { run, thresholds = [] } = report;
-  // A run that a user stopped is incomplete on purpose, even if it was aborted before its start.
-  if (run.ended === 'stopped' && !thresholds.some(({ stoppedRun }) => stoppedRun)) return exitCodes.stopped;
-  if (run.state === 'aborted') return exitCodes.aborted;
-  if (thresholds.some(({ passed }) => passed === false)) return exitCodes.thresholdsFailed;
-  switch (report.verdict.kind) {
-    case 'valid':
-      if (isTotalFailure(report)) return exitCodes.thresholdsFailed;
-      // The figures are valid, but the target may not have been cleaned up.
-      return (report.teardown?.state ?? 'succeeded') === 'succeeded' ? exitCodes.ok : exitCodes.unexpected;
-    case 'generator-limited':
-      return exitCodes.generatorLimited;
-    case 'degraded':
-      // If no request could be built, the plan is at fault and not the nodes.
-      return report.totals.requests === 0 && isTotalFailure(report) ? exitCodes.thresholdsFailed : exitCodes.nodesLost;
-    case 'aborted':
-      return exitCodes.aborted;
-    // Commands do not exit while the run is in progress, so this is unexpected.
-    case 'running':
-      return exitCodes.unexpected;
-  }
 }

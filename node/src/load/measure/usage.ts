@@ -1,4 +1,10 @@
 /**
+ * A request is late if it was sent this long after its planned start. On an idle machine, timers are about 1 ms late
+ * (p99), so only an overloaded generator is this late.
+ */
+export const lateAboveMs = 100;
+
+/**
  * What generators used of their machine during an interval. All values are whole numbers. Times are added up over the
  * generators, so two busy generators use 2,000 ms of processor time a second.
  */

@@ -1,6 +1,6 @@
 import { exitCodes } from '../../lib/exit-codes.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { exitCodeOf } from '../../load/judge/verdict.ts';
+import { exitCodeOf } from '../../load/judge/exit-code.ts';
 import { failedRequests, totalFailure } from './failed-requests.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import { heldText } from './held-text.ts';

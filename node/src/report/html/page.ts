@@ -7,7 +7,7 @@ import { capitalized } from '../../lib/text/format-number.ts';
 import { headlineOf, headlineText } from '../content/headline.ts';
 import { timeNotes } from '../content/times.ts';
 import { verdictText } from '../content/verdict-text.ts';
-import { exitCodeOf } from '../../load/judge/verdict.ts';
+import { exitCodeOf } from '../../load/judge/exit-code.ts';
 import { storyMarks } from './chart.ts';
 import { documentOf } from './document.ts';
 import * as sections from './sections.ts';

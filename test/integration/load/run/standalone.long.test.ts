@@ -15,7 +15,7 @@ import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { openMetricsPort } from '../../../../node/src/load/run/metrics-port.ts';
 import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
 import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { renderReport } from '../../../../node/src/report/text/render-report.ts';
 import type { RunProgress } from '../../../../node/src/load/result/progress.ts';
 import { openTarget, planFor, recordingLog } from './target.ts';

@@ -10,7 +10,7 @@ import { chooseStack } from '../../../../infra/src/cloud/stacks/choose.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import { leftoverWarnings, OwnStack, ownStacksIn } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
 import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { type FakeContext, fakeContext, FakeStorage, type Parts } from '../../../support/cloud/fake-context.ts';
 import { FakeNodes } from '../../../support/cloud/fake-nodes.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';

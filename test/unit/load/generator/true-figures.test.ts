@@ -3,7 +3,7 @@ import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { decodeMeasurements } from '../../../../node/src/load/measure/encoding/encoding.ts';
 import { sumOfSteps } from '../../../../node/src/load/measure/merge.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { runAgainst, type SimulatedRun, type Site } from './simulated-site.ts';
 
 const hang = 1e9;

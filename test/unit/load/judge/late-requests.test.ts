@@ -8,7 +8,7 @@ import type { RunReport } from '../../../../node/src/load/result/schema/report.t
 import { SparseHistogram } from '../../../../node/src/load/measure/histogram/sparse-histogram.ts';
 import { renderReport } from '../../../../node/src/report/text/render-report.ts';
 import { noUsage, type Usage } from '../../../../node/src/load/measure/usage.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { input, node, plan } from '../result/sample.ts';
 
 interface Given {

@@ -6,7 +6,7 @@ import type { ThresholdReport } from '../../../../node/src/load/result/schema/re
 import { renderReport } from '../../../../node/src/report/text/render-report.ts';
 import { thresholdToStopAt } from '../../../../node/src/load/judge/thresholds/judge.ts';
 import { addToWindows, createWindows } from '../../../../node/src/load/judge/thresholds/windows.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { input, measured, plan } from '../result/sample.ts';
 
 function threshold(metric: Threshold['metric'], expected: string, rest: Partial<Threshold> = {}): Threshold {

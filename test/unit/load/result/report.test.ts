@@ -3,7 +3,7 @@ import { exitCodeMeanings, exitCodes } from '../../../../node/src/lib/exit-codes
 import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { renderReport } from '../../../../node/src/report/text/render-report.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { degradedInput, input, measured, node, plan } from './sample.ts';
 
 describe('measurements', () => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { CreateGenerators, Generators } from '../../../../node/src/load/run/generators/generators.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/verdict.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
 import { intervalToJson } from '../../../../node/src/load/measure/encoding/encoding.ts';
 import { zeroCounts } from '../../../../node/src/load/measure/measurements.ts';

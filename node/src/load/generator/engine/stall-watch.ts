@@ -1,4 +1,4 @@
-import { lateAboveMs } from '../../judge/verdict.ts';
+import { lateAboveMs } from '../../measure/usage.ts';
 
 /** What the watch needs from a client whose requests share connections. */
 export interface WatchedClient {

@@ -1,6 +1,6 @@
 import type { Interval } from '../../measure/measurements.ts';
 import type { StallUsage, Usage } from '../../measure/usage.ts';
-import { lateAboveMs } from '../../judge/verdict.ts';
+import { lateAboveMs } from '../../measure/usage.ts';
 import type { EventLoop } from '../event-loop.ts';
 import type { LoadModel } from './load-model.ts';
 import { onTimeMs } from './load-shedder.ts';

@@ -1,6 +1,6 @@
 import type { Plan } from '../../plan/plan.ts';
 import type { ErrorCategory } from '../../measure/measurements.ts';
-import { lateAboveMs } from '../../judge/verdict.ts';
+import { lateAboveMs } from '../../measure/usage.ts';
 import type { ConnectionCounts } from '../engine/usage-meter.ts';
 import { systemLoop, WorkQueue, type EventLoop } from '../event-loop.ts';
 import type { Address } from './connect/addresses.ts';

@@ -15,7 +15,8 @@ import { withBatches } from './batches.ts';
 import { withTimelines } from './periods.ts';
 import { stallsOf } from '../../measure/timeline/stalls.ts';
 import type { Series } from '../../measure/timeline/timeline.ts';
-import { verdictOf, lateAboveMs } from '../../judge/verdict.ts';
+import { verdictOf } from '../../judge/verdict.ts';
+import { lateAboveMs } from '../../measure/usage.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 

@@ -4,7 +4,7 @@ import type { NodeReport, RunEvent, RunReport } from '../schema/report.ts';
 import type { JudgedPlan } from '../../judge/thresholds/sample.ts';
 import type { MeasuredRegion } from '../../judge/thresholds/windows.ts';
 import type { Timeline } from '../../measure/timeline/timeline.ts';
-import type { OutOfContact } from '../../judge/verdict.ts';
+import type { OutOfContact } from '../../judge/verdict-input.ts';
 
 /** The input for a report. Standalone runs and clusters provide the same values, so that both get the same report. */
 export interface ReportInput extends Pick<RunReport, 'setup' | 'teardown'> {

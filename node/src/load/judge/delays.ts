@@ -1,0 +1,77 @@
+import { formatMs } from '../../lib/text/format-number.ts';
+import { lateAboveMs } from '../measure/usage.ts';
+import { changesOutcome, changesPercentiles, type Delays } from './late-effect.ts';
+import {
+  afterStall,
+  isCauseOfDrops,
+  longestLoopDelayMs,
+  maxLateShare,
+  ofAll,
+  plannedOf,
+  sumOf,
+  weighsDelays,
+  type VerdictInput,
+} from './verdict-input.ts';
+
+/** One pause of the machine exceeds `maxLateShare` in a short run. Up to this share, what counts is the effect. */
+const maxHarmlessLateShare = 0.05;
+
+export interface JudgedDelays {
+  /** Whether requests were sent late, or responses read late, through the fault of the generators and to an effect. */
+  readonly isLate: boolean;
+  readonly isReadLate: boolean;
+  readonly reasons: readonly string[];
+  readonly stallReasons: readonly string[];
+  readonly notes: readonly string[];
+}
+
+/** Sorts late requests and responses into those that a stall of the target caused, harmless ones, and the others. */
+export function judgeDelays(judged: VerdictInput): JudgedDelays {
+  const { late, books, allSteps, thresholds } = judged;
+  const [stallLate, stallShed] = [afterStall(judged, 'lateAfterStall'), afterStall(judged, 'shedAfterStall')];
+  const [sent, read] = [Math.max(0, late.requests - stallLate), sumOf(judged, 'readLate')];
+  const [isLate, isReadLate] = [sent > late.of * maxLateShare, read > late.of * maxLateShare];
+  const latestMs = allSteps.latenessUs.max / 1_000;
+  const own = { sent, read, longestMs: latestMs + (read > 0 ? longestLoopDelayMs(judged) + lateAboveMs : 0) };
+  const decides = (delays: Delays): boolean => thresholds.some((each) => changesOutcome(delays, each));
+  const texts = [
+    isLate && `${ofAll(sent, late.of)} requests were sent more than ${lateAboveMs} ms after their planned start`,
+    isReadLate &&
+      `${ofAll(read, late.of)} responses may have waited more than ${lateAboveMs} ms for a busy generator to ` +
+        'read them, so the target may be faster than the times say',
+  ].filter((text) => text !== false);
+  const isHarmless =
+    weighsDelays(judged) &&
+    texts.length > 0 &&
+    Math.max(sent, read) <= Math.max(1, late.of * maxHarmlessLateShare) &&
+    !changesPercentiles(own, judged.responseUs) &&
+    !decides(own);
+  const stallTexts = stallLate + stallShed > 0 ? [stallText(judged, stallLate, stallShed)] : [];
+  const stallMatters =
+    (stallShed > 0 && isCauseOfDrops(judged, Math.min(sumOf(judged, 'shed'), books.dropped))) ||
+    (stallLate > late.of * maxLateShare && decides({ sent: stallLate, read: 0, longestMs: latestMs }));
+  return {
+    isLate: isLate && !isHarmless,
+    isReadLate: isReadLate && !isHarmless,
+    reasons: isHarmless ? [] : texts,
+    stallReasons: stallMatters ? stallTexts : [],
+    notes: [
+      ...(isHarmless ? texts : []).map(
+        (text) => `${text}; this changes no threshold's outcome, and p50 and p95 by at most 5 % or 1 ms`,
+      ),
+      ...(stallMatters ? [] : stallTexts),
+    ],
+  };
+}
+
+function stallText({ late, books, allSteps }: VerdictInput, lateRequests: number, shed: number): string {
+  const effects = [
+    lateRequests > 0 &&
+      `${ofAll(lateRequests, late.of)} requests were sent up to ${formatMs(allSteps.latenessUs.max / 1_000)} late`,
+    shed > 0 && `${ofAll(shed, plannedOf(books))} planned iterations were dropped`,
+  ];
+  return (
+    'the target stalled first, so that each request needed a new connection, and these could not be opened as fast: ' +
+    effects.filter((effect) => effect !== false).join(', and ')
+  );
+}

@@ -1,0 +1,33 @@
+import { exitCodes, type ExitCode } from '../../lib/exit-codes.ts';
+import type { RunReport } from '../result/schema/report.ts';
+import { isTotalFailure } from './total-failure.ts';
+
+/**
+ * Returns the exit code of `tutti run` and `tutti submit --wait`. Failed requests are a finding, not a failure of the
+ * tool, unless a threshold of the plan limits them or nearly nothing succeeded.
+ */
+export function exitCodeOf(
+  report: Pick<RunReport, 'run' | 'verdict' | 'thresholds' | 'totals' | 'teardown'>,
+): ExitCode {
+  const { run, thresholds = [] } = report;
+  // A run that a user stopped is incomplete on purpose, even if it was aborted before its start.
+  if (run.ended === 'stopped' && !thresholds.some(({ stoppedRun }) => stoppedRun)) return exitCodes.stopped;
+  if (run.state === 'aborted') return exitCodes.aborted;
+  if (thresholds.some(({ passed }) => passed === false)) return exitCodes.thresholdsFailed;
+  switch (report.verdict.kind) {
+    case 'valid':
+      if (isTotalFailure(report)) return exitCodes.thresholdsFailed;
+      // The figures are valid, but the target may not have been cleaned up.
+      return (report.teardown?.state ?? 'succeeded') === 'succeeded' ? exitCodes.ok : exitCodes.unexpected;
+    case 'generator-limited':
+      return exitCodes.generatorLimited;
+    case 'degraded':
+      // If no request could be built, the plan is at fault and not the nodes.
+      return report.totals.requests === 0 && isTotalFailure(report) ? exitCodes.thresholdsFailed : exitCodes.nodesLost;
+    case 'aborted':
+      return exitCodes.aborted;
+    // Commands do not exit while the run is in progress, so this is unexpected.
+    case 'running':
+      return exitCodes.unexpected;
+  }
+}
