@@ -6,7 +6,7 @@ import { compareRuns } from '../../node/src/load/judge/compare/compare.ts';
 import { headlineOfComparison } from '../../node/src/report/compare/words.ts';
 import type { RunList } from '../../node/src/load/result/kept-run.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
-import { headlineText } from '../../node/src/report/content/headline.ts';
+import { headlineText } from '../../node/src/load/judge/findings/headline.ts';
 import { History } from '../../node/src/load/result/saved/history.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { openTarget } from '../integration/load/run/target.ts';

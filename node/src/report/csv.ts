@@ -3,9 +3,9 @@ import { errorCategories } from '../load/measure/measurements.ts';
 import { phases } from '../load/measure/phases.ts';
 import { requestRateOf } from '../load/result/rates.ts';
 import type { Breakdown, Features, Percentiles, RunReport, StepReport } from '../load/result/schema/report.ts';
-import { headlineOf } from './content/headline.ts';
-import { stalledMs } from './content/stalls.ts';
-import { groupsOf, stepsOf } from './content/steps.ts';
+import { headlineOf } from '../load/judge/findings/headline.ts';
+import { stalledMs } from '../load/judge/findings/stalls.ts';
+import { groupsOf, stepsOf } from '../load/result/steps.ts';
 import { requestsOfRegion, requestsOfRun } from './tables/tables.ts';
 
 const times = ['min', 'mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;

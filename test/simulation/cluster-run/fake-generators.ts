@@ -1,8 +1,8 @@
 import { IntervalMerger } from '../../../node/src/load/run/generators/interval-merger.ts';
-import type { OnceResult } from '../../../node/src/load/generator/run-once.ts';
+import type { OnceResult } from '../../../node/src/load/generator/single-iteration.ts';
 import type { SharedValues } from '../../../node/src/load/generator/supplies.ts';
 import { IterationDispenser } from '../../../node/src/load/run/generators/iteration-dispenser.ts';
-import type { OncePart } from '../../../node/src/load/result/build/once-reports.ts';
+import type { OncePart } from '../../../node/src/load/result/build/setup-teardown.ts';
 import type {
   Generators,
   GeneratorsJob,

@@ -6,7 +6,7 @@ import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { phaseBar } from '../../../node/src/report/content/phase-text.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
-import { differingOutcomes } from '../../../node/src/report/content/times.ts';
+import { differingOutcomes } from '../../../node/src/load/result/times.ts';
 import { explainedReport } from './reports.ts';
 
 const textOf = (source: string): string => DomUtils.textContent(parseDocument(source.replaceAll('<', ' <')));

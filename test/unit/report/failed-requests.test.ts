@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { RunReport, ThresholdReport } from '../../../node/src/load/result/schema/report.ts';
-import { failedRequests } from '../../../node/src/report/content/failed-requests.ts';
+import { failedRequests } from '../../../node/src/load/judge/findings/failed-requests.ts';
 import { reports, threshold } from './reports.ts';
 
 const count = '12 of 2,700 requests failed (0.4 %), all in step browse / list products';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { renderAs } from '../../../node/src/report/render.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { colors } from '../../../node/src/report/series-colors.ts';
-import { headlineOf } from '../../../node/src/report/content/headline.ts';
+import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
 import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { reports, threshold } from './reports.ts';

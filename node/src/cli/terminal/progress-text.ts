@@ -3,11 +3,11 @@ import type { LiveRun, RecentFigures, RunProgress } from '../../load/result/prog
 import type { Period } from '../../load/result/schema/report.ts';
 import { formatCount, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { errorsByCount } from '../../report/text/measurement-sections.ts';
-import { iterationsText, stageText } from '../../report/content/once-text.ts';
+import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { silentSteps } from '../../report/content/silent-steps.ts';
 import { thresholdFailure } from '../../report/text/threshold-section.ts';
-import { formatBound, formatTime, type TimeName } from '../../report/content/times.ts';
-import { isDoubtful, verdictText } from '../../report/content/verdict-text.ts';
+import { formatBound, formatTime, type TimeName } from '../../load/result/times.ts';
+import { isDoubtful, verdictText } from '../../load/judge/findings/verdict-text.ts';
 
 /** The progress of a run in words, for the plain line and for the view. */
 

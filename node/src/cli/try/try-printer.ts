@@ -1,5 +1,5 @@
 import { hidden } from '../../lib/known-values.ts';
-import type { EndedIteration } from '../../load/generator/run-once.ts';
+import type { EndedIteration } from '../../load/generator/single-iteration.ts';
 import type { Decision } from '../../load/generator/scenario/flow/observer.ts';
 import type { Variables } from '../../load/generator/scenario/values/variables.ts';
 import type { Scenario } from '../../load/plan/plan.ts';

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import type { EndedIteration } from '../../load/generator/run-once.ts';
+import type { EndedIteration } from '../../load/generator/single-iteration.ts';
 import type { SharedValues } from '../../load/generator/supplies.ts';
 import type { Plan, Scenario } from '../../load/plan/plan.ts';
 import { colorsFor } from '../../report/text/layout.ts';

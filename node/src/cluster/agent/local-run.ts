@@ -5,7 +5,7 @@ import type { SharedValues } from '../../load/generator/supplies.ts';
 import type { Generators, GeneratorsListener } from '../../load/run/generators/generators.ts';
 import { IntervalSender } from './interval-sender.ts';
 import { IterationRequester } from './iteration-requester.ts';
-import { OnceRunner } from './once-runner.ts';
+import { OnceRunner } from './setup-teardown.ts';
 import { maxUnsentBytes } from './outbox.ts';
 import { RunPreparation } from './run-preparation.ts';
 import { RunTimeSync } from './run-time-sync.ts';

@@ -4,7 +4,7 @@ import { agentKey, type Run } from '../state/state.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext, ProvidedFiles } from './context.ts';
-import type { ValuesState } from './once-runner.ts';
+import type { ValuesState } from './setup-teardown.ts';
 import type { LargeFile } from '../../load/plan/plan.ts';
 import {
   readingTimeMs,

@@ -7,7 +7,7 @@ import { HandOverController } from './controllers/hand-over.ts';
 import { HorizonController } from './controllers/horizon.ts';
 import { IntervalCollector, type WhyNotFiring } from './controllers/interval-collector.ts';
 import { IntervalController } from './controllers/intervals.ts';
-import { OnceController } from './controllers/once.ts';
+import { OnceController } from './controllers/setup-teardown.ts';
 import { PrepareController } from './controllers/prepare.ts';
 import { StartController } from './controllers/start.ts';
 import { StepController } from './controllers/steps.ts';

@@ -4,7 +4,7 @@ import type { Plan } from '../../load/plan/plan.ts';
 import type { IterationCounts, EncodedMeasurements } from '../../load/measure/measurements.ts';
 import type { NodeUsage } from '../../load/measure/node-usage.ts';
 import type { EncodedSample } from '../../load/judge/thresholds/sample.ts';
-import type { OncePart } from '../../load/result/build/once-reports.ts';
+import type { OncePart } from '../../load/result/build/setup-teardown.ts';
 import type {
   Acknowledgement,
   AgentRef,

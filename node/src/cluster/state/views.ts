@@ -8,7 +8,7 @@ import { addCounts, createMeasurements } from '../../load/measure/merge.ts';
 import { buildLiveRun, describeRun } from '../../load/result/live-run.ts';
 import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
 import { shareDone } from '../../load/result/share-done.ts';
-import { onceParts, onceReports, stageOf, type OnceReports } from '../../load/result/build/once-reports.ts';
+import { onceParts, onceReports, stageOf, type OnceReports } from '../../load/result/build/setup-teardown.ts';
 import { recentFigures } from '../../load/result/build/periods.ts';
 import { eventsOf } from './events.ts';
 import { currentTerms } from './reducer/load-change.ts';

@@ -10,7 +10,7 @@ import type { HttpPlatform } from './http/client.ts';
 import { checkSourceAddresses, localPorts, systemNetwork } from './http/network.ts';
 import type { FromGenerator, ToGenerator } from './messages.ts';
 import { loadProtocols } from './protocols/protocols.ts';
-import { runOnce } from './run-once.ts';
+import { runOnce } from './single-iteration.ts';
 import type { SharedValues } from './supplies.ts';
 import { warmUp } from './warm-up.ts';
 

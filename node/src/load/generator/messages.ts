@@ -3,7 +3,7 @@ import type { SecretValues } from '../plan/secrets.ts';
 import type { EncodedInterval } from '../measure/measurements.ts';
 import type { TokenResult } from './auth/token-cache.ts';
 import type { TokenQuestion } from './auth/token-channel.ts';
-import type { OnceResult } from './run-once.ts';
+import type { OnceResult } from './single-iteration.ts';
 import type { SupplyReport } from './engine/iteration-supply.ts';
 import type { SharedValues } from './supplies.ts';
 import type { Block } from '../schedule/fixed-iterations.ts';

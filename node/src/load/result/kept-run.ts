@@ -3,9 +3,9 @@ import { visibleText } from '../../lib/escape/terminal.ts';
 import { clip, shortName } from '../plan/values/units.ts';
 import { doubtAbout } from '../judge/compare/obstacles.ts';
 import type { Percentiles, RunReport } from './schema/report.ts';
-import { type Headline, headlineOf } from '../../report/content/headline.ts';
-import { stepsOf } from '../../report/content/steps.ts';
-import { attemptsOf } from '../../report/content/times.ts';
+import { type Headline, headlineOf } from '../judge/findings/headline.ts';
+import { stepsOf } from './steps.ts';
+import { attemptsOf } from './times.ts';
 
 /** What a list of runs says about one of them. Times are in milliseconds. */
 export interface KeptRun {

@@ -21,7 +21,7 @@ import { thresholdToStopAt } from '../judge/thresholds/judge.ts';
 import { shareDone } from '../result/share-done.ts';
 import { addToWindows, createWindows, type MeasuredRegion } from '../judge/thresholds/windows.ts';
 import type { IterationDispenser } from './generators/iteration-dispenser.ts';
-import { onceReports, stageOf, type OncePart, type OnceReports } from '../result/build/once-reports.ts';
+import { onceReports, stageOf, type OncePart, type OnceReports } from '../result/build/setup-teardown.ts';
 
 /** The status of a standalone run. In a cluster, the phase of the run contains the same information. */
 export interface RunStatus {

@@ -15,7 +15,7 @@ import { buildReport } from '../result/build/build-report.ts';
 import { buildLiveRun } from '../result/live-run.ts';
 import type { LiveRun, RunProgress } from '../result/progress.ts';
 import type { RunReport } from '../result/schema/report.ts';
-import { setupFailure, type OncePart } from '../result/build/once-reports.ts';
+import { setupFailure, type OncePart } from '../result/build/setup-teardown.ts';
 import { openMetricsPort } from './metrics-port.ts';
 import { standaloneNode, StandaloneResult, usefulGenerators, type RunStatus } from './standalone-result.ts';
 import type { RunControls, StandaloneOptions } from './standalone-options.ts';

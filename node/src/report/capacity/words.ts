@@ -1,9 +1,9 @@
 import { shortName } from '../../load/plan/values/units.ts';
 import { figures, type Table, texts } from '../tables/tables.ts';
 import { formatRunTime, formatShare } from '../../lib/text/format-number.ts';
-import type { Headline } from '../content/headline.ts';
-import { ratesText, shortRate } from '../content/held-text.ts';
-import { formatTime } from '../content/times.ts';
+import type { Headline } from '../../load/judge/findings/headline.ts';
+import { ratesText, shortRate } from '../../load/judge/findings/held-text.ts';
+import { formatTime } from '../../load/result/times.ts';
 import type { Capacity, SearchRun } from '../../load/judge/capacity/capacity.ts';
 import { decisiveRuns } from '../../load/judge/capacity/search.ts';
 

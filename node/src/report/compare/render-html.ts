@@ -5,7 +5,7 @@ import { highest, linearScale, logScale } from '../html/scales.ts';
 import { note, table } from '../html/table.ts';
 import { seriesColors } from '../series-colors.ts';
 import { capitalized, formatMs, formatShare } from '../../lib/text/format-number.ts';
-import { headlineText } from '../content/headline.ts';
+import { headlineText } from '../../load/judge/findings/headline.ts';
 import type { ComparedStep, Comparison } from '../../load/judge/compare/comparison.ts';
 import { distributionsOf } from '../../load/judge/compare/distributions.ts';
 import { sides } from '../../load/judge/compare/obstacles.ts';

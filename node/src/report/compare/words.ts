@@ -2,9 +2,9 @@ import { shortName } from '../../load/plan/values/units.ts';
 import { figures, type Row, type Table, texts } from '../tables/tables.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import type { Headline } from '../content/headline.ts';
-import { formatBound } from '../content/times.ts';
-import { runTimeText } from '../content/verdict-text.ts';
+import type { Headline } from '../../load/judge/findings/headline.ts';
+import { formatBound } from '../../load/result/times.ts';
+import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
 import {
   type Change,
   type ComparedFigure,

@@ -1,7 +1,7 @@
 import type { RequestExample, RunReport } from '../../load/result/schema/report.ts';
 import { formatRunTime } from '../../lib/text/format-number.ts';
-import { stepsOf } from './steps.ts';
-import { formatBound } from './times.ts';
+import { stepsOf } from '../../load/result/steps.ts';
+import { formatBound } from '../../load/result/times.ts';
 
 /** Single requests in words. Their texts come from the target, so the caller escapes them for its medium. */
 

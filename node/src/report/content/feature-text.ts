@@ -1,8 +1,8 @@
 import { perSecondOf } from '../../load/result/rates.ts';
 import type { Features, RunReport } from '../../load/result/schema/report.ts';
 import { formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { statusesText } from './steps.ts';
-import { timesText } from './times.ts';
+import { statusesText } from '../../load/result/steps.ts';
+import { timesText } from '../../load/result/times.ts';
 
 /** Retries, versions of HTTP, streams and WebSockets in words. */
 

@@ -2,8 +2,8 @@ import { type Phase, phases } from '../../load/measure/phases.ts';
 import type { Breakdown, PhaseReport, RunReport } from '../../load/result/schema/report.ts';
 import { formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import { alignColumns, type Colors, type TextLines, wrap } from '../text/layout.ts';
-import { stepsOf } from './steps.ts';
-import { firstRulesNote, formatTime } from './times.ts';
+import { stepsOf } from '../../load/result/steps.ts';
+import { firstRulesNote, formatTime } from '../../load/result/times.ts';
 import { paddingOf, widthOf } from '../text/width.ts';
 
 /** Where the time of requests went: the rows of the stacked bars in every medium, and the bars of the terminal. */

@@ -1,7 +1,7 @@
 import type { LiveRun } from '../../load/result/progress.ts';
 import type { Period, StepReport } from '../../load/result/schema/report.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
-import { hasAnswers } from './times.ts';
+import { hasAnswers } from '../../load/result/times.ts';
 
 /** A step that got no response in the last seconds, although one is overdue. */
 export interface SilentStep {

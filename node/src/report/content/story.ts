@@ -1,7 +1,7 @@
 import type { RunPeriod, RunReport } from '../../load/result/schema/report.ts';
 import { formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
 import { errorsByCount } from '../text/measurement-sections.ts';
-import { happeningsOf } from './stalls.ts';
+import { happeningsOf } from '../../load/judge/findings/stalls.ts';
 
 export interface Moment {
   readonly atMs: number;

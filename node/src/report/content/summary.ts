@@ -2,10 +2,10 @@ import { shortName } from '../../load/plan/values/units.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { featureFacts } from './feature-text.ts';
 import { capitalized, formatCount, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { onceFacts } from './once-text.ts';
-import { attemptsOf, formatTime } from './times.ts';
+import { onceFacts } from '../../load/judge/findings/setup-teardown.ts';
+import { attemptsOf, formatTime } from '../../load/result/times.ts';
 import { connectionsText } from './usage-text.ts';
-import { runTimeText } from './verdict-text.ts';
+import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
 
 export const planNameOf = ({ run }: RunReport): string => shortName(run.planName) ?? 'Unnamed plan';
 

@@ -3,7 +3,7 @@ import type { Period, RunPeriod, RunReport, StepReport } from '../../load/result
 import { type Color, colorOfCause, seriesColors } from '../series-colors.ts';
 import { formatMs, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { errorsByCount } from '../text/measurement-sections.ts';
-import { isLowerBound } from '../content/times.ts';
+import { isLowerBound } from '../../load/result/times.ts';
 import { boxes, chart, line, type Mark, sparkline, type Tip, xOf, yOf } from './chart.ts';
 import { average, type Column, columnsOf, perSecond, type Span } from './columns.ts';
 import { countLabel, highest, linearScale, logScale, msLabel, type Scale, timeScale } from './scales.ts';

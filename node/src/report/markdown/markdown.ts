@@ -1,11 +1,11 @@
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { bodiesNote } from '../content/examples.ts';
 import { capitalized, formatCount, formatRunTime } from '../../lib/text/format-number.ts';
-import { headlineOf } from '../content/headline.ts';
+import { headlineOf } from '../../load/judge/findings/headline.ts';
 import { phaseRowsOf, phasesNote } from '../content/phase-text.ts';
-import { notableSteps, stepsOf } from '../content/steps.ts';
-import { timeNotes } from '../content/times.ts';
-import { verdictText } from '../content/verdict-text.ts';
+import { notableSteps, stepsOf } from '../../load/result/steps.ts';
+import { timeNotes } from '../../load/result/times.ts';
+import { verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { exampleTable, phaseTable, slowestTable } from '../tables/detail-tables.ts';
 import { featureTables } from '../tables/feature-tables.ts';
 import { commentOf, folded, icons, inLine, listOf, noted, section, tableOf } from './markdown-blocks.ts';

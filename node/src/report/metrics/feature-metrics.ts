@@ -1,6 +1,6 @@
 import type { Metric, Sample } from './metrics-page.ts';
 import type { Features, RunReport } from '../../load/result/schema/report.ts';
-import { groupsOf } from '../content/steps.ts';
+import { groupsOf } from '../../load/result/steps.ts';
 import { gaugeOf, type Labels, quantiles, ranks, samplesByStep } from './samples.ts';
 
 type StepCounter = readonly [

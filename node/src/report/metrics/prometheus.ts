@@ -4,7 +4,7 @@ import { type Metric, type PageOptions, renderPage, type Sample } from './metric
 import { featureMetrics } from './feature-metrics.ts';
 import { gaugeOf, type Labels, quantiles, samplesByStep } from './samples.ts';
 import type { Percentiles, RunReport, StepReport, UsageReport } from '../../load/result/schema/report.ts';
-import { stalledMs } from '../content/stalls.ts';
+import { stalledMs } from '../../load/judge/findings/stalls.ts';
 
 /** A node's view of the cluster. */
 export interface ClusterFigures {

@@ -1,6 +1,6 @@
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatCount, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { groupsOf, type NamedStep, statusesText, stepsOf } from '../content/steps.ts';
+import { groupsOf, type NamedStep, statusesText, stepsOf } from '../../load/result/steps.ts';
 import { figures, type Row, type Table, texts, timeCells, timeColumns } from './tables.ts';
 
 export interface FeatureTable {

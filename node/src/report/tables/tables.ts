@@ -9,9 +9,9 @@ import type {
 } from '../../load/result/schema/report.ts';
 import { formatCount, formatCounted, formatMs, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { errorMeanings, errorsByCount, meaningsFor } from '../text/measurement-sections.ts';
-import { statusesText, stepsOf } from '../content/steps.ts';
+import { statusesText, stepsOf } from '../../load/result/steps.ts';
 import { caveatOf, describeActual, outcomeOf } from '../text/threshold-section.ts';
-import { differingOutcomes, failedShare, formatTime, type Times } from '../content/times.ts';
+import { differingOutcomes, failedShare, formatTime, type Times } from '../../load/result/times.ts';
 import { usageColumns } from '../content/usage-text.ts';
 import { lossCounters } from '../../load/measure/step-counters.ts';
 

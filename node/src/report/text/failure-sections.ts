@@ -2,7 +2,7 @@ import type { RunReport, StepReport } from '../../load/result/schema/report.ts';
 import { bodiesNote, exampleText, slowestRequests } from '../content/examples.ts';
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
 import { type Colors, wrap, type TextLines } from './layout.ts';
-import { notableSteps, statusesText, stepsOf } from '../content/steps.ts';
+import { notableSteps, statusesText, stepsOf } from '../../load/result/steps.ts';
 
 /** The sections of the text report that say what went wrong in each step, and which requests were the slowest. */
 

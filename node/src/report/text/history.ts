@@ -2,7 +2,7 @@ import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import { formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import { colorsFor } from './layout.ts';
 import type { TextOptions } from './render-report.ts';
-import { formatTime } from '../content/times.ts';
+import { formatTime } from '../../load/result/times.ts';
 import { clip, paddingOf, widthOf } from './width.ts';
 import { type KeptRun, nameOf, type Trend, trendsOf } from '../../load/result/kept-run.ts';
 

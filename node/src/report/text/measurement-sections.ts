@@ -6,8 +6,8 @@ import type { ErrorCategory } from '../../load/measure/measurements.ts';
 import type { RunReport, StepReport } from '../../load/result/schema/report.ts';
 import { featureFacts } from '../content/feature-text.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
-import { onceFacts } from '../content/once-text.ts';
-import { compactTime, differingOutcomes, failedShare, timeNotes, type Times } from '../content/times.ts';
+import { onceFacts } from '../../load/judge/findings/setup-teardown.ts';
+import { compactTime, differingOutcomes, failedShare, timeNotes, type Times } from '../../load/result/times.ts';
 import { connectionsText } from '../content/usage-text.ts';
 import { lossCounters } from '../../load/measure/step-counters.ts';
 

@@ -3,14 +3,14 @@ import { shortName } from '../../load/plan/values/units.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { featureTables } from '../tables/feature-tables.ts';
 import { failuresByStep, slowest } from './failure-sections.ts';
-import { headlineOf, type Headline } from '../content/headline.ts';
+import { headlineOf, type Headline } from '../../load/judge/findings/headline.ts';
 import { errors, minTableLines, steps, totals } from './measurement-sections.ts';
 import { events, iterationCounts, majorityGaps, nodes, timeline, usage } from './run-sections.ts';
 import { phaseSection } from '../content/phase-text.ts';
 import { tableLines } from './table-lines.ts';
 import { thresholdSections } from './threshold-section.ts';
 import { colorsFor, wrap, type TextLines, type Colors } from './layout.ts';
-import { runTimeText, verdictText } from '../content/verdict-text.ts';
+import { runTimeText, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { clip } from './width.ts';
 
 export interface TextOptions {

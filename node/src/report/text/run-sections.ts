@@ -1,7 +1,7 @@
 import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
 import type { NodeReport, RunReport } from '../../load/result/schema/report.ts';
 import { alignColumns, sparkline, wrap, type TextLines, type Colors } from './layout.ts';
-import { happeningsOf } from '../content/stalls.ts';
+import { happeningsOf } from '../../load/judge/findings/stalls.ts';
 import { usageColumns, usageNote } from '../content/usage-text.ts';
 import { clip } from './width.ts';
 

@@ -1,7 +1,7 @@
 import type { RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
 import { formatCount, formatCounted, formatRate } from '../../lib/text/format-number.ts';
 import { alignColumns, wrap, type Colors, type TextLines } from './layout.ts';
-import { formatBound } from '../content/times.ts';
+import { formatBound } from '../../load/result/times.ts';
 
 /** Says how many thresholds failed. Returns null if none did. */
 export function thresholdFailure({ run, thresholds = [] }: RunReport): string | null {

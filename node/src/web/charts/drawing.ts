@@ -1,7 +1,7 @@
 import uPlot from 'uplot';
 import { binStartMs, type RunPeriod, type Stall } from '../../load/result/schema/report.ts';
 import { seriesColors } from '../../report/series-colors.ts';
-import type { Happening } from '../../report/content/stalls.ts';
+import type { Happening } from '../../load/judge/findings/stalls.ts';
 import { binTicks, eventNames, eventTone, placeLabels, shortMs } from './series.ts';
 
 /** What the charts draw on their canvas besides lines, and their colours and axes. */

@@ -1,5 +1,5 @@
 import { type Bins, binStartMs, type Period } from '../../load/result/schema/report.ts';
-import type { Happening } from '../../report/content/stalls.ts';
+import type { Happening } from '../../load/judge/findings/stalls.ts';
 
 /** Turns a timeline into what the charts draw. Their x values are run times in seconds. */
 

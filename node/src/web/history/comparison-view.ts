@@ -17,7 +17,7 @@ import {
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { seriesColors } from '../../report/series-colors.ts';
 import { capitalized, formatMs, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
-import { headlineText } from '../../report/content/headline.ts';
+import { headlineText } from '../../load/judge/findings/headline.ts';
 import { Chart, type ChartOptions, Key } from '../charts/chart.ts';
 import { axis, binAxis, color, labelled } from '../charts/drawing.ts';
 import { binOf, dateText } from '../charts/series.ts';

@@ -2,7 +2,7 @@ import { type ComponentChild, Fragment, h } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { type KeptRun, type RunList, trendsOf } from '../../load/result/kept-run.ts';
 import { formatCounted, formatRate, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
-import { formatTime } from '../../report/content/times.ts';
+import { formatTime } from '../../load/result/times.ts';
 import { dateText } from '../charts/series.ts';
 import type { Controls } from '../controls/controls.ts';
 import { type Column, Table, useIsNarrow } from '../run/table.ts';

@@ -4,7 +4,7 @@ import type uPlot from 'uplot';
 import type { Trend } from '../../load/result/kept-run.ts';
 import { seriesColors } from '../../report/series-colors.ts';
 import { formatShare } from '../../lib/text/format-number.ts';
-import { formatTime } from '../../report/content/times.ts';
+import { formatTime } from '../../load/result/times.ts';
 import { Chart, type ChartOptions, Key } from '../charts/chart.ts';
 import { axis, color, labelled } from '../charts/drawing.ts';
 import { dateText, shortMs } from '../charts/series.ts';

@@ -5,7 +5,7 @@ import { defaultGracefulStopMs } from '../../load/plan/graceful-stop.ts';
 import { isStoppable, type LiveRun, type LiveView, type RunProgress } from '../../load/result/progress.ts';
 import { httpVersionsText } from '../../report/content/feature-text.ts';
 import { capitalized, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
-import { iterationsText, stageText } from '../../report/content/once-text.ts';
+import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { Charts } from '../charts/charts.ts';
 import { clockTime, dateText } from '../charts/series.ts';
 import type { Controls } from '../controls/controls.ts';

@@ -2,11 +2,11 @@ import { type ComponentChild, h } from 'preact';
 import type { RecentFigures } from '../../load/result/progress.ts';
 import type { RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
 import { capitalized, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { headlineOf, headlineText } from '../../report/content/headline.ts';
-import { happeningsOf } from '../../report/content/stalls.ts';
+import { headlineOf, headlineText } from '../../load/judge/findings/headline.ts';
+import { happeningsOf } from '../../load/judge/findings/stalls.ts';
 import { caveatOf, describeActual, outcomeOf } from '../../report/text/threshold-section.ts';
-import { attemptsOf, failedShare, formatTime, timeNotes } from '../../report/content/times.ts';
-import { verdictText } from '../../report/content/verdict-text.ts';
+import { attemptsOf, failedShare, formatTime, timeNotes } from '../../load/result/times.ts';
+import { verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { clockTime, eventTone, perSecond } from '../charts/series.ts';
 import type { ShownRun } from '../status.ts';
 

@@ -5,7 +5,7 @@ import type { NodeReport, Percentiles, Period } from '../../load/result/schema/r
 import { formatCount, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { meaningsIn } from '../../report/text/measurement-sections.ts';
 import { silentSteps } from '../../report/content/silent-steps.ts';
-import { failedShare, formatTime } from '../../report/content/times.ts';
+import { failedShare, formatTime } from '../../load/result/times.ts';
 import { connectionsText, usageColumns, usageNote } from '../../report/content/usage-text.ts';
 import { perSecond } from '../charts/series.ts';
 import { originOf } from '../connection/follow.ts';

@@ -4,7 +4,7 @@ import { createServer as createHttp2Server } from 'node:http2';
 import { expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { createEngine } from '../../../../node/src/load/generator/create-engine.ts';
-import { runOnce } from '../../../../node/src/load/generator/run-once.ts';
+import { runOnce } from '../../../../node/src/load/generator/single-iteration.ts';
 import { withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
 import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
 import { intervalToJson } from '../../../../node/src/load/measure/encoding/encoding.ts';

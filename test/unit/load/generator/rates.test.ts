@@ -13,8 +13,8 @@ import type { Interval } from '../../../../node/src/load/measure/measurements.ts
 import { sumOfSteps } from '../../../../node/src/load/measure/merge.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { renderReport } from '../../../../node/src/report/text/render-report.ts';
-import { stepsOf } from '../../../../node/src/report/content/steps.ts';
-import { timeNotes } from '../../../../node/src/report/content/times.ts';
+import { stepsOf } from '../../../../node/src/load/result/steps.ts';
+import { timeNotes } from '../../../../node/src/load/result/times.ts';
 import { baselineValue } from '../../../../node/src/load/judge/thresholds/baseline.ts';
 import { runAgainst } from './simulated-site.ts';
 

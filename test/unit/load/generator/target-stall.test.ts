@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { StallWatch } from '../../../../node/src/load/generator/engine/stall-watch.ts';
 import { judgeRun } from '../../../../node/src/load/judge/capacity/judge-run.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
-import { verdictText } from '../../../../node/src/report/content/verdict-text.ts';
+import { verdictText } from '../../../../node/src/load/judge/findings/verdict-text.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { planWith } from '../judge/capacity/simulated-search.ts';
 import { runAgainst, type Site } from './simulated-site.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
-import { headlineOf } from '../../../../node/src/report/content/headline.ts';
-import { verdictText } from '../../../../node/src/report/content/verdict-text.ts';
+import { headlineOf } from '../../../../node/src/load/judge/findings/headline.ts';
+import { verdictText } from '../../../../node/src/load/judge/findings/verdict-text.ts';
 import { runAgainst, type Site } from '../generator/simulated-site.ts';
 
 const hang = 1e9;

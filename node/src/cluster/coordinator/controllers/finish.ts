@@ -2,7 +2,7 @@ import { dealsIterations, endOfIterations } from '../../../load/schedule/fixed-i
 import { stoppedGraceMs, timeToFinishMs } from '../../../load/plan/graceful-stop.ts';
 import { byAgent, everAssigned } from '../../state/by-agent.ts';
 import { iterationsOf } from '../../state/reducer/iterations.ts';
-import { awaitsTeardown } from '../../state/reducer/once.ts';
+import { awaitsTeardown } from '../../state/reducer/setup-teardown.ts';
 import { shortensDrain } from '../../state/reducer/transitions.ts';
 import { agentKey, type DrainOrder, type Run } from '../../state/state.ts';
 import type { Controller, LeaderContext } from '../context.ts';

@@ -1,6 +1,6 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import { byAgent } from '../../state/by-agent.ts';
-import { awaitsTeardown } from '../../state/reducer/once.ts';
+import { awaitsTeardown } from '../../state/reducer/setup-teardown.ts';
 import type { Run } from '../../state/state.ts';
 import { assignedAgents, maxAgents, readyAgents, type Controller, type LeaderContext } from '../context.ts';
 import {

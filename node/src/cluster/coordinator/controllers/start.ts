@@ -1,4 +1,4 @@
-import { mayStart } from '../../state/reducer/once.ts';
+import { mayStart } from '../../state/reducer/setup-teardown.ts';
 import type { Run } from '../../state/state.ts';
 import { maxAgents, readyAgents, type Controller, type LeaderContext } from '../context.ts';
 import { goneAfterMs, startLeadMs } from '../timings.ts';

@@ -1,5 +1,5 @@
 import { changePhase, wrongPhase, type RunOrRefusal, type CommandOf } from './apply-result.ts';
-import { mayStart } from './once.ts';
+import { mayStart } from './setup-teardown.ts';
 import type { Run } from '../state.ts';
 
 /**

@@ -5,7 +5,7 @@ import { handOver } from './hand-over.ts';
 import { assignStripes, extendHorizon, scheduleStart } from './horizon.ts';
 import { dealIterations, iterationsOf } from './iterations.ts';
 import { changeLoad } from './load-change.ts';
-import { abortAfterTeardown, awaitsTeardown, beginOnce, endOnce } from './once.ts';
+import { abortAfterTeardown, awaitsTeardown, beginOnce, endOnce } from './setup-teardown.ts';
 import { acknowledge, retryPrepare } from './preparing.ts';
 import { lostSpans, plannedEndMs } from './settle.ts';
 import { noteSource } from './sources.ts';

@@ -1,7 +1,7 @@
 import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
 import type { Overload, Period, RunPeriod, RunReport } from '../../result/schema/report.ts';
 import { formatShare } from '../../../lib/text/format-number.ts';
-import { attemptsOf } from '../../../report/content/times.ts';
+import { attemptsOf } from '../../result/times.ts';
 
 /**
  * What it means that a rate holds (docs/reference/capacity.md). The search and runs with a growing load share this

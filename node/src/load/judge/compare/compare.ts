@@ -1,8 +1,8 @@
 import { requestRateOf } from '../../result/rates.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
-import { type NamedStep, stepsOf } from '../../../report/content/steps.ts';
-import { attemptsOf } from '../../../report/content/times.ts';
+import { type NamedStep, stepsOf } from '../../result/steps.ts';
+import { attemptsOf } from '../../result/times.ts';
 import { type Both, type ComparedFigure, comparedFigures, type ComparedStep, type Comparison } from './comparison.ts';
 import { type Estimate, estimate, type Measured } from './judge-change.ts';
 import { areRatesComparable, circumstancesOf, obstaclesOf, runNames, sides } from './obstacles.ts';

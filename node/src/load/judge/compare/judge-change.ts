@@ -1,5 +1,5 @@
 import type { Batch, DuringLoad, Percentiles } from '../../result/schema/report.ts';
-import { isLowerBound } from '../../../report/content/times.ts';
+import { isLowerBound } from '../../result/times.ts';
 import type { Both, Change, ComparedFigure } from './comparison.ts';
 import { type BatchPair, criticalT, logQuantile, standardError, sum } from './statistics.ts';
 

@@ -1,7 +1,7 @@
 import { hasLoadRates } from '../../result/rates.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { formatCounted, formatRate, formatRunTime } from '../../../lib/text/format-number.ts';
-import { verdictText } from '../../../report/content/verdict-text.ts';
+import { verdictText } from '../findings/verdict-text.ts';
 import type { Both } from './comparison.ts';
 
 export const runNames = { before: 'the first run', after: 'the second run' } as const;

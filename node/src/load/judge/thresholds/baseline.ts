@@ -12,7 +12,7 @@ import type {
 } from '../../result/schema/report.ts';
 import { statusCode } from '../../measure/statuses.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
-import { attemptsOf } from '../../../report/content/times.ts';
+import { attemptsOf } from '../../result/times.ts';
 
 /** What a threshold would have measured in an earlier run, in the unit of its limit. */
 export interface BaselineValue {

@@ -1,6 +1,6 @@
 import { readGeneratorCode } from '../../generator/module-code.ts';
 import type { FromGenerator, ToGenerator } from '../../generator/messages.ts';
-import type { OnceResult } from '../../generator/run-once.ts';
+import type { OnceResult } from '../../generator/single-iteration.ts';
 import type { SharedValues } from '../../generator/supplies.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import type { Clock } from '../../../lib/clock.ts';
@@ -14,8 +14,8 @@ import type { ReadSecrets } from '../read-secrets.ts';
 import { IntervalMerger } from './interval-merger.ts';
 import { IterationDispenser } from './iteration-dispenser.ts';
 import { NodeTokens, type TokenSettings } from '../node-tokens.ts';
-import { OnceCall } from './once-call.ts';
-import type { OncePart } from '../../result/build/once-reports.ts';
+import { OnceCall } from './hook-call.ts';
+import type { OncePart } from '../../result/build/setup-teardown.ts';
 import { GeneratorLauncher, type GeneratorLauncherOptions } from './generator-launcher.ts';
 import type { GeneratorProcess } from './generator-process.ts';
 import type { CreateGenerators, Generators, GeneratorsJob, GeneratorsListener, PrepareOutcome } from './generators.ts';

@@ -1,10 +1,10 @@
-import type { OnceResult } from '../../generator/run-once.ts';
+import type { OnceResult } from '../../generator/single-iteration.ts';
 import type { SharedValues } from '../../generator/supplies.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { EncodedInterval } from '../../measure/measurements.ts';
 import type { IterationDispenser } from './iteration-dispenser.ts';
-import type { OncePart } from '../../result/build/once-reports.ts';
+import type { OncePart } from '../../result/build/setup-teardown.ts';
 
 /** The generators of a run on this node: child processes (generator-pool.ts), or fakes in tests. */
 export interface Generators {

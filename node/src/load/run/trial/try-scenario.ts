@@ -1,6 +1,6 @@
 import type { Exchange } from '../../generator/http/exchange.ts';
 import type { TranscriptEntry } from '../../generator/protocols/protocols.ts';
-import { iterateOnce, type EndedIteration } from '../../generator/run-once.ts';
+import { iterateOnce, type EndedIteration } from '../../generator/single-iteration.ts';
 import type { Decision } from '../../generator/scenario/flow/observer.ts';
 import type { Variables } from '../../generator/scenario/values/variables.ts';
 import type { StepContext } from '../../generator/scenario/step-protocol.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { renderAs } from '../../../../../node/src/report/render.ts';
 import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';
-import { headlineOf } from '../../../../../node/src/report/content/headline.ts';
+import { headlineOf } from '../../../../../node/src/load/judge/findings/headline.ts';
 import { byDepth, depth } from '../../../../support/depth.ts';
 import { runAgainst, type Site } from '../../generator/simulated-site.ts';
 import { planWith, siteOf, step } from './simulated-search.ts';

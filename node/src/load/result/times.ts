@@ -1,5 +1,5 @@
-import { hasLoadRates } from '../../load/result/rates.ts';
-import type { Breakdown, Percentiles, Rank, RunReport } from '../../load/result/schema/report.ts';
+import { hasLoadRates } from './rates.ts';
+import type { Breakdown, Percentiles, Rank, RunReport } from './schema/report.ts';
 import { formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
 
 /** Response times and shares of failures in words that do not flatter the target. */

@@ -1,5 +1,5 @@
-import type { RunEvent, RunReport, Stall } from '../../load/result/schema/report.ts';
-import { formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+import type { RunEvent, RunReport, Stall } from '../../result/schema/report.ts';
+import { formatCount, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
 
 /** An event of the run, or a stall of its target. */
 export interface Happening extends Omit<RunEvent, 'kind'> {

@@ -1,6 +1,6 @@
-import type { RunProgress } from '../../load/result/progress.ts';
-import type { OnceReport, RunReport } from '../../load/result/schema/report.ts';
-import { formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
+import type { RunProgress } from '../../result/progress.ts';
+import type { OnceReport, RunReport } from '../../result/schema/report.ts';
+import { formatCount, formatCounted, formatMs } from '../../../lib/text/format-number.ts';
 
 /** The setup, the teardown and a fixed number of iterations in words. */
 

@@ -1,9 +1,9 @@
-import type { RunReport } from '../../load/result/schema/report.ts';
-import { isTotalFailure } from '../../load/judge/total-failure.ts';
-import { formatCount, formatCounted, formatShare } from '../../lib/text/format-number.ts';
-import { meaningsIn, errorsByCount } from '../text/measurement-sections.ts';
-import { stepsOf } from './steps.ts';
-import { attemptsOf } from './times.ts';
+import type { RunReport } from '../../result/schema/report.ts';
+import { isTotalFailure } from '../total-failure.ts';
+import { formatCount, formatCounted, formatShare } from '../../../lib/text/format-number.ts';
+import { meaningsIn, errorsByCount } from '../../../report/text/measurement-sections.ts';
+import { stepsOf } from '../../result/steps.ts';
+import { attemptsOf } from '../../result/times.ts';
 
 /** A threshold may allow more failed requests than this, but a green headline above them would mislead. */
 const maxAcceptedShare = 0.01;

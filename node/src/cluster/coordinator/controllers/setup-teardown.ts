@@ -1,5 +1,5 @@
 import { stoppedGraceMs } from '../../../load/plan/graceful-stop.ts';
-import type { OncePart } from '../../../load/result/build/once-reports.ts';
+import type { OncePart } from '../../../load/result/build/setup-teardown.ts';
 import { agentKey, type AgentRef, type OnceOutcome, type Run } from '../../state/state.ts';
 import type { Controller, LeaderContext } from '../context.ts';
 import { silentAfterMs } from '../timings.ts';

@@ -1,5 +1,5 @@
-import type { RunReport, Verdict } from '../../load/result/schema/report.ts';
-import { formatRunTime } from '../../lib/text/format-number.ts';
+import type { RunReport, Verdict } from '../../result/schema/report.ts';
+import { formatRunTime } from '../../../lib/text/format-number.ts';
 
 /**
  * How far the measurements can be trusted, in words. It says nothing about the target, so it has no colour of its own. The

@@ -1,12 +1,12 @@
-import { exitCodes } from '../../lib/exit-codes.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
-import { exitCodeOf } from '../../load/judge/exit-code.ts';
+import { exitCodes } from '../../../lib/exit-codes.ts';
+import type { RunReport } from '../../result/schema/report.ts';
+import { exitCodeOf } from '../exit-code.ts';
 import { failedRequests, totalFailure } from './failed-requests.ts';
-import { formatCounted } from '../../lib/text/format-number.ts';
+import { formatCounted } from '../../../lib/text/format-number.ts';
 import { heldText } from './held-text.ts';
-import { cappedIterations, teardownFailure } from './once-text.ts';
+import { cappedIterations, teardownFailure } from './setup-teardown.ts';
 import { stallsText } from './stalls.ts';
-import { flatteredThresholds, thresholdFailure } from '../text/threshold-section.ts';
+import { flatteredThresholds, thresholdFailure } from '../../../report/text/threshold-section.ts';
 import { isDoubtful, runTimeText } from './verdict-text.ts';
 
 /** How a run went. The texts contain names from the plan, so the caller escapes them for its medium. */

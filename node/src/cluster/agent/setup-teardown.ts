@@ -1,7 +1,7 @@
 import { TuttiError } from '../../lib/errors.ts';
 import type { SharedValues } from '../../load/generator/supplies.ts';
 import type { Generators } from '../../load/run/generators/generators.ts';
-import { onceParts, type OncePart } from '../../load/result/build/once-reports.ts';
+import { onceParts, type OncePart } from '../../load/result/build/setup-teardown.ts';
 import { agentMethods, decodeSetupValues, encodeOnceEnded, encodeRunQuestion } from '../state/agent-messages.ts';
 import { agentKey, type OnceOutcome, type Run } from '../state/state.ts';
 import type { AgentContext } from './context.ts';

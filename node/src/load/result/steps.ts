@@ -1,4 +1,4 @@
-import type { GroupReport, RunReport, ScenarioReport, StepReport } from '../../load/result/schema/report.ts';
+import type { GroupReport, RunReport, ScenarioReport, StepReport } from './schema/report.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 
 interface Named {

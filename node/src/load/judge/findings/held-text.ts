@@ -1,5 +1,5 @@
-import type { RunReport } from '../../load/result/schema/report.ts';
-import { formatCounted, formatRate } from '../../lib/text/format-number.ts';
+import type { RunReport } from '../../result/schema/report.ts';
+import { formatCounted, formatRate } from '../../../lib/text/format-number.ts';
 
 /** Says a rate of iterations, and that of their requests if it is clearly another. */
 export function ratesText(ratePerSecond: number, requestsPerSecond = ratePerSecond): string {

@@ -1,8 +1,8 @@
 import type { Clock } from '../../../lib/clock.ts';
 import { deferred } from '../../../lib/async/deferred.ts';
-import type { OnceResult } from '../../generator/run-once.ts';
+import type { OnceResult } from '../../generator/single-iteration.ts';
 import type { GeneratorProcess } from './generator-process.ts';
-import type { OncePart } from '../../result/build/once-reports.ts';
+import type { OncePart } from '../../result/build/setup-teardown.ts';
 
 /** A stop ends a setup, but nothing else ends a teardown, and no other run can start before it has ended. */
 const maxTeardownMinutes = 10;
