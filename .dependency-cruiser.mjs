@@ -61,8 +61,8 @@ export default {
     only('load/schedule', 'load/plan/plan', 'load/plan/limits', 'load/plan/describe-load', 'lib/'),
     only('load/measure', 'load/plan/', 'load/result/schema/', 'lib/'),
     only('load/secrets', 'load/(plan|measure)/', 'load/result/schema/', 'lib/'),
-    only('load/judge', 'load/(plan|measure|result)/', 'report/', 'lib/'),
-    only('load/result', 'load/(plan|measure|secrets|judge)/', 'report/', 'lib/'),
+    only('load/judge', 'load/(plan|measure|result)/', 'lib/'),
+    only('load/result', 'load/(plan|measure|secrets|judge)/', 'lib/'),
     // Scenarios know protocols only by their interface, and the HTTP client knows nothing of scenarios.
     only(
       'load/generator/scenario',

@@ -10,7 +10,7 @@ import { expect, it, type TestContext } from 'vitest';
 import type { LiveView } from '../../node/src/load/result/progress.ts';
 import type { RunPeriod, RunReport } from '../../node/src/load/result/schema/report.ts';
 import { formatCount } from '../../node/src/lib/text/format-number.ts';
-import { happeningsOf } from '../../node/src/load/judge/findings/stalls.ts';
+import { eventsOf } from '../../node/src/load/judge/findings/stalls.ts';
 import { verdictText } from '../../node/src/load/judge/findings/verdict-text.ts';
 import { withoutSettings } from '../../scripts/lib/processes.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
@@ -233,7 +233,7 @@ it(
     // Only a request with the token gets the plan.
     expect(await download(page, 'HTML')).toContain('dataFile');
     expect(report.run.ended).toBe('stopped');
-    expect(await events.getByRole('listitem').count()).toBe(happeningsOf(report).length);
+    expect(await events.getByRole('listitem').count()).toBe(eventsOf(report).length);
     const verdict = await region(page, 'Verdict').textContent();
     expect(verdict).toContain('1 of 1 threshold failed');
     expect(verdict).toContain(verdictText(report).meaning);

@@ -22,6 +22,3 @@ export function formatOfName(name: string): ReportFormat {
   if (name.toLowerCase().endsWith('.htm')) return 'html';
   return derivedFormats.find((format) => name.toLowerCase().endsWith(`.${format}`)) ?? 'json';
 }
-
-/** Far more than any result has. */
-export const maxResultBytes = 256 * 1024 * 1024;

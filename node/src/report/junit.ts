@@ -9,9 +9,9 @@ import { totalFailure } from '../load/judge/findings/failed-requests.ts';
 import { assertionLines, exampleLines } from './text/failure-sections.ts';
 import { featureLines } from './content/feature-text.ts';
 import { headlineOf, headlineText } from '../load/judge/findings/headline.ts';
-import { onceFacts, teardownFailure } from '../load/judge/findings/setup-teardown.ts';
+import { hookFacts, teardownFailure } from '../load/judge/findings/setup-teardown.ts';
 import { phaseText } from './content/phase-text.ts';
-import { caveatOf, describeActual } from './text/threshold-section.ts';
+import { caveatOf, describeActual } from '../load/judge/findings/thresholds.ts';
 import { attemptsOf, differingOutcomes, timeNotes, timesText } from '../load/result/times.ts';
 import { verdictText } from '../load/judge/findings/verdict-text.ts';
 import { isTotalFailure } from '../load/judge/total-failure.ts';
@@ -67,7 +67,7 @@ function verdictCase(report: RunReport): TestCase {
     headlineText(headline),
     ...headline.notes,
     target === undefined ? null : `target: ${target}`,
-    ...onceFacts(report).map(([label, text]) => `${label}: ${text}`),
+    ...hookFacts(report).map(([label, text]) => `${label}: ${text}`),
     ...timeNotes(report),
     bodiesNote(report),
   ].filter((line) => line !== null);

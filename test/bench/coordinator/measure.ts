@@ -147,7 +147,7 @@ class BusyLeader {
           drain: none,
           confirm: none,
           setValues: none,
-          runOnce: () => Promise.resolve({ ok: true, values: [] }),
+          runHook: () => Promise.resolve({ ok: true, values: [] }),
           close: () => Promise.resolve(),
           aliveCount: () => 1,
           prepare: () => Promise.resolve({ ok: true, generators: 1 }),

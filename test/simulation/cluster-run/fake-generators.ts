@@ -1,8 +1,8 @@
 import { IntervalMerger } from '../../../node/src/load/run/generators/interval-merger.ts';
-import type { OnceResult } from '../../../node/src/load/generator/single-iteration.ts';
+import type { HookResult } from '../../../node/src/load/generator/single-iteration.ts';
 import type { SharedValues } from '../../../node/src/load/generator/supplies.ts';
 import { IterationDispenser } from '../../../node/src/load/run/generators/iteration-dispenser.ts';
-import type { OncePart } from '../../../node/src/load/result/build/setup-teardown.ts';
+import type { Hook } from '../../../node/src/load/result/build/setup-teardown.ts';
 import type {
   Generators,
   GeneratorsJob,
@@ -41,7 +41,7 @@ export class Witness {
     readonly hasValues: boolean;
   }[] = [];
   readonly once: {
-    readonly part: OncePart;
+    readonly part: Hook;
     readonly slot: string;
     readonly atMs: number;
     readonly hasValues: boolean;
@@ -56,7 +56,7 @@ export class Witness {
 export interface SimulatedTarget {
   iterationMs(slot: string): number;
   onceMs: number;
-  fails: OncePart | null;
+  fails: Hook | null;
 }
 
 export const setupValues: SharedValues = [{ name: 'token', text: 'from-the-setup', isJson: false }];
@@ -183,7 +183,7 @@ export class FakeGenerators implements Generators {
   /** How long the generators go on firing before they read an order to drain. */
   readsAfterMs = 0;
   readonly iterations: IterationDispenser | undefined;
-  readonly runOnce: (part: OncePart) => Promise<OnceResult>;
+  readonly runHook: (part: Hook) => Promise<HookResult>;
   #hasValues = false;
   readonly #world: World;
   readonly #listener: GeneratorsListener;
@@ -217,9 +217,9 @@ export class FakeGenerators implements Generators {
     }
     this.#merger = new IntervalMerger(job.plan, this.#accounts, count, this.iterations);
     const seen = () => ({ slot: job.slot, atMs: world.nowMs, hasValues: this.#hasValues });
-    this.runOnce = (part) => {
+    this.runHook = (part) => {
       witness.once.push({ part, ...seen() });
-      const result: OnceResult =
+      const result: HookResult =
         target.fails === part ? { ok: false, message: 'step "one": status 500' } : { ok: true, values: setupValues };
       return new Promise((resolve) => void world.after(target.onceMs, () => resolve(result)));
     };

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { planLimits } from '../../load/plan/limits.ts';
-import { isVariableName, variableNameFormat } from '../../load/plan/template/template.ts';
+import { isVariableName, variableNameSyntax } from '../../load/plan/template/template.ts';
 import { parseDurationMs } from '../../load/plan/values/units.ts';
 
 /** The options that override a plan, or describe the load on a URL that is given instead of one. */
@@ -57,7 +57,7 @@ export function parseDuration(text: string): string | number {
 function withVariable(text: string, earlier: PlanOverrides['var'] = []): NonNullable<PlanOverrides['var']> {
   const at = text.indexOf('=');
   const name = text.slice(0, Math.max(0, at));
-  if (!isVariableName(name)) throw new InvalidArgumentError(`expected name=value, where name is ${variableNameFormat}`);
+  if (!isVariableName(name)) throw new InvalidArgumentError(`expected name=value, where name is ${variableNameSyntax}`);
   return [...earlier, [name, text.slice(at + 1)]];
 }
 

@@ -10,7 +10,7 @@ import {
 import { withoutLookAlikes } from '../../load/plan/yaml/look-alikes.ts';
 import { doubtAbout } from '../../load/judge/compare/obstacles.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { describeActual } from '../../report/text/threshold-section.ts';
+import { describeActual } from '../../load/judge/findings/thresholds.ts';
 import { baselineValue, limitFrom } from '../../load/judge/thresholds/baseline.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';
 

@@ -3,7 +3,7 @@ import { allowOn } from '../../integrations/google/storage/access.ts';
 import type { StorageClient } from '../../integrations/google/storage/client.ts';
 import { readObjectBytes, tooLarge } from '../../integrations/google/storage/read-object.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { maxResultBytes } from '../../report/formats.ts';
+import { maxResultBytes } from '../../load/result/saved/result-json.ts';
 import { type KeptRun, newestFirst, type RunList, summarize } from '../../load/result/kept-run.ts';
 import { readResult, unreadableResult } from '../../load/result/saved/read-result.ts';
 import { gcsClient } from '../../server/clients/gcs-access.ts';

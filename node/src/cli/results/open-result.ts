@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { TuttiError } from '../../lib/errors.ts';
 import { readBinaryFile, readBytes } from '../../lib/text/read-text.ts';
-import { maxResultBytes } from '../../report/formats.ts';
+import { maxResultBytes } from '../../load/result/saved/result-json.ts';
 import { findRun, type RunList } from '../../load/result/kept-run.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { readResult, unreadableResult } from '../../load/result/saved/read-result.ts';

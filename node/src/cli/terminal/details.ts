@@ -5,12 +5,12 @@ import { featureFacts } from '../../report/content/feature-text.ts';
 import { formatCount, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { headlineOf } from '../../load/judge/findings/headline.ts';
 import { alignColumns, wrap } from '../../report/text/layout.ts';
-import { errorsByCount, meaningsIn } from '../../report/text/measurement-sections.ts';
+import { errorsByCount, meaningsIn } from '../../load/judge/findings/errors.ts';
 import { toneColors } from '../../report/text/render-report.ts';
-import { happeningsOf } from '../../load/judge/findings/stalls.ts';
+import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import { stepsOf } from '../../load/result/steps.ts';
 import { alignTable } from '../../report/text/table-lines.ts';
-import { caveatOf, describeActual, outcomeOf } from '../../report/text/threshold-section.ts';
+import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
 import { compactTime, failedShare, type Times } from '../../load/result/times.ts';
 import { usageColumns } from '../../report/content/usage-text.ts';
 import { isDoubtful, verdictText } from '../../load/judge/findings/verdict-text.ts';
@@ -232,7 +232,7 @@ function features(report: RunReport, width: number): Section {
 const maxEventsShown = 4;
 
 function events(report: RunReport): Section {
-  const latest = happeningsOf(report).slice(-maxEventsShown).reverse();
+  const latest = eventsOf(report).slice(-maxEventsShown).reverse();
   const rows = latest.map(({ atMs, text }) => [span(`  at ${formatRunTime(atMs)}: ${text}`)]);
   return { brief: [], full: rows.length === 0 ? [] : [[span('latest events', 'bold')], ...rows] };
 }

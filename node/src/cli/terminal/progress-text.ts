@@ -2,10 +2,10 @@ import { visibleText } from '../../lib/escape/terminal.ts';
 import type { LiveRun, RecentFigures, RunProgress } from '../../load/result/progress.ts';
 import type { Period } from '../../load/result/schema/report.ts';
 import { formatCount, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
-import { errorsByCount } from '../../report/text/measurement-sections.ts';
+import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { silentSteps } from '../../report/content/silent-steps.ts';
-import { thresholdFailure } from '../../report/text/threshold-section.ts';
+import { thresholdFailure } from '../../load/judge/findings/thresholds.ts';
 import { formatBound, formatTime, type TimeName } from '../../load/result/times.ts';
 import { isDoubtful, verdictText } from '../../load/judge/findings/verdict-text.ts';
 

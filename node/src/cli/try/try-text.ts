@@ -8,7 +8,7 @@ import { clip } from '../../load/plan/values/units.ts';
 import { phases } from '../../load/measure/phases.ts';
 import { formatBytes, formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import type { Colors } from '../../report/text/layout.ts';
-import { errorMeanings, meaningsWithGrpc } from '../../report/text/measurement-sections.ts';
+import { errorMeanings, meaningsWithGrpc } from '../../load/judge/findings/errors.ts';
 import { phaseBar, phaseGlyphs, phaseNames } from '../../report/content/phase-text.ts';
 import type { ReceivedResponse, SentRequest } from '../../load/run/trial/recording-client.ts';
 import type { TriedStep } from '../../load/run/trial/try-scenario.ts';

@@ -5,7 +5,7 @@ import type { SharedValues } from '../../load/generator/supplies.ts';
 import type { Generators, GeneratorsListener } from '../../load/run/generators/generators.ts';
 import { IntervalSender } from './interval-sender.ts';
 import { IterationRequester } from './iteration-requester.ts';
-import { OnceRunner } from './setup-teardown.ts';
+import { HookRunner } from './setup-teardown.ts';
 import { maxUnsentBytes } from './outbox.ts';
 import { RunPreparation } from './run-preparation.ts';
 import { RunTimeSync } from './run-time-sync.ts';
@@ -36,7 +36,7 @@ export class LocalRun {
   readonly #sender: IntervalSender;
   readonly #unsentSaver: UnsentIntervalSaver;
   readonly #preparation: RunPreparation;
-  readonly #once: OnceRunner;
+  readonly #once: HookRunner;
   readonly #iterations: IterationRequester;
   #startedWithMs: number | null = null;
   #clockErrorMs = 0;
@@ -60,7 +60,7 @@ export class LocalRun {
     this.#sender = new IntervalSender(context, runId);
     this.#unsentSaver = new UnsentIntervalSaver(context, runId, this.#sender.outbox);
     this.#preparation = new RunPreparation(context, this.#listener());
-    this.#once = new OnceRunner(context);
+    this.#once = new HookRunner(context);
     this.#iterations = new IterationRequester(context);
   }
 

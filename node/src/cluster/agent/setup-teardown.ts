@@ -1,9 +1,9 @@
 import { TuttiError } from '../../lib/errors.ts';
 import type { SharedValues } from '../../load/generator/supplies.ts';
 import type { Generators } from '../../load/run/generators/generators.ts';
-import { onceParts, type OncePart } from '../../load/result/build/setup-teardown.ts';
-import { agentMethods, decodeSetupValues, encodeOnceEnded, encodeRunQuestion } from '../state/agent-messages.ts';
-import { agentKey, type OnceOutcome, type Run } from '../state/state.ts';
+import { hooks, type Hook } from '../../load/result/build/setup-teardown.ts';
+import { agentMethods, decodeSetupValues, encodeHookEnded, encodeRunQuestion } from '../state/agent-messages.ts';
+import { agentKey, type HookOutcome, type Run } from '../state/state.ts';
 import type { AgentContext } from './context.ts';
 import { LeaderMessenger } from './leader-messenger.ts';
 
@@ -17,16 +17,16 @@ export type ValuesState = 'ready' | 'awaited' | 'missing';
  * Runs the setup or the teardown if the log names this agent for it, and gets the values of a setup that ran elsewhere.
  * The values never enter the log, and are gone with the run (ADR 130).
  */
-export class OnceRunner {
+export class HookRunner {
   readonly #context: AgentContext;
   readonly #messenger: LeaderMessenger;
   /** The parts that have begun here. The outcome is null while they run. */
-  readonly #outcomes = new Map<OncePart, OnceOutcome | null>();
+  readonly #outcomes = new Map<Hook, HookOutcome | null>();
   values: SharedValues | null = null;
   /** The generators that have the values. */
   #supplied: Generators | null = null;
   #isAsking = false;
-  #askedInVainAtMs = -Infinity;
+  #lastFailedFetchAtMs = -Infinity;
 
   constructor(context: AgentContext) {
     this.#context = context;
@@ -35,13 +35,13 @@ export class OnceRunner {
 
   valuesState({ setup }: Run): ValuesState {
     if (setup?.outcome?.state !== 'succeeded' || this.#supplied !== null) return 'ready';
-    return this.values !== null || this.#askedInVainAtMs === -Infinity ? 'awaited' : 'missing';
+    return this.values !== null || this.#lastFailedFetchAtMs === -Infinity ? 'awaited' : 'missing';
   }
 
   /** Returns the part that is this agent's, and whose outcome the state does not show yet. */
-  openPart(run: Run): OncePart | undefined {
+  openPart(run: Run): Hook | undefined {
     const key = agentKey(this.#context.self);
-    return onceParts.find((part) => {
+    return hooks.find((part) => {
       const { agent, outcome } = run[part] ?? {};
       return agent !== undefined && agentKey(agent) === key && outcome === undefined;
     });
@@ -59,14 +59,14 @@ export class OnceRunner {
     if (part === undefined) return;
     const outcome = this.#outcomes.get(part);
     if (outcome === undefined) void this.#run(part, generators);
-    else if (outcome !== null) this.#messenger.repeat(part, () => encodeOnceEnded({ runId: run.id, part, outcome }));
+    else if (outcome !== null) this.#messenger.repeat(part, () => encodeHookEnded({ runId: run.id, part, outcome }));
   }
 
-  async #run(part: OncePart, generators: Generators): Promise<void> {
+  async #run(part: Hook, generators: Generators): Promise<void> {
     const { clock, scheduleReconcile } = this.#context;
     this.#outcomes.set(part, null);
     const beganMs = clock.nowMs();
-    const result = await generators.runOnce(part);
+    const result = await generators.runHook(part);
     const durationMs = Math.round(clock.nowMs() - beganMs);
     if (result.ok && part === 'setup') this.values = result.values;
     this.#outcomes.set(
@@ -79,7 +79,7 @@ export class OnceRunner {
   /** Asks the connected nodes in turn, beginning with the one that ran the setup. */
   async #ask({ id: runId, setup }: Run): Promise<void> {
     const { clock, consensus, log, scheduleReconcile } = this.#context;
-    if (this.#isAsking || clock.nowMs() < this.#askedInVainAtMs + askAgainAfterMs) return;
+    if (this.#isAsking || clock.nowMs() < this.#lastFailedFetchAtMs + askAgainAfterMs) return;
     this.#isAsking = true;
     const peers = consensus
       .peers()
@@ -99,7 +99,7 @@ export class OnceRunner {
       }
     }
     this.#isAsking = false;
-    if (this.values === null) this.#askedInVainAtMs = clock.nowMs();
+    if (this.values === null) this.#lastFailedFetchAtMs = clock.nowMs();
     scheduleReconcile();
   }
 }

@@ -3,7 +3,7 @@ import {
   decodeAcknowledge,
   decodeInterval,
   decodeIterations,
-  decodeOnceEnded,
+  decodeHookEnded,
 } from '../state/agent-messages.ts';
 import { isReady } from '../state/by-agent.ts';
 import { encodeCommand } from '../state/codec.ts';
@@ -60,7 +60,7 @@ export class Coordinator {
       this.#propose(() => ({ kind: 'acknowledge', ...decodeAcknowledge(body) })),
     );
     consensus.handle(agentMethods.onceEnded, (body) =>
-      this.#propose(() => ({ kind: 'endOnce', ...decodeOnceEnded(body) })),
+      this.#propose(() => ({ kind: 'endOnce', ...decodeHookEnded(body) })),
     );
     consensus.handle(agentMethods.iterations, (body) =>
       this.#propose(() => ({ kind: 'dealIterations', ...decodeIterations(body) })),

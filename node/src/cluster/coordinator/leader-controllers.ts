@@ -7,7 +7,7 @@ import { HandOverController } from './controllers/hand-over.ts';
 import { HorizonController } from './controllers/horizon.ts';
 import { IntervalCollector, type WhyNotFiring } from './controllers/interval-collector.ts';
 import { IntervalController } from './controllers/intervals.ts';
-import { OnceController } from './controllers/setup-teardown.ts';
+import { HookController } from './controllers/setup-teardown.ts';
 import { PrepareController } from './controllers/prepare.ts';
 import { StartController } from './controllers/start.ts';
 import { StepController } from './controllers/steps.ts';
@@ -37,7 +37,7 @@ export class LeaderControllers {
     this.#onBug = onBug;
     const whyNotFiring = (key: string): WhyNotFiring | null => this.collector.whyNotFiring(key);
     const lastHeardMs = (key: string): number | null => this.collector.lastHeardMs(key);
-    const once = new OnceController(context, whyNotFiring);
+    const once = new HookController(context, whyNotFiring);
     this.#controllers = Object.entries({
       prepare: new PrepareController(context),
       once,

@@ -3,7 +3,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { countNames } from '../../load/measure/merge.ts';
 import type { Interval, IterationCounts } from '../../load/measure/measurements.ts';
 import { byUsageField, type NodeUsage, stallFields } from '../../load/measure/node-usage.ts';
-import { iterationRequest, onceOutcome, oncePart } from './codec.ts';
+import { iterationRequest, hookOutcome, hook } from './codec.ts';
 import type { CommandBody } from './commands.ts';
 import type { Acknowledgement, AgentRef, StartQuality } from './state.ts';
 
@@ -29,7 +29,7 @@ export interface AcknowledgeMessage {
 }
 
 export type IterationsMessage = Omit<Extract<CommandBody, { kind: 'dealIterations' }>, 'kind'>;
-export type OnceEndedMessage = Omit<Extract<CommandBody, { kind: 'endOnce' }>, 'kind'>;
+export type HookEndedMessage = Omit<Extract<CommandBody, { kind: 'endOnce' }>, 'kind'>;
 
 /** Asks another agent for the run time, or for the values of the setup. */
 export interface RunQuestion {
@@ -117,14 +117,14 @@ const intervalMessage = z.object({
 }) satisfies z.ZodType<IntervalMessage>;
 
 const iterationsMessage = z.object({ runId: z.string().min(1), agent, number: count, request: iterationRequest });
-const onceEndedMessage = z.object({ runId: z.string().min(1), part: oncePart, outcome: onceOutcome });
+const hookEndedMessage = z.object({ runId: z.string().min(1), part: hook, outcome: hookOutcome });
 /** The values go to generators, never to the log, so their fields are the generators' business. */
 const setupValues = z.array(z.unknown());
 
 export const encodeIterations = (message: IterationsMessage): Uint8Array => encode(message);
 export const decodeIterations = (body: Uint8Array): IterationsMessage => decode(iterationsMessage, body);
-export const encodeOnceEnded = (message: OnceEndedMessage): Uint8Array => encode(message);
-export const decodeOnceEnded = (body: Uint8Array): OnceEndedMessage => decode(onceEndedMessage, body);
+export const encodeHookEnded = (message: HookEndedMessage): Uint8Array => encode(message);
+export const decodeHookEnded = (body: Uint8Array): HookEndedMessage => decode(hookEndedMessage, body);
 export const encodeSetupValues = (values: readonly unknown[]): Uint8Array => encode(values);
 export const decodeSetupValues = (body: Uint8Array): readonly unknown[] => decode(setupValues, body);
 export const encodeAcknowledge = (message: AcknowledgeMessage): Uint8Array => encode(message);

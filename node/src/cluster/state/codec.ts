@@ -37,8 +37,8 @@ const interval = z.strictObject({
   start: z.strictObject({ clockErrorMs: z.number(), startedLateMs: z.number() }).nullable(),
 });
 
-export const oncePart = z.enum(['setup', 'teardown']);
-export const onceOutcome = z.discriminatedUnion('state', [
+export const hook = z.enum(['setup', 'teardown']);
+export const hookOutcome = z.discriminatedUnion('state', [
   z.strictObject({ state: z.literal('succeeded'), durationMs: whole }),
   z.strictObject({ state: z.enum(['failed', 'skipped']), durationMs: whole.exactOptional(), reason: z.string() }),
 ]);
@@ -158,8 +158,8 @@ export const command = z.discriminatedUnion('kind', [
       })
       .refine((stop) => stop.deadlineMs >= stop.atMs, 'the deadline is before the end'),
   }),
-  z.strictObject({ kind: z.literal('beginOnce'), ...common, runId, part: oncePart, agent }),
-  z.strictObject({ kind: z.literal('endOnce'), ...common, runId, part: oncePart, outcome: onceOutcome }),
+  z.strictObject({ kind: z.literal('beginOnce'), ...common, runId, part: hook, agent }),
+  z.strictObject({ kind: z.literal('endOnce'), ...common, runId, part: hook, outcome: hookOutcome }),
   z.strictObject({
     kind: z.literal('dealIterations'),
     ...common,

@@ -4,13 +4,13 @@ import type { Plan } from '../../load/plan/plan.ts';
 import type { IterationCounts, EncodedMeasurements } from '../../load/measure/measurements.ts';
 import type { NodeUsage } from '../../load/measure/node-usage.ts';
 import type { EncodedSample } from '../../load/judge/thresholds/sample.ts';
-import type { OncePart } from '../../load/result/build/setup-teardown.ts';
+import type { Hook } from '../../load/result/build/setup-teardown.ts';
 import type {
   Acknowledgement,
   AgentRef,
   DrainOrder,
   HostsState,
-  OnceOutcome,
+  HookOutcome,
   StartInstant,
   StartQuality,
 } from './state.ts';
@@ -115,8 +115,8 @@ export type CommandBody =
       readonly regions: readonly EncodedRegion[];
     }
   /** Only the first command of each kind and part takes effect. */
-  | { readonly kind: 'beginOnce'; readonly runId: string; readonly part: OncePart; readonly agent: AgentRef }
-  | { readonly kind: 'endOnce'; readonly runId: string; readonly part: OncePart; readonly outcome: OnceOutcome }
+  | { readonly kind: 'beginOnce'; readonly runId: string; readonly part: Hook; readonly agent: AgentRef }
+  | { readonly kind: 'endOnce'; readonly runId: string; readonly part: Hook; readonly outcome: HookOutcome }
   /** Answers an agent's request for a fixed number of iterations. `number` counts its requests, from 1. */
   | {
       readonly kind: 'dealIterations';

@@ -7,7 +7,7 @@ import { formatOfMeasurements } from '../../load/measure/encoding/newer-fields.t
 import type { CommandBody } from './commands.ts';
 
 /** A version of what the log and snapshots may contain. */
-export interface Format {
+export interface LogFormat {
   readonly number: number;
   /** What the format added, in words that fit after "not every member can read". */
   readonly feature: string;
@@ -28,7 +28,7 @@ export const handOverFormat = 19;
  * Every later format, oldest first. Add a row for a new command or a new field: the leader then proposes it only once
  * every member can read it. Never remove a row, because old logs still contain its commands.
  */
-export const laterFormats: readonly Format[] = [
+export const laterFormats: readonly LogFormat[] = [
   {
     number: 7,
     feature: 'the variable ${newUuid}',
@@ -119,7 +119,7 @@ const hasManyWorkers = ({ workers }: { readonly workers: number | null }): boole
 export const newestFormat = laterFormats.at(-1)?.number ?? firstFormat;
 
 /** Returns the format that a reader of the command needs, or null if every version can read it. */
-export function formatOf(command: CommandBody): Format | null {
+export function formatOf(command: CommandBody): LogFormat | null {
   const declared = declaredFormat(command);
   return laterFormats.findLast(({ number, isUsedBy }) => number === declared || isUsedBy?.(command)) ?? null;
 }

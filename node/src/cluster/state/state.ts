@@ -146,8 +146,8 @@ export interface Run {
   /** Present once an agent has reported its usage. Like that, it is not kept by the replicas of older versions. */
   readonly connections?: OpenConnections;
   /** Each is present once it has begun or has been skipped. */
-  readonly setup?: OnceProgress;
-  readonly teardown?: OnceProgress;
+  readonly setup?: HookProgress;
+  readonly teardown?: HookProgress;
   /** Present if the run is to be aborted before its start, as soon as its teardown has ended. */
   readonly abortReason?: string;
   /** Present once an agent has reported on a fixed number of iterations. Read it with `iterationsOf`. */
@@ -159,14 +159,14 @@ export interface Run {
 }
 
 /** All that the log records of a setup or a teardown. The values of a setup are not part of it (ADR 130). */
-export interface OnceProgress {
+export interface HookProgress {
   /** Absent if no agent could run it. */
   readonly agent?: AgentRef;
   /** Absent while it runs. */
-  readonly outcome?: OnceOutcome;
+  readonly outcome?: HookOutcome;
 }
 
-export type OnceOutcome =
+export type HookOutcome =
   | { readonly state: 'succeeded'; readonly durationMs: number }
   | { readonly state: 'failed' | 'skipped'; readonly durationMs?: number; readonly reason: string };
 

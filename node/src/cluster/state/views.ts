@@ -8,7 +8,7 @@ import { addCounts, createMeasurements } from '../../load/measure/merge.ts';
 import { buildLiveRun, describeRun } from '../../load/result/live-run.ts';
 import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
 import { shareDone } from '../../load/result/share-done.ts';
-import { onceParts, onceReports, stageOf, type OnceReports } from '../../load/result/build/setup-teardown.ts';
+import { hooks, hookReports, stageOf, type HookReports } from '../../load/result/build/setup-teardown.ts';
 import { recentFigures } from '../../load/result/build/periods.ts';
 import { eventsOf } from './events.ts';
 import { currentTerms } from './reducer/load-change.ts';
@@ -78,13 +78,13 @@ export function liveRun(run: Run, elapsedMs: number, isConnected: IsConnected): 
   );
 }
 
-function onceOf(run: Run): OnceReports {
-  const begun = onceParts.flatMap((part) => {
+function onceOf(run: Run): HookReports {
+  const begun = hooks.flatMap((part) => {
     if (run[part] === undefined) return [];
     const { agent, outcome = { state: 'running' } } = run[part];
     return [[part, { ...outcome, ...(agent && { node: agent.node }) }] as const];
   });
-  return onceReports(run.plan, Object.fromEntries(begun), endedOf(run));
+  return hookReports(run.plan, Object.fromEntries(begun), endedOf(run));
 }
 
 function outOfContact(run: Run, isConnected: IsConnected): NonNullable<ReportInput['outOfContact']> {

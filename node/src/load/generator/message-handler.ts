@@ -10,7 +10,7 @@ import type { HttpPlatform } from './http/client.ts';
 import { checkSourceAddresses, localPorts, systemNetwork } from './http/network.ts';
 import type { FromGenerator, ToGenerator } from './messages.ts';
 import { loadProtocols } from './protocols/protocols.ts';
-import { runOnce } from './single-iteration.ts';
+import { runHook } from './single-iteration.ts';
 import type { SharedValues } from './supplies.ts';
 import { warmUp } from './warm-up.ts';
 
@@ -60,8 +60,8 @@ export class MessageHandler {
         return engine.drain(message.atMs, message.deadlineMs);
       case 'iterations':
         return engine.receiveIterations(message.blocks, message.undealt);
-      case 'runOnce':
-        return void this.#runOnce(message.part, prepared);
+      case 'runHook':
+        return void this.#runHook(message.part, prepared);
       case 'values':
         this.#values = message.values;
         return prepared.setValues(message.values);
@@ -70,14 +70,14 @@ export class MessageHandler {
     }
   }
 
-  async #runOnce(part: 'setup' | 'teardown', { order: { plan, secrets, seed }, platform }: Prepared): Promise<void> {
+  async #runHook(part: 'setup' | 'teardown', { order: { plan, secrets, seed }, platform }: Prepared): Promise<void> {
     const inputs = { seed, secrets, values: this.#values, tokens: this.#tokens.get };
-    const result = await runOnce(plan, part, inputs, platform).catch((error: unknown) => {
+    const result = await runHook(plan, part, inputs, platform).catch((error: unknown) => {
       const known = new RunSecrets(plan, secrets);
       known.share(this.#values);
       return { ok: false, message: known.mask.excerpt(messageOf(error)) } as const;
     });
-    this.#send({ kind: 'ranOnce', result });
+    this.#send({ kind: 'hookResult', result });
   }
 
   async #prepare(message: Prepare): Promise<void> {

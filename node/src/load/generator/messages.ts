@@ -3,7 +3,7 @@ import type { SecretValues } from '../plan/secrets.ts';
 import type { EncodedInterval } from '../measure/measurements.ts';
 import type { TokenResult } from './auth/token-cache.ts';
 import type { TokenQuestion } from './auth/token-channel.ts';
-import type { OnceResult } from './single-iteration.ts';
+import type { HookResult } from './single-iteration.ts';
 import type { SupplyReport } from './engine/iteration-supply.ts';
 import type { SharedValues } from './supplies.ts';
 import type { Block } from '../schedule/fixed-iterations.ts';
@@ -47,8 +47,8 @@ export type ToGenerator =
   | { readonly kind: 'drain'; readonly atMs: number; readonly deadlineMs: number }
   /** Adds to the generator's stock of a fixed number of iterations, and says how many of them no node holds. */
   | { readonly kind: 'iterations'; readonly blocks: readonly Block[]; readonly undealt: number }
-  /** Runs the setup or the teardown. The answer is `ranOnce`. */
-  | { readonly kind: 'runOnce'; readonly part: 'setup' | 'teardown' }
+  /** Runs the setup or the teardown. The answer is `hookResult`. */
+  | { readonly kind: 'runHook'; readonly part: 'setup' | 'teardown' }
   /** What the setup has set, on this node or another. Sent before the start. */
   | { readonly kind: 'values'; readonly values: SharedValues }
   /** Answers `needToken`, also while the generator prepares. */
@@ -78,7 +78,7 @@ export type FromGenerator =
    */
   | { readonly kind: 'cut'; readonly cut: EncodedInterval }
   | { readonly kind: 'supply'; readonly report: SupplyReport }
-  | { readonly kind: 'ranOnce'; readonly result: OnceResult }
+  | { readonly kind: 'hookResult'; readonly result: HookResult }
   | ({ readonly kind: 'needToken' } & TokenQuestion)
   | { readonly kind: 'confirmed' }
   | { readonly kind: 'fault'; readonly message: string };

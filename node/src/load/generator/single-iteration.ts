@@ -12,7 +12,7 @@ import type { Failure, FlowObserver } from './scenario/flow/observer.ts';
 import { ScenarioRunner } from './scenario/runner.ts';
 import { Supplies, type RunInputs, type SharedValues } from './supplies.ts';
 
-export type OnceResult =
+export type HookResult =
   | { readonly ok: true; readonly values: SharedValues }
   /** The message names the step, and shows no secrets. */
   | { readonly ok: false; readonly message: string };
@@ -24,12 +24,12 @@ const wakeEveryMs = 10;
  * Runs the setup or the teardown of a plan, with connections of its own and outside the figures. Rejects if the plan
  * cannot be compiled.
  */
-export async function runOnce(
+export async function runHook(
   plan: Plan,
   which: 'setup' | 'teardown',
   inputs: RunInputs & { readonly signal?: AbortSignal | undefined },
   platform: HttpPlatform = {},
-): Promise<OnceResult> {
+): Promise<HookResult> {
   const scenario = plan[which];
   if (scenario === undefined) return { ok: true, values: [] };
   const measurements = createMeasurements({ ...plan, scenarios: [scenario] });

@@ -65,13 +65,13 @@ export const isCountStatistic = (statistic: Statistic): statistic is CountStatis
 
 export const isCountMetric = (metric: unknown): boolean => (countMetrics as readonly unknown[]).includes(metric);
 
-export const conditionFormat = 'a condition such as "p95 < 500ms", "share < 1%" or "perSecond >= 100"';
+export const conditionSyntax = 'a condition such as "p95 < 500ms", "share < 1%" or "perSecond >= 100"';
 
 /** Parses a condition. It also accepts the percentiles of k6, as in `p(95)<500ms`. */
 export function parseCondition(text: string): ParseResult<WrittenCondition> {
   const [, name, operator, written] = /^\s*([^\s<>=!]+)\s*(<=|>=|<|>)\s*([^\s<>=][^<>=]*)$/.exec(text) ?? [];
   if (name === undefined || written === undefined)
-    return { ok: false, message: `"${clip(text)}" is not a condition; write ${conditionFormat}, with <, <=, > or >=` };
+    return { ok: false, message: `"${clip(text)}" is not a condition; write ${conditionSyntax}, with <, <=, > or >=` };
   const statistic = statisticOf(name);
   if (statistic === null) {
     const known = 'p50, p95, p99.9 or another percentile, mean, min, max, count, share or perSecond';

@@ -14,14 +14,14 @@ import { zeroCounts, type EncodedInterval } from '../measure/measurements.ts';
 import { withUsage, type UsageSoFar } from '../measure/node-usage.ts';
 import type { RunProgress } from '../result/progress.ts';
 import { describeRun, stopEvent } from '../result/live-run.ts';
-import type { OnceReport, RunEvent } from '../result/schema/report.ts';
+import type { HookReport, RunEvent } from '../result/schema/report.ts';
 import { recentFigures } from '../result/build/periods.ts';
 import { emptyTimeline, withSecond } from '../measure/timeline/timeline.ts';
 import { thresholdToStopAt } from '../judge/thresholds/judge.ts';
 import { shareDone } from '../result/share-done.ts';
 import { addToWindows, createWindows, type MeasuredRegion } from '../judge/thresholds/windows.ts';
 import type { IterationDispenser } from './generators/iteration-dispenser.ts';
-import { onceReports, stageOf, type OncePart, type OnceReports } from '../result/build/setup-teardown.ts';
+import { hookReports, stageOf, type Hook, type HookReports } from '../result/build/setup-teardown.ts';
 
 /** The status of a standalone run. In a cluster, the phase of the run contains the same information. */
 export interface RunStatus {
@@ -60,7 +60,7 @@ export class StandaloneResult {
   #lastInterval = -1;
   #intervals = 0;
   #isFinal = false;
-  #once: OnceReports = {};
+  #once: HookReports = {};
   /** The part of a fixed number of iterations that no generator holds. */
   #undealt: readonly Block[];
 
@@ -113,7 +113,7 @@ export class StandaloneResult {
     return request.isIdle && head.length + rest.length === 0 ? request.lastEndMs : null;
   }
 
-  noteOnce(part: OncePart, report: OnceReport): void {
+  noteOnce(part: Hook, report: HookReport): void {
     this.#once = { ...this.#once, [part]: report };
   }
 
@@ -180,7 +180,7 @@ export class StandaloneResult {
       neverBegan: state === 'aborted',
       nodesFiring: null,
       planned: this.#planned(state, endMs),
-      ...onceReports(this.#plan, this.#once, isOver ? ended : null),
+      ...hookReports(this.#plan, this.#once, isOver ? ended : null),
       users: this.#plan.load.model === 'concurrent' ? meanUsers(this.#plan, this.#tables, endMs) : null,
       ...(stoppedBy !== undefined && { stoppedBy }),
       regions: this.#regions(),

@@ -15,7 +15,7 @@ import { buildReport } from '../result/build/build-report.ts';
 import { buildLiveRun } from '../result/live-run.ts';
 import type { LiveRun, RunProgress } from '../result/progress.ts';
 import type { RunReport } from '../result/schema/report.ts';
-import { setupFailure, type OncePart } from '../result/build/setup-teardown.ts';
+import { setupFailure, type Hook } from '../result/build/setup-teardown.ts';
 import { openMetricsPort } from './metrics-port.ts';
 import { standaloneNode, StandaloneResult, usefulGenerators, type RunStatus } from './standalone-result.ts';
 import type { RunControls, StandaloneOptions } from './standalone-options.ts';
@@ -148,15 +148,15 @@ class StandaloneRun implements RunControls {
         this.abort(message);
         throw new TuttiError('GENERATOR_FAILED', message);
       }
-      const failure = await this.#runOnce(generators, 'setup');
+      const failure = await this.#runHook(generators, 'setup');
       if (failure !== null || this.#isStopped) {
-        if (failure === null) await this.#runOnce(generators, 'teardown');
+        if (failure === null) await this.#runHook(generators, 'teardown');
         return this.abort(failure === null || this.#isStopped ? 'stopped' : setupFailure(failure));
       }
       this.#start(generators);
       await this.#ended.promise;
       for (const name of ['end', 'horizon', 'deadline']) this.#timers.get(name)?.();
-      await this.#runOnce(generators, 'teardown');
+      await this.#runHook(generators, 'teardown');
       this.#status = { ...this.#status, state: 'finished' };
       this.#showProgress();
       return this.report();
@@ -172,13 +172,13 @@ class StandaloneRun implements RunControls {
   }
 
   /** Runs the setup or the teardown, if the plan has it. Returns why it failed, or null. */
-  async #runOnce(generators: Generators, part: OncePart): Promise<string | null> {
+  async #runHook(generators: Generators, part: Hook): Promise<string | null> {
     if (this.#options.plan[part] === undefined) return null;
     this.#hasBegunSetup ||= part === 'setup';
     const beganMs = this.#clock.nowMs();
     this.#result.noteOnce(part, { state: 'running' });
     this.#tick(beganMs);
-    const result = await generators.runOnce(part);
+    const result = await generators.runHook(part);
     this.#timers.get('interruptSetup')?.();
     const durationMs = Math.round(this.#clock.nowMs() - beganMs);
     if (!result.ok) {

@@ -1,7 +1,7 @@
 import type { RunPeriod, RunReport } from '../../load/result/schema/report.ts';
 import { formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
-import { errorsByCount } from '../text/measurement-sections.ts';
-import { happeningsOf } from '../../load/judge/findings/stalls.ts';
+import { errorsByCount } from '../../load/judge/findings/errors.ts';
+import { eventsOf } from '../../load/judge/findings/stalls.ts';
 
 export interface Moment {
   readonly atMs: number;
@@ -23,7 +23,7 @@ export function storyOf(report: RunReport): readonly Moment[] {
   const { run, verdict, timeline = [] } = report;
   if (verdict.kind === 'aborted' || run.startedAt === null) return [];
   const between = [
-    ...(report.events ? happeningsOf(report) : eventsOfOlderNode(report)),
+    ...(report.events ? eventsOf(report) : eventsOfOlderNode(report)),
     ...(run.rules === undefined ? silences(timeline) : []),
     ...firstFailure(timeline),
   ];

@@ -2,7 +2,7 @@ import { shortName } from '../../load/plan/values/units.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { featureFacts } from './feature-text.ts';
 import { capitalized, formatCount, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { onceFacts } from '../../load/judge/findings/setup-teardown.ts';
+import { hookFacts } from '../../load/judge/findings/setup-teardown.ts';
 import { attemptsOf, formatTime } from '../../load/result/times.ts';
 import { connectionsText } from './usage-text.ts';
 import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
@@ -27,7 +27,7 @@ export function factsOf(report: RunReport): readonly (readonly [label: string, v
     Nodes: nodeCount === 0 ? null : formatCount(nodeCount),
     Connections: totals.connections === undefined ? null : connectionsText(totals.connections),
     ...Object.fromEntries(
-      [...onceFacts(report), ...featureFacts(report)].map(([label, text]) => [capitalized(label), text]),
+      [...hookFacts(report), ...featureFacts(report)].map(([label, text]) => [capitalized(label), text]),
     ),
   }).filter((fact): fact is [string, string] => fact[1] !== null);
 }

@@ -2,7 +2,7 @@ import type { Markup } from '../../lib/escape/markup.ts';
 import type { Period, RunPeriod, RunReport, StepReport } from '../../load/result/schema/report.ts';
 import { type Color, colorOfCause, seriesColors } from '../series-colors.ts';
 import { formatMs, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
-import { errorsByCount } from '../text/measurement-sections.ts';
+import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import { isLowerBound } from '../../load/result/times.ts';
 import { boxes, chart, line, type Mark, sparkline, type Tip, xOf, yOf } from './chart.ts';
 import { average, type Column, columnsOf, perSecond, type Span } from './columns.ts';

@@ -8,9 +8,9 @@ import type {
   StepReport,
 } from '../../load/result/schema/report.ts';
 import { formatCount, formatCounted, formatMs, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
-import { errorMeanings, errorsByCount, meaningsFor } from '../text/measurement-sections.ts';
+import { errorMeanings, errorsByCount, meaningsFor } from '../../load/judge/findings/errors.ts';
 import { statusesText, stepsOf } from '../../load/result/steps.ts';
-import { caveatOf, describeActual, outcomeOf } from '../text/threshold-section.ts';
+import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
 import { differingOutcomes, failedShare, formatTime, type Times } from '../../load/result/times.ts';
 import { usageColumns } from '../content/usage-text.ts';
 import { lossCounters } from '../../load/measure/step-counters.ts';

@@ -6,10 +6,11 @@ import type { ErrorCategory } from '../../load/measure/measurements.ts';
 import type { RunReport, StepReport } from '../../load/result/schema/report.ts';
 import { featureFacts } from '../content/feature-text.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
-import { onceFacts } from '../../load/judge/findings/setup-teardown.ts';
+import { hookFacts } from '../../load/judge/findings/setup-teardown.ts';
 import { compactTime, differingOutcomes, failedShare, timeNotes, type Times } from '../../load/result/times.ts';
 import { connectionsText } from '../content/usage-text.ts';
 import { lossCounters } from '../../load/measure/step-counters.ts';
+import { errorsByCount, meaningsIn } from '../../load/judge/findings/errors.ts';
 
 /** The sections of the text report that show the measurements: totals, steps and errors. */
 
@@ -26,7 +27,7 @@ export function totals(report: RunReport, _colors: Colors, width: number): TextL
       ? [`resent      ${formatCounted(sum.resent, 'request')}, because the target had closed the kept-alive connection`]
       : []),
     ...(sum.redirects > 0 ? [`redirects   ${formatCount(sum.redirects)} followed`] : []),
-    ...[...onceFacts(report), ...featureFacts(report)].map(([label, text]) => `${label.padEnd(11)} ${text}`),
+    ...[...hookFacts(report), ...featureFacts(report)].map(([label, text]) => `${label.padEnd(11)} ${text}`),
     ...(sum.connections === undefined ? [] : [`connections ${connectionsText(sum.connections)}`]),
     `data        ${formatBytes(sum.bytesReceived)} received, ${formatBytes(sum.bytesSent)} sent`,
   ].flatMap((line) => wrap(line, width, ' '.repeat(12)));
@@ -105,10 +106,6 @@ export function steps(report: RunReport, colors: Colors, width: number, room: nu
   return [...notes.flatMap((each) => wrap(each, width, '')).map(colors.dim), colors.bold(head!), ...lines];
 }
 
-/** Returns the causes of failed requests with their counts, the most frequent first. */
-export const errorsByCount = (errors: RunReport['totals']['errors']): [ErrorCategory, number][] =>
-  (Object.entries(errors) as [ErrorCategory, number][]).sort(([, a], [, b]) => b - a);
-
 export function errors(report: RunReport, colors: Colors, width: number): TextLines {
   const found = [
     ...errorsByCount(report.totals.errors).map(([error, count]) => ({
@@ -164,33 +161,3 @@ function losses({ scenarios }: RunReport): { what: string; count: number; meanin
     return [{ what, count: concerned.reduce((sum, step) => sum + step[lost], 0), meaning: `${meaning} (${where})` }];
   });
 }
-
-export const errorMeanings = {
-  dns_error: 'the host name of the target could not be resolved',
-  connect_error: 'the target did not accept the connection',
-  tls_error: 'no TLS connection could be established',
-  timeout_error: 'no complete response arrived within the timeout',
-  reset_error: 'the connection closed before the response was complete',
-  protocol_error: 'the response was not valid HTTP or exceeded a limit',
-  client_error: 'the target responded with status 4xx',
-  server_error: 'the target responded with status 5xx',
-  assertion_failed: 'the response did not meet an assertion of the plan',
-  template_error: 'the request could not be built because a variable or an expression had no usable value',
-  local_error: 'the generating machine ran out of sockets, ports or memory',
-  auth_error: 'the request was not sent because no token could be obtained',
-} as const satisfies Record<ErrorCategory, string>;
-
-export const meaningsWithGrpc = {
-  ...errorMeanings,
-  client_error: 'the target responded with status 4xx, or with a gRPC status that blames the call',
-  server_error: 'the target responded with status 5xx, or with a gRPC status that blames the server',
-};
-
-/** Returns the meanings of errors, which mention gRPC only for a step that has its statuses. */
-export const meaningsFor = (...steps: readonly StepReport[]): Readonly<Record<ErrorCategory, string>> =>
-  steps.some(({ statuses }) => Object.keys(statuses).some((status) => Number.isNaN(Number(status))))
-    ? meaningsWithGrpc
-    : errorMeanings;
-
-export const meaningsIn = ({ scenarios }: RunReport): Readonly<Record<ErrorCategory, string>> =>
-  meaningsFor(...scenarios.flatMap(({ steps }) => steps));

@@ -1,7 +1,7 @@
 import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
 import type { NodeReport, RunReport } from '../../load/result/schema/report.ts';
 import { alignColumns, sparkline, wrap, type TextLines, type Colors } from './layout.ts';
-import { happeningsOf } from '../../load/judge/findings/stalls.ts';
+import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import { usageColumns, usageNote } from '../content/usage-text.ts';
 import { clip } from './width.ts';
 
@@ -159,7 +159,7 @@ const maxEventsShown = 30;
 /** Tells what happened to the run. Older nodes report only when the load was changed or redistributed. */
 export function events(report: RunReport, colors: Colors, width: number): TextLines {
   const all = report.events
-    ? happeningsOf(report)
+    ? eventsOf(report)
     : report.stripeChanges.map(({ fromMs, reason }) => ({ atMs: fromMs, text: reason }));
   if (all.length === 0) return [];
   const lines = all

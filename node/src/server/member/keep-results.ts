@@ -11,7 +11,8 @@ import { type Clock, waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
-import { jsonInSlices, ReportRenderer } from '../../report/thread/report-renderer.ts';
+import { ReportRenderer } from '../../report/thread/report-renderer.ts';
+import { jsonInSlices } from '../../load/result/saved/result-json.ts';
 import { buildReport } from '../../load/result/build/build-report.ts';
 import { contentTypes, derivedFormats } from '../../report/formats.ts';
 

@@ -5,7 +5,7 @@ import { errorCategories } from '../../load/plan/error-categories.ts';
 import { type Bins, binStartMs, type RunPeriod, type RunReport } from '../../load/result/schema/report.ts';
 import { type Color, colorOfCause, seriesColors } from '../../report/series-colors.ts';
 import { formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { happeningsOf } from '../../load/judge/findings/stalls.ts';
+import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import { formatTime } from '../../load/result/times.ts';
 import { Chart, type ChartOptions } from './chart.ts';
 import { axis, binAxis, color, labelled } from './drawing.ts';
@@ -80,7 +80,7 @@ export function Charts({ report, lastMs }: { readonly report: RunReport; readonl
 
 function spanOf(report: RunReport, lastMs: number): Span {
   const { timeline = [], stalls = [], run } = report;
-  const events = happeningsOf(report);
+  const events = eventsOf(report);
   const endMs = Math.max(timeline.at(-1)?.toMs ?? 1_000, ...events.map(({ atMs }) => atMs));
   // At the start, the axis stands still while the lines grow into it.
   const toMs = run.ended === null ? Math.max(endMs, Math.min(run.plannedDurationMs, minAxisMs)) : endMs;

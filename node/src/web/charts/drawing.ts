@@ -1,7 +1,7 @@
 import uPlot from 'uplot';
 import { binStartMs, type RunPeriod, type Stall } from '../../load/result/schema/report.ts';
 import { seriesColors } from '../../report/series-colors.ts';
-import type { Happening } from '../../load/judge/findings/stalls.ts';
+import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
 import { binTicks, eventNames, eventTone, placeLabels, shortMs } from './series.ts';
 
 /** What the charts draw on their canvas besides lines, and their colours and axes. */
@@ -45,7 +45,7 @@ export function drawStalls(plot: uPlot, stalls: readonly Stall[]): void {
 }
 
 /** Draws a dashed line for each event, and its name like a flag on that line if there is room. */
-export function drawEvents(plot: uPlot, events: readonly Happening[]): void {
+export function drawEvents(plot: uPlot, events: readonly TimelineEvent[]): void {
   const { ctx, bbox } = plot;
   const scale = uPlot.pxRatio;
   const line = (x: number, top: number, bottom: number, tone: string): void => {

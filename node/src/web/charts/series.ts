@@ -1,5 +1,5 @@
 import { type Bins, binStartMs, type Period } from '../../load/result/schema/report.ts';
-import type { Happening } from '../../load/judge/findings/stalls.ts';
+import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
 
 /** Turns a timeline into what the charts draw. Their x values are run times in seconds. */
 
@@ -90,10 +90,10 @@ export const eventNames = {
   loadChanged: 'Load changed',
   stopped: 'Stopped',
   stall: 'Stall',
-} as const satisfies Record<Happening['kind'], string>;
+} as const satisfies Record<TimelineEvent['kind'], string>;
 
 /** The class of an event's colour in page.css. */
-export const eventTone = ({ kind }: Happening): string =>
+export const eventTone = ({ kind }: TimelineEvent): string =>
   kind === 'nodeLost' || kind === 'noMajority' || kind === 'stall' ? 'bad' : 'muted';
 
 /** The line of an event at `x`, and the `width` of its label, in pixels. */

@@ -4,7 +4,7 @@ import uPlot from 'uplot';
 import type { RunPeriod, Stall } from '../../load/result/schema/report.ts';
 import type { Color } from '../../report/series-colors.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
-import type { Happening } from '../../load/judge/findings/stalls.ts';
+import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
 import { formatTime } from '../../load/result/times.ts';
 import { Chart, type ChartOptions, Key } from './chart.ts';
 import { axis, binAxis, color, drawEvents, drawHeatMap, drawStalls, labelled } from './drawing.ts';
@@ -13,7 +13,7 @@ import { binOf, binRange, clockTime, edgesOf, pointsOf, shortCount } from './ser
 /** The part of the run that the charts show. */
 export interface Span {
   readonly timeline: readonly RunPeriod[];
-  readonly events: readonly Happening[];
+  readonly events: readonly TimelineEvent[];
   readonly stalls: readonly Stall[];
   readonly fromMs: number;
   readonly toMs: number;

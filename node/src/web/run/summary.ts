@@ -3,8 +3,8 @@ import type { RecentFigures } from '../../load/result/progress.ts';
 import type { RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
 import { capitalized, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import { headlineOf, headlineText } from '../../load/judge/findings/headline.ts';
-import { happeningsOf } from '../../load/judge/findings/stalls.ts';
-import { caveatOf, describeActual, outcomeOf } from '../../report/text/threshold-section.ts';
+import { eventsOf } from '../../load/judge/findings/stalls.ts';
+import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
 import { attemptsOf, failedShare, formatTime, timeNotes } from '../../load/result/times.ts';
 import { verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { clockTime, eventTone, perSecond } from '../charts/series.ts';
@@ -159,7 +159,7 @@ function wholeFigures({ totals, books }: RunReport): readonly Figure[] {
 
 /** Explains the marks on the charts. */
 export function Events({ report }: { readonly report: RunReport }): ComponentChild {
-  const events = happeningsOf(report);
+  const events = eventsOf(report);
   if (events.length === 0) return null;
   const items = events.map((event) =>
     h('li', null, h('span', { class: eventTone(event) }, clockTime(event.atMs)), h('span', null, event.text)),

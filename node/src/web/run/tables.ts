@@ -3,7 +3,7 @@ import type { ErrorCategory } from '../../load/measure/measurements.ts';
 import type { LiveView } from '../../load/result/progress.ts';
 import type { NodeReport, Percentiles, Period } from '../../load/result/schema/report.ts';
 import { formatCount, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
-import { meaningsIn } from '../../report/text/measurement-sections.ts';
+import { meaningsIn } from '../../load/judge/findings/errors.ts';
 import { silentSteps } from '../../report/content/silent-steps.ts';
 import { failedShare, formatTime } from '../../load/result/times.ts';
 import { connectionsText, usageColumns, usageNote } from '../../report/content/usage-text.ts';

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { monotonicMs } from '../../../../node/src/lib/clock.ts';
 import { TokenCache, tokenOf, type TokenResult } from '../../../../node/src/load/generator/auth/token-cache.ts';
 import { HttpClient, type HttpPlatform } from '../../../../node/src/load/generator/http/client.ts';
-import { iterateOnce, runOnce } from '../../../../node/src/load/generator/single-iteration.ts';
+import { iterateOnce, runHook } from '../../../../node/src/load/generator/single-iteration.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
 import { NodeTokens, type TokenSettings } from '../../../../node/src/load/run/node-tokens.ts';
@@ -53,7 +53,7 @@ const planWith = (config: object, steps: readonly object[] = [get('/')]): Plan =
 /** Returns why the steps failed, or null. */
 async function failureOf(plan: Plan, settings: TokenSettings = {}): Promise<string | null> {
   const tokens = new NodeTokens(plan, settings);
-  const result = await runOnce(plan, 'setup', { seed: 1, tokens: tokens.get }).finally(() => tokens.close());
+  const result = await runHook(plan, 'setup', { seed: 1, tokens: tokens.get }).finally(() => tokens.close());
   return result.ok ? null : result.message;
 }
 

@@ -4,7 +4,7 @@ import { createServer as createHttp2Server } from 'node:http2';
 import { expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { createEngine } from '../../../../node/src/load/generator/create-engine.ts';
-import { runOnce } from '../../../../node/src/load/generator/single-iteration.ts';
+import { runHook } from '../../../../node/src/load/generator/single-iteration.ts';
 import { withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
 import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
 import { intervalToJson } from '../../../../node/src/load/measure/encoding/encoding.ts';
@@ -31,7 +31,7 @@ it.each(seeds)('no secret leaves a generator, whatever its origin, form and plac
   const tokens = new NodeTokens(plan, {});
   onTestFinished(() => tokens.close());
   const inputs = { seed, secrets: planted.ofMachine, tokens: tokens.get };
-  const setup = await runOnce(plan, 'setup', inputs);
+  const setup = await runHook(plan, 'setup', inputs);
   if (!setup.ok) throw new Error(setup.message);
 
   const intervals: EncodedInterval[] = [];
@@ -56,7 +56,7 @@ it.each(seeds)('no secret leaves a generator, whatever its origin, form and plac
   const endMs = Math.ceil(monotonicMs() - startMs);
   engine.drain(endMs, endMs + 60_000);
   await finished;
-  const teardown = await runOnce(plan, 'teardown', { ...inputs, values: setup.values });
+  const teardown = await runHook(plan, 'teardown', { ...inputs, values: setup.values });
 
   const result = new StandaloneResult(plan, { id: 'run', planHash: '' });
   for (const interval of intervals) result.add(interval);
@@ -93,7 +93,7 @@ scenarios: [{ name: a, steps: [{ request: { method: GET, path: / } }] }]
 teardown:
   ${step}`);
     const values = [{ name: 'a', text: 'Kx7rt-4A9', isJson: false }];
-    const { message } = (await runOnce(plan, 'teardown', { seed: 1, values })) as { message: string };
+    const { message } = (await runHook(plan, 'teardown', { seed: 1, values })) as { message: string };
     expect(message).toContain('found "said ***"');
   }
 });

@@ -155,11 +155,11 @@ describe('the generator pool', () => {
     const running = pool({ count: 1, keys: `${setup}\nteardown: [{ ${step} }]\n` });
     const { generators } = running;
     await generators.prepare();
-    const values = await generators.runOnce('setup');
+    const values = await generators.runHook('setup');
     generators.setValues(values.ok ? values.values : []);
     process.kill(children()[0]!, signal);
     start(running, 2);
-    expect(await generators.runOnce('teardown')).toMatchObject({ ok: true });
+    expect(await generators.runHook('teardown')).toMatchObject({ ok: true });
     expect(target.requests()).toBe(2);
     await generators.close();
     expect(children()).toEqual([]);

@@ -35,7 +35,7 @@ function scripted(
     drain: () => undefined,
     confirm: () => undefined,
     setValues: () => undefined,
-    runOnce: () => Promise.resolve({ ok: true, values: [] }),
+    runHook: () => Promise.resolve({ ok: true, values: [] }),
     close: () => Promise.resolve(),
     ...script,
   });

@@ -2,7 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { constants, type Stats } from 'node:fs';
 import { access, appendFile, open, readFile, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { formatOfName, maxResultBytes } from '../../../report/formats.ts';
+import { formatOfName } from '../../../report/formats.ts';
+import { maxResultBytes } from '../../../load/result/saved/result-json.ts';
 import { isReport } from '../../../report/render.ts';
 import { type Target, TargetProblem } from './target.ts';
 

@@ -1,6 +1,6 @@
 import { stoppedGraceMs } from '../../../load/plan/graceful-stop.ts';
-import type { OncePart } from '../../../load/result/build/setup-teardown.ts';
-import { agentKey, type AgentRef, type OnceOutcome, type Run } from '../../state/state.ts';
+import type { Hook } from '../../../load/result/build/setup-teardown.ts';
+import { agentKey, type AgentRef, type HookOutcome, type Run } from '../../state/state.ts';
 import type { Controller, LeaderContext } from '../context.ts';
 import { silentAfterMs } from '../timings.ts';
 import type { WhyNotFiring } from './interval-collector.ts';
@@ -9,7 +9,7 @@ import type { WhyNotFiring } from './interval-collector.ts';
  * Chooses the agents that run the setup and the teardown, and gives up on one that is lost. It never chooses a second
  * one, because the first may already have sent requests (ADR 130).
  */
-export class OnceController implements Controller {
+export class HookController implements Controller {
   readonly #context: LeaderContext;
   readonly #whyNotFiring: (key: string) => WhyNotFiring | null;
   readonly #leadingSinceMs: number;
@@ -35,7 +35,7 @@ export class OnceController implements Controller {
   }
 
   /** Gives the part to an agent, unless it has begun. If none can take it for a while, the part is skipped. */
-  async begin(run: Run, part: OncePart): Promise<void> {
+  async begin(run: Run, part: Hook): Promise<void> {
     if (run[part] !== undefined) return;
     const agent = this.#choose(run);
     if (agent !== undefined) {
@@ -60,7 +60,7 @@ export class OnceController implements Controller {
     return able.find((agent) => agentKey(agent) === agentKey(self)) ?? able[0] ?? staying[0];
   }
 
-  async #watch(run: Run, part: OncePart): Promise<void> {
+  async #watch(run: Run, part: Hook): Promise<void> {
     const { clock, presence } = this.#context;
     const agent = run[part]!.agent!;
     // An agent that was never connected to this leader may still connect.
@@ -69,7 +69,7 @@ export class OnceController implements Controller {
     await this.#end(run, part, { state: 'failed', reason });
   }
 
-  async #end(run: Run, part: OncePart, outcome: OnceOutcome): Promise<void> {
+  async #end(run: Run, part: Hook, outcome: HookOutcome): Promise<void> {
     this.#context.log.error({ run: run.id, ...outcome }, `giving up the ${part}`);
     await this.#context.propose({ kind: 'endOnce', runId: run.id, part, outcome });
   }

@@ -3,7 +3,7 @@ import type { Threshold } from '../../plan/thresholds.ts';
 import type { Overload, RunReport } from '../../result/schema/report.ts';
 import { formatMs, formatShare } from '../../../lib/text/format-number.ts';
 import { teardownFailure } from '../findings/setup-teardown.ts';
-import { describeActual } from '../../../report/text/threshold-section.ts';
+import { describeActual } from '../findings/thresholds.ts';
 import { attemptsOf } from '../../result/times.ts';
 import type { PlannedRun, SearchRun } from './capacity.ts';
 import { allowedFailedShare, failuresIn, growth, isSlowerThan, overloadIn } from './rule.ts';

@@ -1,4 +1,4 @@
-import type { Batch, RunReport } from '../../result/schema/report.ts';
+import type { ComparisonBatch, RunReport } from '../../result/schema/report.ts';
 
 /** What changed from one run to another, as `tutti compare --json` prints it. Times are in milliseconds. */
 export interface Comparison {
@@ -35,7 +35,7 @@ export interface ComparedStep extends Readonly<Record<ComparedFigure, Change>> {
   /** Present if the two rates were counted by different rules (`RunReport.run.rules`). */
   readonly ratesNotComparable?: true;
   /** The distributions of the response times. Omitted unless both results have them. */
-  readonly times?: Both<Pick<Batch, 'first' | 'counts'>>;
+  readonly times?: Both<Pick<ComparisonBatch, 'first' | 'counts'>>;
 }
 
 /** `before` and `after` are null if nothing was measured. */

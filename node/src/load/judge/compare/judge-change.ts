@@ -1,4 +1,4 @@
-import type { Batch, DuringLoad, Percentiles } from '../../result/schema/report.ts';
+import type { ComparisonBatch, DuringLoad, Percentiles } from '../../result/schema/report.ts';
 import { isLowerBound } from '../../result/times.ts';
 import type { Both, Change, ComparedFigure } from './comparison.ts';
 import { type BatchPair, criticalT, logQuantile, standardError, sum } from './statistics.ts';
@@ -23,7 +23,7 @@ export interface Measured {
   readonly attempts: number;
   readonly failed: number;
   readonly response: Percentiles;
-  readonly batches?: readonly Batch[] | undefined;
+  readonly batches?: readonly ComparisonBatch[] | undefined;
 }
 
 /** A change whose judgement waits until the number of all tests is known. */
@@ -37,7 +37,10 @@ export function estimate(runs: Both<Measured>, figure: ComparedFigure): Estimate
   return figure === 'failed' ? estimateFailures(runs) : estimateTime(runs, figure);
 }
 
-function pairsOf({ before, after }: Both<Measured>, isFilled: (batch: Batch) => boolean): readonly BatchPair[] {
+function pairsOf(
+  { before, after }: Both<Measured>,
+  isFilled: (batch: ComparisonBatch) => boolean,
+): readonly BatchPair[] {
   return (before.batches ?? []).flatMap((batch, at): BatchPair[] => {
     const other = after.batches?.[at];
     return other !== undefined && isFilled(batch) && isFilled(other) ? [[batch, other]] : [];

@@ -1,16 +1,19 @@
-import type { Batch } from '../../result/schema/report.ts';
+import type { ComparisonBatch } from '../../result/schema/report.ts';
 import { bucketsPerOctave } from '../../measure/histogram/log-histogram.ts';
 
 /** The method is in docs/reference/compare.md. */
 
 /** The same part of both runs. Pairs cancel what the runs have in common, such as a warm-up or a ramp. */
-export type BatchPair = readonly [before: Batch, after: Batch];
+export type BatchPair = readonly [before: ComparisonBatch, after: ComparisonBatch];
 
 /**
  * Estimates the standard error of the difference in a figure by the block jackknife: it leaves out one pair of batches at
  * a time, and sees how far the difference moves. A batch stays whole, so its requests need not be independent.
  */
-export function standardError(pairs: readonly BatchPair[], figureOf: (batches: readonly Batch[]) => number): number {
+export function standardError(
+  pairs: readonly BatchPair[],
+  figureOf: (batches: readonly ComparisonBatch[]) => number,
+): number {
   const differences = pairs.map((left) => {
     const rest = pairs.filter((pair) => pair !== left);
     return figureOf(rest.map(([, after]) => after)) - figureOf(rest.map(([before]) => before));
@@ -22,7 +25,7 @@ export function standardError(pairs: readonly BatchPair[], figureOf: (batches: r
 export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
 /** Adds up the response times of batches. */
-export function mergedTimes(batches: readonly Batch[]): Pick<Batch, 'first' | 'counts'> {
+export function mergedTimes(batches: readonly ComparisonBatch[]): Pick<ComparisonBatch, 'first' | 'counts'> {
   const filled = batches.filter(({ counts }) => counts.length > 0);
   if (filled.length === 0) return { first: 0, counts: [] };
   const first = Math.min(...filled.map((each) => each.first));
@@ -34,7 +37,7 @@ export function mergedTimes(batches: readonly Batch[]): Pick<Batch, 'first' | 'c
 }
 
 /** Returns the natural logarithm of a quantile of the response times. It is interpolated, so that small moves show. */
-export function logQuantile(batches: readonly Batch[], q: number): number {
+export function logQuantile(batches: readonly ComparisonBatch[], q: number): number {
   const { first, counts } = mergedTimes(batches);
   let rank = q * sum(counts);
   let at = 0;

@@ -1,7 +1,7 @@
 import type { RunReport } from '../../result/schema/report.ts';
 import { isTotalFailure } from '../total-failure.ts';
 import { formatCount, formatCounted, formatShare } from '../../../lib/text/format-number.ts';
-import { meaningsIn, errorsByCount } from '../../../report/text/measurement-sections.ts';
+import { meaningsIn, errorsByCount } from './errors.ts';
 import { stepsOf } from '../../result/steps.ts';
 import { attemptsOf } from '../../result/times.ts';
 

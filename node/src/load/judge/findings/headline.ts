@@ -6,7 +6,7 @@ import { formatCounted } from '../../../lib/text/format-number.ts';
 import { heldText } from './held-text.ts';
 import { cappedIterations, teardownFailure } from './setup-teardown.ts';
 import { stallsText } from './stalls.ts';
-import { flatteredThresholds, thresholdFailure } from '../../../report/text/threshold-section.ts';
+import { flatteredThresholds, thresholdFailure } from './thresholds.ts';
 import { isDoubtful, runTimeText } from './verdict-text.ts';
 
 /** How a run went. The texts contain names from the plan, so the caller escapes them for its medium. */

@@ -1,18 +1,18 @@
 import type { RunProgress } from '../../result/progress.ts';
-import type { OnceReport, RunReport } from '../../result/schema/report.ts';
+import type { HookReport, RunReport } from '../../result/schema/report.ts';
 import { formatCount, formatCounted, formatMs } from '../../../lib/text/format-number.ts';
 
 /** The setup, the teardown and a fixed number of iterations in words. */
 
 /** Says how the setup and the teardown went, if the plan has them. */
-export function onceFacts(report: RunReport): readonly (readonly [label: string, text: string])[] {
+export function hookFacts(report: RunReport): readonly (readonly [label: string, text: string])[] {
   return (['setup', 'teardown'] as const).flatMap((name) => {
     const once = report[name];
-    return once === undefined ? [] : [[name, describeOnce(once)] as const];
+    return once === undefined ? [] : [[name, describeHook(once)] as const];
   });
 }
 
-function describeOnce({ state, node, durationMs, reason }: OnceReport): string {
+function describeHook({ state, node, durationMs, reason }: HookReport): string {
   const time = durationMs === undefined ? '' : ` after ${formatMs(durationMs)}`;
   return `${state}${time}${node === undefined ? '' : ` on node ${node}`}${reason === undefined ? '' : `: ${reason}`}`;
 }

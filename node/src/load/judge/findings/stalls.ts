@@ -2,7 +2,7 @@ import type { RunEvent, RunReport, Stall } from '../../result/schema/report.ts';
 import { formatCount, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
 
 /** An event of the run, or a stall of its target. */
-export interface Happening extends Omit<RunEvent, 'kind'> {
+export interface TimelineEvent extends Omit<RunEvent, 'kind'> {
   readonly kind: RunEvent['kind'] | 'stall';
 }
 
@@ -15,9 +15,9 @@ export const stallText = (stall: Stall): string =>
 const maxStallsTold = 10;
 
 /** Returns the events and the longest stalls, in the order of time. */
-export function happeningsOf({ events = [], stalls = [] }: RunReport): readonly Happening[] {
+export function eventsOf({ events = [], stalls = [] }: RunReport): readonly TimelineEvent[] {
   const longest = stalls.toSorted((one, other) => lengthOf(other) - lengthOf(one)).slice(0, maxStallsTold);
-  const told = longest.map((stall): Happening => ({ atMs: stall.fromMs, kind: 'stall', text: stallText(stall) }));
+  const told = longest.map((stall): TimelineEvent => ({ atMs: stall.fromMs, kind: 'stall', text: stallText(stall) }));
   return [...events, ...told].sort((one, other) => one.atMs - other.atMs);
 }
 

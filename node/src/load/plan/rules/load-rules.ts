@@ -4,7 +4,7 @@ import type { Finding, Path } from '../problems.ts';
 import { at } from '../raw-values.ts';
 import { durationAt } from './rules.ts';
 import { loadSchema } from '../schema/load.ts';
-import { durationFormat, formatDurationMs } from '../values/units.ts';
+import { durationSyntax, formatDurationMs } from '../values/units.ts';
 
 type ParsedLoad = ReturnType<typeof loadSchema.parse>;
 
@@ -36,7 +36,7 @@ function missingFindings(config: unknown, load: unknown): Finding[] {
   if (at(load, 'stages') !== undefined) return [];
   const findings: Finding[] = [];
   if (isMapping(config) && at(config, 'duration') === undefined && at(load, 'iterations') === undefined) {
-    const message = `is missing; add "duration", ${durationFormat}`;
+    const message = `is missing; add "duration", ${durationSyntax}`;
     findings.push({ path: ['config', 'duration'], at: 'parent', message });
   }
   if (at(load, 'model') === 'rps' && at(load, 'target') === undefined) {

@@ -3,8 +3,8 @@ import {
   formatDurationMs,
   parseDurationMs,
   parseSizeBytes,
-  sizeFormat,
-  durationFormat,
+  sizeSyntax,
+  durationSyntax,
   type ParseResult,
 } from '../values/units.ts';
 
@@ -75,12 +75,12 @@ export function duration(
       if (!parsed.ok || isWithin) return valueOrIssue(parsed, value, context);
       return valueOrIssue({ ok: false, message: `${value} is out of range; use ${range}` }, value, context);
     })
-    .meta({ title: durationFormat, description: `${description} ${range}.`, mask: 'prose' });
+    .meta({ title: durationSyntax, description: `${description} ${range}.`, mask: 'prose' });
 }
 
 /** A size in bytes, written as text with a unit. */
 export function size(description: string, maxBytes: number): z.ZodType<number, string> {
-  return parsedText({ title: sizeFormat, description, mask: 'prose' }, (text) => {
+  return parsedText({ title: sizeSyntax, description, mask: 'prose' }, (text) => {
     const parsed = parseSizeBytes(text);
     if (!parsed.ok || (parsed.value > 0 && parsed.value <= maxBytes)) return parsed;
     return { ok: false, message: `"${text}" is out of range; use 1B to ${maxBytes / 1024 / 1024}MB` };

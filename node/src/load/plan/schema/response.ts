@@ -3,8 +3,8 @@ import { cssSelectorProblem } from '../values/css-selector.ts';
 import { isHeaderName } from '../values/headers.ts';
 import { parseJsonPath } from '../values/json-path.ts';
 import { planLimits } from '../limits.ts';
-import { parseExpectedStatus, statusFormat } from '../values/statuses.ts';
-import { builtinVariables, isVariableName, variableNameFormat } from '../template/template.ts';
+import { parseExpectedStatus, statusSyntax } from '../values/statuses.ts';
+import { builtinVariables, isVariableName, variableNameSyntax } from '../template/template.ts';
 import { clip } from '../values/units.ts';
 import {
   checkedText,
@@ -109,7 +109,7 @@ export const assertionSchema = z
         .union([z.number(), z.string(), z.array(z.union([z.number(), z.string()]))])
         .transform((written, context) => valueOrIssue(parseExpectedStatus(written), written, context))
         .meta({
-          title: statusFormat,
+          title: statusSyntax,
           description:
             'The expected status, or several: `2xx`, `200-299`, `*` for any, or a list of these. For `grpc`, names such as `NOT_FOUND`.',
           mask: 'expected',
@@ -164,7 +164,7 @@ export const assertionSchema = z
   .meta({ title: 'a mapping with a type', description: 'One condition that the response must meet.' });
 
 export function variableNameProblem(text: string): string | null {
-  if (!isVariableName(text)) return `"${clip(text)}" is not a valid variable name; use ${variableNameFormat}`;
+  if (!isVariableName(text)) return `"${clip(text)}" is not a valid variable name; use ${variableNameSyntax}`;
   // Version 0.1.0 had no `newUuid`, so its plans may extract a variable of that name.
   const isBuiltin = text !== 'newUuid' && (builtinVariables as readonly string[]).includes(text);
   return isBuiltin ? `"${text}" is a built-in variable; choose another name` : null;

@@ -2,9 +2,9 @@ import * as z from 'zod';
 import { errorCategories } from '../error-categories.ts';
 import { planLimits } from '../limits.ts';
 import type { Plan } from '../plan.ts';
-import { parseExpectedStatus, statusFormat } from '../values/statuses.ts';
+import { parseExpectedStatus, statusSyntax } from '../values/statuses.ts';
 import {
-  conditionFormat,
+  conditionSyntax,
   countMetrics,
   outcomes,
   parseCondition,
@@ -24,7 +24,7 @@ const threshold = z
     metric: z.enum(metrics).meta({ title: `one of ${metrics.join(', ')}`, description: 'What is judged.' }),
     expect: parsedText(
       {
-        title: conditionFormat,
+        title: conditionSyntax,
         description:
           'What must hold. For times: `min`, `mean`, `max` or a percentile such as `p99.9`, and a duration. For the others: `count`, `share` or `perSecond`. With `--baseline`, the limit may refer to an earlier run, as in `p95 < baseline + 10%`.',
       },
@@ -37,7 +37,7 @@ const threshold = z
       .union([z.number(), z.string(), z.array(z.union([z.number(), z.string()]))])
       .transform((written, context) => valueOrIssue(parseExpectedStatus(written), written, context))
       .meta({
-        title: statusFormat,
+        title: statusSyntax,
         description: 'Only requests with such a status. For `requests`, `responseTime` and `serviceTime`.',
       })
       .optional(),

@@ -15,7 +15,7 @@ export type Template = readonly (string | { readonly variable: string })[];
  */
 export const builtinVariables = ['timestamp', 'iteration', 'uuid', 'newUuid', 'user'] as const;
 
-export const variableNameFormat = 'a letter or _ followed by letters, digits, _ and -';
+export const variableNameSyntax = 'a letter or _ followed by letters, digits, _ and -';
 
 export function isVariableName(name: string): boolean {
   return /^[A-Za-z_][A-Za-z0-9_-]*$/.test(name);

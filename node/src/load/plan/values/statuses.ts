@@ -33,7 +33,7 @@ export function failureOfStatus(status: number): ErrorCategory | null {
 /** Returns whether all that is expected are statuses of gRPC. */
 export const isGrpcStatus = (expected: ExpectedStatus): boolean => rangesOf(expected).every(({ from }) => from < 100);
 
-export const statusFormat = 'a status such as 200, "2xx" or "*", or a list such as [200, 429]';
+export const statusSyntax = 'a status such as 200, "2xx" or "*", or a list such as [200, 429]';
 
 /**
  * Parses a status, a class of statuses (`2xx`), a range (`200-299`), `*` for any status, the name of a status of gRPC, or a list of these. Returns a
@@ -42,14 +42,14 @@ export const statusFormat = 'a status such as 200, "2xx" or "*", or a list such 
 export function parseExpectedStatus(written: unknown): ParseResult<ExpectedStatus> {
   const ranges: StatusRange[] = [];
   const items: readonly unknown[] = Array.isArray(written) ? written : [written];
-  if (items.length === 0) return { ok: false, message: `must not be empty; write ${statusFormat}` };
+  if (items.length === 0) return { ok: false, message: `must not be empty; write ${statusSyntax}` };
   if (items.length > planLimits.itemsPerList)
     return { ok: false, message: `has more than ${planLimits.itemsPerList} elements; write a range such as "2xx"` };
   for (const item of items) {
     const range = rangeOf(item);
     if (range === null) {
       const found = typeof item === 'string' || typeof item === 'number' ? `"${clip(String(item), 20)}"` : 'this';
-      return { ok: false, message: `${found} is not a status from 100 to 599; write ${statusFormat}` };
+      return { ok: false, message: `${found} is not a status from 100 to 599; write ${statusSyntax}` };
     }
     ranges.push(range);
   }

@@ -10,9 +10,9 @@ const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000,
 const bytesPerUnit: Readonly<Record<string, number>> = { B: 1, KB: 1024, MB: 1024 * 1024 };
 
 const durationExamples = '30 (seconds), "500ms" or "1h30m"';
-export const durationFormat = `a duration such as ${durationExamples}`;
+export const durationSyntax = `a duration such as ${durationExamples}`;
 const sizeExamples = '"512B", "64KB" or "1MB"';
-export const sizeFormat = `a size such as ${sizeExamples}`;
+export const sizeSyntax = `a size such as ${sizeExamples}`;
 
 /**
  * Parses a duration into whole milliseconds. A number means seconds. Text is one or more numbers with the units d, h,

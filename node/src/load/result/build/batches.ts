@@ -1,4 +1,4 @@
-import type { Batch, RunReport } from '../schema/report.ts';
+import type { ComparisonBatch, RunReport } from '../schema/report.ts';
 import { mergeHistograms } from '../../measure/histogram/log-histogram.ts';
 import type { Series, Span, Timeline } from '../../measure/timeline/timeline.ts';
 
@@ -22,7 +22,7 @@ export function withBatches({ totals, scenarios }: Figures, timeline: Timeline, 
 }
 
 /** A span belongs to the batch in which its middle lies, and what ended after the load to the last one. */
-function batchesOf(series: Series, durationMs: number): readonly Batch[] {
+function batchesOf(series: Series, durationMs: number): readonly ComparisonBatch[] {
   const batchOf = ({ from, to }: Span): number =>
     Math.min(batchCount - 1, Math.floor(((from + to) * 500 * batchCount) / durationMs));
   return Array.from({ length: batchCount }, (_, batch) => {

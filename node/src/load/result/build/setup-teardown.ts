@@ -1,11 +1,11 @@
 import type { Plan } from '../../plan/plan.ts';
-import type { OnceReport } from '../schema/report.ts';
+import type { HookReport } from '../schema/report.ts';
 
-export const onceParts = ['setup', 'teardown'] as const;
+export const hooks = ['setup', 'teardown'] as const;
 
 /** The lists of steps that run once for the whole cluster. */
-export type OncePart = (typeof onceParts)[number];
-export type OnceReports = Readonly<Partial<Record<OncePart, OnceReport>>>;
+export type Hook = (typeof hooks)[number];
+export type HookReports = Readonly<Partial<Record<Hook, HookReport>>>;
 
 /** Says why a run was aborted whose setup has failed. */
 export const setupFailure = (reason: string): string => `the setup failed: ${reason}`;
@@ -14,21 +14,21 @@ export const setupFailure = (reason: string): string => `the setup failed: ${rea
  * Returns the state of the plan's setup and teardown. `begun` has those that have begun, and `ended` says why the run
  * has ended, or is null while it goes on.
  */
-export function onceReports(plan: Plan, begun: OnceReports, ended: string | null): OnceReports {
+export function hookReports(plan: Plan, begun: HookReports, ended: string | null): HookReports {
   const cause = ended === 'stopped' ? 'the run was stopped' : 'the run was aborted';
   const hasSetupFailed = begun.setup !== undefined && begun.setup.state !== 'succeeded';
-  const reportOf = (part: OncePart): OnceReport => {
+  const reportOf = (part: Hook): HookReport => {
     const report = begun[part] ?? { state: 'pending' };
     if (ended === null) return report;
     if (report.state === 'running') return { ...report, state: 'failed', reason: cause };
     if (report.state !== 'pending') return report;
     return { state: 'skipped', reason: hasSetupFailed ? 'the setup did not succeed' : cause };
   };
-  return Object.fromEntries(onceParts.flatMap((part) => (plan[part] === undefined ? [] : [[part, reportOf(part)]])));
+  return Object.fromEntries(hooks.flatMap((part) => (plan[part] === undefined ? [] : [[part, reportOf(part)]])));
 }
 
 /** Returns the part that is running, as a field of the progress. */
-export function stageOf(reports: OnceReports): { readonly stage?: OncePart } {
-  const stage = onceParts.find((part) => reports[part]?.state === 'running');
+export function stageOf(reports: HookReports): { readonly stage?: Hook } {
+  const stage = hooks.find((part) => reports[part]?.state === 'running');
   return stage === undefined ? {} : { stage };
 }

@@ -4,7 +4,7 @@ import { decodeUnicode } from '../../../lib/text/decode-unicode.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { visibleText } from '../../../lib/escape/terminal.ts';
 import { clip } from '../../plan/values/units.ts';
-import { maxResultBytes } from '../../../report/formats.ts';
+import { maxResultBytes } from './result-json.ts';
 import type { RunReport } from '../schema/report.ts';
 import { resultShape } from '../schema/result-shape.ts';
 

@@ -40,7 +40,7 @@ export interface RunPeriod extends Period {
  * The requests that ended in one of eight equal parts of a run. A comparison needs them to tell a change from noise.
  * Only a run that has ended has batches, and reports of older nodes lack them.
  */
-export interface Batch {
+export interface ComparisonBatch {
   /** Requests, and steps that could not be built. */
   readonly attempts: number;
   readonly failed: number;

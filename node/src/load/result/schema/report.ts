@@ -1,6 +1,6 @@
 import type { ErrorCategory } from '../../plan/error-categories.ts';
 import type { Connections, IterationReport, NodeReport } from './node-report.ts';
-import type { Batch, RunEvent, RunPeriod, Stall, WithoutMajority } from './period-report.ts';
+import type { ComparisonBatch, RunEvent, RunPeriod, Stall, WithoutMajority } from './period-report.ts';
 import type { Breakdown, Features, RegionReport, ScenarioReport } from './step-report.ts';
 import type { Bins, Percentiles } from './times.ts';
 
@@ -54,8 +54,8 @@ export interface RunReport {
   };
   readonly verdict: Verdict;
   /** These are omitted if the plan has none. Their requests are in none of the figures. */
-  readonly setup?: OnceReport;
-  readonly teardown?: OnceReport;
+  readonly setup?: HookReport;
+  readonly teardown?: HookReport;
   /** In the order of the plan. Omitted if it has none. */
   readonly thresholds?: readonly ThresholdReport[];
   /** Only after a run whose load grew. Reports of older nodes lack it. */
@@ -90,7 +90,7 @@ export interface RunReport {
       readonly histogram?: Bins;
       /** The connections of all nodes that report their `usage`. Omitted if none does. */
       readonly connections?: Connections;
-      readonly batches?: readonly Batch[];
+      readonly batches?: readonly ComparisonBatch[];
     };
   readonly scenarios: readonly ScenarioReport[];
   /** The same measurements by region. A single element if all nodes share a region. */
@@ -148,7 +148,7 @@ export interface Overload {
 }
 
 /** How the setup or the teardown went. */
-export interface OnceReport {
+export interface HookReport {
   readonly state: 'pending' | 'running' | 'succeeded' | 'failed' | 'skipped';
   readonly node?: string;
   readonly durationMs?: number;

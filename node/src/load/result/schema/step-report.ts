@@ -1,7 +1,7 @@
 import type { ErrorCategory } from '../../plan/error-categories.ts';
 import type { Phase } from '../../measure/phases.ts';
 import type { StepCounts } from '../../measure/step-counters.ts';
-import type { Batch, Period } from './period-report.ts';
+import type { ComparisonBatch, Period } from './period-report.ts';
 import type { Percentiles } from './times.ts';
 
 export interface RegionReport {
@@ -87,7 +87,7 @@ export interface StepReport extends Readonly<StepCounts>, Breakdown, Features {
    */
   readonly timeline?: readonly Period[];
   /** Omitted like `timeline`. */
-  readonly batches?: readonly Batch[];
+  readonly batches?: readonly ComparisonBatch[];
 }
 
 export interface AssertionFailure {

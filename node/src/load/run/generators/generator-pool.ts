@@ -1,6 +1,6 @@
 import { readGeneratorCode } from '../../generator/module-code.ts';
 import type { FromGenerator, ToGenerator } from '../../generator/messages.ts';
-import type { OnceResult } from '../../generator/single-iteration.ts';
+import type { HookResult } from '../../generator/single-iteration.ts';
 import type { SharedValues } from '../../generator/supplies.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import type { Clock } from '../../../lib/clock.ts';
@@ -14,8 +14,8 @@ import type { ReadSecrets } from '../read-secrets.ts';
 import { IntervalMerger } from './interval-merger.ts';
 import { IterationDispenser } from './iteration-dispenser.ts';
 import { NodeTokens, type TokenSettings } from '../node-tokens.ts';
-import { OnceCall } from './hook-call.ts';
-import type { OncePart } from '../../result/build/setup-teardown.ts';
+import { HookCall } from './hook-call.ts';
+import type { Hook } from '../../result/build/setup-teardown.ts';
 import { GeneratorLauncher, type GeneratorLauncherOptions } from './generator-launcher.ts';
 import type { GeneratorProcess } from './generator-process.ts';
 import type { CreateGenerators, Generators, GeneratorsJob, GeneratorsListener, PrepareOutcome } from './generators.ts';
@@ -58,7 +58,7 @@ class GeneratorPool implements Generators {
   readonly #prepared = new Set<number>();
   #settlePrepare: ((outcome: PrepareOutcome) => void) | null = null;
   #confirmation: { readonly awaited: Set<number>; readonly onConfirmed: () => void } | null = null;
-  #once: OnceCall | null = null;
+  #once: HookCall | null = null;
   /** Runs the teardown if none of the other generators can. */
   #replacement: GeneratorPool | null = null;
   #tokens: NodeTokens | null = null;
@@ -132,16 +132,16 @@ class GeneratorPool implements Generators {
     return this.#closed ? { ok: false, step: 'prepare', message: endedEarly } : null;
   }
 
-  runOnce(part: OncePart): Promise<OnceResult> {
+  runHook(part: Hook): Promise<HookResult> {
     // After the load, a generator that has not finished is stuck.
     const isIdle = (index: number): boolean => this.#stallDetector === null || this.#merger.isFinished(index);
     const generator = this.#processes.find((each, index) => each.isAlive && isIdle(index));
     if (generator === undefined) return this.#runOnNewGenerator(part);
-    this.#once = new OnceCall(generator, part, this.#options.clock);
+    this.#once = new HookCall(generator, part, this.#options.clock);
     return this.#once.result;
   }
 
-  async #runOnNewGenerator(part: OncePart): Promise<OnceResult> {
+  async #runOnNewGenerator(part: Hook): Promise<HookResult> {
     if (this.#closed) return { ok: false, message: 'no generator is left to run it' };
     const listener = {
       ...this.#listener,
@@ -152,7 +152,7 @@ class GeneratorPool implements Generators {
     const outcome = await pool.prepare();
     if (!outcome.ok) return { ok: false, message: `no generator could be started for it: ${outcome.message}` };
     pool.setValues(this.#values);
-    return pool.runOnce(part);
+    return pool.runHook(part);
   }
 
   setValues(values: SharedValues): void {
@@ -276,7 +276,7 @@ class GeneratorPool implements Generators {
       case 'supply':
         this.iterations!.note(index, message.report);
         return;
-      case 'ranOnce':
+      case 'hookResult':
         this.#once!.answered(message.result);
         return;
       case 'needToken':

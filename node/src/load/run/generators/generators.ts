@@ -1,10 +1,10 @@
-import type { OnceResult } from '../../generator/single-iteration.ts';
+import type { HookResult } from '../../generator/single-iteration.ts';
 import type { SharedValues } from '../../generator/supplies.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { EncodedInterval } from '../../measure/measurements.ts';
 import type { IterationDispenser } from './iteration-dispenser.ts';
-import type { OncePart } from '../../result/build/setup-teardown.ts';
+import type { Hook } from '../../result/build/setup-teardown.ts';
 
 /** The generators of a run on this node: child processes (generator-pool.ts), or fakes in tests. */
 export interface Generators {
@@ -19,7 +19,7 @@ export interface Generators {
    * Runs the setup or the teardown on one prepared generator, or on a new one if all have died or are stuck. It fails if
    * that generator dies or is closed, and never rejects.
    */
-  runOnce(part: OncePart): Promise<OnceResult>;
+  runHook(part: Hook): Promise<HookResult>;
   /** Gives the values of the setup to all iterations and to the teardown. Call it before `start`. */
   setValues(values: SharedValues): void;
   /** The number of generators that can still send load. */

@@ -1,8 +1,8 @@
 import type { Clock } from '../../../lib/clock.ts';
 import { deferred } from '../../../lib/async/deferred.ts';
-import type { OnceResult } from '../../generator/single-iteration.ts';
+import type { HookResult } from '../../generator/single-iteration.ts';
 import type { GeneratorProcess } from './generator-process.ts';
-import type { OncePart } from '../../result/build/setup-teardown.ts';
+import type { Hook } from '../../result/build/setup-teardown.ts';
 
 /** A stop ends a setup, but nothing else ends a teardown, and no other run can start before it has ended. */
 const maxTeardownMinutes = 10;
@@ -10,27 +10,27 @@ const maxTeardownMinutes = 10;
 const maxValuesMiB = 4;
 
 /** Has a generator run the setup or the teardown, and waits for the result. */
-export class OnceCall {
+export class HookCall {
   readonly #generator: GeneratorProcess;
-  readonly #part: OncePart;
-  readonly #settled = deferred<OnceResult>();
+  readonly #part: Hook;
+  readonly #settled = deferred<HookResult>();
   readonly #cancelTimer: (() => void) | undefined;
 
-  constructor(generator: GeneratorProcess, part: OncePart, clock: Clock) {
+  constructor(generator: GeneratorProcess, part: Hook, clock: Clock) {
     this.#generator = generator;
     this.#part = part;
-    generator.send({ kind: 'runOnce', part });
+    generator.send({ kind: 'runHook', part });
     if (part === 'setup') return;
     this.#cancelTimer = clock.at(clock.nowMs() + maxTeardownMinutes * 60_000, () =>
       this.#fail(`it did not end within ${maxTeardownMinutes} minutes`),
     );
   }
 
-  get result(): Promise<OnceResult> {
+  get result(): Promise<HookResult> {
     return this.#settled.promise;
   }
 
-  answered(result: OnceResult): void {
+  answered(result: HookResult): void {
     if (
       result.ok &&
       this.#part === 'setup' &&
@@ -50,7 +50,7 @@ export class OnceCall {
     this.#settle({ ok: false, message });
   }
 
-  #settle(result: OnceResult): void {
+  #settle(result: HookResult): void {
     this.#cancelTimer?.();
     this.#settled.resolve(result);
   }

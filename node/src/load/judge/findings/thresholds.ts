@@ -1,0 +1,45 @@
+import { formatCount, formatCounted, formatRate } from '../../../lib/text/format-number.ts';
+import type { RunReport, ThresholdReport } from '../../result/schema/report.ts';
+import { formatBound } from '../../result/times.ts';
+
+/** Says how many thresholds failed. Returns null if none did. */
+export function thresholdFailure({ run, thresholds = [] }: RunReport): string | null {
+  const failed = thresholds.filter(({ passed }) => passed === false).length;
+  if (failed === 0) return null;
+  const count = `${formatCount(failed)} of ${formatCounted(thresholds.length, 'threshold')} failed`;
+  return run.ended === null ? `${count} so far` : count;
+}
+
+/** Says how many thresholds pass only thanks to failed requests. Returns null if none does. */
+export function flatteredThresholds({ thresholds = [] }: RunReport): string | null {
+  const count = thresholds.filter(({ withoutFailed }) => withoutFailed !== undefined).length;
+  if (count === 0) return null;
+  return `${formatCounted(count, 'threshold')} ${count === 1 ? 'passes' : 'pass'} only thanks to failed requests`;
+}
+
+/** Explains an outcome that the measured value alone does not. Returns null if there is nothing to explain. */
+export function caveatOf({ withoutFailed, atLeast, actual, unit, limit, passed }: ThresholdReport): string | null {
+  if (atLeast && passed === false && actual !== null && actual <= limit) return 'because requests got no answer';
+  if (withoutFailed === undefined) return null;
+  const alone = describeActual({ unit, passed, actual: withoutFailed });
+  return `only thanks to failed requests: ${withoutFailed === null ? 'none succeeded' : `${alone} without them`}`;
+}
+
+export function outcomeOf({ passed }: ThresholdReport): string {
+  return passed === null ? 'not judged' : passed ? 'passed' : 'FAILED';
+}
+
+/** Returns the measured value of a threshold with its unit. */
+export function describeActual({ actual, atLeast, passed, unit }: Omit<ThresholdReport, 'text' | 'limit'>): string {
+  if (actual === null) return passed === null ? '-' : 'nothing measured';
+  switch (unit) {
+    case 'ms':
+      return formatBound(actual, atLeast);
+    case 'share':
+      return `${Number((actual * 100).toPrecision(3))} %`;
+    case 'count':
+      return formatCount(actual);
+    case 'perSecond':
+      return `${formatRate(actual)} per second`;
+  }
+}
