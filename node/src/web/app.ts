@@ -5,7 +5,7 @@ import { Banner, Notices } from './alerts.ts';
 import { follow } from './connection/follow.ts';
 import { type Draft, emptyDraft, type Handover } from './connection/handover.ts';
 import { type AskForToken, call } from './connection/requests.ts';
-import { moveTo, saveDraft, saveToken } from './connection/access-token.ts';
+import { moveTo, saveDraft, saveToken } from './connection/tab-storage.ts';
 import { TokenNeeded } from './connection/token-needed.ts';
 import type { Controls } from './controls/controls.ts';
 import { TokenDialog, type TokenQuestion } from './controls/dialogs.ts';

@@ -1,6 +1,6 @@
 import { h, render } from 'preact';
 import { App } from './app.ts';
-import { arrive } from './connection/access-token.ts';
+import { arrive } from './connection/tab-storage.ts';
 
 const start = (): void => render(h(App, { arrival: arrive() }), document.body);
 start();

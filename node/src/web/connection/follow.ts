@@ -2,7 +2,7 @@ import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import type { LiveView } from '../../load/result/progress.ts';
 import type { Connection } from '../status.ts';
 import { request } from './requests.ts';
-import { savedToken } from './access-token.ts';
+import { savedToken } from './tab-storage.ts';
 
 const pollMs = 1_000;
 const answerTimeoutMs = 4_000;

@@ -1,6 +1,6 @@
 import { visibleLines } from '../../lib/escape/terminal.ts';
 import type { PlanProblem } from '../../load/plan/plan.ts';
-import { savedToken, saveToken } from './access-token.ts';
+import { savedToken, saveToken } from './tab-storage.ts';
 
 /** Longer than a node waits for a leader and for missing members. */
 const answerTimeoutMs = 60_000;
