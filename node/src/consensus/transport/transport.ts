@@ -134,6 +134,8 @@ export interface PeerStatus {
   readonly state: 'connecting' | 'connected' | 'refused';
   /** For a connected peer: the notice of its open streams, if there is one. */
   readonly problem: string | null;
+  /** Present if `problem` is a refusal because the disk of one of the two nodes was replaced. */
+  readonly isDiskReplaced?: true;
   readonly lastHeardMs: number | null;
 }
 

@@ -6,7 +6,7 @@ import {
   voterSetSize,
   votersOf,
 } from '../../raft/state/quorum.ts';
-import { diskStatus, replacedDisk } from '../../raft/membership/incarnations.ts';
+import { diskStatus } from '../../raft/membership/incarnations.ts';
 import type { Member } from '../../raft/types.ts';
 import type { PeerIdentity, PeerProblem, PeerStatus } from '../../transport/transport.ts';
 import { isAnswering } from './unconnected-peer.ts';
@@ -73,7 +73,7 @@ function missingFounders(
   const away = peers.filter(({ state }) => state !== 'connected');
   const refusing = away.filter((peer) => isAnswering(peer)).map(nameOf);
   // The refusal of a replaced disk has its own remedy, which depends on whether there is a leader.
-  const isReplaced = away.some(({ problem }) => problem?.includes(replacedDisk));
+  const isReplaced = away.some(({ isDiskReplaced }) => isDiskReplaced);
   const remedy =
     joins && !isReplaced
       ? 'if they have a leader, call `addNode` for this node there; if not, their own problems say what to do'

@@ -19,8 +19,8 @@ export function diskStatus(
   return clusterId === membership.clusterId ? 'admitted again' : 'replaced';
 }
 
-/** Begins the reason for which such a voter is refused, in all releases. */
-export const replacedDisk = 'its disk was replaced';
+/** Begins the refusal of a voter whose disk was replaced. Nodes of all releases look for it, so never reword it. */
+export const replacedDiskMarker = 'its disk was replaced';
 
 /** Says why a voter whose disk was replaced may not take part, and what to do about it. */
 export function replacedDiskProblem(
@@ -35,7 +35,7 @@ export function replacedDiskProblem(
         'left, with `tutti recover` (docs/reference/operation.md, "A lost majority")'
       : 'If that is lost, remove the member and add it again; the others continue as long as they form a majority';
   return (
-    `${replacedDisk}: its incarnation is ${incarnation}, but the cluster knows ${boundIncarnation(membership, id)}. ` +
+    `${replacedDiskMarker}: its incarnation is ${incarnation}, but the cluster knows ${boundIncarnation(membership, id)}. ` +
     `Start it with its previous data directory. ${remedy}`
   );
 }

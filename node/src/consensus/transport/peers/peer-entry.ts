@@ -3,6 +3,7 @@ import type { NodeId } from '../../raft/types.ts';
 import { addressKey, canonicalHost, defaultClusterPort, formatAddress } from '../addresses.ts';
 import { stableAfterMs } from '../connect/backoff.ts';
 import type { ListedPeer, PeerIdentity, PeerStatus } from '../transport.ts';
+import { replacedDiskMarker } from '../../raft/membership/incarnations.ts';
 
 /** What an entry needs to know about the stream to its peer. */
 export interface OutboundConnection {
@@ -43,12 +44,15 @@ export class PeerEntry<Outbound extends OutboundConnection = OutboundConnection>
   }
 
   status(isUp: boolean): PeerStatus {
+    const problem = isUp ? (this.#notices.inbound ?? this.#notices.outbound) : this.#problem;
     return {
       address: this.address,
       expectedId: this.listed.id,
       identity: this.#identity,
       state: isUp ? 'connected' : this.#isRefused ? 'refused' : 'connecting',
-      problem: isUp ? (this.#notices.inbound ?? this.#notices.outbound) : this.#problem,
+      problem,
+      // The peer protocol has no code for a refusal, so this is the one place that reads the marker in its text.
+      ...(problem?.includes(replacedDiskMarker) === true && { isDiskReplaced: true }),
       lastHeardMs: this.#outbound?.lastHeardMs ?? this.#lastHeardMs,
     };
   }

@@ -59,7 +59,7 @@ describe('a missing majority', () => {
   it('is certain if those that answer have lost their disks, and no remedy then needs a majority', () => {
     const lost = [peer('b', 'refused', 'new disk'), peer('c', 'refused', 'new disk')];
     expect(missingMajority(statusOf(['a', 'b', 'c'], 0), lost)?.reason).toMatch(/^no leader can be .*`tutti recover`/);
-    const survivor = { ...peer('b', 'refused'), problem: 'node "b" refuses node "a": its disk was replaced: ...' };
+    const survivor = { ...peer('b', 'refused'), isDiskReplaced: true as const };
     expect(missingMajority(statusOf([], 0, { membership: null }), [survivor], true)?.reason).toMatch(
       /: see the problem/,
     );

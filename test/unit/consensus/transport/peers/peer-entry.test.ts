@@ -28,6 +28,16 @@ describe('peer entry', () => {
     expect([entry.wasStable(5_999), entry.wasStable(6_000)]).toEqual([false, true]);
   });
 
+  it('says whether a refusal, as any release words it, is about a replaced disk', () => {
+    const entry = newEntry();
+    entry.markRefused('another cluster');
+    expect(entry.status(false)).not.toHaveProperty('isDiskReplaced');
+    entry.markRefused('node "b" refuses node "a": its disk was replaced: ...');
+    expect(entry.status(false).isDiskReplaced).toBe(true);
+    entry.markUp(5_000);
+    expect(entry.status(true)).not.toHaveProperty('isDiskReplaced');
+  });
+
   it('keeps a problem that this node has found itself when a connection only claims to come from the peer', () => {
     const entry = newEntry();
     entry.markClaimed('another version');
