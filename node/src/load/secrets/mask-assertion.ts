@@ -1,7 +1,6 @@
 import { hidden } from '../../lib/known-values.ts';
-import { withoutCredentials } from '../plan/template/expression-text.ts';
+import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
 import type { Assertion } from '../plan/plan.ts';
-import { withoutQuotedCredentials } from '../plan/template/template.ts';
 import { describeAssertion } from './describe-assertion.ts';
 import type { AssertionFailure } from '../result/schema/report.ts';
 import { authScheme, namesCredential, ValueMask } from './mask-values.ts';
@@ -12,7 +11,7 @@ import { authScheme, namesCredential, ValueMask } from './mask-values.ts';
  */
 export function maskFailure(assertion: Assertion, found: string): Pick<AssertionFailure, 'expected' | 'example'> {
   const mask = new ValueMask();
-  const prose = (text: string): string => mask.prose(withoutQuotedCredentials(text), 'text');
+  const prose = (text: string): string => mask.prose(maskExpressionsIn(text), 'text');
   // A header such as Location may hold a path, and an expression may find one. A path is not recognizable as a URL.
   const withPaths = (text: string): string =>
     prose(text.replace(/(?<=^"?|"|the path )\/[^\s"]*/g, (path) => mask.url(path)));
@@ -26,7 +25,7 @@ export function maskFailure(assertion: Assertion, found: string): Pick<Assertion
       return { expected: describeAssertion({ ...assertion, regex: prose(assertion.regex) }), example: prose(found) };
     case 'expression':
       return {
-        expected: describeAssertion({ ...assertion, expect: prose(withoutCredentials(assertion.expect)) }),
+        expected: describeAssertion({ ...assertion, expect: prose(maskExpression(assertion.expect)) }),
         example: withPaths(found),
       };
     case 'jsonPath':
@@ -36,7 +35,7 @@ export function maskFailure(assertion: Assertion, found: string): Pick<Assertion
       const isCredential = [subject, ...(wanted?.match(/\$\{[\w.-]+\}/g) ?? [])].some(namesCredential);
       const shown = (text: string): string => (isCredential ? mask.value('', text) : withPaths(text));
       const masked =
-        assertion.type === 'jsonPath' ? { ...assertion, path: withoutQuotedCredentials(assertion.path) } : assertion;
+        assertion.type === 'jsonPath' ? { ...assertion, path: maskExpressionsIn(assertion.path) } : assertion;
       return {
         expected: describeAssertion(wanted === null ? masked : { ...masked, expected: shown(wanted) }),
         example: isCredential ? withoutValues(found) : withPaths(found),

@@ -12,10 +12,9 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { hidden } from '../../lib/known-values.ts';
-import { withoutCredentials } from '../plan/template/expression-text.ts';
+import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
 import type { Mask } from '../plan/schema/fields.ts';
 import { annotatedSchema, type JsonSchema } from '../plan/schema/json-schema.ts';
-import { withoutQuotedCredentials } from '../plan/template/template.ts';
 import { readDocument } from '../plan/yaml/document.ts';
 import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
 import { isHarmlessHeader, namesCredential, ValueMask } from './mask-values.ts';
@@ -126,7 +125,7 @@ class DocumentMasker {
     const uses = this.#uses.get(node) ?? new Set();
     const use = `${kind} ${namesCredential(subject)} ${kind === 'header' && isHarmlessHeader(subject)}`;
     if (uses.has(use)) return;
-    const masked = this.#masked(withoutQuotedCredentials(written), kind, subject);
+    const masked = this.#masked(maskExpressionsIn(written), kind, subject);
     // A text that is used in several ways is shown only if all of them agree on what to hide.
     const before = uses.size === 0 ? written : textOf(node);
     if (masked !== written) setText(node, before === written || before === masked ? masked : hidden);
@@ -161,7 +160,7 @@ class DocumentMasker {
       case 'secret':
         return values.value('secret', text);
       case 'expression':
-        return values.prose(withoutCredentials(text));
+        return values.prose(maskExpression(text));
       case 'data':
         values.value(name, text);
         return hidden;

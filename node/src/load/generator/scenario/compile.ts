@@ -1,5 +1,5 @@
 import { invariant } from '../../../lib/invariant.ts';
-import { withoutCredentials } from '../../plan/template/expression-text.ts';
+import { maskExpression } from '../../secrets/mask-expression.ts';
 import { flowOf, isRepeatedStep } from '../../plan/flow.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import type { ErrorCategory } from '../../measure/measurements.ts';
@@ -165,7 +165,7 @@ class FlowCompiler {
         return {
           type: 'forEach',
           row,
-          source: withoutCredentials(source),
+          source: maskExpression(source),
           list: compileList(source, max + 1),
           as,
           max,
@@ -222,6 +222,6 @@ class FlowCompiler {
 }
 
 const conditionOf = (source: string, binding?: 'response'): Condition => ({
-  source: withoutCredentials(source),
+  source: maskExpression(source),
   ...compileCondition(source, binding),
 });

@@ -1,7 +1,7 @@
 import type { ASTNode, Environment, ParseError } from '@marcbachmann/cel-js';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { celString, functionNames, namesIn } from '../template/expression-text.ts';
-import { compileRegex } from '../template/expressions.ts';
+import { compileRegex } from '../values/regex.ts';
 import { planLimits } from '../limits.ts';
 import { isSecretName } from '../template/template.ts';
 import { clip, clipWord } from '../values/units.ts';

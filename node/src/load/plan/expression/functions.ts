@@ -1,7 +1,7 @@
 import type { Faker } from '@faker-js/faker';
 import { createHash, createHmac } from 'node:crypto';
 import { hasMatch } from '../../../lib/text/regex-search.ts';
-import { compileRegex } from '../template/expressions.ts';
+import { compileRegex } from '../values/regex.ts';
 import { planLimits } from '../limits.ts';
 import { ExpressionFailure, spend } from './budget.ts';
 import { createFaker, fakeKinds } from './fake.ts';

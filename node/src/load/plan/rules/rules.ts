@@ -1,6 +1,6 @@
 import { contradictions } from './contradictions.ts';
 import type { PlanTables } from '../files/read-tables.ts';
-import { regexProblem } from '../template/expressions.ts';
+import { regexProblem } from '../values/regex.ts';
 import { parseCustomHeaders } from '../values/headers.ts';
 import { withoutStrayOpenings } from '../template/literal-text.ts';
 import { fieldOf, type Finding, type Path } from '../problems.ts';

@@ -34,7 +34,7 @@ export function closingBrace(text: string, open: number, maxLength: number): num
 }
 
 const name = String.raw`[A-Za-z_]\w*`;
-const quotedName = String.raw`["']([A-Za-z_][\w-]*)["']`;
+export const quotedName = String.raw`["']([A-Za-z_][\w-]*)["']`;
 const words = new RegExp(
   [
     String.raw`\b(vars|env|secret)\s*(?:\.\s*(${name})|\[\s*${quotedName}\s*\])`,
@@ -71,24 +71,3 @@ export const responseFieldsIn = (condition: string): readonly string[] =>
   [...condition.matchAll(responseFields)].flatMap(
     ([, field, key]) => field ?? key?.replace(/^\w*["']+|["']+$/g, '') ?? [],
   );
-
-const mentionsCredential = /hmac|base64|auth|token|passw|secret|key|cookie|session|credential/i;
-const quotedCookie = String.raw`["'][\w.-]+["']`;
-/** A longer segment may be a token. */
-const plainPath = String.raw`(?:/[\w.%~-]{0,19})+`;
-/** Captures a string, unless it is a key in brackets, the name of a cookie, or the path that a response should have. */
-const keysAndStrings = new RegExp(
-  [
-    String.raw`\[\s*${quotedName}\s*\]`,
-    String.raw`${quotedCookie}\s+in\s+response\.cookies\b|\bresponse\.cookies\[${quotedCookie}\]`,
-    String.raw`\bresponse\.path\s*(?:[=!]=|\.\w+\()\s*(?:"${plainPath}"|'${plainPath}')`,
-    `(${celString.source})`,
-  ].join('|'),
-  'g',
-);
-
-/** Returns an expression as it can be shown. Its strings are hidden if one of them may be a credential. */
-export function withoutCredentials(expression: string): string {
-  if (!mentionsCredential.test(expression)) return expression;
-  return expression.replace(keysAndStrings, (all, _key, text?: string) => (text === undefined ? all : '"***"'));
-}

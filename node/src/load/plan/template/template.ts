@@ -1,5 +1,5 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { closingBrace, namesIn, withoutCredentials } from './expression-text.ts';
+import { closingBrace, namesIn } from './expression-text.ts';
 import { planLimits } from '../limits.ts';
 
 /**
@@ -100,14 +100,6 @@ export function variablesOf(template: Template): readonly string[] {
 /** Lists the texts in the `${...}` of a template. */
 export const placeholdersOf = (template: Template): readonly string[] =>
   template.flatMap((part) => (typeof part === 'string' ? [] : [part.variable]));
-
-/** Returns a template as it can be shown: without the credentials that its expressions may have in quotes. */
-export function withoutQuotedCredentials(text: string): string {
-  const expressions = placeholdersOf(scanTemplate(text).parts).filter((each) => /["']/.test(each));
-  // More would take long, and are hidden along with all other text.
-  if (expressions.length > planLimits.itemsPerList) return '***';
-  return expressions.reduce((shown, each) => shown.replace(each, () => withoutCredentials(each)), text);
-}
 
 function problemOf(start: string, name: string | null): TemplateProblem | null {
   const literally = 'or $${ for a literal ${';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { regexProblem } from '../../../../../node/src/load/plan/template/expressions.ts';
+import { regexProblem } from '../../../../../node/src/load/plan/values/regex.ts';
 import { scanRegexTemplate } from '../../../../../node/src/load/plan/template/regex-template.ts';
 
 test.each([

@@ -1,6 +1,6 @@
 import { RE2JS } from 're2js';
 import { planLimits } from '../../../plan/limits.ts';
-import { compileRegex, regexProblem } from '../../../plan/template/expressions.ts';
+import { compileRegex, regexProblem } from '../../../plan/values/regex.ts';
 import { scanRegexTemplate } from '../../../plan/template/regex-template.ts';
 import type { ParseResult } from '../../../plan/values/units.ts';
 import { TuttiError } from '../../../../lib/errors.ts';

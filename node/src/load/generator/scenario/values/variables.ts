@@ -2,7 +2,7 @@ import { convertInPieces, ExpressionFailure, spend, withBudget } from '../../../
 import { programOf, type Program, type Scope } from '../../../plan/expression/program.ts';
 import type { Subject } from '../../../plan/expression/subject.ts';
 import { plainValue, typedValue, type Value } from '../../../plan/expression/values.ts';
-import { withoutCredentials } from '../../../plan/template/expression-text.ts';
+import { maskExpression } from '../../../secrets/mask-expression.ts';
 import type { SecretValues } from '../../../plan/secrets.ts';
 import { isExpression, placeholdersOf, type Template } from '../../../plan/template/template.ts';
 import { clip } from '../../../plan/values/units.ts';
@@ -251,7 +251,7 @@ export class Variables implements Scope {
   }
 }
 
-const shown = (source: string): string => clip(withoutCredentials(source.trim()), 100);
+const shown = (source: string): string => clip(maskExpression(source.trim()), 100);
 
 export function isStatic(template: Template): boolean {
   return template.every((part) => typeof part === 'string');

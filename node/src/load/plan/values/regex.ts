@@ -1,7 +1,7 @@
 import { RE2JS } from 're2js';
 import { planLimits } from '../limits.ts';
-import { scanRegexTemplate } from './regex-template.ts';
-import { clip, type ParseResult } from '../values/units.ts';
+import { scanRegexTemplate } from '../template/regex-template.ts';
+import { clip, type ParseResult } from './units.ts';
 
 /**
  * Compiles the regular expression of an assertion or extraction. Like the Rust tool, tutti uses the RE2 dialect, which
