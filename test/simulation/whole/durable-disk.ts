@@ -1,5 +1,5 @@
 import type { SimulatedDisk } from '../../unit/consensus/storage/disk/simulated-disk.ts';
-import { decodeSnapshotFile } from '../../../node/src/consensus/storage/snapshot/format.ts';
+import { decodeSnapshotFile } from '../../support/memory-stores/decode-snapshot-file.ts';
 import { seedOf } from '../../../node/src/consensus/storage/wal/frame.ts';
 import { sectorBytes } from '../../../node/src/consensus/storage/wal/layout.ts';
 import { emptyReplay, replayRecords, type Replay } from '../../../node/src/consensus/storage/wal/records.ts';

@@ -1,6 +1,6 @@
 import { TuttiError } from '../../../node/src/lib/errors.ts';
 import { invariant } from '../../../node/src/lib/invariant.ts';
-import { decodeSnapshotFile } from '../../../node/src/consensus/storage/snapshot/format.ts';
+import { decodeSnapshotFile } from './decode-snapshot-file.ts';
 import type {
   DamagedSnapshot,
   LoadedSnapshot,

@@ -5,7 +5,7 @@ import { formatAddress, parseClusterNodes } from '../transport/addresses.ts';
 import type { Discovery } from './discovery.ts';
 import { dnsDiscovery } from './dns.ts';
 import type { ConsulDiscoveryOptions, DiscoveryOptions } from './options.ts';
-import { staticDiscovery } from './static.ts';
+import type { NodeId } from '../raft/types.ts';
 
 /**
  * Creates one of the built-in kinds of discovery, and loads only the client that it needs. It contacts nothing yet.
@@ -57,4 +57,34 @@ function parseUrl(text: string, option = 'url'): URL {
 
 function invalid(message: string): TuttiError {
   return new TuttiError('SETTINGS_INVALID', `discovery: ${message}`);
+}
+
+/** Lists these addresses, and those of the nodes that are registered with the returned object. */
+function staticDiscovery(addresses: readonly string[]): Discovery {
+  const registered = new Map<NodeId, string>();
+  const watchers = new Set<() => void>();
+  const current = (): readonly string[] => [...new Set([...addresses, ...registered.values()])];
+  const changed = (): Promise<void> => {
+    for (const report of watchers) report();
+    return Promise.resolve();
+  };
+  return {
+    register({ nodeId, address }) {
+      registered.set(nodeId, address);
+      return changed();
+    },
+    unregister(nodeId) {
+      registered.delete(nodeId);
+      return changed();
+    },
+    getNodes: () => Promise.resolve(current()),
+    watch(onNodes) {
+      const report = (): void => {
+        if (watchers.has(report)) onNodes(current());
+      };
+      watchers.add(report);
+      queueMicrotask(report);
+      return () => void watchers.delete(report);
+    },
+  };
 }

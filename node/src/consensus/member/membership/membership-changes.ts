@@ -1,15 +1,13 @@
 import type { Clock } from '../../../lib/clock.ts';
 import type { ErrorReason } from '../../../lib/error-reasons.ts';
-import { TuttiError } from '../../../lib/errors.ts';
-import type { ErrorCode } from '../../../lib/errors.ts';
+import { TuttiError, type ErrorCode } from '../../../lib/errors.ts';
 import { nodeIdProblem } from '../../../lib/text/names.ts';
 import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { ChangeOutcome, MemberChange, RaftCore, RaftInput } from '../../raft/core.ts';
-import { decodeMembership } from '../../raft/state/membership.ts';
-import type { Entry, NodeId } from '../../raft/types.ts';
+import { decodeMembership, memberIds } from '../../raft/state/membership.ts';
+import type { Entry, NodeId, Membership } from '../../raft/types.ts';
 import { defaultClusterPort } from '../../transport/addresses.ts';
 import { commitTimeoutMs, notLeader } from '../operations/proposals.ts';
-import { impossibleReason } from './impossible-change.ts';
 
 interface ChangeRequest {
   readonly changes: readonly MemberChange[];
@@ -186,4 +184,16 @@ export function removedError(index: number, howToEmpty = 'empty its data directo
     'REMOVED',
     `this node was removed from its cluster by entry ${index} of the log: to bring it back, ${howToEmpty}, add it again and start it (with \`join\` in a program of your own)`,
   );
+}
+
+/** Returns which condition makes the changes impossible for these members, or null if it has no name. */
+function impossibleReason(changes: readonly MemberChange[], membership: Membership | null): ErrorReason | null {
+  if (membership === null || membership.unmet > membership.awaited.length) return null;
+  const isMember = (id: NodeId): boolean => [...memberIds(membership), ...membership.awaited].includes(id);
+  for (const { kind, id } of changes) {
+    if (kind === 'addLearner' && isMember(id)) return 'peerExists';
+    if (kind !== 'addLearner' && !isMember(id)) return 'nodeNotFound';
+  }
+  const lost = changes.filter(({ kind }) => kind === 'remove' || kind === 'demote').map(({ id }) => id);
+  return membership.voters.every(({ id }) => lost.includes(id)) ? 'insufficientPeers' : null;
 }

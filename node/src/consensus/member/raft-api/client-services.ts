@@ -11,9 +11,10 @@ import { TuttiError } from '../../../lib/errors.ts';
 import type { ConnectedClient } from '../../transport/grpc/services.ts';
 import type { Consensus } from '../consensus.ts';
 import type { ConsensusEvent } from '../observation/events.ts';
-import { accessProblem } from './access.ts';
 import { type RaftApiRequest, raftApiName, raftApiService, statusOf } from './contract.ts';
 import { addVoter, type ChangeContext, demoteVoter, removeServer } from './membership.ts';
+import type { Metadata } from '@grpc/grpc-js';
+import { hasBearerToken } from '../../../lib/net/bearer-token.ts';
 
 /** How long a change may wait if the client sets no deadline. */
 const maxWaitMs = 30_000;
@@ -148,4 +149,22 @@ function forHealthClient(handlers: HealthHandlers, client: ConnectedClient): Unt
     return [name, serve];
   });
   return Object.fromEntries(served) as UntypedServiceImplementation;
+}
+
+/**
+ * Returns why a client may not use RaftApi, or null. A certificate that the cluster's authority has signed is enough. A
+ * token counts only from this machine, because it would cross the network in clear.
+ */
+export function accessProblem(
+  { hasCertificate, isLoopback }: Pick<ConnectedClient, 'hasCertificate' | 'isLoopback'>,
+  metadata: Metadata,
+  token: string | null,
+): string | null {
+  if (hasCertificate) return null;
+  if (!isLoopback) {
+    return 'RaftApi can be used from other machines only with mutual TLS: connect with a certificate of the cluster';
+  }
+  if (token === null) return 'RaftApi needs a certificate of the cluster or an API token, but this node has neither';
+  if (hasBearerToken(metadata.get('authorization')[0]?.toString(), token)) return null;
+  return 'RaftApi needs the metadata "authorization: Bearer TOKEN" with the API token of this node';
 }

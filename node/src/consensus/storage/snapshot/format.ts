@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { decodeMembership, encodeMembership } from '../../raft/state/membership.ts';
 import type { SnapshotMetadata } from '../../raft/types.ts';
 import { readUint64, writeUint64 } from '../wal/layout.ts';
-import type { LoadedSnapshot, StoredSnapshot } from '../snapshot-store.ts';
+import type { StoredSnapshot } from '../snapshot-store.ts';
 
 /**
  * The format of a snapshot file, on disk and on the wire:
@@ -110,14 +110,6 @@ export function decodeEnds(start: Buffer, end: Buffer, fileBytes: number): FileE
 /** Returns what is wrong with the data, or null. `crcFound` is the checksum of the data as read. */
 export function dataProblem({ dataOffset, dataCrc }: FileEnds, crcFound: number): FormatProblem | null {
   return crcFound === dataCrc ? null : { offset: dataOffset, what: 'the content fails its checksum' };
-}
-
-/** Decodes a snapshot file in memory, or returns what is wrong with it and where. `data` is a view of `file`. */
-export function decodeSnapshotFile(file: Buffer): LoadedSnapshot | FormatProblem {
-  const ends = decodeEnds(file, file.subarray(-endBytes), file.length);
-  if ('what' in ends) return ends;
-  const data = file.subarray(ends.dataOffset, ends.dataOffset + ends.dataBytes);
-  return dataProblem(ends, crc32(data)) ?? { ...ends.snapshot, data };
 }
 
 interface SnapshotHeader {

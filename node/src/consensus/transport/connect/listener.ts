@@ -4,11 +4,10 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { formatAddress } from '../addresses.ts';
 import { handshakeTimeoutMs } from '../handshake/handshake.ts';
 import type { TlsSource } from '../options.ts';
-import { remoteAddress } from '../stream/remote-address.ts';
+import { remoteAddress, remoteHost } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';
 import { type CertificateNames, unknownCertificate } from '../tls/certificate-names.ts';
 import { TlsAcceptor } from './tls-acceptor.ts';
-import { connectionToDrop } from './unproven-limit.ts';
 
 /** The first byte of a TLS record that opens a handshake (RFC 8446 section 5.1). */
 const tlsHandshake = 0x16;
@@ -165,4 +164,27 @@ function listenError(address: string, error: NodeJS.ErrnoException): TuttiError 
   }
   const message = `CLUSTER_BIND_ADDR: ${address} is in use by another process; stop it or choose another port`;
   return new TuttiError('ADDRESS_IN_USE', message, { cause: error });
+}
+
+/** The room for connections that have proven nothing, besides one for each peer. */
+export const spareConnections = 64;
+/** A node that joins does not know yet how many members will dial it, so this many hosts count as peers. */
+export const maxUnknownHosts = 448;
+
+/**
+ * Returns the connection to close if there are too many whose peers have not proven their identity. `remotes` are their
+ * addresses, oldest first. All peers dial a restarted node at once, and if they had to share less room than they need,
+ * each one that retries would end the handshake of another.
+ *
+ * The choice is the oldest connection of the host with the most. A member has only one and proves itself within a few
+ * round trips, so a host that blocks the port has many.
+ */
+export function connectionToDrop(remotes: readonly string[], expectedPeers: number): string | undefined {
+  if (remotes.length <= spareConnections + expectedPeers) return undefined;
+  const hosts = remotes.map(remoteHost);
+  const counts = new Map<string, number>();
+  for (const host of hosts) counts.set(host, (counts.get(host) ?? 0) + 1);
+  if (remotes.length <= spareConnections + Math.min(counts.size, maxUnknownHosts)) return undefined;
+  const most = Math.max(...counts.values());
+  return remotes[hosts.findIndex((host) => counts.get(host) === most)];
 }

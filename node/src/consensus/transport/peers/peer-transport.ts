@@ -5,7 +5,7 @@ import type { NodeId } from '../../raft/types.ts';
 import { addressKey, defaultClusterPort, formatAddress } from '../addresses.ts';
 import { Acceptor } from '../connect/acceptor.ts';
 import { Dialler } from '../connect/dialler.ts';
-import { onPortClosed } from '../connect/port-probe.ts';
+import { onPortClosed } from '../connect/dial.ts';
 import type { HandshakeSettings } from '../handshake/handshake.ts';
 import { nonceBytes } from '../handshake/proof.ts';
 import type { PeerTransportOptions } from '../options.ts';

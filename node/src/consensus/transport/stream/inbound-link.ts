@@ -2,9 +2,8 @@ import type { Clock } from '../../../lib/clock.ts';
 import type { Pong, WireFrame } from '../codec/frames.ts';
 import type { ProvenPeer } from '../handshake/handshake.ts';
 import type { PeerFrame, PeerIdentity } from '../transport.ts';
-import { silentAfterMs, watchLiveness } from './liveness.ts';
+import { pingIntervalMs, watchLiveness } from './liveness.ts';
 import type { PeerStream } from './peer-stream.ts';
-import { ReceiverKeepalive } from './receiver-keepalive.ts';
 import type { PeerLink } from './stream-pairs.ts';
 
 export interface InboundHandlers {
@@ -34,7 +33,7 @@ export class InboundLink implements PeerLink {
   readonly #clock: Clock;
   readonly #handlers: InboundHandlers;
   readonly #stopWatching: () => void;
-  readonly #keepalive: ReceiverKeepalive;
+  #lastPongMs: number;
   /** The last ping, and when it arrived. */
   #lastPing: Omit<Pong, 'kind' | 'repliedMs'> | null = null;
 
@@ -52,13 +51,13 @@ export class InboundLink implements PeerLink {
     this.#stream = stream;
     this.#clock = clock;
     this.#handlers = handlers;
-    const onSilent = (): void => this.#ended(`silent: nothing received from the peer for ${silentAfterMs} ms`);
+    const onSilent = (reason: string): void => this.#ended(reason);
     this.#stopWatching = watchLiveness(clock, stream, () => handlers.onTick(this), onSilent);
-    this.#keepalive = new ReceiverKeepalive(clock, () => this.#sendPong());
+    this.#lastPongMs = clock.nowMs();
     stream.handlers = {
       onFrame: (frame) => this.#receive(frame),
       onArriving: () => {
-        this.#keepalive.received();
+        this.#keepAlive();
         handlers.onArriving(this);
       },
       onEnd: (reason) => this.#ended(reason),
@@ -90,7 +89,7 @@ export class InboundLink implements PeerLink {
       case 'failure':
       case 'snapshotChunk':
       case 'snapshotAck':
-        this.#keepalive.received();
+        this.#keepAlive();
         this.#handlers.onFrame(this, frame);
         return;
       case 'refused':
@@ -106,9 +105,17 @@ export class InboundLink implements PeerLink {
     }
   }
 
+  /**
+   * Repeats the last pong while the next ping waits behind bulk data. Otherwise the sender would take this node for
+   * silent (liveness.ts): the kernels buffer megabytes, so the sender cannot see that this node is still reading.
+   */
+  #keepAlive(): void {
+    if (this.#clock.nowMs() - this.#lastPongMs >= pingIntervalMs) this.#sendPong();
+  }
+
   /** A pong may be repeated, because it says when the ping arrived and when the pong was sent. */
   #sendPong(): void {
-    this.#keepalive.wrote();
+    this.#lastPongMs = this.#clock.nowMs();
     if (this.#lastPing === null) return;
     this.#stream.send({ kind: 'pong', ...this.#lastPing, repliedMs: this.#clock.nowMs() });
   }

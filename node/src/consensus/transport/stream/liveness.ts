@@ -21,17 +21,20 @@ const stalledAfterMs = silentAfterMs / 2;
  * Calls `onTick` every `pingIntervalMs`, and `onSilent` once if the peer is silent. Returns a function that stops the
  * watch.
  */
-export function watchLiveness(clock: Clock, stream: PeerStream, onTick: () => void, onSilent: () => void): () => void {
+export function watchLiveness(
+  clock: Clock,
+  stream: PeerStream,
+  onTick: () => void,
+  onSilent: (reason: string) => void,
+): () => void {
   let lastTickMs = clock.nowMs();
   let cancel = clock.at(lastTickMs + pingIntervalMs, tick);
   function tick(): void {
     const nowMs = clock.nowMs();
     if (nowMs - lastTickMs > stalledAfterMs) stream.lastHeardMs = nowMs;
     lastTickMs = nowMs;
-    if (nowMs - stream.lastHeardMs > silentAfterMs) {
-      onSilent();
-      return;
-    }
+    if (nowMs - stream.lastHeardMs > silentAfterMs)
+      return onSilent(`silent: nothing received from the peer for ${silentAfterMs} ms`);
     cancel = clock.at(nowMs + pingIntervalMs, tick);
     // This comes last because it may end the stream.
     onTick();

@@ -12,7 +12,7 @@ export const maxFrameBytes = 16 * 1024 * 1024;
 
 /**
  * The largest frame that is accepted before the peer has proven its identity, in bytes. The longest handshake frame is
- * below 10 KiB. Together with the limit on such connections (connect/unproven-limit.ts), one unknown
+ * below 10 KiB. Together with the limit on such connections (connect/listener.ts), one unknown
  * host can use about 4 MiB in a small cluster, and all of them together 32 MiB.
  */
 export const maxUnprovenFrameBytes = 64 * 1024;

@@ -1,5 +1,5 @@
 import { asUtf8, decodeUnicode } from '../../../lib/text/decode-unicode.ts';
-import type { ParseResult } from '../values/units.ts';
+import { type ParseResult, refused } from '../values/units.ts';
 
 /**
  * Decodes a text file in UTF-8 or UTF-16, or in the encoding that the plan names. A byte-order mark takes precedence.
@@ -13,9 +13,9 @@ export function decodeText(bytes: Uint8Array, encoding: string | null): ParseRes
         : new TextDecoder(encoding, { fatal: true }).decode(bytes);
     return { ok: true, value: text.replace(/^\ufeff/, '') };
   } catch (error) {
-    if (encoding !== null) return { ok: false, message: `is not text in ${encoding}` };
+    if (encoding !== null) return refused(`is not text in ${encoding}`);
     const why = error instanceof Error ? error.message : String(error);
-    return { ok: false, message: `cannot be read: ${why}, or name its encoding, such as "encoding: windows-1252"` };
+    return refused(`cannot be read: ${why}, or name its encoding, such as "encoding: windows-1252"`);
   }
 }
 

@@ -1,9 +1,18 @@
 import type { DataFormat } from '../plan.ts';
-import type { ParseResult } from '../values/units.ts';
+import { type ParseResult, refused } from '../values/units.ts';
 import { decodeText, toUtf8 } from './decode-text.ts';
-import { indexCsv } from './index-csv.ts';
 import { readJson } from './read-json.ts';
-import { type IndexedTable, packTable, TableRows } from './table.ts';
+import { type IndexedTable, packTable, TableRows, columnsOf } from './table.ts';
+import { planLimits } from '../limits.ts';
+import {
+  declaredSeparator,
+  noHeader,
+  noRows,
+  separatorOf,
+  strayQuote,
+  unnamedCell,
+  unnamedValue,
+} from './csv-rules.ts';
 
 /** Reads a large data file. The result may keep `bytes`. It is faster if the file has passed this before. */
 export function indexTable(
@@ -21,4 +30,110 @@ export function indexTable(
   const table = packTable('', read.value);
   const rows = new TableRows(table);
   return { ok: true, value: { columns: table.columns, rowCount: table.rowCount, row: (index) => rows.row(index) } };
+}
+
+const [lineFeed, carriageReturn, quote] = [0x0a, 0x0d, 0x22];
+/** The first row ends within this many bytes. */
+const headBytes = 1024 * 1024;
+/** A longer row is most likely the rest of the file after a stray quotation mark. */
+const maxRowBytes = 16 * 1024 * 1024;
+
+/**
+ * Reads a large CSV file in UTF-8 by the rules of `readCsv`, but keeps only its bytes and the start of each row. The
+ * library cannot read a single row cheaply, and takes several times as long for a file. If the file has passed this before
+ * (`isChecked`), most rows are only skipped.
+ */
+export function indexCsv(bytes: Buffer, isChecked = false): ParseResult<IndexedTable> {
+  const head = bytes.toString('utf8', 0, headBytes);
+  const firstLine = head.split(/[\r\n]/, 1)[0]!;
+  const declared = declaredSeparator(firstLine);
+  const separator = declared ?? separatorOf(head);
+  const split = splitter(separator);
+  let names: readonly string[] | null = null;
+  let starts = new Uint32Array(1024);
+  let rowCount = 0;
+  const add = (start: number): void => {
+    if (rowCount === starts.length) starts = doubled(starts);
+    starts[rowCount++] = start;
+  };
+  for (let start = declared === null ? 0 : Buffer.byteLength(firstLine), end; start < bytes.length; start = end + 1) {
+    end = endOfRow(bytes, start);
+    if (end === start) continue;
+    if (isChecked && names !== null && beginsWithValue(bytes, start, separator)) {
+      add(start);
+      continue;
+    }
+    if (end - start > maxRowBytes)
+      return refused(`has a row of more than 16 MiB in line ${lineAt(bytes, start)}; check its quotation marks`);
+    const cells = split(bytes.toString('utf8', start, end));
+    if (cells === null) return refused(strayQuote(lineAt(bytes, start)));
+    if (cells.every((cell) => cell === '')) continue;
+    if (names === null) {
+      const columns = columnsOf(cells);
+      if (!columns.ok) return columns;
+      names = columns.value;
+      continue;
+    }
+    const unnamed = unnamedCell(cells, names);
+    if (unnamed !== -1) return refused(unnamedValue(lineAt(bytes, end), unnamed, rowCount, names));
+    if (rowCount === planLimits.rows)
+      return refused(`has more than ${planLimits.rows / 1e6} million rows; remove some`);
+    add(start);
+  }
+  if (names === null) return refused(noHeader);
+  if (rowCount === 0) return refused(noRows);
+  const used = names.flatMap((name, index) => (name === '' ? [] : [index]));
+  const row: IndexedTable['row'] = (index) => {
+    const cells = split(bytes.toString('utf8', starts[index], endOfRow(bytes, starts[index]!)))!;
+    return used.map((position) => ({ text: cells[position] ?? '', isJson: false }));
+  };
+  return { ok: true, value: { columns: names.filter((name) => name !== ''), rowCount, row } };
+}
+
+/** Returns the position of the first line end outside of quotes, or the end of the file. */
+function endOfRow(bytes: Buffer, start: number): number {
+  let isQuoted = false;
+  for (let at = start; at < bytes.length; at++) {
+    const byte = bytes[at]!;
+    if (byte > quote) continue;
+    if (byte === quote) isQuoted = !isQuoted;
+    else if (!isQuoted && (byte === lineFeed || byte === carriageReturn)) return at;
+  }
+  return bytes.length;
+}
+
+/** Recognizes most rows that are not empty by their first character. */
+function beginsWithValue(bytes: Buffer, start: number, separator: string): boolean {
+  const first = bytes[bytes[start] === quote ? start + 1 : start]!;
+  return first > quote && first < 0x80 && first !== separator.charCodeAt(0);
+}
+
+/** Returns a function that splits a row into its values, or returns null if a quotation mark is out of place. */
+function splitter(separator: string): (row: string) => string[] | null {
+  const escaped = `\\u${separator.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  const blanks = `[^\\S${escaped}]*`;
+  const cell = new RegExp(`(?:${blanks}"([^"]*(?:""[^"]*)*)"${blanks}|([^"${escaped}]*))(${escaped}|$)`, 'y');
+  return (row) => {
+    if (!row.includes('"')) return row.split(separator).map((text) => text.trim());
+    const cells: string[] = [];
+    cell.lastIndex = 0;
+    for (let match = cell.exec(row); match !== null; match = cell.exec(row)) {
+      cells.push(match[2]?.trim() ?? match[1]!.replaceAll('""', '"').replace(/\r\n?/g, '\n'));
+      if (match[3] === '') return cells;
+    }
+    return null;
+  };
+}
+
+function lineAt(bytes: Buffer, position: number): number {
+  let line = 1;
+  for (let at = 0; at < position; at++)
+    if (bytes[at] === lineFeed || (bytes[at] === carriageReturn && bytes[at + 1] !== lineFeed)) line++;
+  return line;
+}
+
+function doubled(numbers: Uint32Array): Uint32Array<ArrayBuffer> {
+  const longer = new Uint32Array(2 * numbers.length);
+  longer.set(numbers);
+  return longer;
 }

@@ -1,6 +1,6 @@
 import { CsvError, parse } from 'csv-parse/sync';
-import type { ParseResult } from '../values/units.ts';
-import { cellsProblem, columnsOf, refused } from './columns.ts';
+import { type ParseResult, refused } from '../values/units.ts';
+import { cellsProblem, columnsOf, type ReadTable } from './table.ts';
 import {
   declaredSeparator,
   noHeader,
@@ -10,7 +10,6 @@ import {
   unnamedCell,
   unnamedValue,
 } from './csv-rules.ts';
-import type { ReadTable } from './table.ts';
 
 interface Line {
   readonly cells: readonly string[];

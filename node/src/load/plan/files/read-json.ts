@@ -1,9 +1,8 @@
 import { isLosslessNumber, parse, stringify } from 'lossless-json';
 import { isNestedDeeper } from '../../../lib/text/json-depth.ts';
 import { planLimits } from '../limits.ts';
-import type { ParseResult } from '../values/units.ts';
-import { cellsProblem, columnsOf } from './columns.ts';
-import type { Cell, ReadTable } from './table.ts';
+import { type ParseResult, refused } from '../values/units.ts';
+import { cellsProblem, columnsOf, type Cell, type ReadTable } from './table.ts';
 
 /**
  * Reads a JSON list of objects, whose keys name the columns. Numbers keep their digits. A key that an object lacks is an
@@ -11,18 +10,15 @@ import type { Cell, ReadTable } from './table.ts';
  */
 export function readJson(text: string): ParseResult<ReadTable> {
   if (isNestedDeeper(text, planLimits.jsonDepth))
-    return { ok: false, message: `is nested more than ${planLimits.jsonDepth} levels deep; write fewer levels` };
+    return refused(`is nested more than ${planLimits.jsonDepth} levels deep; write fewer levels`);
   let value: unknown;
   try {
     value = parse(text);
   } catch (error) {
-    return {
-      ok: false,
-      message: `is not valid JSON: ${(error as Error).message.replace(/ but got '.*' at /s, ' at ')}`,
-    };
+    return refused(`is not valid JSON: ${(error as Error).message.replace(/ but got '.*' at /s, ' at ')}`);
   }
   if (!Array.isArray(value) || value.length === 0 || !value.every(isObject))
-    return { ok: false, message: 'must be a JSON list of objects, such as [{"username": "ann"}]' };
+    return refused('must be a JSON list of objects, such as [{"username": "ann"}]');
   const objects = value as readonly Readonly<Record<string, unknown>>[];
   const names = [...new Set(objects.flatMap((object) => Object.keys(object)))];
   const columns = columnsOf(names);

@@ -1,14 +1,13 @@
 import type { DataFormat, DataTable, Scenario } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
 import { at, listAt } from '../raw-values.ts';
-import type { ParseResult } from '../values/units.ts';
+import { type ParseResult, refused } from '../values/units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
-import { columnsOf } from './columns.ts';
+import { columnsOf, packTable, type Cell, type ReadTable } from './table.ts';
 import { decodeText, encodingProblem } from './decode-text.ts';
 import { type FileSummary, type GivenFiles, missingFileAt, normalized } from './plan-files.ts';
 import { readCsv } from './read-csv.ts';
 import { readJson } from './read-json.ts';
-import { packTable, type Cell, type ReadTable } from './table.ts';
 
 /** The test data of a plan. */
 export interface PlanTables {
@@ -77,13 +76,14 @@ function readTable(
   }
   const value = at(data, source);
   const place = [...path, source];
+  const inlineName = `the data of scenario ${Number(path[1]) + 1}`;
   if (source === 'rows') {
     // The schema reports anything else.
     const isList = Array.isArray(value) && value.every((row) => typeof row === 'object' && row !== null);
     const read = isList ? rowsOf(value as readonly object[], place, document) : null;
     if (read === null) return { findings: [] };
     return read.ok
-      ? { table: packTable(`the data of scenario ${Number(path[1]) + 1}`, read.value) }
+      ? { table: packTable(inlineName, read.value) }
       : { findings: [{ path: place, at: 'key', message: read.message }] };
   }
   if (typeof value !== 'string' || value.trim() === '') return { findings: [] };
@@ -92,15 +92,11 @@ function readTable(
   if (content === null) return { findings: [missingFileAt(place)] };
   const format = formatOf(data);
   if (format === null) return { findings: [] };
-  const name = isPath ? value : `the data of scenario ${Number(path[1]) + 1}`;
+  const name = isPath ? value : inlineName;
   const read = Buffer.isBuffer(content) ? packedTable(name, content, format) : largeTable(name, content, format);
-  return read.ok
-    ? { table: read.value }
-    : {
-        findings: [
-          { path: place, at: isPath ? 'value' : 'key', message: isPath ? `the file ${read.message}` : read.message },
-        ],
-      };
+  if (read.ok) return { table: read.value };
+  const message = isPath ? `the file ${read.message}` : read.message;
+  return { findings: [{ path: place, at: isPath ? 'value' : 'key', message }] };
 }
 
 /** Returns how a `dataFile` is read, or null if it names an unknown encoding, which the schema reports. */
@@ -124,7 +120,7 @@ function largeTable(
   { format, encoding }: DataFormat,
 ): ParseResult<DataTable> {
   const read = tables.find((each) => each.format === format && each.encoding === encoding)?.read;
-  if (read === undefined) return { ok: false, message: 'was not read in this format; start the command again' };
+  if (read === undefined) return refused('was not read in this format; start the command again');
   if (!read.ok) return read;
   return { ok: true, value: { name, ...read.value, rows: '', large: { file: position, format, encoding } } };
 }

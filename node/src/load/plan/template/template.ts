@@ -97,6 +97,10 @@ export function variablesOf(template: Template): readonly string[] {
   ];
 }
 
+/** Returns the text of a template with `sample` for each variable, to check its syntax before the values are known. */
+export const sampleText = (template: Template, sample = '1'): string =>
+  template.map((part) => (typeof part === 'string' ? part : sample)).join('');
+
 /** Lists the texts in the `${...}` of a template. */
 export const placeholdersOf = (template: Template): readonly string[] =>
   template.flatMap((part) => (typeof part === 'string' ? [] : [part.variable]));

@@ -95,7 +95,6 @@ function requestTemplates({ path, queryParams, headers, body, content }: Step): 
 function textsOf(content: RequestContent | undefined): readonly string[] {
   switch (content?.type) {
     case undefined:
-      return [];
     case 'file':
       return [];
     case 'json':

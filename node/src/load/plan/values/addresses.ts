@@ -1,7 +1,7 @@
 import { planLimits } from '../limits.ts';
 import type { Plan } from '../plan.ts';
-import { isSecretName, scanTemplate, type Template } from '../template/template.ts';
-import { clip, type ParseResult } from './units.ts';
+import { isSecretName, scanTemplate, type Template, sampleText } from '../template/template.ts';
+import { clip, type ParseResult, refused } from './units.ts';
 
 /**
  * Parses `host:address:port`: requests to that host connect to this address and port. An IPv6 address goes in brackets.
@@ -9,14 +9,14 @@ import { clip, type ParseResult } from './units.ts';
 export function parseResolveTarget(text: string): ParseResult<NonNullable<Plan['resolve']>> {
   const example = 'write, for example, shop.example:10.0.0.7:8443 or shop.example:[fd00::7]:8443';
   const match = /^([^:[\]\s]+):(?:\[([^[\]\s]+)\]|([^:[\]\s]+)):(\d+)$/.exec(text.trim());
-  if (match === null) return { ok: false, message: `"${clip(text)}" is not host:address:port; ${example}` };
+  if (match === null) return refused(`"${clip(text)}" is not host:address:port; ${example}`);
   const [, host, ipv6, ipv4, portText] = match;
   const address = ipv6 ?? ipv4!;
   if (ipv6 === undefined ? !isIpv4(address) : !isIpv6(address)) {
-    return { ok: false, message: `"${clip(address)}" is not an IP address; ${example}` };
+    return refused(`"${clip(address)}" is not an IP address; ${example}`);
   }
   const message = portProblem(portText!);
-  if (message !== null) return { ok: false, message };
+  if (message !== null) return refused(message);
   return { ok: true, value: { host: host!.toLowerCase(), address, port: Number(portText) } };
 }
 
@@ -59,7 +59,7 @@ export function proxyProblem(text: string): string | null {
   return null;
 }
 
-/** Returns the URL of the request that opens a WebSocket. */
+/** Converts a ws:// or wss:// URL to the HTTP URL of its opening request. Leaves other paths unchanged. */
 export const asHttpUrl = (path: string): string => path.replace(/^ws(?=s?:\/\/)/i, 'http');
 
 /**
@@ -68,8 +68,7 @@ export const asHttpUrl = (path: string): string => path.replace(/^ws(?=s?:\/\/)/
  */
 export function pathProblem(template: string): string | null {
   if (template.length > planLimits.pathLength) return `is longer than ${planLimits.pathLength} characters; shorten it`;
-  const { parts } = scanTemplate(template);
-  const text = parts.map((part) => (typeof part === 'string' ? part : '1')).join('');
+  const text = sampleText(scanTemplate(template).parts);
   if (/[\s\p{Cc}\p{Cs}]/u.test(text))
     return 'contains spaces, line breaks or control characters; write %20 for a space';
   if (text.includes('#')) return 'contains a fragment, which HTTP clients never send; write %23 for a literal #';

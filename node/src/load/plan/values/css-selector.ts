@@ -1,6 +1,6 @@
 import { parse, SelectorType, type Selector } from 'css-what';
 import { planLimits } from '../limits.ts';
-import { scanTemplate } from '../template/template.ts';
+import { scanTemplate, sampleText } from '../template/template.ts';
 import { clip } from './units.ts';
 
 /** Those that make sense in a page that nobody looks at. css-select knows them all. */
@@ -27,9 +27,7 @@ export function cssSelectorProblem(text: string): string | null {
   if (text.length > planLimits.expressionLength)
     return `is longer than ${planLimits.expressionLength} characters; write a shorter selector`;
   try {
-    // The values of variables are not known yet.
-    const example = scanTemplate(text).parts.map((part) => (typeof part === 'string' ? part : 'a'));
-    const unknown = unknownIn(parse(example.join('')));
+    const unknown = unknownIn(parse(sampleText(scanTemplate(text).parts, 'a')));
     if (unknown === null) return null;
     const known = [...pseudoClasses, ...withPosition, ...withText, ...withSelector].map((name) => `:${name}`);
     return `contains ${clip(unknown, 30)}, which is not supported; use ${known.join(', ')}`;

@@ -1,5 +1,5 @@
 import type { NameValue } from '../plan.ts';
-import type { ParseResult } from './units.ts';
+import { type ParseResult, refused } from './units.ts';
 
 /** Returns whether the name is a token (RFC 9110, section 5.6.2). */
 export function isHeaderName(name: string): boolean {
@@ -43,12 +43,12 @@ export function parseCustomHeaders(text: string): ParseResult<readonly NameValue
     const header = `header ${index + 1}`;
     const colon = pair.indexOf(':');
     const remedy = 'write Name:Value pairs separated by commas, and \\, for a comma inside a value';
-    if (colon === -1) return { ok: false, message: `${header} has no colon; ${remedy}` };
+    if (colon === -1) return refused(`${header} has no colon; ${remedy}`);
     const name = pair.slice(0, colon).trim();
-    if (name === '') return { ok: false, message: `${header} has no name before the colon; ${remedy}` };
+    if (name === '') return refused(`${header} has no name before the colon; ${remedy}`);
     const value = pair.slice(colon + 1).trim();
     const problem = headerProblem(name, value, header);
-    if (problem !== null) return { ok: false, message: problem };
+    if (problem !== null) return refused(problem);
     headers.delete(name.toLowerCase());
     headers.set(name.toLowerCase(), { name, value });
   }

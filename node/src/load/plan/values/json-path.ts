@@ -1,7 +1,7 @@
 import parse from 'jsonpath-rfc9535/parser';
 import { planLimits } from '../limits.ts';
-import { scanTemplate } from '../template/template.ts';
-import { clip, type ParseResult } from './units.ts';
+import { scanTemplate, sampleText } from '../template/template.ts';
+import { clip, type ParseResult, refused } from './units.ts';
 
 /**
  * Parses a JSONPath (RFC 9535), which may contain variables. Like other tools, it accepts a hyphen in a name, as in
@@ -29,14 +29,7 @@ function problemOf(path: string): string | null {
     return `${quoted} has more than ${maxOpenParentheses} opening parentheses; write a simpler filter`;
   }
   try {
-    // The values of variables are not known yet.
-    const call = matchingCall(
-      parse(
-        scanTemplate(path)
-          .parts.map((part) => (typeof part === 'string' ? part : '1'))
-          .join(''),
-      ),
-    );
+    const call = matchingCall(parse(sampleText(scanTemplate(path).parts)));
     return call === null
       ? null
       : `${quoted} calls ${call}(), which is not supported yet; use a bodyMatches assertion instead`;
@@ -79,5 +72,3 @@ function matchingCall(node: unknown): string | null {
  * opening parentheses, not to the nesting depth, because a parenthesis inside a string would distort the depth.
  */
 const maxOpenParentheses = 8;
-
-const refused = (message: string): { readonly ok: false; readonly message: string } => ({ ok: false, message });

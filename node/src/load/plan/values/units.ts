@@ -2,9 +2,10 @@ import { visibleText } from '../../../lib/escape/terminal.ts';
 import { planLimits } from '../limits.ts';
 
 /** The parsed value, or a message that says why the text was refused. */
-export type ParseResult<T> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly message: string };
+export type ParseResult<T> = { readonly ok: true; readonly value: T } | ParseFailure;
+export type ParseFailure = { readonly ok: false; readonly message: string };
+
+export const refused = (message: string): ParseFailure => ({ ok: false, message });
 
 const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const bytesPerUnit: Readonly<Record<string, number>> = { B: 1, KB: 1024, MB: 1024 * 1024 };
@@ -87,8 +88,4 @@ export function shortName(name: string | null): string | null {
 export function clipWord(text: string): string {
   const word = /^[^\s:=,;]*/.exec(text)![0];
   return clip(word === text ? text : `${word}...`);
-}
-
-function refused(message: string): { readonly ok: false; readonly message: string } {
-  return { ok: false, message };
 }

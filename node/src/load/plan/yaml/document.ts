@@ -111,20 +111,17 @@ class DocumentReader {
     this.#setOrigin(path, { key, value: node, children: new Map() });
     if (++this.#values > planLimits.values) {
       // Report this once, and leave out the remaining values, since the plan is refused anyway.
-      if (this.#values === planLimits.values + 1) {
-        this.findings.push({
-          path,
-          message: `the plan has more than ${planLimits.values} values once its aliases are expanded; make it shorter`,
-        });
-      }
-      return null;
+      if (this.#values > planLimits.values + 1) return null;
+      return this.#refuse(
+        path,
+        `the plan has more than ${planLimits.values} values once its aliases are expanded; make it shorter`,
+      );
     }
     if (path.length > planLimits.nestingDepth) {
-      this.findings.push({
+      return this.#refuse(
         path,
-        message: `nested more than ${planLimits.nestingDepth} levels deep once the aliases are expanded; write fewer levels`,
-      });
-      return null;
+        `nested more than ${planLimits.nestingDepth} levels deep once the aliases are expanded; write fewer levels`,
+      );
     }
     if (isAlias(node)) return this.#readAlias(node, path, key);
     if (node?.anchor !== undefined && this.#aliasDepth === 0) {
@@ -155,6 +152,12 @@ class DocumentReader {
     return origin;
   }
 
+  /** Reports a value that cannot be read, and returns null in its place. */
+  #refuse(path: Path, message: string): null {
+    this.findings.push({ path, message });
+    return null;
+  }
+
   #setOrigin(path: Path, origin: Origin): void {
     const last = path.at(-1);
     if (last === undefined) this.#root = origin;
@@ -177,19 +180,13 @@ class DocumentReader {
   #readAlias(alias: Alias, path: Path, key: Node | null): unknown {
     const target = this.#targets.get(alias) ?? this.#anchors.get(alias.source);
     if (target === undefined) {
-      this.findings.push({
+      return this.#refuse(
         path,
-        message:
-          'this alias has no anchor; write &name before the value it stands for, or put text that starts with * in quotes',
-      });
-      return null;
+        'this alias has no anchor; write &name before the value it stands for, or put text that starts with * in quotes',
+      );
     }
     if (this.#open.has(target)) {
-      this.findings.push({
-        path,
-        message: 'this alias is part of the value it stands for; write the value out',
-      });
-      return null;
+      return this.#refuse(path, 'this alias is part of the value it stands for; write the value out');
     }
     this.#targets.set(alias, target);
     this.#aliasDepth++;
@@ -211,11 +208,7 @@ class DocumentReader {
       if (name === '__proto__') {
         this.findings.push({ path: childPath, offset, message: 'this key is not allowed; rename it' });
       } else if (Object.hasOwn(value, name)) {
-        this.findings.push({
-          path: childPath,
-          offset,
-          message: 'duplicate key; remove one of them',
-        });
+        this.findings.push({ path: childPath, offset, message: 'duplicate key; remove one of them' });
       } else {
         value[name] = this.read(child, childPath, key);
       }

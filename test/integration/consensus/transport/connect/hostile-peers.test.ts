@@ -4,7 +4,7 @@ import * as grpc from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../../../../node/src/consensus/transport/codec/codec.ts';
 import { protocolVersion, type WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
-import { spareConnections } from '../../../../../node/src/consensus/transport/connect/unproven-limit.ts';
+import { spareConnections } from '../../../../../node/src/consensus/transport/connect/listener.ts';
 import { createGrpcTransport } from '../../../../../node/src/consensus/transport/create-transport.ts';
 import { connectPath } from '../../../../../node/src/consensus/transport/grpc/peer-service.ts';
 import { grpcWire } from '../../../../../node/src/consensus/transport/grpc/wire.ts';

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { onPortClosed } from '../../../../../node/src/consensus/transport/connect/port-probe.ts';
+import { onPortClosed } from '../../../../../node/src/consensus/transport/connect/dial.ts';
 
 let server: Server | null = null;
 afterEach(() => {

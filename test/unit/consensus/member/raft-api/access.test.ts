@@ -1,6 +1,6 @@
 import { Metadata } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import { accessProblem } from '../../../../../node/src/consensus/member/raft-api/access.ts';
+import { accessProblem } from '../../../../../node/src/consensus/member/raft-api/client-services.ts';
 
 const token = 'a-token-for-this-test';
 const metadata = new Metadata();

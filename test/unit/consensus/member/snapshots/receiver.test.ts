@@ -3,7 +3,8 @@ import { SnapshotReceiver } from '../../../../../node/src/consensus/member/snaps
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
 import { MemorySnapshotStore } from '../../../../support/memory-stores/memory-snapshot-store.ts';
-import { decodeSnapshotFile, SnapshotEncoder } from '../../../../../node/src/consensus/storage/snapshot/format.ts';
+import { SnapshotEncoder } from '../../../../../node/src/consensus/storage/snapshot/format.ts';
+import { decodeSnapshotFile } from '../../../../support/memory-stores/decode-snapshot-file.ts';
 import { createFileSnapshotStore } from '../../../../../node/src/consensus/storage/snapshot/file-snapshot-store.ts';
 import type { SnapshotStore } from '../../../../../node/src/consensus/storage/snapshot-store.ts';
 import type { PeerFrame, SnapshotChunk } from '../../../../../node/src/consensus/transport/transport.ts';

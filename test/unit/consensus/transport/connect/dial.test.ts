@@ -1,6 +1,5 @@
 import { afterAll, expect, it, vi } from 'vitest';
-import { dial } from '../../../../../node/src/consensus/transport/connect/dial.ts';
-import { onPortClosed } from '../../../../../node/src/consensus/transport/connect/port-probe.ts';
+import { dial, onPortClosed } from '../../../../../node/src/consensus/transport/connect/dial.ts';
 import { tcpWire } from '../../../../../node/src/consensus/transport/tcp/wire.ts';
 import { TlsClient } from '../../../../../node/src/consensus/transport/tls/mutual-tls.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';

@@ -4,7 +4,7 @@ import {
   connectionToDrop,
   maxUnknownHosts,
   spareConnections,
-} from '../../../../../node/src/consensus/transport/connect/unproven-limit.ts';
+} from '../../../../../node/src/consensus/transport/connect/listener.ts';
 
 /** With TLS, between distant regions: four round trips of 300 ms. */
 const handshakeMs = 1_200;

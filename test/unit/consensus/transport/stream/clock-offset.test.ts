@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Pong } from '../../../../../node/src/consensus/transport/codec/frames.ts';
-import { ClockOffsetEstimator } from '../../../../../node/src/consensus/transport/stream/clock-offset.ts';
+import { ClockOffsetEstimator } from '../../../../../node/src/consensus/transport/stream/outbound-link.ts';
 
 /**
  * Returns the pong and its arrival time for an exchange with these delays and a peer whose clock is `offsetMs` ahead.

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../../../../node/src/consensus/transport/codec/codec.ts';
 import type { Pong } from '../../../../../node/src/consensus/transport/codec/frames.ts';
-import { ClockOffsetEstimator } from '../../../../../node/src/consensus/transport/stream/clock-offset.ts';
+import { ClockOffsetEstimator } from '../../../../../node/src/consensus/transport/stream/outbound-link.ts';
 import { InboundLink } from '../../../../../node/src/consensus/transport/stream/inbound-link.ts';
 import { pingIntervalMs } from '../../../../../node/src/consensus/transport/stream/liveness.ts';
 import { PeerStream } from '../../../../../node/src/consensus/transport/stream/peer-stream.ts';

@@ -82,7 +82,7 @@ export function compileSet(values: readonly NameValue[]): (variables: Variables)
   };
 }
 
-/** An event of a stream, or a message of a WebSocket or of gRPC, as conditions see it. */
+/** An event or a message that a step has received, as conditions see it. */
 export class Message implements Subject {
   readonly body: string;
   readonly type: string;

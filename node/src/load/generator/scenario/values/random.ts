@@ -23,3 +23,32 @@ export function alphanumericBytes(length: number, random: Random): Buffer {
   for (let at = 0; at < length; at++) bytes[at] = alphabet[Math.floor(random() * alphabet.length)]!;
   return bytes;
 }
+
+/**
+ * The random numbers of one iteration, by sfc32. Its 128 bits of state hold the whole seed and the whole number of the
+ * iteration, so no two iterations have the same sequence. It is not for secrets.
+ */
+export class IterationRandom {
+  readonly #state: Int32Array;
+
+  constructor(seed: number, iteration: number) {
+    this.#state = Int32Array.of(iteration, iteration / 2 ** 32, seed, seed / 2 ** 32 + 1);
+    // Neighbouring iterations differ in a single bit, which takes some rounds to spread.
+    for (let round = 0; round < 15; round++) this.#nextWord();
+  }
+
+  /** Returns a number in [0, 1) with 53 random bits. */
+  next(): number {
+    return ((this.#nextWord() >>> 11) * 2 ** 32 + (this.#nextWord() >>> 0)) / 2 ** 53;
+  }
+
+  #nextWord(): number {
+    const state = this.#state;
+    const [b, c] = [state[1]!, state[2]!];
+    const word = (state[0]! + b + state[3]!++) | 0;
+    state[0] = b ^ (b >>> 9);
+    state[1] = c + (c << 3);
+    state[2] = ((c << 21) | (c >>> 11)) + word;
+    return word;
+  }
+}

@@ -6,7 +6,7 @@ import { maskExpression } from '../../../secrets/mask-expression.ts';
 import type { SecretValues } from '../../../plan/secrets.ts';
 import { isExpression, placeholdersOf, type Template } from '../../../plan/template/template.ts';
 import { clip } from '../../../plan/values/units.ts';
-import { IterationRandom } from './iteration-random.ts';
+import { IterationRandom } from './random.ts';
 
 export type { Value };
 

@@ -23,12 +23,8 @@ export function oddRows(table: Pick<IndexedTable, 'row' | 'rowCount'>): readonly
   const texts = rows.map((cells) => cells.map(({ text }) => text.slice(0, 100).trim()));
   return (['first', 'last'] as const).flatMap((place) => {
     const [row, ...others] = place === 'first' ? texts : texts.toReversed();
-    const columns = row!.map((value, at) =>
-      compared(
-        value,
-        others.map((cells) => cells[at]!),
-      ),
-    );
+    const columnAt = (at: number): readonly string[] => others.map((cells) => cells[at]!);
+    const columns = row!.map((value, at) => compared(value, columnAt(at)));
     const looksLike = likenessOf(columns, others.length);
     return looksLike === null
       ? []
@@ -74,11 +70,9 @@ function compared(value: string, others: readonly string[]): Comparison {
 
 function likenessOf(columns: readonly Comparison[], otherRows: number): OddRow['looksLike'] | null {
   const count = (test: (column: Comparison) => boolean): number => columns.filter(test).length;
-  const [breaks, gaps, sums] = [
-    count((each) => each.breaksForm),
-    count((each) => each.isOnlyGap),
-    count((each) => each.isSum),
-  ];
+  const breaks = count((each) => each.breaksForm);
+  const gaps = count((each) => each.isOnlyGap);
+  const sums = count((each) => each.isSum);
   if (otherRows >= 3 && gaps + breaks > 0 && columns.every(({ value }) => /^[-=]{3,}$/.test(value)))
     return 'a dividing line';
   if (count((each) => each.isLabel) > 0 && breaks + gaps + sums + count((each) => each.isLargest) > 0) return 'totals';
