@@ -16,11 +16,13 @@ export function separatorOf(text: string): string {
   return separators[counts.indexOf(Math.max(...counts))]!;
 }
 
-export const noHeader = 'is empty; the first row must name the columns';
-export const noRows = 'has no rows below the names of its columns';
-
-export const strayQuote = (line: number): string =>
-  `has a quotation mark in line ${line} that does not enclose a whole value; put the value in quotes and double each quotation mark in it`;
+/** What both readers say about a file that they refuse. */
+export const csvProblems = {
+  noHeader: 'is empty; the first row must name the columns',
+  noRows: 'has no rows below the names of its columns',
+  strayQuote: (line: number): string =>
+    `has a quotation mark in line ${line} that does not enclose a whole value; put the value in quotes and double each quotation mark in it`,
+};
 
 /** Returns the position of the first value of a row whose column has no name, or -1. */
 export const unnamedCell = (cells: readonly string[], columns: readonly string[]): number =>

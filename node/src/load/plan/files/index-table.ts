@@ -4,15 +4,7 @@ import { decodeText, toUtf8 } from './decode-text.ts';
 import { readJson } from './read-json.ts';
 import { type IndexedTable, packTable, TableRows, columnsOf } from './table.ts';
 import { planLimits } from '../limits.ts';
-import {
-  declaredSeparator,
-  noHeader,
-  noRows,
-  separatorOf,
-  strayQuote,
-  unnamedCell,
-  unnamedValue,
-} from './csv-rules.ts';
+import { declaredSeparator, separatorOf, unnamedCell, unnamedValue, csvProblems } from './csv-rules.ts';
 
 /** Reads a large data file. The result may keep `bytes`. It is faster if the file has passed this before. */
 export function indexTable(
@@ -66,7 +58,7 @@ export function indexCsv(bytes: Buffer, isChecked = false): ParseResult<IndexedT
     if (end - start > maxRowBytes)
       return refused(`has a row of more than 16 MiB in line ${lineAt(bytes, start)}; check its quotation marks`);
     const cells = split(bytes.toString('utf8', start, end));
-    if (cells === null) return refused(strayQuote(lineAt(bytes, start)));
+    if (cells === null) return refused(csvProblems.strayQuote(lineAt(bytes, start)));
     if (cells.every((cell) => cell === '')) continue;
     if (names === null) {
       const columns = columnsOf(cells);
@@ -80,8 +72,8 @@ export function indexCsv(bytes: Buffer, isChecked = false): ParseResult<IndexedT
       return refused(`has more than ${planLimits.rows / 1e6} million rows; remove some`);
     add(start);
   }
-  if (names === null) return refused(noHeader);
-  if (rowCount === 0) return refused(noRows);
+  if (names === null) return refused(csvProblems.noHeader);
+  if (rowCount === 0) return refused(csvProblems.noRows);
   const used = names.flatMap((name, index) => (name === '' ? [] : [index]));
   const row: IndexedTable['row'] = (index) => {
     const cells = split(bytes.toString('utf8', starts[index], endOfRow(bytes, starts[index]!)))!;

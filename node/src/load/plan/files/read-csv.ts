@@ -1,15 +1,7 @@
 import { CsvError, parse } from 'csv-parse/sync';
 import { type ParseResult, refused } from '../values/units.ts';
 import { cellsProblem, columnsOf, type ReadTable } from './table.ts';
-import {
-  declaredSeparator,
-  noHeader,
-  noRows,
-  separatorOf,
-  strayQuote,
-  unnamedCell,
-  unnamedValue,
-} from './csv-rules.ts';
+import { declaredSeparator, separatorOf, unnamedCell, unnamedValue, csvProblems } from './csv-rules.ts';
 
 interface Line {
   readonly cells: readonly string[];
@@ -30,8 +22,8 @@ export function readCsv(text: string): ParseResult<ReadTable> {
   const lines = linesOf(content, declared ?? separatorOf(content));
   if (!lines.ok) return lines;
   const [header, ...rows] = lines.value.filter(({ cells }) => cells.some((cell) => cell !== ''));
-  if (header === undefined) return refused(noHeader);
-  if (rows.length === 0) return refused(noRows);
+  if (header === undefined) return refused(csvProblems.noHeader);
+  if (rows.length === 0) return refused(csvProblems.noRows);
   const columns = columnsOf(header.cells);
   if (!columns.ok) return columns;
   const used = columns.value.flatMap((name, index) => (name === '' ? [] : [index]));
@@ -67,7 +59,7 @@ function linesOf(text: string, separator: string): ParseResult<readonly Line[]> 
   } catch (error) {
     if (!(error instanceof CsvError)) throw error;
     const line = (error as unknown as { readonly lines?: number }).lines ?? 1;
-    return refused(strayQuote(line));
+    return refused(csvProblems.strayQuote(line));
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
   }

@@ -4,9 +4,8 @@ import { namesIn } from '../template/expression-text.ts';
 import { planLimits } from '../limits.ts';
 import { keepOnlyLikelyVariables } from '../template/literal-text.ts';
 import type { Finding, Path } from '../problems.ts';
-import { scanRegexTemplate } from '../template/regex-template.ts';
+import { scanRegexTemplate, isExpression, isSecretName, placeholdersOf, scanTemplate } from '../template/template.ts';
 import type { PlacedTemplate } from './request-rules.ts';
-import { isExpression, isSecretName, placeholdersOf, scanTemplate } from '../template/template.ts';
 import { clip } from '../values/units.ts';
 
 /** The variables at some place of the plan. */

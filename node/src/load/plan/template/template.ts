@@ -30,6 +30,11 @@ export const isSecretName = (name: string): boolean => /^(?:env|secret)\.[A-Za-z
 /** Returns whether the text in `${...}` is an expression, and not just the name of a variable or a secret. */
 export const isExpression = (text: string): boolean => !isVariableName(text) && !isSecretName(text);
 
+export interface ScannedTemplate {
+  readonly parts: Template;
+  readonly problems: readonly TemplateProblem[];
+}
+
 export interface TemplateProblem {
   /** The part of the text that causes the problem. It may belong to a header or a body, so no message quotes it. */
   readonly fragment: string;
@@ -41,10 +46,7 @@ export interface TemplateProblem {
  * `$name`. The Rust tool replaces `$name` too, which turns `$id_token` into the value of `id` followed by `_token`, and
  * corrupts GraphQL queries.
  */
-export function scanTemplate(text: string): {
-  readonly parts: Template;
-  readonly problems: readonly TemplateProblem[];
-} {
+export function scanTemplate(text: string): ScannedTemplate {
   const parts: (string | { readonly variable: string })[] = [];
   const problems: TemplateProblem[] = [];
   let literal = '';
@@ -110,4 +112,16 @@ function problemOf(start: string, name: string | null): TemplateProblem | null {
   if (name === null) return { fragment: start, message: `a "\${" has no closing brace; write \${name}, ${literally}` };
   if (name.trim() !== '') return null;
   return { fragment: `\${${name}}`, message: `"\${}" does not name a variable; write \${name}, ${literally}` };
+}
+
+/**
+ * Splits a regular expression that may contain variables, as `scanTemplate` does with other text. After a backslash, a
+ * dollar sign is a character like any other: in `\$${price}`, the variable `price` follows a literal dollar sign, and
+ * `\${2}` stands for two of them.
+ */
+export function scanRegexTemplate(text: string): ScannedTemplate {
+  const pieces = text
+    .split(/(\\[^])/)
+    .map((piece) => (piece.startsWith('\\') ? { parts: [piece], problems: [] } : scanTemplate(piece)));
+  return { parts: pieces.flatMap(({ parts }) => parts), problems: pieces.flatMap(({ problems }) => problems) };
 }

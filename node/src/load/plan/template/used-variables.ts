@@ -2,8 +2,14 @@ import { namesIn, newerFunctionNames, responseFieldsIn } from './expression-text
 import { isRepeatedStep, nodesOf, sequencesOf } from '../flow.ts';
 import { withLiteralText } from './literal-text.ts';
 import type { Assertion, Auth, Extraction, FlowNode, Plan, RequestContent, Step } from '../plan.ts';
-import { scanRegexTemplate } from './regex-template.ts';
-import { isExpression, placeholdersOf, scanTemplate, variablesOf, type Template } from './template.ts';
+import {
+  scanRegexTemplate,
+  isExpression,
+  placeholdersOf,
+  scanTemplate,
+  variablesOf,
+  type Template,
+} from './template.ts';
 
 /** The name under which a condition sees what a step has received. */
 export type Binding = 'response' | 'event' | 'message';

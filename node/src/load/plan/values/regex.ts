@@ -1,8 +1,7 @@
 import { RE2JS } from 're2js';
 import { planLimits } from '../limits.ts';
-import { scanRegexTemplate } from '../template/regex-template.ts';
+import { scanRegexTemplate, sampleText } from '../template/template.ts';
 import { clip, type ParseResult, refused } from './units.ts';
-import { sampleText } from '../template/template.ts';
 
 /**
  * Compiles the regular expression of an assertion or extraction. Like the Rust tool, tutti uses the RE2 dialect, which

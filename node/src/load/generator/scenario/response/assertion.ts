@@ -14,6 +14,7 @@ import { compileJsonPath, describeMatches } from './json-path.ts';
 import { compileRegexTemplate } from './regex.ts';
 import type { ResponseView } from './response-view.ts';
 import { isStatic } from '../values/variables.ts';
+import { hasMatch } from '../../../../lib/text/regex-search.ts';
 
 /** An assertion, ready to judge responses. */
 export interface CompiledAssertion extends Omit<Check, 'holds' | 'found'> {
@@ -80,7 +81,9 @@ function compileCheck(assertion: Assertion, binding: Binding): Check {
       return bodyCheck(({ body, variables }) => {
         const regex = regexFor(variables);
         if (regex === null) return variables.problem;
-        return regex.ok ? regex.value.test(body) : `with the values of its variables, the expression ${regex.message}`;
+        return regex.ok
+          ? hasMatch(regex.value, body)
+          : `with the values of its variables, the expression ${regex.message}`;
       });
     }
     case 'jsonPath':

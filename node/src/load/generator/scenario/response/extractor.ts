@@ -8,6 +8,7 @@ import { compileJsonPath, describeMatches } from './json-path.ts';
 import { compileRegexTemplate } from './regex.ts';
 import type { ResponseView } from './response-view.ts';
 import type { Value, Variables } from '../values/variables.ts';
+import { findMatches } from '../../../../lib/text/regex-search.ts';
 
 /** Returns null if the response has no such value, and a number if that many match instead of one. */
 type Find = (view: ResponseView) => Value | number | null;
@@ -118,7 +119,7 @@ function compileExtraction(extraction: Extraction): Find {
       return ({ body, variables }) => {
         const regex = regexFor(variables);
         if (regex?.ok !== true) return null;
-        return choose(regex.value.find(body, takesAll ? maxMatches : 1), asText, variables);
+        return choose(findMatches(regex.value, body, takesAll ? maxMatches : 1), asText, variables);
       };
     }
     case 'css': {

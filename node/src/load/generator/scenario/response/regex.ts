@@ -1,45 +1,27 @@
 import { RE2JS } from 're2js';
 import { planLimits } from '../../../plan/limits.ts';
 import { compileRegex, regexProblem } from '../../../plan/values/regex.ts';
-import { scanRegexTemplate } from '../../../plan/template/regex-template.ts';
+import { scanRegexTemplate } from '../../../plan/template/template.ts';
 import type { ParseResult } from '../../../plan/values/units.ts';
 import { TuttiError } from '../../../../lib/errors.ts';
-import { findMatches, hasMatch } from '../../../../lib/text/regex-search.ts';
 import type { Variables } from '../values/variables.ts';
-
-/** Both methods throw LimitExceeded if the search takes too much work. */
-export interface Regex {
-  test(text: string): boolean;
-  /** Returns the first group of up to `max` matches, or the whole matches if there is no group. */
-  find(text: string, max: number): readonly string[];
-}
 
 /**
  * Compiles a regular expression that may contain variables, whose values match literally. The result is null if a
  * variable is not set. Throws PLAN_INVALID for an expression that validation would refuse.
  */
-export function compileRegexTemplate(text: string): (variables: Variables) => ParseResult<Regex> | null {
+export function compileRegexTemplate(text: string): (variables: Variables) => ParseResult<RE2JS> | null {
   const problem = regexProblem(text);
   if (problem !== null) throw new TuttiError('PLAN_INVALID', problem);
   const template = scanRegexTemplate(text).parts;
-  let last: { readonly text: string; readonly regex: ParseResult<Regex> } | null = null;
+  let last: { readonly text: string; readonly regex: ParseResult<RE2JS> } | null = null;
   return (variables) => {
     const rendered = variables.render(template, quote);
     if (rendered === null) return null;
-    if (last?.text !== rendered) last = { text: rendered, regex: compile(rendered) };
+    if (last?.text !== rendered) last = { text: rendered, regex: compileRegex(rendered) };
     return last.regex;
   };
 }
 
 /** The expression is refused if a value is longer than the limit, so the rest need not be quoted. */
 const quote = (value: string): string => RE2JS.quote(value.slice(0, planLimits.expressionLength + 1));
-
-function compile(source: string): ParseResult<Regex> {
-  const compiled = compileRegex(source);
-  if (!compiled.ok) return compiled;
-  const regex = compiled.value;
-  return {
-    ok: true,
-    value: { test: (text) => hasMatch(regex, text), find: (text, max) => findMatches(regex, text, max) },
-  };
-}
