@@ -62,7 +62,7 @@ export default {
     only('load/measure', 'load/plan/', 'load/result/schema/', 'lib/'),
     only('load/secrets', 'load/(plan|measure)/', 'load/result/schema/', 'lib/'),
     only('load/judge', 'load/(plan|measure|result)/', 'lib/'),
-    only('load/result', 'load/(plan|measure|secrets|judge)/', 'lib/'),
+    only('load/result', 'load/(plan|schedule|measure|secrets|judge)/', 'lib/'),
     // Scenarios know protocols only by their interface, and the HTTP client knows nothing of scenarios.
     only(
       'load/generator/scenario',
@@ -77,7 +77,7 @@ export default {
       'lib/',
     ),
     only('load/generator', 'load/(plan|schedule|measure|secrets)/', 'load/result/schema/', 'lib/'),
-    only('load', 'report/', 'settings/', 'lib/'),
+    only('load', 'settings/', 'lib/'),
     only('report', 'load/(plan|measure|secrets|judge|result)/', 'lib/'),
     only('cluster/state', 'load/(plan|schedule|measure|secrets|judge|result)/', 'lib/'),
     only('cluster/coordinator', 'cluster/state/', 'consensus/', 'load/', 'lib/'),

@@ -32,8 +32,6 @@ export function localRunner(generators: string | undefined): Runner {
       sourceAddresses: settings.sourceAddresses,
       allowMetadataAddresses: settings.allowMetadataAddresses,
       googleAudiences: settings.googleAudiences,
-      metricsAddress: null,
-      hostNames: [],
       onProgress: (progress, live) => line.show(progress, live),
     });
   };

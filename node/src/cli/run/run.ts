@@ -81,7 +81,8 @@ function settingsFor(options: RunOptions): ReturnType<typeof readSettings> {
 
 async function run(file: string, options: RunOptions): Promise<void> {
   const settings = settingsFor(options);
-  const metricsToken = settings.metricsAddress === null ? null : readingToken(settings);
+  const { metricsAddress } = settings;
+  const metricsToken = metricsAddress === null ? null : readingToken(settings);
   const { createLog } = await import('../../lib/logger.ts');
   const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
   const { GeneratorLauncher } = await import('../../load/run/generators/generator-launcher.ts');
@@ -94,6 +95,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
   await readSecrets(loaded.plan);
   await checkOutputFiles(options.out);
   const { runStandalone } = await import('../../load/run/standalone.ts');
+  const { tryMetricsPort } = await import('./metrics-port.ts');
   /** Null between the runs of a page. */
   let line: ProgressLine | null = null;
   let isWriting = false;
@@ -133,9 +135,9 @@ async function run(file: string, options: RunOptions): Promise<void> {
       sourceAddresses: settings.sourceAddresses,
       allowMetadataAddresses: settings.allowMetadataAddresses,
       googleAudiences: settings.googleAudiences,
-      metricsAddress: settings.metricsAddress,
-      metricsToken,
-      hostNames: settings.apiHostNames,
+      ...(metricsAddress && {
+        serveMetrics: (current) => tryMetricsPort(log, metricsAddress, settings.apiHostNames, current, metricsToken),
+      }),
       onProgress: (progress, live) => shown.show(progress, live),
     }).finally(() => {
       launcher.closeSpares();

@@ -3,7 +3,9 @@ import { formatOfPlan } from '../../load/plan/plan-shape.ts';
 import { hasNewerTemplates } from '../../load/plan/template/literal-text.ts';
 import { secretsIn } from '../../load/plan/secrets.ts';
 import { hasNewerExpressions, templateExpressions, variablesIn } from '../../load/plan/template/used-variables.ts';
-import { formatOfMeasurements } from '../../load/measure/encoding/newer-fields.ts';
+import { newerFields } from '../../load/measure/encoding/newer-fields.ts';
+import type { ExtraCounter, ExtraTime } from '../../load/measure/extras.ts';
+import type { EncodedMeasurements } from '../../load/measure/measurements.ts';
 import type { CommandBody } from './commands.ts';
 
 /** A version of what the log and snapshots may contain. */
@@ -13,7 +15,7 @@ export interface LogFormat {
   readonly feature: string;
   /**
    * Returns whether a command needs this format for another reason than a key of a plan (plan/plan-shape.ts) or a field
-   * of the measurements (results/newer-fields.ts). This is called for every proposed command, so it must be quick.
+   * of the measurements (newer-fields.ts). This is called for every proposed command, so it must be quick.
    */
   readonly isUsedBy?: (command: CommandBody) => boolean;
 }
@@ -128,6 +130,32 @@ function declaredFormat(command: CommandBody): number {
   if (command.kind === 'submitRun') return formatOfPlan(command.plan);
   if (command.kind !== 'countIntervals') return 0;
   return formatOfMeasurements(command.regions.flatMap(({ measurements }) => measurements));
+}
+
+/** The log format that added each measurement that only some plans have (load/measure/extras.ts). */
+const extraFormats: Readonly<Record<string, number>> = {
+  retries: 20,
+  retriedSteps: 20,
+  succeededGroups: 20,
+  failedGroups: 20,
+  httpVersions: 22,
+  events: 22,
+  firstEvent: 22,
+  noFirstEvent: 22,
+  eventGap: 22,
+  messagesSent: 22,
+  messagesReceived: 22,
+  messagesDropped: 22,
+  closeCodes: 22,
+  openWebSockets: 22,
+} satisfies Record<ExtraCounter | ExtraTime, number>;
+
+/** Returns the oldest log format that has all fields of the measurements, or 0 if every version has them. */
+export function formatOfMeasurements(scenarios: EncodedMeasurements): number {
+  const steps = scenarios.flatMap((scenario) => scenario.steps);
+  const ofFields = [...newerFields].map(([field, format]) => (steps.some((step) => field in step) ? format : 0));
+  const extras = new Set([...scenarios, ...steps].flatMap((each) => Object.keys(each.extras ?? {})));
+  return Math.max(0, ...ofFields, ...[...extras].map((name) => extraFormats[name] ?? 0));
 }
 
 /** Throws DATA_TOO_NEW if this version cannot read the format. `what` names the log entry or the snapshot. */

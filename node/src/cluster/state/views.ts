@@ -1,15 +1,11 @@
 import { arrivalsBefore } from '../../load/schedule/arrivals.ts';
-import { loadChangesIn, meanUsers, termsOf } from '../../load/schedule/load-changes.ts';
-import { responseProgress } from '../../load/result/build/breakdown.ts';
-import { shortName } from '../../load/plan/values/units.ts';
+import { termsOf } from '../../load/schedule/load-changes.ts';
 import type { ReportInput, ReportNode } from '../../load/result/build/build-report.ts';
 import { zeroCounts } from '../../load/measure/measurements.ts';
-import { addCounts, createMeasurements } from '../../load/measure/merge.ts';
-import { buildLiveRun, describeRun } from '../../load/result/live-run.ts';
+import { createMeasurements } from '../../load/measure/merge.ts';
+import { buildLiveRun } from '../../load/result/live-run.ts';
 import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
-import { shareDone } from '../../load/result/share-done.ts';
-import { hooks, hookReports, stageOf, type HookReports } from '../../load/result/build/setup-teardown.ts';
-import { recentFigures } from '../../load/result/build/periods.ts';
+import { hooks } from '../../load/result/build/setup-teardown.ts';
 import { eventsOf } from './events.ts';
 import { currentTerms } from './reducer/load-change.ts';
 import { neverBegan, plannedArrivals, plannedEndMs } from './reducer/settle.ts';
@@ -17,6 +13,7 @@ import { isOver } from './reducer/transitions.ts';
 import { assignedNow, byAgent, everAssigned, isReady } from './by-agent.ts';
 import { standbyOf } from './standby.ts';
 import { agentKey, type AgentProgress, type AgentRef, type LostSpan, type Run } from './state.ts';
+import { progressOf, reportInputOf, type RunTally } from '../../load/result/tally.ts';
 
 /** Returns whether the agent with this key is connected. */
 type IsConnected = (key: string) => boolean;
@@ -27,64 +24,46 @@ const everyone: IsConnected = () => true;
  * without `isConnected`, all of them count as connected.
  */
 export function reportInput(run: Run, isConnected: IsConnected = everyone): ReportInput {
-  const { phase, plan } = run;
-  const stoppedBy = 'stop' in phase ? phase.stop.threshold : undefined;
-  const durationMs = phase.name === 'finished' ? plannedEndMs(run) : measuredMs(run);
-  return {
-    run: {
-      id: run.id,
-      planHash: run.planHash,
-      submission: run.submissionId,
-      planName: plan.metadata.name,
-      tenant: plan.metadata.tenant,
-      state: phase.name,
-      startedAt: run.startedAtUnixMs === null ? null : new Date(run.startedAtUnixMs).toISOString(),
-      durationMs,
-      plannedDurationMs: plan.durationMs,
-      ...describeRun(plan, run.rules),
-      ended: endedOf(run),
-    },
-    plan,
-    settled: isOver(phase),
+  const { phase } = run;
+  return reportInputOf(tallyOf(run, isConnected), phase.name === 'finished' ? plannedEndMs(run) : measuredMs(run), {
     neverBegan: neverBegan(run),
     nodesFiring: phase.name === 'running' ? firingAgents(run, isConnected).length : null,
     outOfContact: outOfContact(run, isConnected),
     planned: plannedArrivals(run),
-    ...onceOf(run),
-    users: plan.load.model === 'concurrent' ? meanUsers(plan, run.tables, durationMs) : null,
-    ...(stoppedBy !== undefined && { stoppedBy }),
     ...(run.connections && { mostConnections: run.connections.most }),
-    regions: run.regions,
     nodes: reportNodes(run),
     missing: run.missing,
     withoutMajority: standstills(run),
     stripeChanges: run.changes,
-    loadChanges: loadChangesIn(run.tables),
     firedPerSecond: perSecond(run, run.firedPerSecond),
     endedPerSecond: perSecond(run, run.endedPerSecond),
-    timeline: run.timeline,
-    reportedSeconds: reportedSeconds(run, isConnected),
     events: eventsOf(run),
-  };
+  });
 }
 
 /** Returns what the page and the terminal draw. The parameters are those of `runProgress`. */
 export function liveRun(run: Run, elapsedMs: number, isConnected: IsConnected): LiveRun {
-  return buildLiveRun(
-    reportInput(run, isConnected),
-    runProgress(run, elapsedMs, isConnected),
-    currentTerms(run),
-    termsOf(run.plan),
-  );
+  const progress = runProgress(run, elapsedMs, isConnected);
+  return buildLiveRun(reportInput(run, isConnected), progress, currentTerms(run), termsOf(run.plan));
 }
 
-function onceOf(run: Run): HookReports {
-  const begun = hooks.flatMap((part) => {
-    if (run[part] === undefined) return [];
-    const { agent, outcome = { state: 'running' } } = run[part];
-    return [[part, { ...outcome, ...(agent && { node: agent.node }) }] as const];
+function tallyOf(run: Run, isConnected: IsConnected): RunTally {
+  const { phase } = run;
+  const begun = hooks.flatMap((hook) => {
+    if (run[hook] === undefined) return [];
+    const { agent, outcome = { state: 'running' } } = run[hook];
+    return [[hook, { ...outcome, ...(agent && { node: agent.node }) }] as const];
   });
-  return hookReports(run.plan, Object.fromEntries(begun), endedOf(run));
+  return {
+    ...run,
+    rules: run.rules,
+    submission: run.submissionId,
+    state: phase.name,
+    ended: phase.name === 'aborted' ? phase.reason : phase.name === 'finished' ? phase.stop.reason : null,
+    hooks: Object.fromEntries(begun),
+    stoppedBy: 'stop' in phase ? phase.stop.threshold : undefined,
+    reportedSeconds: reportedSeconds(run, isConnected),
+  };
 }
 
 function outOfContact(run: Run, isConnected: IsConnected): NonNullable<ReportInput['outOfContact']> {
@@ -150,11 +129,6 @@ function perSecond(run: Run, series: readonly number[]): readonly number[] {
   return spread;
 }
 
-function endedOf({ phase }: Run): string | null {
-  if (phase.name === 'aborted') return phase.reason;
-  return phase.name === 'finished' ? phase.stop.reason : null;
-}
-
 /** Returns every agent that reported intervals and every one that was lost without reporting any. */
 function reportNodes(run: Run): readonly ReportNode[] {
   const lost = new Map<string, LostSpan>(
@@ -165,11 +139,7 @@ function reportNodes(run: Run): readonly ReportNode[] {
   return [
     ...run.agents.map((progress) => reportNode(run, progress, lost.get(agentKey(progress.agent)) ?? null)),
     ...silent.map((span) => reportNode(run, withoutIntervals(span.agent), span)),
-  ].sort(byKey);
-}
-
-function byKey(a: Omit<AgentRef, 'region'>, b: Omit<AgentRef, 'region'>): number {
-  return agentKey(a) < agentKey(b) ? -1 : 1;
+  ].sort((a, b) => (agentKey(a) < agentKey(b) ? -1 : 1));
 }
 
 function withoutIntervals(agent: AgentRef): AgentProgress {
@@ -204,39 +174,18 @@ function reportNode(run: Run, progress: AgentProgress, span: LostSpan | null): R
  * `isConnected`, see `reportInput`.
  */
 export function runProgress(run: Run, elapsedMs: number, isConnected: IsConnected = everyone): RunProgress {
-  const books = zeroCounts();
-  for (const progress of run.agents) addCounts(books, progress.books);
-  const { fired, answered, failed, dropped } = books;
-  const inFlight = run.agents.reduce((sum, progress) => sum + progress.inFlight, 0);
-  const steps = run.regions.flatMap(({ measurements }) => measurements.scenarios.flatMap((scenario) => scenario.steps));
-  const durationMs = run.phase.name === 'aborted' ? run.plan.durationMs : plannedEndMs(run);
   const nodesFiring = firingAgents(run, isOver(run.phase) ? everyone : isConnected).length;
   const standby = standbyOf(run);
   const isSilent = run.phase.name === 'running' && nodesFiring === 0;
-  const recent = isOver(run.phase) ? null : recentFigures(run.timeline.run, reportedSeconds(run, isConnected));
-  const withinMs = Math.min(durationMs, Math.max(0, elapsedMs));
-  return {
-    runId: run.id,
-    state: run.phase.name,
-    reason: endedOf(run),
-    planHash: run.planHash,
-    planName: shortName(run.plan.metadata.name),
-    tenant: run.plan.metadata.tenant,
-    elapsedMs: withinMs,
-    durationMs,
-    ...shareDone(run.plan.load, { elapsedMs: withinMs, durationMs, ended: answered + failed }),
-    ...stageOf(onceOf(run)),
-    iterations: { fired, answered, failed, dropped, inFlight },
-    requests: steps.reduce((sum, step) => sum + step.requests, 0),
-    failedRequests: steps.reduce((sum, step) => sum + step.failed, 0),
+  const progress = progressOf(tallyOf(run, isConnected), run.agents, {
+    elapsedMs,
+    durationMs: run.phase.name === 'aborted' ? run.plan.durationMs : plannedEndMs(run),
     iterationsPerSecond: isSilent ? 0 : (run.firedPerSecond[lastWholeStep(run)] ?? 0) / run.secondsPerStep,
     nodesFiring,
     ...(standby && { standbyPerSecond: standby.ratePerSecond }),
-    ...responseProgress(steps),
     nodes: progressNodes(run),
-    ...(recent && { recent }),
-    ...drainingOf(run, elapsedMs),
-  };
+  });
+  return { ...progress, ...drainingOf(run, elapsedMs) };
 }
 
 function drainingOf(run: Run, elapsedMs: number): Pick<RunProgress, 'draining'> {
@@ -272,12 +221,8 @@ function lastWholeStep(run: Run): number {
 /** Lists each agent that was expected, joined later or reported intervals, once. */
 function progressNodes(run: Run): RunProgress['nodes'] {
   const acknowledged = run.acknowledgements.filter((each) => each.outcome.ok).map((each) => each.agent);
-  const all = new Map(
-    [...run.expected, ...acknowledged, ...run.agents.map((progress) => progress.agent)].map((agent) => [
-      agentKey(agent),
-      agent,
-    ]),
-  );
+  const agents = [...run.expected, ...acknowledged, ...run.agents.map((progress) => progress.agent)];
+  const all = new Map(agents.map((agent) => [agentKey(agent), agent]));
   return [...all]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([key, agent]) => ({

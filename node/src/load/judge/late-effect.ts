@@ -2,6 +2,7 @@ import { isCountStatistic, type Threshold, type TimeStatistic } from '../plan/th
 import type { Histogram } from '../measure/histogram/histogram.ts';
 import type { ThresholdReport } from '../result/schema/report.ts';
 import type { Sample } from './thresholds/sample.ts';
+import { quantileOf } from './thresholds/judge.ts';
 
 /**
  * Tells whether late requests matter to a run's figures. Histograms do not show which times are theirs, so this assumes
@@ -68,6 +69,3 @@ function lowestWithout(
   const ofOthersMs = count < timesUs.count ? timesUs.quantile((rank - 0.5) / timesUs.count) / 1_000 : 0;
   return Math.max(ofOthersMs, actualMs - eachMs);
 }
-
-const quantileOf = (statistic: Exclude<TimeStatistic, 'mean'>): number =>
-  statistic === 'min' ? 0 : statistic === 'max' ? 1 : Number(statistic.slice(1)) / 100;

@@ -19,9 +19,6 @@ import {
   type VerdictInput,
 } from './verdict-input.ts';
 
-const inFlightCause =
-  'because the maximum number was already in flight (the target responds too slowly for this rate, or workers is too low)';
-
 /**
  * Judges whether the measurements describe the load that the plan asks for. Missing data takes precedence over late
  * data, but the verdict lists all reasons.
@@ -30,12 +27,12 @@ export function verdictOf(judged: VerdictInput): Verdict {
   if (judged.neverBegan) return { kind: 'aborted', reasons: [abortReason(judged.run)] };
   const missing = missingReasons(judged);
   const delays = judgeDelays(judged);
-  const own = limitedReasons(judged, delays);
+  const { reasons: own, isOnlyInFlight } = limitedReasons(judged, delays);
   const limited = [...own, ...delays.stallReasons];
   const notes = delays.notes.length > 0 && { notes: delays.notes };
   if (missing.length > 0) return { kind: 'degraded', reasons: [...missing, ...limited], ...notes };
   if (limited.length === 0) return { kind: judged.run.ended === null ? 'running' : 'valid', reasons: [], ...notes };
-  const isInFlight = judged.run.rules !== undefined && own.every((reason) => reason.endsWith(inFlightCause));
+  const isInFlight = judged.run.rules !== undefined && isOnlyInFlight;
   const limitedBy = own.length === 0 ? 'stall' : isInFlight ? 'inFlight' : null;
   return { kind: 'generator-limited', reasons: limited, ...(limitedBy && { limitedBy }), ...notes };
 }
@@ -44,7 +41,11 @@ function abortReason({ ended }: RunReport['run']): string {
   return ended === 'stopped' ? 'it was stopped' : (ended ?? 'no reason given');
 }
 
-function limitedReasons(judged: VerdictInput, { isLate, isReadLate, reasons }: JudgedDelays): readonly string[] {
+/** Returns why the generators did not send the planned load, and whether the in-flight limit is the only reason. */
+function limitedReasons(
+  judged: VerdictInput,
+  { isLate, isReadLate, reasons }: JudgedDelays,
+): { readonly reasons: readonly string[]; readonly isOnlyInFlight: boolean } {
   const { books, localErrors, hasThinkTime } = judged;
   const nodes = usagesOf(judged).map(({ name, usage }) => {
     const excusedMs = weighsDelays(judged) ? (usage.saturatedAfterStallMs ?? 0) : 0;
@@ -65,14 +66,16 @@ function limitedReasons(judged: VerdictInput, { isLate, isReadLate, reasons }: J
     fellBehind: wasSlow || held.length > 0,
     isUnpaced: books.plannedUserMs !== null && !hasThinkTime,
   });
-  return [
+  const hitInFlightLimit = isCauseOfDrops(judged, books.dropped - allShed);
+  const all = [
     ...reasons,
     localErrors.requests > localErrors.of * maxMissingShare &&
       `${ofAll(localErrors.requests, localErrors.of)} requests failed because a generating machine ran out of ` +
         'sockets, ports or memory (raise ulimit -n, or use more machines)',
     hasShed && `${ofAll(shed, due)} planned iterations were dropped because the generators could not keep up`,
-    isCauseOfDrops(judged, books.dropped - allShed) &&
-      `${ofAll(books.dropped - allShed, due)} planned iterations were dropped ${inFlightCause}`,
+    hitInFlightLimit &&
+      `${ofAll(books.dropped - allShed, due)} planned iterations were dropped because the maximum number was ` +
+        'already in flight (the target responds too slowly for this rate, or workers is too low)',
     lacksUsers && `${formatCounted(notStarted, 'user')} never started because the generators could not keep up`,
     ...held,
     lacksSockets &&
@@ -81,6 +84,7 @@ function limitedReasons(judged: VerdictInput, { isLate, isReadLate, reasons }: J
     ...processor,
     ...(wasSlow && processor.length === 0 && !lacksSockets && weighsDelays(judged) ? briefCauses(judged) : []),
   ].filter((reason) => reason !== false);
+  return { reasons: all, isOnlyInFlight: hitInFlightLimit && all.length === 1 };
 }
 
 /** Says why generators fell behind that were never saturated for a whole second. The result is never empty. */

@@ -37,16 +37,15 @@ export function failuresOf(some: Examples, others: Examples): Examples {
 /** Returns whether a later failure would get into `known`. This is quick, because every failure asks it. */
 export function addsToFailures(known: Examples, error: RequestExample['error'], status: number | undefined): boolean {
   let count = 0;
-  let repeats = false;
   let isNew = true;
   for (const each of known) {
     if (each.error !== error) continue;
     if (each.status === status) isNew = false;
     count++;
   }
-  if (count >= maxExamples && isNew)
-    repeats = new Set(known.filter((each) => each.error === error).map((each) => each.status)).size < count;
-  return count < maxExamples || repeats;
+  if (count < maxExamples) return true;
+  // A new status replaces an example that only repeats a status.
+  return isNew && new Set(known.filter((each) => each.error === error).map((each) => each.status)).size < count;
 }
 
 export const withoutBodies = (examples: Examples): Examples => examples.map(({ body: _body, ...example }) => example);

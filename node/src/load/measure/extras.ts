@@ -1,47 +1,15 @@
 import { encodeHistogram } from './encoding/encode-histogram.ts';
 import { Histogram } from './histogram/histogram.ts';
 import { count, histogram, record, unreadable } from './encoding/unchecked.ts';
+import { gauges, kindCounters, kindTimes, type KindCounter } from './kinds/kinds.ts';
 
-/**
- * The counters that only some plans have, each with the format of the log that keeps it (cluster/state/formats.ts).
- * They belong to a step.
- */
-const counterFormats = {
-  /** Requests that repeated a failed attempt. */
-  retries: 20,
-  /** How often the step needed at least one retry. */
-  retriedSteps: 20,
-  /** Responses, with the major version of HTTP as the key. Only for plans with `httpVersion`. */
-  httpVersions: 22,
-  /** The events, lines or messages of streamed responses. */
-  events: 22,
-  messagesSent: 22,
-  messagesReceived: 22,
-  /** Received messages that no step read before newer ones took their place. */
-  messagesDropped: 22,
-  /** WebSockets that were closed, with the close code as the key. */
-  closeCodes: 22,
-  /** A gauge like `waiting`: it goes up and down, and keeps its value from one interval to the next. */
-  openWebSockets: 22,
-};
+// Extras are the measurements that only some plans have. Each kind of step declares its extras in kinds/.
 
-/** The same for times. Those of groups belong to a scenario, and their key is the position in its `groups`. */
-const timeFormats = {
-  succeededGroups: 20,
-  failedGroups: 20,
-  /** From the planned start of the request to the first event of its stream. */
-  firstEvent: 22,
-  /** The waits of streams that timed out, or were cut off by the end of the run, before their first event. */
-  noFirstEvent: 22,
-  eventGap: 22,
-};
+/** The times of groups belong to a scenario. Their key is the position of the group in `groups` of the scenario. */
+const timeNames = ['succeededGroups', 'failedGroups', ...kindTimes] as const;
 
-export type ExtraCounter = keyof typeof counterFormats;
-export type ExtraTime = keyof typeof timeFormats;
-
-const counterNames = Object.keys(counterFormats) as readonly ExtraCounter[];
-const timeNames = Object.keys(timeFormats) as readonly ExtraTime[];
-const formats: Readonly<Record<string, number>> = { ...counterFormats, ...timeFormats };
+export type ExtraCounter = KindCounter;
+export type ExtraTime = (typeof timeNames)[number];
 
 /** Counters and histograms of microseconds, by name and key. Most have only the key 0. */
 export interface Extras {
@@ -91,19 +59,22 @@ export function addExtras(into: HasExtras, { extras }: HasExtras): void {
   for (const [name, byKey] of extras.timesUs) for (const [key, us] of byKey) histogramOf(into, name, key).add(us);
 }
 
-/** Clears all but the gauge. */
+/** Clears everything except the gauges. */
 export function clearExtras(measured: HasExtras): void {
-  if (measured.extras === undefined) return;
-  const open = extraCount(measured, 'openWebSockets');
+  const { extras } = measured;
+  if (extras === undefined) return;
   measured.extras = undefined;
-  if (open !== 0) countExtra(measured, 'openWebSockets', open);
+  for (const name of gauges) {
+    const value = extraCount({ extras }, name);
+    if (value !== 0) countExtra(measured, name, value);
+  }
 }
 
 /** Returns the field `extras`, or nothing if there are none. Equal extras have equal JSON text. */
 export function encodeExtras({ extras }: HasExtras): { readonly extras?: EncodedExtras } {
   if (extras === undefined) return {};
   const tables = [
-    ...counterNames.map((name) => [name, [...(extras.counts.get(name) ?? [])]] as const),
+    ...kindCounters.map((name) => [name, [...(extras.counts.get(name) ?? [])]] as const),
     ...timeNames.map((name) => {
       const byKey = [...(extras.timesUs.get(name) ?? [])];
       return [name, byKey.map(([key, us]) => [key, encodeHistogram(us)] as const)] as const;
@@ -121,19 +92,16 @@ export function decodeExtras(encoded: unknown, at: string): Extras | undefined {
   if (encoded === undefined) return undefined;
   const decoded: HasExtras = {};
   for (const [name, byKey] of Object.entries(record(encoded, at))) {
-    if (!Object.hasOwn(formats, name)) throw unreadable(at, 'unknown measurement');
+    const [counter, time] = [kindCounters.find((each) => each === name), timeNames.find((each) => each === name)];
+    if (counter === undefined && time === undefined) throw unreadable(at, 'unknown measurement');
     for (const [text, value] of Object.entries(record(byKey, at))) {
       const key = count(Number(text), at);
-      if (name in counterFormats) countExtra(decoded, name as ExtraCounter, count(value, at), key);
-      else histogramOf(decoded, name as ExtraTime, key).add(histogram(value, at));
+      if (counter !== undefined) countExtra(decoded, counter, count(value, at), key);
+      else histogramOf(decoded, time!, key).add(histogram(value, at));
     }
   }
   return decoded.extras;
 }
-
-/** Returns the format that keeps these extras, or 0 if there are none. */
-export const formatOfExtras = (extras: EncodedExtras = {}): number =>
-  Math.max(0, ...Object.keys(extras).map((name) => formats[name] ?? 0));
 
 const extrasOf = (measured: HasExtras): Extras => (measured.extras ??= { counts: new Map(), timesUs: new Map() });
 

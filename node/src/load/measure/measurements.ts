@@ -3,7 +3,6 @@ import type { AnswerTimes, Times } from './answer-times.ts';
 import type { EncodedTallies, HasTallies } from './during-load.ts';
 import type { EncodedExtras, HasExtras } from './extras.ts';
 import type { Histogram } from './histogram/histogram.ts';
-import type { IterationCounts } from './iteration-counts.ts';
 import type { Phase } from './phases.ts';
 import type { RequestExample } from '../result/schema/report.ts';
 import type { SparseHistogram } from './histogram/sparse-histogram.ts';
@@ -11,7 +10,6 @@ import type { StepCounts } from './step-counters.ts';
 import type { Usage } from './usage.ts';
 
 export { errorCategories, type ErrorCategory } from '../plan/error-categories.ts';
-export { zeroCounts, type IterationCounts } from './iteration-counts.ts';
 
 /**
  * The measurements of each scenario and step, in the order of the plan, so that merging adds them position by position.
@@ -105,6 +103,42 @@ export interface FailedAssertion {
   readonly example: string;
 }
 
+/**
+ * The number of planned iterations by outcome: planned = fired + dropped + notFired + lost, and fired = answered +
+ * failed + unanswered, where `unanswered` were in flight at the end of the last interval. Closed load models plan
+ * nothing ahead, so only the second equation applies to them.
+ */
+export interface IterationCounts {
+  fired: number;
+  /** Not started, because too many iterations were in flight, or because a generator could not keep up. */
+  dropped: number;
+  /** Not started, because they came due beyond the horizon or before the node joined. */
+  notFired: number;
+  /**
+   * Not started, because a generator died. In closed models, this counts one iteration for each of its users. The
+   * iterations of a lost node are added at the end of the run.
+   */
+  lost: number;
+  answered: number;
+  failed: number;
+  /**
+   * The time, in whole milliseconds and added up over all users, for which users of a closed model were ready but held
+   * back (beyond the horizon or before the node joined). It is in neither equation, because the number of iterations
+   * that did not start in this time is unknown.
+   */
+  heldUserMs: number;
+}
+
+export const zeroCounts = (): IterationCounts => ({
+  fired: 0,
+  dropped: 0,
+  notFired: 0,
+  lost: 0,
+  answered: 0,
+  failed: 0,
+  heldUserMs: 0,
+});
+
 /** The measurements of one second of a run, from a generator or from a node that merged those of its generators. */
 export interface Interval {
   /** The second of the run, counted from 0. It accounts for the arrivals planned in [number, number + 1) s. */
@@ -172,11 +206,20 @@ export interface EncodedStep extends Readonly<Partial<StepCounts>>, EncodedDetai
   /** Omitted if empty. */
   readonly extras?: EncodedExtras;
 }
-export interface EncodedInterval {
-  readonly number: number;
-  readonly final: boolean;
+export interface EncodedInterval extends Omit<Interval, 'books' | 'measurements'> {
   readonly books: Readonly<IterationCounts>;
-  readonly inFlight: number;
   readonly measurements: EncodedMeasurements;
-  readonly usage?: Usage;
+}
+
+/** Returns an object with the counts that are above 0, in the order of `names`. */
+export function countsOf<Name extends string>(
+  names: readonly Name[],
+  countOf: (name: Name) => number,
+): Partial<Record<Name, number>> {
+  const counts: Partial<Record<Name, number>> = {};
+  for (const name of names) {
+    const count = countOf(name);
+    if (count > 0) counts[name] = count;
+  }
+  return counts;
 }

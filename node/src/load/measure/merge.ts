@@ -4,7 +4,13 @@ import { addTallies } from './during-load.ts';
 import { failuresOf, noExamples, slowestOf } from './examples.ts';
 import { addExtras, clearExtras } from './extras.ts';
 import { Histogram } from './histogram/histogram.ts';
-import type { IterationCounts, Measurements, ScenarioMeasurements, StepMeasurements } from './measurements.ts';
+import {
+  type IterationCounts,
+  type Measurements,
+  type ScenarioMeasurements,
+  type StepMeasurements,
+  zeroCounts,
+} from './measurements.ts';
 import { SparseHistogram } from './histogram/sparse-histogram.ts';
 import { stepCounters, stepCounts } from './step-counters.ts';
 
@@ -14,16 +20,8 @@ export interface MeasuredPlan {
 }
 
 const noCounts = stepCounts(() => 0);
-const ownCounts = [
-  'requests',
-  'failed',
-  'assertionsPassed',
-  'assertionsFailed',
-  'bytesSent',
-  'bytesReceived',
-  'notBuilt',
-] as const;
-const clearedCounts = [...ownCounts, ...stepCounters.map(({ name }) => name)];
+const ownCounts = ['requests', 'failed', 'assertionsPassed', 'assertionsFailed', 'bytesSent', 'bytesReceived'] as const;
+const clearedCounts = [...ownCounts, 'notBuilt' as const, ...stepCounters.map(({ name }) => name)];
 
 /** Creates empty measurements in the shape of the plan. */
 export function createMeasurements(plan: MeasuredPlan): Measurements {
@@ -192,16 +190,8 @@ export function sumOfSteps({ scenarios }: Measurements): StepMeasurements {
   return sum;
 }
 
-export const countNames = [
-  'fired',
-  'dropped',
-  'notFired',
-  'lost',
-  'answered',
-  'failed',
-  'heldUserMs',
-] as const satisfies (keyof IterationCounts)[];
+export const countNames = Object.keys(zeroCounts()) as readonly (keyof IterationCounts)[];
 
 export function addCounts(into: IterationCounts, from: Readonly<IterationCounts>): void {
-  for (const line of countNames) into[line] += from[line];
+  for (const name of countNames) into[name] += from[name];
 }

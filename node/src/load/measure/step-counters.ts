@@ -1,7 +1,5 @@
 interface StepCounter {
-  /** The format of the log that keeps it (cluster/state/formats.ts), or null if every version does. */
-  readonly since: number | null;
-  /** Other counters are omitted if they are zero, so that they need their format only then. */
+  /** Without this, the encoded form omits the counter if it is zero. */
   readonly isAlwaysEncoded?: true;
   /** For what explains other errors but is no failed request itself. Tables show `brief` if there is one. */
   readonly loss?: { readonly what: string; readonly meaning: string; readonly brief?: string };
@@ -9,17 +7,15 @@ interface StepCounter {
 
 const counters = {
   extractionsFailed: {
-    since: null,
     isAlwaysEncoded: true,
     loss: { what: 'not extracted', meaning: 'the response had no such value, or several for a JSONPath' },
   },
   /** Requests that were sent again because the target had closed the kept-alive connection. They count as one. */
-  resent: { since: null },
+  resent: {},
   /** Redirects that were followed. `requests` and `statuses` count only the last response of each request. */
-  redirects: { since: 13 },
+  redirects: {},
   /** Cookies that were not kept, because a browser would refuse them. */
   cookiesRefused: {
-    since: 13,
     loss: {
       what: 'cookies refused',
       meaning:

@@ -2,32 +2,13 @@ import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { clip, shortName } from '../plan/values/units.ts';
 import { doubtAbout } from '../judge/compare/obstacles.ts';
-import type { Percentiles, RunReport } from './schema/report.ts';
-import { type Headline, headlineOf } from '../judge/findings/headline.ts';
+import type { RunReport } from './schema/report.ts';
+import { headlineOf } from '../judge/findings/headline.ts';
 import { stepsOf } from './steps.ts';
 import { attemptsOf } from './times.ts';
+import type { KeptRun } from './schema/kept-run-shape.ts';
 
-/** What a list of runs says about one of them. Times are in milliseconds. */
-export interface KeptRun {
-  /** Names this result even if a plan gives several runs the same id. In a bucket, it is the gs:// name of the object. */
-  readonly key: string;
-  readonly id: string;
-  /** When the load started or, if it never did, when the run was submitted. */
-  readonly at: string;
-  /** The name of the plan, or else its target. */
-  readonly plan: string;
-  readonly load: string | null;
-  readonly target: string | null;
-  /** Equal for runs of the same plan, target and load. Null if the run did not send the whole planned load as planned. */
-  readonly series: string | null;
-  readonly headline: Omit<Headline, 'notes'>;
-  readonly durationMs: number;
-  readonly requestsPerSecond: number;
-  /** The requests, and those that could not be built. */
-  readonly attempts: number;
-  readonly failed: number;
-  readonly response: Percentiles;
-}
+export type { KeptRun };
 
 /** The answer to `GET /runs`, and what `tutti runs --json` prints. */
 export interface RunList {

@@ -1,11 +1,9 @@
-import { describeLoad } from '../plan/describe-load.ts';
 import type { LoadCurve, Plan } from '../plan/plan.ts';
 import { describeThreshold } from '../plan/thresholds.ts';
 import { buildReport, type ReportInput } from './build/build-report.ts';
 import { heldLoadOf } from '../judge/capacity/held-load.ts';
 import type { LiveRun, RunProgress } from './progress.ts';
-import type { RunEvent, RunReport } from './schema/report.ts';
-import { ValueMask } from '../secrets/mask-values.ts';
+import type { RunEvent } from './schema/report.ts';
 import { recentPeriod, withTimelines } from './build/periods.ts';
 
 /** The load in force. */
@@ -43,19 +41,6 @@ export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: T
     recentRegions: regions.map(({ region }) =>
       recentPeriod(timeline.regions.find((each) => each.region === region)?.series ?? [], reportedSeconds),
     ),
-  };
-}
-
-/** Returns what a report says about the plan of a run that is counted by these rules. */
-export function describeRun(
-  plan: Plan,
-  rules: RunReport['run']['rules'],
-): Pick<RunReport['run'], 'load' | 'plannedIterations' | 'target' | 'rules' | 'bodies'> {
-  return {
-    load: describeLoad(plan),
-    ...(plan.load.iterations !== undefined && { plannedIterations: plan.load.iterations }),
-    target: new ValueMask().url(plan.baseUrl),
-    ...(rules !== undefined && { rules, bodies: plan.showBodies ? 'shown' : 'withheld' }),
   };
 }
 

@@ -92,7 +92,7 @@ function missingTimes({ run, totals, books, nodes, scenarios }: RunReport): read
     .reduce((sum, node) => sum + node.books.fired - node.books.answered - node.books.failed, 0);
   // By the first rules, no request without a response has a time, and a step that was not built is a request.
   const hasFirstRules = run.rules === undefined;
-  // A step that only sends a WebSocket message succeeds without a time.
+  // A step that expects no response, such as one that only sends a message, succeeds without a time.
   const untimed = scenarios
     .flatMap(({ steps }) => steps)
     .reduce((sum, step) => sum + (step.response.count === 0 ? attemptsOf(step) - step.failed : 0), 0);

@@ -22,12 +22,8 @@ export interface StandaloneOptions extends Pick<TokenSettings, 'googleAudiences'
   /** The addresses of this machine from which generators connect. If there are none, the system chooses. */
   readonly sourceAddresses?: readonly string[];
   readonly allowMetadataAddresses?: boolean;
-  /** Where to serve GET /metrics during the run. With null, the run opens no port. */
-  readonly metricsAddress: { readonly host: string; readonly port: number } | null;
-  /** Host names accepted on that port, in addition to those of this machine. */
-  readonly hostNames: readonly string[];
-  /** The token that GET /metrics needs. By default it needs none. */
-  readonly metricsToken?: string | null;
+  /** Starts serving metrics from `report` for the duration of the run. Resolves with null if it serves none. */
+  readonly serveMetrics?: (report: () => RunReport) => Promise<{ close(): Promise<void> } | null>;
   /** `live` builds a report, so call it only to draw one. */
   readonly onProgress: (progress: RunProgress, live: () => LiveRun) => void;
   /** Called before anything else happens, with what the live page needs. */

@@ -1,27 +1,24 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { arrivalsBefore, inFlightLimit } from '../schedule/arrivals.ts';
+import { arrivalsBefore } from '../schedule/arrivals.ts';
 import { blocksToDeal, countOf, joinBlocks, splitBlocks, type Block } from '../schedule/fixed-iterations.ts';
-import { loadChangesIn, loadWithChanges, meanUsers, termsAt } from '../schedule/load-changes.ts';
+import { loadWithChanges, termsAt } from '../schedule/load-changes.ts';
 import { changedTerms, describeChange, maxLoadChanges, type LoadChange } from '../schedule/requested-change.ts';
 import type { LoadTerms, StripeTable } from '../schedule/types.ts';
 import type { Plan } from '../plan/plan.ts';
-import { shortName } from '../plan/values/units.ts';
-import { responseProgress } from '../result/build/breakdown.ts';
 import type { ReportInput, ReportNode } from '../result/build/build-report.ts';
-import { addCounts, addMeasurements, createMeasurements, sumOfSteps } from '../measure/merge.ts';
+import { addCounts, addMeasurements, createMeasurements } from '../measure/merge.ts';
 import { intervalFromJson } from '../measure/encoding/encoding.ts';
 import { zeroCounts, type EncodedInterval } from '../measure/measurements.ts';
 import { withUsage, type UsageSoFar } from '../measure/node-usage.ts';
 import type { RunProgress } from '../result/progress.ts';
-import { describeRun, stopEvent } from '../result/live-run.ts';
+import { stopEvent } from '../result/live-run.ts';
 import type { HookReport, RunEvent } from '../result/schema/report.ts';
-import { recentFigures } from '../result/build/periods.ts';
 import { emptyTimeline, withSecond } from '../measure/timeline/timeline.ts';
 import { thresholdToStopAt } from '../judge/thresholds/judge.ts';
-import { shareDone } from '../result/share-done.ts';
 import { addToWindows, createWindows, type MeasuredRegion } from '../judge/thresholds/windows.ts';
 import type { IterationDispenser } from './generators/iteration-dispenser.ts';
-import { hookReports, stageOf, type Hook, type HookReports } from '../result/build/setup-teardown.ts';
+import type { Hook } from '../result/build/setup-teardown.ts';
+import { progressOf, reportInputOf, type RunTally } from '../result/tally.ts';
 
 /** The status of a standalone run. In a cluster, the phase of the run contains the same information. */
 export interface RunStatus {
@@ -42,6 +39,8 @@ export const standaloneNode = 'standalone';
 export class StandaloneResult {
   /** Whether every generator failed before the load had ended. */
   hasFailed = false;
+  /** The hooks that have begun. */
+  readonly hooks: Partial<Record<Hook, HookReport>> = {};
   /** With the duration and the rate as they were changed. */
   #plan: Plan;
   #tables: readonly StripeTable[];
@@ -60,7 +59,6 @@ export class StandaloneResult {
   #lastInterval = -1;
   #intervals = 0;
   #isFinal = false;
-  #once: HookReports = {};
   /** The part of a fixed number of iterations that no generator holds. */
   #undealt: readonly Block[];
 
@@ -113,10 +111,6 @@ export class StandaloneResult {
     return request.isIdle && head.length + rest.length === 0 ? request.lastEndMs : null;
   }
 
-  noteOnce(part: Hook, report: HookReport): void {
-    this.#once = { ...this.#once, [part]: report };
-  }
-
   planStart(startedAtUnixMs: number): void {
     this.#startedAtUnixMs = startedAtUnixMs;
   }
@@ -156,82 +150,55 @@ export class StandaloneResult {
     return [{ region: 'local', measurements: this.#measurements, ...(windows && { windows }) }];
   }
 
-  reportInput({ state, ended, endMs, stoppedBy }: RunStatus): ReportInput {
-    const { metadata } = this.#plan;
-    const isOver = state === 'finished' || state === 'aborted';
+  #tally({ state, ended, stoppedBy }: RunStatus): RunTally {
+    return {
+      ...this.#runInfo,
+      submission: null,
+      state,
+      ended: state === 'finished' || state === 'aborted' ? ended : null,
+      plan: this.#plan,
+      rules: 3,
+      startedAtUnixMs: this.#startedAtUnixMs,
+      tables: this.#tables,
+      hooks: this.hooks,
+      stoppedBy,
+      regions: this.#regions(),
+      timeline: this.#timeline,
+      reportedSeconds: this.#lastInterval + 1,
+    };
+  }
+
+  reportInput(status: RunStatus): ReportInput {
+    const { state, ended, endMs, stoppedBy } = status;
     const wasStopped = ended === 'stopped' && state !== 'aborted';
     const measuredMs = Math.min(endMs, this.#firedPerSecond.length * 1_000);
-    return {
-      run: {
-        ...this.#runInfo,
-        planName: metadata.name,
-        submission: null,
-        tenant: metadata.tenant,
-        state,
-        startedAt: this.#startedAtUnixMs === null ? null : new Date(this.#startedAtUnixMs).toISOString(),
-        durationMs: state === 'finished' && this.#isFinal ? endMs : measuredMs,
-        plannedDurationMs: this.#plan.durationMs,
-        ...describeRun(this.#plan, 3),
-        ended: isOver ? ended : null,
-      },
-      plan: this.#plan,
+    return reportInputOf(this.#tally(status), state === 'finished' && this.#isFinal ? endMs : measuredMs, {
       isStandalone: true,
-      settled: isOver,
       neverBegan: state === 'aborted',
       nodesFiring: null,
       planned: this.#planned(state, endMs),
-      ...hookReports(this.#plan, this.#once, isOver ? ended : null),
-      users: this.#plan.load.model === 'concurrent' ? meanUsers(this.#plan, this.#tables, endMs) : null,
-      ...(stoppedBy !== undefined && { stoppedBy }),
-      regions: this.#regions(),
       nodes: [this.#node(state, endMs)],
       missing: [],
       withoutMajority: [],
       stripeChanges: this.#loadEvents.map(({ atMs, text }) => ({ fromMs: atMs, reason: text })),
-      loadChanges: loadChangesIn(this.#tables),
       firedPerSecond: this.#firedPerSecond,
       endedPerSecond: this.#endedPerSecond,
-      timeline: this.#timeline,
-      reportedSeconds: this.#lastInterval + 1,
       events: [...this.#loadEvents, ...(wasStopped ? [stopEvent(this.#plan, endMs, stoppedBy)] : [])],
-    };
+    });
   }
 
-  progress({ state, ended, endMs, deadlineMs = 0 }: RunStatus, elapsedMs: number): RunProgress {
-    const allSteps = sumOfSteps(this.#measurements);
-    const recent = state === 'finished' ? null : recentFigures(this.#timeline.run, this.#lastInterval + 1);
-    const withinMs = Math.min(endMs, Math.max(0, elapsedMs));
-    const lastFullSecond = Math.min(this.#lastInterval, Math.ceil(endMs / 1_000) - 1);
-    const { fired, answered, failed, dropped } = this.#counts;
-    return {
-      runId: this.#runInfo.id,
-      state,
-      reason: ended,
-      planHash: this.#runInfo.planHash,
-      planName: shortName(this.#plan.metadata.name),
-      tenant: this.#plan.metadata.tenant,
-      elapsedMs: withinMs,
+  progress(status: RunStatus, elapsedMs: number): RunProgress {
+    const { state, ended, endMs, deadlineMs = 0 } = status;
+    const [lastInterval, inStripes] = [this.#lastInterval, state === 'running'];
+    const progress = progressOf(this.#tally(status), [{ books: this.#counts, inFlight: this.#inFlight }], {
+      elapsedMs,
       durationMs: endMs,
-      ...shareDone(this.#plan.load, { elapsedMs: withinMs, durationMs: endMs, ended: answered + failed }),
-      ...stageOf(this.#once),
-      iterations: { fired, answered, failed, dropped, inFlight: this.#inFlight },
-      requests: allSteps.requests,
-      failedRequests: allSteps.failed,
-      iterationsPerSecond: this.#firedPerSecond[lastFullSecond] ?? 0,
-      nodesFiring: state === 'running' ? 1 : 0,
-      ...responseProgress([allSteps]),
-      nodes: [
-        {
-          node: standaloneNode,
-          region: 'local',
-          acknowledged: state !== 'preparing',
-          lastInterval: this.#lastInterval,
-          inStripes: state === 'running',
-        },
-      ],
-      ...(recent && { recent }),
-      ...(state === 'draining' && { draining: { remainingMs: Math.max(0, deadlineMs - elapsedMs), nodes: [] } }),
-    };
+      iterationsPerSecond: this.#firedPerSecond[Math.min(lastInterval, Math.ceil(endMs / 1_000) - 1)] ?? 0,
+      nodesFiring: inStripes ? 1 : 0,
+      nodes: [{ node: standaloneNode, region: 'local', acknowledged: state !== 'preparing', lastInterval, inStripes }],
+    });
+    const draining = { remainingMs: Math.max(0, deadlineMs - elapsedMs), nodes: [] };
+    return { ...progress, reason: ended, ...(state === 'draining' && { draining }) };
   }
 
   #planned(state: RunStatus['state'], endMs: number): number | null {
@@ -269,10 +236,4 @@ export class StandaloneResult {
       inFlight: this.#inFlight,
     };
   }
-}
-
-/** Limits the number of generators so that each has at least one user or one iteration in flight. */
-export function usefulGenerators(plan: Plan, wanted: number): number {
-  const shared = plan.load.model === 'concurrent' ? (plan.workers ?? wanted) : inFlightLimit(plan);
-  return Math.max(1, Math.min(wanted, shared));
 }

@@ -69,12 +69,8 @@ export class LocalRuns implements RunService {
     await this.#running;
   }
 
-  async submit({
-    planText,
-    fileName,
-    files: sent,
-    submissionId,
-  }: Parameters<RunService['submit']>[0]): Promise<Submitted> {
+  async submit(submission: Parameters<RunService['submit']>[0]): Promise<Submitted> {
+    const { planText, fileName, files: sent, submissionId } = submission;
     const { plan, files } = await this.#check(planText, fileName, sent);
     // The page offers a new run as soon as the last one has its result, which is before its reports are written.
     const last = this.live();

@@ -13,6 +13,10 @@ registerHooks({
 });
 const { runStandalone } = await import('../../../../node/src/load/run/standalone.ts');
 const { silentLog } = await import('../../../../node/src/lib/log.ts');
+// The command line passes in the metrics server, so its modules do not count as those of the run.
+const beforeMetrics = loaded.length;
+const { openMetricsPort } = await import('../../../../node/src/cli/run/metrics-port.ts');
+loaded.length = beforeMetrics;
 const { planFor } = await import('./target.ts');
 
 const metricsPort = 17_410;
@@ -23,8 +27,7 @@ await runStandalone({
   plan,
   planText: text,
   generators: 1,
-  hostNames: [],
-  metricsAddress: { host: '127.0.0.1', port: metricsPort },
+  serveMetrics: (report) => openMetricsPort({ host: '127.0.0.1', port: metricsPort }, [], report),
   onProgress: ({ state }) => {
     const servers = process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap');
     listening = Math.max(listening, servers.length);

@@ -12,7 +12,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runStandalone, type StandaloneOptions } from '../../../../node/src/load/run/standalone.ts';
 import { renderMetrics } from '../../../../node/src/report/metrics/prometheus.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { openMetricsPort } from '../../../../node/src/load/run/metrics-port.ts';
+import { openMetricsPort, tryMetricsPort } from '../../../../node/src/cli/run/metrics-port.ts';
 import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
 import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
@@ -33,8 +33,6 @@ function options(of: Parameters<typeof planFor>[1] = {}): StandaloneOptions & { 
     plan,
     planText: text,
     generators: 1,
-    metricsAddress: null,
-    hostNames: [],
     onProgress: (progress) => seen.push(progress),
     signal: new AbortController().signal,
     log: recordingLog(),
@@ -46,8 +44,9 @@ describe('a standalone run', () => {
   it('sends exactly the planned load, and only warns that the metrics port is in use', async () => {
     const given = options();
     const log = recordingLog();
-    const metricsAddress = { host: '127.0.0.1', port: target.port };
-    const report = await runStandalone({ ...given, generators: 2, log, metricsAddress });
+    const serveMetrics: StandaloneOptions['serveMetrics'] = (current) =>
+      tryMetricsPort(log, { host: '127.0.0.1', port: target.port }, [], current);
+    const report = await runStandalone({ ...given, generators: 2, log, serveMetrics });
     expect(log.lines).toContainEqual(
       expect.objectContaining({
         level: 'warn',

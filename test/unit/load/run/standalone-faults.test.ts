@@ -45,8 +45,6 @@ const options = (createGenerators: CreateGenerators, signal = new AbortControlle
   plan,
   planText: text,
   generators: 1,
-  metricsAddress: null,
-  hostNames: [],
   onProgress: () => undefined,
   signal,
   log: silentLog,

@@ -6,7 +6,7 @@ import { attemptsOf } from '../../result/times.ts';
 import { type Both, type ComparedFigure, comparedFigures, type ComparedStep, type Comparison } from './comparison.ts';
 import { type Estimate, estimate, type Measured } from './judge-change.ts';
 import { areRatesComparable, circumstancesOf, obstaclesOf, runNames, sides } from './obstacles.ts';
-import { mergedTimes } from './statistics.ts';
+import { mergeBuckets } from '../../measure/histogram/log-histogram.ts';
 
 /** The accepted probability that noise is called a change anywhere in a comparison. All its tests share it equally. */
 const risk = 0.05;
@@ -34,7 +34,7 @@ export function compareRuns(before: RunReport, after: RunReport): Comparison {
       const { unjudged, judge } = estimates[at]![figure];
       return judge === null || tests === 0 ? unjudged : judge(risk / tests);
     }),
-    ...(row.before.batches && row.after.batches && { times: both((side) => mergedTimes(row[side].batches!)) }),
+    ...(row.before.batches && row.after.batches && { times: both((side) => mergeBuckets(row[side].batches!)) }),
   }));
   return {
     schema: 'tutti.comparison/1',

@@ -1,5 +1,5 @@
 import type { ComparisonBatch } from '../../result/schema/report.ts';
-import { bucketsPerOctave } from '../../measure/histogram/log-histogram.ts';
+import { bucketsPerOctave, mergeBuckets } from '../../measure/histogram/log-histogram.ts';
 
 /** The method is in docs/reference/compare.md. */
 
@@ -24,21 +24,9 @@ export function standardError(
 
 export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
-/** Adds up the response times of batches. */
-export function mergedTimes(batches: readonly ComparisonBatch[]): Pick<ComparisonBatch, 'first' | 'counts'> {
-  const filled = batches.filter(({ counts }) => counts.length > 0);
-  if (filled.length === 0) return { first: 0, counts: [] };
-  const first = Math.min(...filled.map((each) => each.first));
-  const end = Math.max(...filled.map((each) => each.first + each.counts.length));
-  const counts = Array.from({ length: end - first }, (_, at) =>
-    sum(filled.map((each) => each.counts[first + at - each.first] ?? 0)),
-  );
-  return { first, counts };
-}
-
 /** Returns the natural logarithm of a quantile of the response times. It is interpolated, so that small moves show. */
 export function logQuantile(batches: readonly ComparisonBatch[], q: number): number {
-  const { first, counts } = mergedTimes(batches);
+  const { first, counts } = mergeBuckets(batches);
   let rank = q * sum(counts);
   let at = 0;
   for (; at < counts.length - 1 && counts[at]! < rank; at++) rank -= counts[at]!;

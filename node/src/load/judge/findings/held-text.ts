@@ -19,10 +19,7 @@ export function heldText({ held, verdict }: RunReport): string | null {
   const doubt = isDoubtful ? '; the generators could not keep up, so the target may hold more' : '';
   if (ratePerSecond === null) return `no rate held${limit ? `: ${limit.text}` : ''}${doubt}`;
   const withUsers = users === undefined ? '' : `, with ${formatCounted(users, 'user')}`;
-  const beyond = limit
-    ? `; beyond that, ${limit.text}`
-    : users === undefined
-      ? '; the load went no higher for long'
-      : '';
+  const noHigherLoad = users === undefined ? '; the load went no higher for long' : '';
+  const beyond = limit ? `; beyond that, ${limit.text}` : noHigherLoad;
   return `the highest rate that held was ${ratesText(ratePerSecond, requestsPerSecond)}${withUsers}${beyond}${doubt}`;
 }

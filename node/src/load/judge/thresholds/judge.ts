@@ -142,7 +142,7 @@ function timeOf(statistic: TimeStatistic, timesUs: Histogram, brokenUs?: Histogr
   return quantilesWith(timesUs, brokenUs, [quantileOf(statistic)])[0]! / 1_000;
 }
 
-function quantileOf(statistic: Exclude<TimeStatistic, 'mean'>): number {
+export function quantileOf(statistic: Exclude<TimeStatistic, 'mean'>): number {
   return statistic === 'min' ? 0 : statistic === 'max' ? 1 : Number(statistic.slice(1)) / 100;
 }
 
@@ -175,14 +175,5 @@ function withoutFailed(threshold: Threshold, { timesUs, failedUs }: Sample): Pic
 }
 
 function holds({ operator, limit }: Threshold, actual: number): boolean {
-  switch (operator) {
-    case '<':
-      return actual < limit;
-    case '<=':
-      return actual <= limit;
-    case '>':
-      return actual > limit;
-    case '>=':
-      return actual >= limit;
-  }
+  return { '<': actual < limit, '<=': actual <= limit, '>': actual > limit, '>=': actual >= limit }[operator];
 }

@@ -1,7 +1,7 @@
-import { TuttiError } from '../../../lib/errors.ts';
 import type { Threshold } from '../../plan/thresholds.ts';
-import { decodeHistogram, encodeHistogram } from '../../measure/encoding/encode-histogram.ts';
+import { encodeHistogram } from '../../measure/encoding/encode-histogram.ts';
 import { Histogram } from '../../measure/histogram/histogram.ts';
+import { count, histogram, list, unreadable } from '../../measure/encoding/unchecked.ts';
 
 /**
  * What a threshold is judged by. Like measurements, samples are added up, so that the result of a cluster does not
@@ -74,16 +74,8 @@ export function addSample(into: Sample, from: Sample): void {
   into.pending += from.pending;
 }
 
-export function encodeSample({
-  matching,
-  all,
-  timesUs,
-  unanswered,
-  failedUs,
-  brokenUs,
-  overdue,
-  pending,
-}: Sample): EncodedSample {
+export function encodeSample(sample: Sample): EncodedSample {
+  const { matching, all, timesUs, unanswered, failedUs, brokenUs, overdue, pending } = sample;
   const common = [matching, all, encodeHistogram(timesUs)] as const;
   if (unanswered + failedUs.count + brokenUs.count + overdue === 0 && pending === 0) return common;
   const longer = [...common, unanswered, encodeHistogram(failedUs), encodeHistogram(brokenUs), overdue] as const;
@@ -92,29 +84,18 @@ export function encodeSample({
 
 /** Decodes what `encodeSample` returned. The input may come from the network, so this throws INTERNAL for the rest. */
 export function decodeSample(encoded: unknown): Sample {
-  const [matching, all, timesUs, unanswered = 0, failedUs = '', brokenUs = '', overdue = 0, pending = 0] =
-    Array.isArray(encoded) ? (encoded as unknown[]) : [];
-  if (
-    !isCount(matching) ||
-    !isCount(all) ||
-    typeof timesUs !== 'string' ||
-    !isCount(unanswered) ||
-    typeof failedUs !== 'string' ||
-    typeof brokenUs !== 'string' ||
-    !isCount(overdue) ||
-    !Number.isSafeInteger(pending)
-  )
-    throw new TuttiError('INTERNAL', 'cannot read the encoded sample of a threshold');
+  const at = 'the sample of a threshold';
+  const parts = list(encoded, at);
+  const [matching, all, timesUs, unanswered = 0, failedUs = '', brokenUs = '', overdue = 0, pending = 0] = parts;
+  if (!Number.isSafeInteger(pending)) throw unreadable(at, '`pending` is not an integer');
   return {
-    matching,
-    all,
-    timesUs: decodeHistogram(timesUs),
-    unanswered,
-    failedUs: decodeHistogram(failedUs),
-    brokenUs: decodeHistogram(brokenUs),
-    overdue,
+    matching: count(matching, at),
+    all: count(all, at),
+    timesUs: histogram(timesUs, at),
+    unanswered: count(unanswered, at),
+    failedUs: histogram(failedUs, at),
+    brokenUs: histogram(brokenUs, at),
+    overdue: count(overdue, at),
     pending: Number(pending),
   };
 }
-
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;

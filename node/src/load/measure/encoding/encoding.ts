@@ -176,15 +176,9 @@ function decodeFailed(encoded: unknown, at: string): StepMeasurements['failedAss
 }
 
 export function intervalToJson(interval: Interval): EncodedInterval {
-  const { number, final, inFlight } = interval;
-  return {
-    number,
-    final,
-    books: { ...interval.books },
-    inFlight,
-    measurements: encodeMeasurements(interval.measurements),
-    ...(interval.usage && { usage: interval.usage }),
-  };
+  const { number, final, books, inFlight, usage } = interval;
+  const measurements = encodeMeasurements(interval.measurements);
+  return { number, final, books: { ...books }, inFlight, measurements, ...(usage && { usage }) };
 }
 
 /** Decodes what `intervalToJson` returned. Throws INTERNAL for anything else. */
@@ -212,6 +206,6 @@ function decodeUsage(encoded: unknown): Usage {
 export function decodeCounts(encoded: unknown): IterationCounts {
   const books: Unchecked<IterationCounts> = record(encoded, 'books');
   const read = zeroCounts();
-  for (const line of countNames) read[line] = count(books[line], `books.${line}`);
+  for (const name of countNames) read[name] = count(books[name], `books.${name}`);
   return read;
 }

@@ -1,42 +1,45 @@
-import { formatOfExtras } from '../extras.ts';
 import type { EncodedMeasurements, EncodedStep } from '../measurements.ts';
-import { stepCounters } from '../step-counters.ts';
 
-const detailFields = [
-  'notBuilt',
-  'answers',
-  'unanswered',
-  'broken',
-  'givenUp',
-  'failedIterations',
-  'overdue',
-  'stragglers',
-  'longWaits',
-  'phases',
-  'failedPhases',
-  'brokenPhases',
-  'examples',
-  'slowest',
-] as const;
+/** The log format that added each field of a step's measurements. Null means that every version can read the field. */
+const stepFormats = {
+  n: null,
+  failed: null,
+  waiting: null,
+  statuses: null,
+  errors: null,
+  assertions: null,
+  bytes: null,
+  response: null,
+  service: null,
+  lateness: null,
+  extractionsFailed: null,
+  resent: null,
+  failedAssertions: 13,
+  errorReasons: 13,
+  redirects: 13,
+  cookiesRefused: 13,
+  notBuilt: 18,
+  answers: 18,
+  unanswered: 18,
+  broken: 18,
+  givenUp: 18,
+  failedIterations: 18,
+  overdue: 18,
+  stragglers: 18,
+  longWaits: 18,
+  phases: 18,
+  failedPhases: 18,
+  brokenPhases: 18,
+  examples: 18,
+  slowest: 18,
+  extras: 20,
+  duringLoad: 23,
+} satisfies Record<keyof EncodedStep, number | null>;
 
-/** The fields that older versions ignore, so that their replicas would lose them, with the format that keeps each. */
-export const newerFields: ReadonlyMap<string, number> = new Map<keyof EncodedStep, number>([
-  ['failedAssertions', 13],
-  ['errorReasons', 13],
-  ['extras', 20],
-  ['duringLoad', 23],
-  ...detailFields.map((field) => [field, 18] as const),
-  ...stepCounters.flatMap(({ name, since }) => (since === null ? [] : [[name, since] as const])),
-]);
-
-/** Returns the format that keeps all fields of the measurements, or 0 if every version does. */
-export function formatOfMeasurements(measurements: EncodedMeasurements): number {
-  const isUsed = (field: string): boolean => measurements.some(({ steps }) => steps.some((step) => field in step));
-  const ofFields = Math.max(0, ...[...newerFields].map(([field, since]) => (isUsed(field) ? since : 0)));
-  return measurements
-    .flatMap((scenario) => [scenario, ...scenario.steps])
-    .reduce((newest, { extras }) => Math.max(newest, formatOfExtras(extras)), ofFields);
-}
+/** The fields that older versions ignore, and that their replicas would therefore lose, each with its log format. */
+export const newerFields: ReadonlyMap<string, number> = new Map(
+  Object.entries(stepFormats).flatMap(([field, format]) => (format === null ? [] : [[field, format]])),
+);
 
 /** Returns the measurements as version 0.1.0 writes them. */
 export function withoutNewerFields(measurements: EncodedMeasurements): EncodedMeasurements {
@@ -46,4 +49,30 @@ export function withoutNewerFields(measurements: EncodedMeasurements): EncodedMe
       Object.fromEntries(Object.entries(step).filter(([field]) => !newerFields.has(field))),
     ) as unknown as typeof scenario.steps,
   }));
+}
+
+/** The log format that added each measurement that only some plans have (load/measure/extras.ts). */
+const extraFormats: Readonly<Record<string, number>> = {
+  retries: 20,
+  retriedSteps: 20,
+  succeededGroups: 20,
+  failedGroups: 20,
+  httpVersions: 22,
+  events: 22,
+  firstEvent: 22,
+  noFirstEvent: 22,
+  eventGap: 22,
+  messagesSent: 22,
+  messagesReceived: 22,
+  messagesDropped: 22,
+  closeCodes: 22,
+  openWebSockets: 22,
+};
+
+/** Returns the oldest log format that has all fields of the measurements, or 0 if every version has them. */
+export function formatOfMeasurements(scenarios: EncodedMeasurements): number {
+  const steps = scenarios.flatMap((scenario) => scenario.steps);
+  const ofFields = [...newerFields].map(([field, format]) => (steps.some((step) => field in step) ? format : 0));
+  const extras = new Set([...scenarios, ...steps].flatMap((each) => Object.keys(each.extras ?? {})));
+  return Math.max(0, ...ofFields, ...[...extras].map((name) => extraFormats[name] ?? 0));
 }

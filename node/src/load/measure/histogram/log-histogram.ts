@@ -19,6 +19,8 @@ export interface LogHistogram {
   readonly max: number;
 }
 
+type Buckets = Pick<LogHistogram, 'first' | 'counts'>;
+
 export const emptyLogHistogram: LogHistogram = { first: 0, counts: [], sum: 0, min: 0, max: 0 };
 
 /** The bucket here for each bucket of `Histogram`. */
@@ -45,19 +47,25 @@ export function coarsen(histogram: Histogram): LogHistogram {
   return { first, counts, sum: histogram.sum, min: histogram.min, max: histogram.max };
 }
 
-/** Adds up the counts, so the result does not depend on the order or on what was merged before. */
-export function mergeHistograms(histograms: readonly LogHistogram[]): LogHistogram {
+/** Adds up the counts of several histograms, bucket by bucket. */
+export function mergeBuckets(histograms: readonly Buckets[]): Buckets {
   const filled = histograms.filter(({ counts }) => counts.length > 0);
-  if (filled.length <= 1) return filled[0] ?? emptyLogHistogram;
+  if (filled.length === 0) return { first: 0, counts: [] };
   const first = Math.min(...filled.map((each) => each.first));
   const end = Math.max(...filled.map((each) => each.first + each.counts.length));
   const counts = new Array<number>(end - first).fill(0);
   for (const each of filled) {
     for (let at = 0; at < each.counts.length; at++) counts[each.first - first + at]! += each.counts[at]!;
   }
+  return { first, counts };
+}
+
+/** Adds up the counts, so the result does not depend on the order or on what was merged before. */
+export function mergeHistograms(histograms: readonly LogHistogram[]): LogHistogram {
+  const filled = histograms.filter(({ counts }) => counts.length > 0);
+  if (filled.length <= 1) return filled[0] ?? emptyLogHistogram;
   return {
-    first,
-    counts,
+    ...mergeBuckets(filled),
     sum: filled.reduce((sum, each) => sum + each.sum, 0),
     min: Math.min(...filled.map(({ min }) => min)),
     max: Math.max(...filled.map(({ max }) => max)),

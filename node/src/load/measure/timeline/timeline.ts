@@ -1,7 +1,14 @@
 import { extraCount } from '../extras.ts';
-import { errorCategories, type ErrorCategory, type Measurements, type StepMeasurements } from '../measurements.ts';
+import {
+  errorCategories,
+  type ErrorCategory,
+  type Measurements,
+  type StepMeasurements,
+  countsOf,
+} from '../measurements.ts';
 import { coarsen, mergeHistograms, type LogHistogram } from '../histogram/log-histogram.ts';
 import { joinStalls, stallIn, type SpanStall } from './stalls.ts';
+import { gauges, timelineCounters, type TimelineCounter } from '../kinds/kinds.ts';
 
 /** The most spans in a series. A run of up to ten minutes keeps every second. */
 const maxSpans = 600;
@@ -9,9 +16,13 @@ const maxSpans = 600;
 const sharedSpans = 2_400;
 /** Half of them are the latest seconds, which the figures of now need. */
 const minSpans = 12;
+const kindCounts = [...timelineCounters, ...gauges];
 
-/** What was measured in the seconds [from, to) of a run. */
-export interface Span {
+/** The counts that kinds of step add to a timeline. A count of 0 is omitted. Gauges are summed like `waiting`. */
+type KindCounts = Partial<Record<TimelineCounter, number>>;
+
+/** The measurements from the seconds [from, to) of a run. */
+export interface Span extends Readonly<KindCounts> {
   readonly from: number;
   readonly to: number;
   readonly requests: number;
@@ -21,9 +32,6 @@ export interface Span {
   readonly responseUs: LogHistogram;
   /** These are omitted if they are empty. `longWaitsUs` are those at the end of the last second. */
   readonly notBuilt?: number;
-  readonly events?: number;
-  /** Added up like `waiting`. */
-  readonly openWebSockets?: number;
   readonly unansweredUs?: LogHistogram;
   readonly longWaitsUs?: LogHistogram;
   /** Only in a span of several seconds, which could not tell otherwise. */
@@ -93,8 +101,6 @@ export function mergeSpans(spans: readonly Span[]): Span {
   const from = Math.min(...spans.map((span) => span.from));
   const to = Math.max(...spans.map((span) => span.to));
   const notBuilt = sum((span) => span.notBuilt);
-  const events = sum((span) => span.events);
-  const openWebSockets = sum((span) => span.openWebSockets);
   const unanswered = spans.flatMap((span) => span.unansweredUs ?? []);
   const longWaits = spans.flatMap((span) => (span.to === to ? (span.longWaitsUs ?? []) : []));
   const stalls = to - from === 1 ? [] : spans.flatMap((span) => stallIn(span) ?? []);
@@ -102,12 +108,11 @@ export function mergeSpans(spans: readonly Span[]): Span {
     from,
     to,
     requests: sum(({ requests }) => requests),
-    errors: countErrors((error) => sum(({ errors }) => errors[error])),
+    errors: countsOf(errorCategories, (error) => sum(({ errors }) => errors[error])),
     waiting: sum(({ waiting }) => waiting),
     responseUs: mergeHistograms(spans.map(({ responseUs }) => responseUs)),
     ...(notBuilt > 0 && { notBuilt }),
-    ...(events > 0 && { events }),
-    ...(openWebSockets > 0 && { openWebSockets }),
+    ...countsOf(kindCounts, (name) => sum((span) => span[name])),
     ...(unanswered.length > 0 && { unansweredUs: mergeHistograms(unanswered) }),
     ...(longWaits.length > 0 && { longWaitsUs: mergeHistograms(longWaits) }),
     ...(stalls.length > 0 && { stall: stalls.reduce(joinStalls) }),
@@ -123,30 +128,18 @@ export function mergeSpans(spans: readonly Span[]): Span {
 
 function spanOf(step: StepMeasurements, second: number): Span {
   const { requests, errors, waiting, responseUs, notBuilt, unanswered, longWaitsUs } = step;
-  const events = extraCount(step, 'events');
-  const openWebSockets = extraCount(step, 'openWebSockets');
   return {
     from: second,
     to: second + 1,
     requests,
     waiting,
-    errors: countErrors((error) => errors.get(error) ?? 0),
+    errors: countsOf(errorCategories, (error) => errors.get(error) ?? 0),
     responseUs: coarsen(responseUs),
     ...(notBuilt > 0 && { notBuilt }),
-    ...(events > 0 && { events }),
-    ...(openWebSockets > 0 && { openWebSockets }),
+    ...countsOf(kindCounts, (name) => extraCount(step, name)),
     ...(unanswered !== null && { unansweredUs: coarsen(unanswered.responseUs) }),
     ...(longWaitsUs !== null && { longWaitsUs: longWaitsUs.toLogHistogram() }),
   };
-}
-
-function countErrors(countOf: (error: ErrorCategory) => number): Span['errors'] {
-  const errors: Partial<Record<ErrorCategory, number>> = {};
-  for (const error of errorCategories) {
-    const count = countOf(error);
-    if (count > 0) errors[error] = count;
-  }
-  return errors;
 }
 
 function shareOfSpans(seriesCount: number): number {

@@ -15,15 +15,8 @@ export const nodesOf = ({ nodes, run, plan, reportedSeconds }: ReportInput): rea
  * Adds up the iterations of all nodes. `unanswered` is counted separately instead of being derived from the other
  * counts, so that counting errors show up.
  */
-export function iterationsOf({
-  run,
-  planned,
-  users,
-  settled,
-  neverBegan,
-  nodes,
-  regions,
-}: ReportInput): IterationReport {
+export function iterationsOf(input: ReportInput): IterationReport {
+  const { run, planned, users, settled, neverBegan, nodes, regions } = input;
   const books = zeroCounts();
   // No node was ever assigned any of the arrivals.
   if (neverBegan) books.notFired = planned ?? 0;
@@ -60,10 +53,8 @@ function usageOf(
   return { usage: usageReport(usage.total), ...(isCurrent && { recentUsage: usageReport(usage.latest) }) };
 }
 
-function lostRowsOf(
-  { lost }: ReportNode,
-  { scenarios, tables = [] }: ReportInput['plan'],
-): Pick<NodeReport, 'lostRows'> {
+function lostRowsOf({ lost }: ReportNode, plan: ReportInput['plan']): Pick<NodeReport, 'lostRows'> {
+  const { scenarios, tables = [] } = plan;
   if (lost === null || lost.arrivals === 0) return {};
   const files = tables.filter((_table, position) =>
     scenarios.some(({ data }) => data?.strategy === 'unique' && data.table === position),

@@ -6,6 +6,8 @@ import {
   type FailedAssertion,
   type Measurements,
   type StepMeasurements,
+  countsOf,
+  type ScenarioMeasurements,
 } from '../../measure/measurements.ts';
 import { percentiles } from '../../measure/histogram/percentiles.ts';
 import { requestRateOf } from '../rates.ts';
@@ -16,14 +18,18 @@ import type {
   RunReport,
   ScenarioReport,
   StepReport,
+  Features,
+  GroupReport,
 } from '../schema/report.ts';
 import { maskFailure } from '../../secrets/mask-assertion.ts';
 import { statusName } from '../../measure/statuses.ts';
 import { stepCounts } from '../../measure/step-counters.ts';
 import { binsOf, coarsen } from '../../measure/histogram/log-histogram.ts';
-import { featuresOf, groupOf } from './build-features.ts';
 import { duringLoadOf } from './build-rates.ts';
 import type { ReportedStep, ReportInput } from './report-input.ts';
+import { extraCount, extraCounts, extraTimes } from '../../measure/extras.ts';
+import { together } from '../../measure/histogram/histogram.ts';
+import { featuresOfKinds } from '../../measure/kinds/kinds.ts';
 
 export function totalsOf(
   { succeeded, failed }: Pick<ScenarioReport, 'succeeded' | 'failed'>,
@@ -134,11 +140,21 @@ function failureOf(
 const reasonsOf = ({ errorReasons }: StepMeasurements): Pick<StepReport, 'errorReasons'> =>
   errorReasons.size > 0 ? { errorReasons: Object.fromEntries(errorReasons) } : {};
 
-function errorsOf(step: StepMeasurements): StepReport['errors'] {
-  return Object.fromEntries(
-    errorCategories.flatMap((error) => {
-      const count = step.errors.get(error) ?? 0;
-      return count > 0 ? [[error, count]] : [];
-    }),
-  );
+const errorsOf = ({ errors }: StepMeasurements): StepReport['errors'] =>
+  countsOf(errorCategories, (error) => errors.get(error) ?? 0);
+
+function groupOf(name: string, scenario: ScenarioMeasurements, position: number): GroupReport {
+  const succeededUs = extraTimes(scenario, 'succeededGroups', position);
+  const failedUs = extraTimes(scenario, 'failedGroups', position);
+  const duration = percentiles(together(succeededUs, failedUs));
+  return { name, succeeded: succeededUs.count, failed: failedUs.count, duration, ...duringLoadOf(scenario, position) };
+}
+
+function featuresOf(step: StepMeasurements): Features {
+  if (step.extras === undefined) return {};
+  return featuresOfKinds({
+    count: (name) => extraCount(step, name),
+    countsByKey: (name) => extraCounts(step, name),
+    timesUs: (name) => extraTimes(step, name),
+  });
 }

@@ -1,8 +1,10 @@
 import type { RecentFigures } from '../progress.ts';
-import type { Period, RunPeriod, RunReport } from '../schema/report.ts';
+import type { Period, RunPeriod, RunReport, ComparisonBatch } from '../schema/report.ts';
 import { binsOf, countOf, mergeHistograms, percentilesOf } from '../../measure/histogram/log-histogram.ts';
 import { stuckIn } from '../../measure/timeline/stalls.ts';
 import { mergeSpans, type Series, type Span, type Timeline } from '../../measure/timeline/timeline.ts';
+import { gauges, timelineCounters } from '../../measure/kinds/kinds.ts';
+import { countsOf } from '../../measure/measurements.ts';
 
 /** Long enough for steady percentiles, and short enough to show a change at once. */
 const recentSeconds = 5;
@@ -37,7 +39,7 @@ export function withTimelines(
 export function periodOf(span: Span): Period {
   const known = periods.get(span);
   if (known !== undefined) return known;
-  const { from, to, requests, errors, waiting, responseUs, notBuilt, events, openWebSockets } = span;
+  const { from, to, requests, errors, waiting, responseUs, notBuilt } = span;
   const stuckUs = stuckIn(span);
   const period = {
     fromMs: from * 1_000,
@@ -47,8 +49,8 @@ export function periodOf(span: Span): Period {
     ...(notBuilt !== undefined && { notBuilt }),
     errors,
     waiting: perSecond(waiting, span),
-    ...(openWebSockets !== undefined && { openWebSockets: perSecond(openWebSockets, span) }),
-    ...(events !== undefined && { events }),
+    ...Object.fromEntries(gauges.flatMap((name) => (span[name] ? [[name, perSecond(span[name], span)] as const] : []))),
+    ...countsOf(timelineCounters, (name) => span[name] ?? 0),
     response: percentilesOf(mergeHistograms([responseUs, stuckUs]), countOf(stuckUs)),
   };
   periods.set(span, period);
@@ -105,4 +107,41 @@ function silentMs(series: Series, last: number): number {
   let first = last + 1;
   while (isSilent(first - 1)) first--;
   return first > last ? 0 : (series[last]!.to - series[first]!.from) * 1_000;
+}
+
+/** Fewer would estimate the noise too roughly, and shorter ones would be too much like their neighbours. */
+const batchCount = 8;
+
+type Figures = Pick<RunReport, 'totals' | 'scenarios'>;
+
+/** Adds the batches of the run and of each step. */
+export function withBatches({ totals, scenarios }: Figures, timeline: Timeline, durationMs: number): Figures {
+  const withOwn = <Part extends object>(part: Part, series: Series = []): Part =>
+    series.length === 0 || durationMs === 0 ? part : { ...part, batches: batchesOf(series, durationMs) };
+  let position = 0;
+  return {
+    totals: withOwn(totals, timeline.run),
+    scenarios: scenarios.map((scenario) => ({
+      ...scenario,
+      steps: scenario.steps.map((step) => withOwn(step, timeline.steps[position++])),
+    })),
+  };
+}
+
+/** A span belongs to the batch in which its middle lies, and what ended after the load to the last one. */
+function batchesOf(series: Series, durationMs: number): readonly ComparisonBatch[] {
+  const batchOf = ({ from, to }: Span): number =>
+    Math.min(batchCount - 1, Math.floor(((from + to) * 500 * batchCount) / durationMs));
+  return Array.from({ length: batchCount }, (_, batch) => {
+    const spans = series.filter((span) => batchOf(span) === batch);
+    const { first, counts } = mergeHistograms(
+      spans.flatMap((span) => [span.responseUs, span.unansweredUs ?? []].flat()),
+    );
+    return {
+      attempts: spans.reduce((sum, { requests, notBuilt = 0 }) => sum + requests + notBuilt, 0),
+      failed: spans.flatMap(({ errors }) => Object.values(errors)).reduce((sum, count) => sum + count, 0),
+      first,
+      counts,
+    };
+  });
 }

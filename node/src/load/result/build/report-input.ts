@@ -6,9 +6,10 @@ import type { MeasuredRegion } from '../../judge/thresholds/windows.ts';
 import type { Timeline } from '../../measure/timeline/timeline.ts';
 import type { OutOfContact } from '../../judge/verdict-input.ts';
 
+type Copied = 'missing' | 'withoutMajority' | 'stripeChanges' | 'loadChanges' | 'firedPerSecond' | 'endedPerSecond';
+
 /** The input for a report. Standalone runs and clusters provide the same values, so that both get the same report. */
-export interface ReportInput extends Pick<RunReport, 'setup' | 'teardown'> {
-  readonly run: RunReport['run'];
+export interface ReportInput extends Pick<RunReport, 'run' | 'setup' | 'teardown' | Copied> {
   /** The names of scenarios and steps, in the order of the measurements. A `Plan` has this shape. */
   readonly plan: Pick<JudgedPlan, 'thresholds'> &
     Partial<Pick<Plan, 'load' | 'workers'>> & {
@@ -46,12 +47,6 @@ export interface ReportInput extends Pick<RunReport, 'setup' | 'teardown'> {
   /** The measurements in the same list must not change, because reports of it share what is computed from them. */
   readonly regions: readonly MeasuredRegion[];
   readonly nodes: readonly ReportNode[];
-  readonly missing: RunReport['missing'];
-  readonly withoutMajority: RunReport['withoutMajority'];
-  readonly stripeChanges: RunReport['stripeChanges'];
-  readonly loadChanges: RunReport['loadChanges'];
-  readonly firedPerSecond: readonly number[];
-  readonly endedPerSecond: readonly number[];
   readonly timeline: Timeline;
   /** The seconds that all nodes have reported. Later ones would look like a drop of the load, so they are left out. */
   readonly reportedSeconds: number;

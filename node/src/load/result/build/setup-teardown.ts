@@ -26,9 +26,3 @@ export function hookReports(plan: Plan, begun: HookReports, ended: string | null
   };
   return Object.fromEntries(hooks.flatMap((part) => (plan[part] === undefined ? [] : [[part, reportOf(part)]])));
 }
-
-/** Returns the part that is running, as a field of the progress. */
-export function stageOf(reports: HookReports): { readonly stage?: Hook } {
-  const stage = hooks.find((part) => reports[part]?.state === 'running');
-  return stage === undefined ? {} : { stage };
-}

@@ -10,6 +10,7 @@ import { jsonInSlices, maxResultBytes } from './result-json.ts';
 import { type KeptRun, newestFirst, type RunList, summarize } from '../kept-run.ts';
 import type { RunReport } from '../schema/report.ts';
 import { decompress, readResult, unreadableResult } from './read-result.ts';
+import { keptRunShape } from '../schema/kept-run-shape.ts';
 
 export interface HistoryLimits {
   /** With 0, nothing is added and nothing is deleted. */
@@ -26,31 +27,8 @@ const ownName = /^(\d{4}-\d\d-\d\dT\d{6}\.\d{3}Z-[\w-]*)(\.json\.gz|\.summary|\.
 /** No other process is still writing a file of this age. */
 const abandonedMs = 3_600_000;
 
-const [text, amount] = [z.string(), z.number()];
-const summaryShape = z.object({
-  /** The size of the result, by which a list notices that it is cut off. */
-  bytes: amount,
-  run: z.looseObject({
-    id: text,
-    at: z.iso.datetime(),
-    plan: text,
-    load: text.nullable(),
-    target: text.nullable(),
-    series: text.nullable(),
-    headline: z.object({ outcome: text, reason: text, tone: z.enum(['good', 'warning', 'bad', 'neutral']) }),
-    durationMs: amount,
-    requestsPerSecond: amount,
-    attempts: amount,
-    failed: amount,
-    response: z.looseObject({
-      count: amount,
-      p50: amount,
-      p95: amount,
-      p99: amount,
-      atLeast: z.array(text).optional(),
-    }),
-  }),
-});
+/** `bytes` is the size of the result file. It lets a list notice that the file was truncated. */
+const summaryShape = z.object({ bytes: z.number(), run: keptRunShape });
 
 /**
  * The last results in a folder: each as KEY.json.gz, with what a list says about it in KEY.summary. Each file appears whole
@@ -147,7 +125,7 @@ export class History {
     const saved = await readFile(this.#path(key, summaryEnd), 'utf8')
       .then((json) => summaryShape.parse(JSON.parse(json)))
       .catch(() => null);
-    if (saved?.bytes === (await sizeOf(this.#path(key)))) return { ...(saved.run as unknown as KeptRun), key };
+    if (saved?.bytes === (await sizeOf(this.#path(key)))) return { ...saved.run, key };
     return summarize(await this.open(key), key, timeOf(key));
   }
 

@@ -29,7 +29,7 @@ export async function readResult(bytes: Uint8Array, name: string): Promise<RunRe
       `a newer version of tutti wrote this result (${clip(content.schema)}); use that version`,
     );
   const checked = resultShape.safeParse(content);
-  if (checked.success) return checked.data as unknown as RunReport;
+  if (checked.success) return checked.data;
   const path = checked.error.issues[0]!.path.map((part) =>
     typeof part === 'number' ? `[${part}]` : `.${String(part)}`,
   );

@@ -1,181 +1,283 @@
 import * as z from 'zod';
+import { period, region, requestFigures, scenario } from './request-shapes.ts';
+import { amount, bins, each, list, object, openEnum, optional, runMs, span, text, type TypeOf } from './values.ts';
 
+const run = object({
+  ...each(text, 'id', 'planHash'),
+  /** The id of the submission, for example `gs://bucket/object#generation`. Null without a cluster. */
+  submission: text.nullable(),
+  state: text,
+  ...each(text.nullable(), 'planName', 'tenant', 'startedAt'),
+  /** Why the run ended: completed, stopped, or the reason for an abort. Null while it is in progress. */
+  ended: text.nullable(),
+  /** How long the load was on: until the end of the plan, or until the stop. During the run, the time measured so far. */
+  durationMs: runMs,
+  /** The duration of the whole plan, even if the run ended earlier. */
+  plannedDurationMs: runMs,
+  /** Present if the plan has a fixed number of iterations. `plannedDurationMs` is then a cap, by default 24 days. */
+  plannedIterations: optional(amount),
+  /** The load of the plan in words, such as "ramp from 10 to 200 iterations/s". Reports of older nodes lack it. */
+  load: optional(text),
+  /** The base URL of the plan, without credentials. Reports of older nodes lack it. */
+  target: optional(text),
+  /**
+   * The version of the counting rules. A later release may add versions.
+   *
+   * - Omitted (version 1) if a node of an earlier release was a member when the run was submitted. The times leave out
+   *   the requests that got no response, `requests` includes the steps that could not be built, and there are no
+   *   outcomes, phases, examples or stalls.
+   * - Before version 3, there is no `duringLoad`, and rates include the requests that began after the end of the load.
+   */
+  rules: optional(z.custom<2 | 3>((value) => amount.safeParse(value).success)),
+  /**
+   * Whether examples include the start of the response body. `shown` means that the plan has `config.showBodies`.
+   * `terminal` marks the report that `tutti run` prints, which has bodies in any case. Omitted with `rules`.
+   */
+  bodies: optional(z.enum(['shown', 'terminal', 'withheld'])),
+});
+
+const verdict = object({
+  kind: z.enum(['valid', 'running', 'generator-limited', 'degraded', 'aborted']),
+  reasons: list(text),
+  /** Present if a run is generator-limited only by the limit on iterations in flight, or only by a stalled target. */
+  limitedBy: optional(openEnum<'inFlight' | 'stall'>()),
+  /** Delays that do not count against the run. Omitted if there are none. */
+  notes: optional(list(text)),
+});
 /**
- * What the reports and the comparison rely on in a saved result, of this release or an earlier one. Unknown fields pass,
- * because a later release may add some. The limits keep a damaged number from filling the memory with a chart.
+ * Says how far the measurements can be trusted (docs/reference/thresholds.md, "The verdict"):
+ *
+ * - valid: the load was sent as planned. In a stopped run, this applies up to the stop.
+ * - running: the run is in progress, and nothing has gone wrong yet.
+ * - generator-limited: the generators could not keep up with the schedule.
+ * - degraded: part of the load or of the measurements is missing.
+ * - aborted: the run ended before its start, so there are no measurements.
  */
+export type Verdict = TypeOf<typeof verdict>;
 
-const object = z.looseObject;
-const text = z.string();
-const amount = z.number().min(0).max(Number.MAX_SAFE_INTEGER);
-/** Over a year. */
-const runMs = z.number().min(0).max(4e10);
-const counts = z.record(text, amount);
-const each = <Name extends string, Shape>(shape: Shape, ...names: readonly Name[]): Record<Name, Shape> =>
-  Object.fromEntries(names.map((name) => [name, shape])) as Record<Name, Shape>;
+const hook = object({
+  state: openEnum<'pending' | 'running' | 'succeeded' | 'failed' | 'skipped'>(),
+  node: optional(text),
+  /** Why the hook failed or was skipped, as a clause such as "node b was lost". */
+  reason: optional(text),
+  durationMs: optional(amount),
+});
+/** How the setup or the teardown went. */
+export type HookReport = TypeOf<typeof hook>;
 
-const times = object({
-  ...each(amount, 'count', 'min', 'mean', 'p50', 'p90', 'p95', 'p99', 'max'),
-  ...each(amount.optional(), 'p999', 'unanswered'),
-  atLeast: z.array(text).optional(),
+const threshold = object({
+  /** The condition in the words of the plan, as in `responseTime p95 < 500ms (step Log in)`. */
+  text,
+  /** The unit of `limit` and `actual`. A share is a fraction of 1. */
+  unit: z.enum(['ms', 'count', 'share', 'perSecond']),
+  limit: z.number(),
+  /** Null if nothing was measured. */
+  actual: z.number().nullable(),
+  /**
+   * Present if `actual` is a lower bound, because requests got no response. Such a percentile fails every upper limit.
+   * A mean is a lower bound if any request got no response, but fails for that reason only if more than 1 % got none.
+   */
+  atLeast: optional(z.literal(true)),
+  /**
+   * Present if the threshold passes only thanks to failed requests. This is the value for the successful requests alone,
+   * or null if none succeeded.
+   */
+  withoutFailed: optional(z.number().nullable()),
+  /** Null if there is nothing to judge, because the run has not reached the time window or ended before it. */
+  passed: z.boolean().nullable(),
+  /** Present if the threshold counts failures, and covers a step that has failures. */
+  judgesFailures: optional(z.boolean()),
+  /** Present if the run was stopped because this threshold failed (`abortOnFail`). */
+  stoppedRun: optional(z.boolean()),
 });
-const bins = object({ first: z.int().min(0).max(1_000), counts: z.array(amount).max(1_000) });
-const batches = z.array(bins.extend(each(amount, 'attempts', 'failed'))).max(100);
-const span = each(runMs, 'fromMs', 'toMs');
-const period = object({
-  ...span,
-  ...each(amount, 'requests', 'failed', 'waiting'),
-  ...each(amount.optional(), 'notBuilt', 'events', 'openWebSockets'),
-  errors: counts,
-  response: times,
+/** A condition of the plan on the merged result. */
+export type ThresholdReport = TypeOf<typeof threshold>;
+
+const overload = object({
+  cause: openEnum<'failures' | 'growth' | 'drops' | 'threshold'>(),
+  /** A clause such as "response times kept growing". */
+  text,
 });
-const examples = z.array(
-  object({
-    ...each(z.number(), 'atMs', 'ms'),
-    node: text,
-    status: amount.optional(),
-    ...each(text.optional(), 'error', 'grpcStatus', 'traceId', 'body'),
-  }),
+/** Why the target could not sustain a rate. */
+export type Overload = TypeOf<typeof overload>;
+
+const held = object({
+  /** Iterations per second. Null if the target sustained no rate; `limit` is then the only other field. */
+  ratePerSecond: amount.nullable(),
+  requestsPerSecond: optional(amount),
+  /** The virtual users at that time. Omitted for open models. */
+  users: optional(amount),
+  /** The part of the run in which the target sustained the rate. */
+  ...each(optional(runMs), 'fromMs', 'toMs'),
+  /** What went wrong under more load. Omitted if nothing did. */
+  limit: optional(overload),
+});
+/** The highest rate that the target sustained under a growing load (docs/reference/capacity.md). */
+export type HeldLoad = TypeOf<typeof held>;
+
+/** `IterationCounts` explains these fields. */
+const iterationCounts = object(
+  each(amount, 'fired', 'dropped', 'notFired', 'lost', 'answered', 'failed', 'heldUserMs'),
 );
-
-const duringLoad = object({
-  ...each(amount, 'begun', 'succeeded', 'failed'),
-  ...each(counts.optional(), 'statuses', 'errors'),
-  events: amount.optional(),
-}).optional();
-const breakdown = {
-  duringLoad,
-  notBuilt: amount.optional(),
-  outcomes: object(each(times, 'succeeded', 'failed')).optional(),
-  phases: z.record(text, times.extend({ perRequest: amount })).optional(),
-};
-/** What a step and the whole run have in common. The first release has no `redirects`. */
-const requests = {
-  ...each(amount, 'requests', 'resent'),
-  redirects: amount.default(0),
-  ...each(times, 'response', 'service', 'lateness'),
-  errors: counts,
-  errorReasons: z.record(text, text).optional(),
-  ...breakdown,
-  retries: object(each(amount, 'requests', 'steps')).optional(),
-  httpVersions: counts.optional(),
-  stream: object({
-    events: amount,
-    eventsPerSecond: amount.nullable(),
-    ...each(times, 'firstEvent', 'eventGap'),
-  }).optional(),
-  webSocket: object({
-    ...each(amount, 'messagesSent', 'messagesReceived', 'messagesDropped'),
-    closeCodes: counts,
-  }).optional(),
-  batches: batches.optional(),
-};
-
-const step = object({
-  name: text,
-  ...requests,
-  ...each(amount, 'failed', 'extractionsFailed'),
-  cookiesRefused: amount.default(0),
-  statuses: counts,
-  assertions: object({
-    ...each(amount, 'passed', 'failed'),
-    failures: z.array(object({ ...each(amount, 'number', 'failed'), ...each(text, 'expected', 'example') })).optional(),
-  }),
-  ...each(examples.optional(), 'examples', 'slowest'),
-  timeline: z.array(period).optional(),
+const iterations = iterationCounts.extend({
+  /** The arrivals planned up to the end or the stop, or all if the run never started. Null for closed load models. */
+  planned: amount.nullable(),
+  /** The number of users times the duration. `heldUserMs` is a part of this time. Null for open load models. */
+  plannedUserMs: amount.nullable(),
+  /** The iterations that were in flight at the last measurement of their node. */
+  unanswered: amount,
+  /**
+   * The `unanswered` iterations for which the target is not to blame: the time to finish ran out while the user was
+   * thinking, was holding a socket or a stream, or had only just sent a request. Present only if `run.rules` is 3.
+   */
+  cutShort: optional(amount),
+  /** Whether the counts add up. If not, the run has not ended, or tutti has a bug. */
+  balanced: z.boolean(),
 });
-const passes = { name: text, ...each(amount, 'succeeded', 'failed'), duration: times, duringLoad };
-const scenarios = z.array(object({ ...passes, steps: z.array(step), groups: z.array(object(passes)).optional() }));
+export type IterationReport = TypeOf<typeof iterations>;
 
-const books = object(each(amount, 'fired', 'dropped', 'notFired', 'lost', 'answered', 'failed', 'heldUserMs'));
-const connections = object(each(amount, 'opened', 'mostOpen'));
+const connections = object({
+  opened: amount,
+  /** The most connections that were open in the same second. */
+  mostOpen: amount,
+});
+export type Connections = TypeOf<typeof connections>;
+
 const usage = object({
-  ...each(amount, 'generators', 'elapsedMs', 'cpuMs', 'saturatedMs'),
+  ...each(amount, 'generators', 'elapsedMs'),
+  /** Processor time. A generator can use about one core, so `cpuMs / elapsedMs` tells how busy the generators were. */
+  cpuMs: amount,
+  /** The time in which a generator had more work than it could do. */
+  saturatedMs: amount,
+  /** The cores that the planned load would have kept fully busy in its most demanding second. */
+  peakDemandCores: amount,
+  /** How long work that was due waited for the event loop of a generator. */
   loopDelay: object(each(amount, 'mean', 'max')),
+  /** Responses that may have waited more than 100 ms to be read. */
+  readLate: amount,
+  /** The part of `books.dropped` that a generator was too far behind to send. */
+  shed: amount,
+  /** The virtual users that were still waiting for a busy generator to start them when the run ended. */
+  usersNotStarted: amount,
+  /** Requests that waited for a connection, because the machine had run out of file descriptors or ports. */
+  waitedForSocket: amount,
   connections,
 });
+/** The resources that a node's generators used. `elapsedMs`, `cpuMs` and `saturatedMs` are sums over the generators. */
+export type UsageReport = TypeOf<typeof usage>;
+
 const node = object({
-  ...each(text, 'node', 'session', 'region', 'state'),
+  ...each(text, 'node', 'session', 'region'),
+  /** The number of intervals counted. Intervals continue after the end of the load while iterations are in flight. */
+  intervals: amount,
+  /** How much of the run the measurements of this node cover, at most `run.durationMs`. */
   countedMs: runMs,
+  /** `aborted` means that the run ended before this node's last interval. The field `lost` shows what is missing. */
+  state: openEnum<'finished' | 'running' | 'lost' | 'aborted'>(),
   lost: object({ ...span, arrivals: amount.nullable() }).nullable(),
-  lostRows: z.array(object({ file: text, atMost: amount.nullable() })).optional(),
+  /**
+   * For a lost node, the data files with the strategy `unique`. No other node takes over the rows of a lost node.
+   * `atMost` is the number of these rows, or null for virtual users, where the number is unknown.
+   */
+  lostRows: optional(list(object({ file: text, atMost: amount.nullable() }))),
   ...each(z.number().nullable(), 'clockErrorMs', 'startedLateMs'),
-  books,
-  ...each(usage.optional(), 'usage', 'recentUsage'),
+  /** The iteration counts of this node. They do not include `lost.arrivals`, which were lost with the node itself. */
+  books: iterationCounts,
+  /** Omitted for older nodes. */
+  usage: optional(usage),
+  /** The usage in the node's last second. Present while the node is running and its measurements arrive. */
+  recentUsage: optional(usage),
 });
-const once = object({ state: text, ...each(text.optional(), 'node', 'reason'), durationMs: amount.optional() });
+export type NodeReport = TypeOf<typeof node>;
+
+const withoutMajority = object({
+  /** The last time at which the cluster is known to have had a majority. */
+  agreedMs: z.number(),
+  /** The time from which iterations could no longer start. */
+  fromMs: z.number(),
+  toMs: z.number(),
+  /** The arrivals of all nodes that were planned between `fromMs` and `toMs`. Null for closed load models. */
+  arrivals: amount.nullable(),
+});
+/** A span of run time in which no iterations could start, because the cluster had no leader with a majority. */
+export type WithoutMajority = TypeOf<typeof withoutMajority>;
+
+const runPeriod = period.extend({
+  started: amount,
+  /** Not started, because too many iterations were in flight, or because a generator could not keep up. */
+  dropped: amount,
+  /** The iterations in flight at the end of a second, averaged over the period. This includes think time. */
+  inFlight: amount,
+  histogram: bins,
+});
+/** A period of the whole run, with its iterations. */
+export type RunPeriod = TypeOf<typeof runPeriod>;
+
+const event = object({
+  atMs: z.number(),
+  kind: openEnum<'nodeLost' | 'nodeJoined' | 'leaderElected' | 'noMajority' | 'loadChanged' | 'stopped'>(),
+  /** A sentence without a full stop, such as "the load changed: 50/s to 80/s". */
+  text,
+});
+export type RunEvent = TypeOf<typeof event>;
+
+const stall = object({ ...span, longestWaitMs: amount });
+/** A span of run time in which at least a tenth of the requests got no response for much longer than usual. */
+export type Stall = TypeOf<typeof stall>;
 
 export const resultShape = object({
-  schema: text,
-  run: object({
-    ...each(text, 'id', 'planHash', 'state'),
-    ...each(text.nullable(), 'planName', 'tenant', 'startedAt', 'ended'),
-    ...each(runMs, 'durationMs', 'plannedDurationMs'),
-    ...each(text.optional(), 'load', 'target'),
-    ...each(amount.optional(), 'plannedIterations', 'rules'),
-    bodies: z.enum(['shown', 'terminal', 'withheld']).optional(),
-  }),
-  verdict: object({
-    kind: z.enum(['valid', 'running', 'generator-limited', 'degraded', 'aborted']),
-    reasons: z.array(text),
-  }),
-  ...each(once.optional(), 'setup', 'teardown'),
-  thresholds: z
-    .array(
-      object({
-        text,
-        unit: z.enum(['ms', 'count', 'share', 'perSecond']),
-        limit: z.number(),
-        actual: z.number().nullable(),
-        withoutFailed: z.number().nullish(),
-        passed: z.boolean().nullable(),
-      }),
-    )
-    .optional(),
-  held: object({
-    ratePerSecond: amount.nullable(),
-    ...each(amount.optional(), 'requestsPerSecond', 'users'),
-    limit: object({ text }).optional(),
-  }).optional(),
-  tooShortFor: z.array(text).optional(),
+  schema: z.literal('tutti.report/1'),
+  run,
+  verdict,
+  /** Omitted if the plan has no such hook. The requests of hooks count in none of the figures. */
+  ...each(optional(hook), 'setup', 'teardown'),
+  /** In the order of the plan. Omitted if the plan has none. */
+  thresholds: optional(list(threshold)),
+  /** Present only after a run whose load grew. Reports of older nodes lack it. */
+  held: optional(held),
+  /** The scenarios that did not reach a steady load, because the run was too short. Omitted if there are none. */
+  tooShortFor: optional(list(text)),
   totals: object({
-    ...requests,
-    ...each(
-      amount,
-      'failedRequests',
-      'requestsPerSecond',
-      'iterations',
-      'failedIterations',
-      'bytesSent',
-      'bytesReceived',
-    ),
-    histogram: bins.optional(),
-    connections: connections.optional(),
+    ...requestFigures,
+    /** Includes `notBuilt`. */
+    failedRequests: amount,
+    /** The requests that began while the load was on, divided by `run.durationMs`. */
+    requestsPerSecond: amount,
+    ...each(amount, 'iterations', 'failedIterations', 'bytesSent', 'bytesReceived'),
+    /** The distribution of all response times. Reports of older nodes lack it. */
+    histogram: optional(bins),
+    /** The connections of all nodes that report their `usage`. Omitted if none does. */
+    connections: optional(connections),
   }),
-  scenarios,
-  regions: z.array(
+  scenarios: list(scenario),
+  /** The same measurements by region. The list has one element if all nodes share a region. */
+  regions: list(region),
+  books: iterations,
+  nodes: list(node),
+  /** The ids or addresses of listed members that were not connected at the start. Late joiners are also in `nodes`. */
+  missing: list(text),
+  withoutMajority: list(withoutMajority),
+  stripeChanges: list(object({ fromMs: z.number(), reason: text })),
+  /** The changes of the load during the run, with the new values. Each change is also in `stripeChanges`. */
+  loadChanges: list(
     object({
-      region: text,
-      scenarios,
-      totals: object({ ...each(amount, 'requests', 'failedRequests'), response: times, ...breakdown }).optional(),
-      timeline: z.array(period).optional(),
+      ...each(z.number(), 'fromMs', 'durationMs'),
+      /** Null for a closed model. */
+      ratePerSecond: amount.nullable(),
+      /** The users, or the maximum number of iterations in flight. If null, the rate determines that maximum. */
+      workers: amount.nullable(),
     }),
   ),
-  books: books.extend({
-    ...each(amount.nullable(), 'planned', 'plannedUserMs'),
-    unanswered: amount,
-    cutShort: amount.optional(),
-    balanced: z.boolean(),
-  }),
-  nodes: z.array(node),
-  missing: z.array(text),
-  withoutMajority: z.array(object({ ...each(z.number(), 'agreedMs', 'fromMs', 'toMs'), arrivals: amount.nullable() })),
-  stripeChanges: z.array(object({ fromMs: z.number(), reason: text })),
-  loadChanges: z.array(
-    object({ ...each(z.number(), 'fromMs', 'durationMs'), ...each(amount.nullable(), 'ratePerSecond', 'workers') }),
-  ),
-  ...each(z.array(amount), 'firedPerSecond', 'endedPerSecond'),
-  timeline: z.array(period.extend({ ...each(amount, 'started', 'dropped', 'inFlight'), histogram: bins })).optional(),
-  events: z.array(object({ atMs: z.number(), ...each(text, 'kind', 'text') })).optional(),
-  stalls: z.array(object({ ...span, longestWaitMs: amount })).optional(),
+  ...each(list(amount), 'firedPerSecond', 'endedPerSecond'),
+  /** The run over time. Reports of older nodes lack it. */
+  timeline: optional(list(runPeriod)),
+  /** What happened to the run, in chronological order. Reports of older nodes lack it. */
+  events: optional(list(event)),
+  /** In chronological order. Omitted if there are none. */
+  stalls: optional(list(stall)),
 });
+/**
+ * The result of a run, from `GET /result`, `tutti result --json` and `tutti run`. It is the same for standalone runs
+ * and clusters. Times are in milliseconds, with fractions.
+ */
+export type RunReport = TypeOf<typeof resultShape>;

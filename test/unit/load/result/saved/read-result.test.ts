@@ -26,9 +26,22 @@ describe('a saved result', () => {
     expect(await read(content)).toEqual(JSON.parse(json));
   });
 
+  it('keeps the fields and the enumerated values that a later release adds', async () => {
+    const later = {
+      ...report,
+      run: { ...report.run, rules: 4, added: [1] },
+      totals: { ...report.totals, errors: { added_error: 1 }, response: { ...report.totals.response, p75: 2 } },
+      events: [{ atMs: 1, kind: 'added', text: 'something new happened', node: 'a' }],
+      added: { nested: true },
+    };
+    expect(await read(JSON.stringify(later))).toEqual(JSON.parse(JSON.stringify(later)));
+  });
+
   // `tutti run --json` of these releases wrote the files.
   it.each(['0.1.0', '0.2.0', '0.3.0'])('of release %s is shown in every format, and compared', async (release) => {
-    const old = await read(readFileSync(new URL(`result-${release}.txt`, import.meta.url)));
+    const saved = readFileSync(new URL(`result-${release}.txt`, import.meta.url));
+    const old = await read(saved);
+    expect(old).toMatchObject(JSON.parse(saved.toString()) as object);
     const texts = [
       renderReport(old, { color: false, width: 100 }),
       ...derivedFormats.map((format) => renderAs(format, old)),

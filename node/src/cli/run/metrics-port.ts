@@ -1,4 +1,3 @@
-import type { Server } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { TuttiError } from '../../lib/errors.ts';
 import { hasBearerToken } from '../../lib/net/bearer-token.ts';
@@ -6,7 +5,8 @@ import { isOwnHost, ownHostNames } from '../../lib/net/host-header.ts';
 import { limitConnections } from '../../lib/net/limit-connections.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
 import { renderMetrics } from '../../report/metrics/prometheus.ts';
-import type { RunReport } from '../result/schema/report.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import type { Log } from '../../lib/log.ts';
 
 /** Enough for a Prometheus server and a few users. */
 const connectionLimits = { connections: 16, unreadBytes: 128 * 1024 * 1024 };
@@ -16,6 +16,11 @@ const limits = {
   connectionsCheckingInterval: 1_000,
   maxHeaderSize: 8_192,
 };
+
+interface MetricsPort {
+  readonly port: number;
+  close(): Promise<void>;
+}
 
 /**
  * Serves GET /metrics on the only port that a standalone run opens. `hostNames` are accepted in the Host header, in
@@ -27,7 +32,7 @@ export async function openMetricsPort(
   hostNames: readonly string[],
   report: () => RunReport,
   token: string | null = null,
-): Promise<{ readonly port: number; close(): Promise<void> }> {
+): Promise<MetricsPort> {
   const ownNames = ownHostNames([address.host, ...hostNames]);
   const server = nodeHttp.createServer(limits, (request, response) => {
     // Protects against DNS rebinding, like the API: a web page whose host name points to this machine must not read the
@@ -54,7 +59,10 @@ export async function openMetricsPort(
     );
   });
   limitConnections(server, connectionLimits);
-  await listen(server, address);
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', (error) => reject(listenError(`METRICS_ADDR: ${address.host}:${address.port}`, error)));
+    server.listen(address.port, address.host, resolve);
+  });
   const bound = server.address();
   return {
     port: typeof bound === 'object' && bound !== null ? bound.port : address.port,
@@ -66,28 +74,20 @@ export async function openMetricsPort(
   };
 }
 
-function listen(server: Server, { host, port }: { readonly host: string; readonly port: number }): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      const where = `METRICS_ADDR: ${host}:${port}`;
-      reject(
-        error.code === 'EADDRINUSE'
-          ? new TuttiError(
-              'ADDRESS_IN_USE',
-              `${where} is in use, perhaps by another run; use another port (--metrics-addr 127.0.0.1:9091) or none (--metrics-addr none)`,
-              {
-                cause: error,
-              },
-            )
-          : new TuttiError(
-              'SETTINGS_INVALID',
-              `${where}: cannot listen on this address (${error.code ?? error.message})`,
-              {
-                cause: error,
-              },
-            ),
-      );
-    });
-    server.listen(port, host, () => resolve());
+function listenError(where: string, cause: NodeJS.ErrnoException): TuttiError {
+  const remedy = 'use another port (--metrics-addr 127.0.0.1:9091) or none (--metrics-addr none)';
+  const reason = cause.code ?? cause.message;
+  return cause.code === 'EADDRINUSE'
+    ? new TuttiError('ADDRESS_IN_USE', `${where} is in use, perhaps by another run; ${remedy}`, { cause })
+    : new TuttiError('SETTINGS_INVALID', `${where}: cannot listen on this address (${reason})`, { cause });
+}
+
+/** Like `openMetricsPort`, but if the port is in use, this logs a warning and resolves with null. */
+export function tryMetricsPort(log: Log, ...given: Parameters<typeof openMetricsPort>): Promise<MetricsPort | null> {
+  return openMetricsPort(...given).catch((thrown: unknown) => {
+    const error = TuttiError.from(thrown);
+    if (error.code !== 'ADDRESS_IN_USE') throw error;
+    log.warn({}, `this run serves no metrics: ${error.message}`);
+    return null;
   });
 }

@@ -1,0 +1,24 @@
+import type { Features } from '../../result/schema/report.ts';
+import { percentiles } from '../histogram/percentiles.ts';
+import type { ExtrasReader } from './kind.ts';
+
+/** `events` counts the events, lines or messages of streamed responses. */
+const counters = ['events'] as const;
+const times = [
+  // From the planned start of the request to the first event of its stream.
+  'firstEvent',
+  // The wait times of streams that timed out, or were cut off by the end of the run, before their first event.
+  'noFirstEvent',
+  'eventGap',
+] as const;
+
+function features({ count, timesUs }: ExtrasReader<'events', (typeof times)[number]>): Features {
+  const events = count('events');
+  const firstEvent = percentiles(timesUs('firstEvent'), timesUs('noFirstEvent'));
+  if (events + firstEvent.count === 0) return {};
+  const eventGap = percentiles(timesUs('eventGap'));
+  const eventsPerSecond = eventGap.mean > 0 ? 1_000 / eventGap.mean : null;
+  return { stream: { events, eventsPerSecond, firstEvent, eventGap } };
+}
+
+export const stream = { counters, times, inTimeline: counters, features };

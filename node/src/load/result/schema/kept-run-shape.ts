@@ -1,0 +1,23 @@
+import * as z from 'zod';
+import { amount, each, object, percentiles, text, type TypeOf } from './values.ts';
+
+export const keptRunShape = object({
+  /** Identifies the result even if a plan gives several runs the same id. In a bucket, this is the gs:// name. */
+  key: text,
+  id: text,
+  /** When the load started or, if it never did, when the run was submitted. */
+  at: z.iso.datetime(),
+  /** The name of the plan, or else its target. */
+  plan: text,
+  ...each(text.nullable(), 'load', 'target'),
+  /** Equal for runs of the same plan, target and load. Null if the run did not send its whole load as planned. */
+  series: text.nullable(),
+  headline: z.object({ outcome: text, reason: text, tone: z.enum(['good', 'warning', 'bad', 'neutral']) }),
+  ...each(amount, 'durationMs', 'requestsPerSecond'),
+  /** The requests, plus the steps that could not be built. */
+  attempts: amount,
+  failed: amount,
+  response: percentiles,
+});
+/** The summary of a run in a list of runs. Times are in milliseconds. */
+export type KeptRun = TypeOf<typeof keptRunShape>;

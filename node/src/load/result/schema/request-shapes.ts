@@ -1,0 +1,218 @@
+import * as z from 'zod';
+import type { Phase } from '../../measure/phases.ts';
+import type { ErrorCategory } from '../../plan/error-categories.ts';
+import { amount, bins, coarsePercentiles, counts, each, errorCounts, percentiles, span, text } from './values.ts';
+import { list, object, openEnum, optional, type TypeOf } from './values.ts';
+
+// The parts of a result that describe requests: by period, by step, by scenario and by region.
+
+export const period = object({
+  ...span,
+  ...each(amount, 'requests', 'failed'),
+  /** As in `Breakdown`. */
+  notBuilt: optional(amount),
+  errors: errorCounts,
+  /** The requests that were waiting for a response at the end of a second, averaged over the period. */
+  waiting: amount,
+  /** Averaged like `waiting`. Omitted if there are none. */
+  openWebSockets: optional(amount),
+  /** The events of streams. Omitted if there are none. */
+  events: optional(amount),
+  /**
+   * The percentiles are accurate to 2.5 %; the other values are exact. A request counts as unanswered if, at the end of
+   * the period, it has waited for more than a second and for longer than the slowest response of the period took.
+   */
+  response: coarsePercentiles,
+});
+/**
+ * The requests that ended in a period of run time. In a timeline, the latest periods last one second and older periods
+ * are longer, so divide a count by the length of its period. A timeline omits the periods that no node measured.
+ */
+export type Period = TypeOf<typeof period>;
+
+const comparisonBatch = object({
+  /** The requests, plus the steps that could not be built. */
+  attempts: amount,
+  failed: amount,
+  /** `counts[i]` is the number of response times in the bucket that begins at 2^((first + i) / 16) microseconds. */
+  ...bins.shape,
+});
+/**
+ * The requests that ended in one of eight equal parts of a run. A comparison needs these batches to tell a change from
+ * noise. Only a run that has ended has them, and reports of older nodes lack them.
+ */
+export type ComparisonBatch = TypeOf<typeof comparisonBatch>;
+
+const duringLoad = object({
+  /** Includes the requests, iterations or passes that never ended. */
+  begun: amount,
+  succeeded: amount,
+  /** Includes the steps that could not be built. */
+  failed: amount,
+  /** Only requests have `statuses`, `errors` and `events`. Each is omitted if there is nothing to count. */
+  statuses: optional(counts),
+  errors: optional(errorCounts),
+  /** The events of streams that arrived while the load was on. */
+  events: optional(amount),
+});
+/**
+ * The requests, iterations or passes through a group that began while the load was on, no matter when they ended.
+ * Divide a count by `run.durationMs` to get a rate. Present only if `run.rules` is 3.
+ */
+export type DuringLoad = TypeOf<typeof duringLoad>;
+
+const phase = coarsePercentiles.extend({
+  /** The mean over all requests, with or without this phase. These means add up, so a chart can stack them. */
+  perRequest: amount,
+});
+/**
+ * The times of the requests that went through a phase. Only a request that opened a connection has `lookup`, `connect`
+ * and `tls`. The percentiles are accurate to 2.5 %.
+ */
+export type PhaseReport = TypeOf<typeof phase>;
+
+const breakdown = object({
+  duringLoad: optional(duringLoad),
+  /**
+   * Steps that could not be built (`template_error`, `auth_error`). They count as failed but not as requests, so the
+   * share of failures is failed / (requests + notBuilt). Omitted if there are none.
+   */
+  notBuilt: optional(amount),
+  /** The response times by outcome. Unanswered requests count as failed. Omitted if `response` has no failed request. */
+  outcomes: optional(object(each(percentiles, 'succeeded', 'failed'))),
+  /** Where the time went. Omits the phases that no request had. */
+  phases: optional(z.partialRecord(openEnum<Phase>(), phase)),
+});
+/** The details behind the figures of a step, a region or the run. A run without `rules` has none of these fields. */
+export type Breakdown = TypeOf<typeof breakdown>;
+
+const features = object({
+  /** `requests` counts the retries, and `steps` how often a step needed any. Every attempt counts as a request. */
+  retries: optional(object(each(amount, 'requests', 'steps'))),
+  /** Responses by version, `1.1` or `2`. Present only with `config.httpVersion`; without it, all use version 1.1. */
+  httpVersions: optional(counts),
+  stream: optional(
+    object({
+      events: amount,
+      /** The rate within one stream, from its first event on. Null if no stream had events at different times. */
+      eventsPerSecond: amount.nullable(),
+      /** Measured from the planned start of the request. A stream that timed out before any event is `unanswered`. */
+      firstEvent: percentiles,
+      eventGap: percentiles,
+    }),
+  ),
+  /** The time from a message to its reply is the response time of the step that receives the reply. */
+  webSocket: optional(
+    object({
+      ...each(amount, 'messagesSent', 'messagesReceived'),
+      /** Received messages that no step read before newer messages replaced them. */
+      messagesDropped: amount,
+      closeCodes: counts,
+    }),
+  ),
+});
+/** The figures that only some plans have, for a step or the whole run. Each is omitted if there is nothing to count. */
+export type Features = TypeOf<typeof features>;
+
+/** The fields that a step and the totals of the run have in common. */
+export const requestFigures = {
+  requests: amount,
+  /** Idempotent requests that were sent again because the target had closed the kept-alive connection. */
+  resent: amount,
+  /** The redirects that were followed. `requests` does not count them. Release 0.1.0 lacks this field. */
+  redirects: amount.default(0),
+  ...each(percentiles, 'response', 'service', 'lateness'),
+  errors: errorCounts,
+  /** One example of the reason for each category, such as an untrusted certificate. Omitted if there is none. */
+  errorReasons: optional(z.partialRecord(openEnum<ErrorCategory>(), text)),
+  ...breakdown.shape,
+  ...features.shape,
+  /** A step omits its batches whenever it omits its `timeline`. */
+  batches: optional(list(comparisonBatch).max(100)),
+};
+
+const example = object({
+  /** The run time at which the request was planned to start. */
+  atMs: z.number(),
+  /** The response time, or the time until the request failed or was abandoned. */
+  ms: z.number(),
+  node: text,
+  /** Omitted if there was no response, or if the response has a `grpcStatus`. */
+  status: optional(amount),
+  /** For example, NOT_FOUND. Measurements store its code as the `status`. */
+  grpcStatus: optional(text),
+  /** Omitted if the request succeeded, or was still open at the end of the run. */
+  error: optional(openEnum<ErrorCategory>()),
+  /** Present if the request timed out or was still open at the end of the run. `ms` is then a lower bound. */
+  unanswered: optional(z.literal(true)),
+  /** The trace id from the request's `traceparent` header, if it had one. */
+  traceId: optional(text),
+  /** Up to 200 characters of the response body (see `run.bodies`), with an ellipsis if it is cut. Not in `slowest`. */
+  body: optional(text),
+});
+/** One request. Its texts come from outside. They are masked, but not escaped. */
+export type RequestExample = TypeOf<typeof example>;
+
+const assertionFailure = object({
+  /** The position of the assertion in its step, counted from 1. */
+  number: amount,
+  failed: amount,
+  /** What the plan expects, as in `$.status is "active"`. */
+  expected: text,
+  /** What one of the responses had instead. */
+  example: text,
+});
+export type AssertionFailure = TypeOf<typeof assertionFailure>;
+
+const step = object({
+  name: text,
+  ...requestFigures,
+  /** Includes `notBuilt`. */
+  failed: amount,
+  extractionsFailed: amount,
+  /** Cookies that were not stored, because a browser would refuse them. Release 0.1.0 lacks this field. */
+  cookiesRefused: amount.default(0),
+  /** Responses by their HTTP status, or by the name of their gRPC status. */
+  statuses: counts,
+  assertions: object({
+    ...each(amount, 'passed', 'failed'),
+    /** The assertions that failed, in the order of the plan. Omitted if none did. */
+    failures: optional(list(assertionFailure)),
+  }),
+  /** Up to three failed requests for each cause, ordered by cause. Omitted if there are none, and within a region. */
+  examples: optional(list(example)),
+  /** The three slowest requests, slowest first. Omitted like `examples`. */
+  slowest: optional(list(example)),
+  /** The step over time. Omitted within a region, and if this is the only step: use the timeline of the run then. */
+  timeline: optional(list(period)),
+});
+export type StepReport = TypeOf<typeof step>;
+
+const group = object({
+  name: text,
+  ...each(amount, 'succeeded', 'failed'),
+  /** The total time of each pass, successful or not. A scenario includes think times here, and a group does not. */
+  duration: percentiles,
+  duringLoad: optional(duringLoad),
+});
+/** A group or a repeated step. */
+export type GroupReport = TypeOf<typeof group>;
+
+export const scenario = group.extend({
+  steps: list(step),
+  /** In the order of the plan. Omitted if the scenario has none. */
+  groups: optional(list(group)),
+});
+export type ScenarioReport = TypeOf<typeof scenario>;
+
+export const region = object({
+  region: text,
+  scenarios: list(scenario),
+  /** The requests of all steps. Reports of older nodes lack this field. */
+  totals: optional(
+    object({ ...each(amount, 'requests', 'failedRequests'), response: percentiles, ...breakdown.shape }),
+  ),
+  /** The region over time. Omitted if this is the only region: use the timeline of the run then. */
+  timeline: optional(list(period)),
+});
+export type RegionReport = TypeOf<typeof region>;

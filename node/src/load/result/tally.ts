@@ -1,0 +1,115 @@
+import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
+import { zeroCounts, type IterationCounts } from '../measure/measurements.ts';
+import { addCounts } from '../measure/merge.ts';
+import type { Timeline } from '../measure/timeline/timeline.ts';
+import { describeLoad } from '../plan/describe-load.ts';
+import type { Plan } from '../plan/plan.ts';
+import { shortName } from '../plan/values/units.ts';
+import { loadChangesIn, meanUsers } from '../schedule/load-changes.ts';
+import type { StripeTable } from '../schedule/types.ts';
+import { ValueMask } from '../secrets/mask-values.ts';
+import { responseProgress } from './build/breakdown.ts';
+import { recentFigures } from './build/periods.ts';
+import type { ReportInput } from './build/report-input.ts';
+import { hookReports, hooks, type HookReports } from './build/setup-teardown.ts';
+import type { RunProgress } from './progress.ts';
+import type { RunReport } from './schema/report.ts';
+
+/** The state of a run, in the form that standalone runs and clusters share. Reports and progress are built from it. */
+export interface RunTally extends Pick<RunReport['run'], 'id' | 'planHash' | 'submission' | 'state' | 'ended'> {
+  readonly plan: Plan;
+  readonly rules: RunReport['run']['rules'];
+  readonly startedAtUnixMs: number | null;
+  readonly tables: readonly StripeTable[];
+  /** The hooks that have begun. */
+  readonly hooks: HookReports;
+  /** The position of the threshold that stopped the run. */
+  readonly stoppedBy: number | undefined;
+  readonly regions: readonly MeasuredRegion[];
+  readonly timeline: Timeline;
+  /** As in `ReportInput`. */
+  readonly reportedSeconds: number;
+}
+
+const isOver = ({ state }: RunTally): boolean => state === 'finished' || state === 'aborted';
+
+/** The fields of `ReportInput` that follow from a tally. */
+type Tallied = 'run' | 'plan' | 'settled' | 'users' | 'regions' | 'loadChanges' | 'timeline' | 'reportedSeconds';
+
+/** Completes the input of a report. `durationMs` becomes `run.durationMs`. */
+export function reportInputOf(tally: RunTally, durationMs: number, rest: Omit<ReportInput, Tallied>): ReportInput {
+  const { id, planHash, submission, state, ended, plan, rules, startedAtUnixMs, tables, stoppedBy } = tally;
+  return {
+    run: {
+      id,
+      planHash,
+      submission,
+      planName: plan.metadata.name,
+      tenant: plan.metadata.tenant,
+      state,
+      startedAt: startedAtUnixMs === null ? null : new Date(startedAtUnixMs).toISOString(),
+      durationMs,
+      plannedDurationMs: plan.durationMs,
+      load: describeLoad(plan),
+      ...(plan.load.iterations !== undefined && { plannedIterations: plan.load.iterations }),
+      target: new ValueMask().url(plan.baseUrl),
+      ...(rules !== undefined && { rules, bodies: plan.showBodies ? 'shown' : 'withheld' }),
+      ended,
+    },
+    plan,
+    settled: isOver(tally),
+    ...hookReports(plan, tally.hooks, ended),
+    users: plan.load.model === 'concurrent' ? meanUsers(plan, tables, durationMs) : null,
+    ...(stoppedBy !== undefined && { stoppedBy }),
+    regions: tally.regions,
+    loadChanges: loadChangesIn(tables),
+    timeline: tally.timeline,
+    reportedSeconds: tally.reportedSeconds,
+    ...rest,
+  };
+}
+
+type OwnProgress = 'elapsedMs' | 'durationMs' | 'iterationsPerSecond' | 'nodesFiring' | 'standbyPerSecond' | 'nodes';
+
+/** Completes the progress of a run. `counts` has an element for each node. */
+export function progressOf(
+  tally: RunTally,
+  counts: readonly { readonly books: Readonly<IterationCounts>; readonly inFlight: number }[],
+  { elapsedMs: runTimeMs, durationMs, nodes, ...rates }: Pick<RunProgress, OwnProgress>,
+): RunProgress {
+  const { plan, ended } = tally;
+  const total = zeroCounts();
+  for (const { books } of counts) addCounts(total, books);
+  const { fired, answered, failed, dropped } = total;
+  const inFlight = counts.reduce((sum, node) => sum + node.inFlight, 0);
+  const steps = tally.regions.flatMap(({ measurements }) => measurements.scenarios.flatMap((each) => each.steps));
+  const elapsedMs = Math.min(durationMs, Math.max(0, runTimeMs));
+  const { iterations } = plan.load;
+  // A run with a fixed number of iterations ends with its last iteration or its duration, whichever comes first.
+  const shareDone = Math.max(
+    durationMs === 0 ? 1 : elapsedMs / durationMs,
+    (answered + failed) / (iterations ?? Infinity),
+  );
+  const stage = ended === null && hooks.find((hook) => tally.hooks[hook]?.state === 'running');
+  const recent = !isOver(tally) && recentFigures(tally.timeline.run, tally.reportedSeconds);
+  return {
+    runId: tally.id,
+    state: tally.state,
+    reason: ended,
+    planHash: tally.planHash,
+    planName: shortName(plan.metadata.name),
+    tenant: plan.metadata.tenant,
+    elapsedMs,
+    durationMs,
+    percent: shareDone * 100,
+    ...(iterations !== undefined && { plannedIterations: iterations }),
+    ...(stage && { stage }),
+    iterations: { fired, answered, failed, dropped, inFlight },
+    requests: steps.reduce((sum, step) => sum + step.requests, 0),
+    failedRequests: steps.reduce((sum, step) => sum + step.failed, 0),
+    ...rates,
+    ...responseProgress(steps),
+    nodes,
+    ...(recent && { recent }),
+  };
+}

@@ -1,0 +1,202 @@
+import { deferred } from '../../lib/async/deferred.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import { stoppedGraceMs, timeToFinishMs } from '../plan/graceful-stop.ts';
+import { describeThreshold } from '../plan/thresholds.ts';
+import { inFlightLimit } from '../schedule/arrivals.ts';
+import { endOfIterations } from '../schedule/fixed-iterations.ts';
+import type { LoadChange } from '../schedule/requested-change.ts';
+import { createGeneratorPool } from './generators/generator-pool.ts';
+import { readingTimeMs, seedOf, type Generators } from './generators/generators.ts';
+import type { StandaloneOptions } from './standalone-options.ts';
+import { standaloneNode, type RunStatus, type StandaloneResult } from './standalone-result.ts';
+
+/** The time allowed for starting the generators and resolving host names. A slower machine could not keep a schedule. */
+const prepareTimeoutMs = 30_000;
+/** The time between the order to start and the start. A generator that reads the order late still fires all arrivals. */
+const startLeadMs = 25;
+/**
+ * How far ahead the generators may fire, as in a cluster. If this process pauses, they stop. A stop takes effect at the
+ * horizon, so no generator has fired beyond it, however late it learns of the stop. The time is shorter than in a
+ * cluster, because it need not outlast an election, and because the user waits this long for a stop.
+ */
+const horizonLengthMs = 1_000;
+const extendEveryMs = 100;
+/** A generator whose last interval is this late after the deadline is stuck. Its remaining arrivals count as lost. */
+const lastIntervalTimeoutMs = 5_000;
+
+type Timer = 'end' | 'horizon' | 'deadline';
+
+/** Drives the generators of a standalone run: starts the load, moves the horizon, and drains the load at the end. */
+export class StandaloneLoad {
+  status: RunStatus;
+  readonly #runId: string;
+  readonly #options: StandaloneOptions;
+  readonly #clock: Clock;
+  readonly #result: StandaloneResult;
+  readonly #timers = new Map<Timer, () => void>();
+  readonly #ended = deferred<undefined>();
+  /** Set by `open`. */
+  #generators!: Generators;
+  #startMs: number | null = null;
+  #horizonMs = 0;
+
+  constructor(runId: string, options: StandaloneOptions, clock: Clock, result: StandaloneResult) {
+    this.#runId = runId;
+    this.#options = options;
+    this.#clock = clock;
+    this.#result = result;
+    this.status = { state: 'preparing', ended: null, endMs: options.plan.durationMs };
+  }
+
+  /** The run time, or 0 if the start has not been set yet. */
+  get elapsedMs(): number {
+    return this.#startMs === null ? 0 : this.#clock.nowMs() - this.#startMs;
+  }
+
+  /** Creates the generators. The caller prepares them before `start`, and calls `close` at the end. */
+  open(): Generators {
+    const { generators: wanted, launcher, log, plan, readSecrets } = this.#options;
+    // Each generator needs at least one user, or one iteration in flight.
+    const useful = plan.load.model === 'concurrent' ? (plan.workers ?? wanted) : inFlightLimit(plan);
+    const create =
+      this.#options.createGenerators ??
+      createGeneratorPool({
+        count: Math.max(1, Math.min(wanted, useful)),
+        sourceAddresses: this.#options.sourceAddresses ?? [],
+        allowMetadataAddresses: this.#options.allowMetadataAddresses ?? false,
+        googleAudiences: this.#options.googleAudiences ?? [],
+        clock: this.#clock,
+        log,
+        niceCommand: null,
+        ...(launcher !== undefined && { launcher }),
+        ...(readSecrets !== undefined && { readSecrets }),
+      });
+    const job = {
+      // The terminal always shows bodies.
+      plan: { ...plan, showBodies: true } as const,
+      seed: seedOf(this.#runId),
+      slot: standaloneNode,
+      prepareTimeoutMs: prepareTimeoutMs + readingTimeMs(plan),
+    };
+    return (this.#generators = create(job, {
+      onStarted: (lateMs) => this.#result.started(lateMs),
+      onInterval: (interval) => {
+        this.#result.add(interval);
+        if (interval.final) this.#ended.resolve(undefined);
+        else this.#stopAtThreshold();
+      },
+      onIterations: () => queueMicrotask(() => this.#deal()),
+      onFault: (message) => this.#onFault(message),
+    }));
+  }
+
+  /** Starts the load, and returns the time of the start on the clock. */
+  start(): number {
+    const startMs = (this.#startMs = this.#clock.nowMs() + startLeadMs);
+    this.#generators.setTables(this.#result.tables);
+    this.#extendHorizon();
+    this.#generators.start(startMs);
+    this.#result.planStart((this.#options.unixMs ?? Date.now)() + startLeadMs);
+    this.#planEnd();
+    return startMs;
+  }
+
+  /** Resolves when the last measurements have arrived, or can no longer arrive. */
+  async ended(): Promise<void> {
+    await this.#ended.promise;
+    this.#cancel(...this.#timers.keys());
+  }
+
+  /** Implements `RunControls.changeLoad`. */
+  change(change: LoadChange): void {
+    const { endMs, state } = this.status;
+    if (state === 'preparing') throw new TuttiError('BUSY', 'the load can change once the run has begun');
+    if (state !== 'running' || this.#horizonMs >= endMs)
+      throw new TuttiError('RUN_NOT_FOUND', `${this.#runId} is not in progress, or is about to end`);
+    this.#result.changeLoad(change, this.#horizonMs);
+    this.#generators.setTables(this.#result.tables);
+    this.#planEnd();
+  }
+
+  /** Stops the load at the horizon. If the load has already ended, this only shortens the time to finish. */
+  stop(): void {
+    const { deadlineMs = 0, endMs, state } = this.status;
+    if (state === 'running') return this.#drain('stopped', this.#horizonMs);
+    const soonerMs = Math.max(endMs, this.elapsedMs) + stoppedGraceMs;
+    if (soonerMs < deadlineMs) this.#setDeadline(soonerMs);
+  }
+
+  close(): Promise<void> {
+    this.#cancel(...this.#timers.keys());
+    return this.#generators.close();
+  }
+
+  #onFault(message: string): void {
+    const { log, plan } = this.#options;
+    const living = this.#generators.aliveCount();
+    log.error({ why: message, living }, 'a generator failed');
+    if (living > 0 || this.status.state === 'preparing') return;
+    this.#result.hasFailed ||= this.status.state === 'running';
+    // With a fixed number of iterations, the duration is only a cap, so the planned load ends at the horizon.
+    const endMs = Math.min(this.status.endMs, plan.load.iterations === undefined ? Infinity : this.#horizonMs);
+    this.status = { ...this.status, state: 'draining', ended: 'every generator failed', endMs };
+    this.#ended.resolve(undefined);
+  }
+
+  #deal(): void {
+    const lastEndMs = this.#result.deal(this.#generators.iterations!);
+    if (lastEndMs === null || this.status.state !== 'running' || this.#generators.aliveCount() === 0) return;
+    this.#drain('completed', Math.min(this.status.endMs, endOfIterations(this.#result.load, lastEndMs)));
+  }
+
+  #planEnd(): void {
+    const { durationMs: endMs } = this.#result.terms;
+    this.status = { state: 'running', ended: null, endMs };
+    this.#at('end', this.#startMs! + endMs, () => this.#drain('completed', endMs));
+  }
+
+  #stopAtThreshold(): void {
+    const stoppedBy = this.status.state === 'running' ? this.#result.thresholdToStopAt() : null;
+    if (stoppedBy === null) return;
+    const failed = describeThreshold(this.#options.plan.thresholds![stoppedBy]!);
+    this.#options.log.warn({}, `stopping the run, because a threshold failed: ${failed}`);
+    this.stop();
+    this.status = { ...this.status, stoppedBy };
+  }
+
+  #extendHorizon(): void {
+    const { durationMs } = this.#result.terms;
+    const nowMs = this.#clock.nowMs();
+    this.#horizonMs = Math.min(durationMs, Math.ceil(Math.max(0, nowMs - this.#startMs!)) + horizonLengthMs);
+    this.#generators.setHorizon(this.#horizonMs);
+    if (this.#horizonMs < durationMs) this.#at('horizon', nowMs + extendEveryMs, () => this.#extendHorizon());
+  }
+
+  #drain(ended: 'completed' | 'stopped', atMs: number): void {
+    this.#cancel('end', 'horizon');
+    // After a pause of this process, the horizon may not have reached the end yet. The generators need it there to
+    // account for the last arrivals.
+    if (this.#horizonMs < atMs) this.#generators.setHorizon(atMs);
+    this.status = { state: 'draining', ended, endMs: atMs };
+    this.#setDeadline(atMs + timeToFinishMs(this.#options.plan, ended));
+  }
+
+  #setDeadline(deadlineMs: number): void {
+    this.status = { ...this.status, deadlineMs };
+    this.#generators.drain(this.status.endMs, deadlineMs);
+    this.#at('deadline', this.#startMs! + deadlineMs + lastIntervalTimeoutMs, () => {
+      this.#options.log.error({}, 'generators did not send their last measurements in time; the rest counts as lost');
+      this.#ended.resolve(undefined);
+    });
+  }
+
+  #at(timer: Timer, atMs: number, callback: () => void): void {
+    this.#cancel(timer);
+    this.#timers.set(timer, this.#clock.at(atMs, callback));
+  }
+
+  #cancel(...timers: readonly Timer[]): void {
+    for (const timer of timers) this.#timers.get(timer)?.();
+  }
+}
