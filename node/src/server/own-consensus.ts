@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import type { CommandResult } from '../cluster/state/commands.ts';
 import type { ReplicatedState } from '../cluster/replicated-state.ts';
 import type { Consensus } from '../consensus/member/consensus.ts';
@@ -5,7 +6,14 @@ import { openInDirectory } from '../consensus/member/open-in-directory.ts';
 import { defaultRaftLimits } from '../consensus/member/options.ts';
 import type { ClusterBootstrap, NodeContext } from './node-context.ts';
 import { maxRequestBytes } from '../consensus/member/requests/request-client.ts';
-import { timingsOf } from './timings.ts';
+import { TuttiError } from '../lib/errors.ts';
+import { nodeIdProblem } from '../lib/text/names.ts';
+import type { Settings } from '../settings/schema.ts';
+import type { DataDirectory } from '../consensus/storage/data-dir/data-dir.ts';
+import { openStorage } from '../consensus/storage/open-stores.ts';
+import type { ClusterNodes } from './discovery/list/cluster-nodes.ts';
+import { customTimings, timingsProblem } from '../consensus/raft/timings.ts';
+import { timingProfiles, type Timings } from '../consensus/raft/types.ts';
 
 /** Opens this node's consensus member as the settings specify. */
 export function openOwnConsensus(
@@ -39,4 +47,50 @@ export function openOwnConsensus(
     limits: { ...defaultRaftLimits, maxProposalBytes: maxRequestBytes },
     log: hooks.log,
   });
+}
+
+/**
+ * Opens the data directory under this node's id, which is the first that exists of: the id in the directory,
+ * CLUSTER_NODE_ID, the list's id for this address, and the host name. Rejects like `openDataDirectory`, and with
+ * SETTINGS_INVALID for an id that the cluster would refuse.
+ */
+export function openOwnDirectory(
+  {
+    dataDirectory,
+    nodeId,
+    storage,
+    postgresUrl,
+  }: Pick<Settings, 'dataDirectory' | 'nodeId' | 'postgresUrl' | 'storage'>,
+  list: Pick<ClusterNodes, 'isLearner' | 'listedIdHere'> | null,
+  hostName = hostname(),
+): Promise<DataDirectory> {
+  const check = (id: string): void => {
+    list?.isLearner(id);
+    checkNodeId(id);
+  };
+  const fallbackNodeId = list?.listedIdHere() ?? hostName;
+  return openStorage(dataDirectory, { nodeId, fallbackNodeId, check }, storage, postgresUrl ?? '');
+}
+
+/** CLUSTER_NODE_ID was checked with the settings, but a host name or an id from an earlier version may be invalid. */
+function checkNodeId(id: string): void {
+  const problem = nodeIdProblem(id);
+  if (problem === null) return;
+  const message =
+    `${problem}; the id comes from this machine's host name or from its data directory, and no cluster would admit the node: set ` +
+    'CLUSTER_NODE_ID, and a new CLUSTER_DATA_DIR if this node was started before';
+  throw new TuttiError('SETTINGS_INVALID', message);
+}
+
+/**
+ * Returns the timings that CLUSTER_TIMINGS selects. Throws SETTINGS_INVALID if no leader could keep its role with them.
+ */
+export function timingsOf({ timings, heartbeatMs, electionTimeoutMs }: Settings): Timings | 'auto' {
+  if (timings === 'auto') return 'auto';
+  if (timings !== 'custom') return timingProfiles[timings];
+  // Settings that have `custom` without both values were refused earlier.
+  const custom = customTimings(heartbeatMs ?? 0, electionTimeoutMs?.from ?? 0, electionTimeoutMs?.to ?? undefined);
+  const problem = timingsProblem(custom);
+  if (problem === null) return custom;
+  throw new TuttiError('SETTINGS_INVALID', `CLUSTER_HEARTBEAT_MS, CLUSTER_ELECTION_TIMEOUT_MS: ${problem}`);
 }

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { openOwnDirectory } from '../../../node/src/server/own-directory.ts';
+import { openOwnDirectory } from '../../../node/src/server/own-consensus.ts';
 import { openDataDirectory } from '../../../node/src/consensus/storage/data-dir/data-dir.ts';
 
 let parent: string;

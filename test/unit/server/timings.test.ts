@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { timingsOf } from '../../../node/src/server/timings.ts';
+import { timingsOf } from '../../../node/src/server/own-consensus.ts';
 import { timingProfiles } from '../../../node/src/consensus/raft/types.ts';
 import { readSettings } from '../../../node/src/settings/read.ts';
 import type { Settings } from '../../../node/src/settings/schema.ts';

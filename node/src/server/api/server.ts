@@ -10,6 +10,8 @@ import { protectReading } from './http/protect-reading.ts';
 import { reportRoutes } from './report-routes.ts';
 import { authorizing, nodeRoutes, runRoutes } from './routes.ts';
 import { TokenGuard } from './http/token-guard.ts';
+import { ownHostNames } from '../../lib/net/host-header.ts';
+import type { NodeContext } from '../node-context.ts';
 
 export type ApiServer = HttpServer;
 
@@ -36,5 +38,22 @@ export function startApi(options: ApiOptions): Promise<ApiServer> {
     if (options.history !== undefined) historyRoutes(server, options.history);
     adminRoutes(server, backend, authorizing(guard), log);
     pageRoutes(server);
+  });
+}
+
+/** Starts the API with the node's settings. `hosts` are the names by which other machines know this machine. */
+export function openApi(node: NodeContext, backend: ApiBackend, hosts: readonly string[]): Promise<ApiServer> {
+  const { healthAddress, apiHostNames, healthAuthEnabled: protectsReading } = node.settings;
+  const ownNames = ownHostNames([healthAddress.host, ...hosts, ...apiHostNames]);
+  const { token, history, apiCertificate: certificate } = node;
+  return startApi({
+    backend,
+    ...healthAddress,
+    token,
+    protectsReading,
+    certificate,
+    ownNames,
+    history,
+    log: node.hooks.log,
   });
 }

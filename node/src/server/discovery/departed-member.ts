@@ -5,7 +5,7 @@ import type { NodeContext } from '../node-context.ts';
 import type { Departure } from './discovery-method.ts';
 import { writeFounding } from './founding-file.ts';
 import type { Founding } from './founding.ts';
-import { isLeaving, leave, serveLeaving } from './leave-cluster.ts';
+import { isLeaving, leave } from './leave-cluster.ts';
 
 /**
  * Lets a member that has left or was removed start again as a new node, which waits until it is admitted. Its log is
@@ -25,15 +25,10 @@ export class DepartedMember implements Departure {
   }
 
   watch(consensus: Consensus<unknown>): void {
-    serveLeaving(consensus);
     consensus.subscribe((event) => {
       if (event.kind !== 'fatal' || TuttiError.from(event.error).code !== 'REMOVED') return;
       this.#clusterId = consensus.status().membership?.clusterId ?? null;
     });
-  }
-
-  isExpected(error: unknown): boolean {
-    return isLeaving(this.#node) && TuttiError.from(error).code === 'REMOVED';
   }
 
   async leave(consensus: Consensus<unknown>): Promise<void> {

@@ -71,9 +71,7 @@ export interface FoundCluster {
 
 export interface Departure {
   /** Called in the turn of the event loop in which the consensus was opened. */
-  watch(consensus: Consensus<unknown>): void;
-  /** Whether the consensus ended with this error because this node left the cluster on request. */
-  isExpected(error: unknown): boolean;
+  watch?(consensus: Consensus<unknown>): void;
   /** Called after this node has handed over its load and its leadership. Never rejects. */
   leave(consensus: Consensus<unknown>): Promise<void>;
   /** Called once the log is closed: clears the data directory if this node is no longer a member. */

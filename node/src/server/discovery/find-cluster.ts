@@ -30,16 +30,12 @@ export interface KnownCluster extends FoundCluster {
  */
 export async function findCluster(options: FindClusterOptions): Promise<KnownCluster> {
   const { node, self, apiAddress, method, onWaiting } = options;
-  const { settings, security, token, hooks } = node;
+  const { settings, hooks } = node;
   const known = readFounding(settings.dataDirectory);
   const admitted = deferred<PeerIdentity>();
-  const listener = createPreJoinListener({
-    settings,
-    security,
-    token,
+  const listener = createPreJoinListener(node, {
     self,
     apiAddress,
-    log: hooks.log,
     founderCount: () => method.founderCount(),
     onMember: admitted.resolve,
   });

@@ -1,30 +1,25 @@
 import { newestFormat } from '../../cluster/state/formats.ts';
 import { systemClock } from '../../lib/clock.ts';
-import type { Log } from '../../lib/log.ts';
-import type { Settings } from '../../settings/schema.ts';
 import { ClientServices } from '../../consensus/member/raft-api/client-services.ts';
 import { PreJoinListener } from '../../consensus/transport/peers/pre-join-listener.ts';
 import type { PeerIdentity } from '../../consensus/transport/transport.ts';
-import type { PeerSecurity } from '../security.ts';
 import type { LocatedNode } from './founding.ts';
+import type { NodeContext } from '../node-context.ts';
 
 export interface OwnPreJoinListenerOptions {
-  readonly settings: Settings;
-  readonly security: PeerSecurity;
-  /** Returns the API token, which programs on this machine can use for RaftApi. */
-  readonly token: () => string | null;
   readonly self: LocatedNode;
   /** host:port of the HTTP API, as others reach it. */
   readonly apiAddress: string;
   readonly founderCount: () => number;
   /** Called when a member of a founded cluster connects to this node. */
   readonly onMember: (peer: PeerIdentity) => void;
-  readonly log: Log;
 }
 
 /** Tells other nodes this node's identity, and asks for theirs, while it does not know its cluster yet. */
-export function createPreJoinListener(options: OwnPreJoinListenerOptions): PreJoinListener {
-  const { settings, security, token, self, apiAddress, founderCount, onMember, log } = options;
+export function createPreJoinListener(
+  { settings, security, token, hooks }: Pick<NodeContext, 'settings' | 'security' | 'token' | 'hooks'>,
+  { self, apiAddress, founderCount, onMember }: OwnPreJoinListenerOptions,
+): PreJoinListener {
   const { nodeId, incarnation, session, address, isLearner } = self;
   return new PreJoinListener({
     protocol: settings.transport,
@@ -46,7 +41,7 @@ export function createPreJoinListener(options: OwnPreJoinListenerOptions): PreJo
     address,
     security,
     clock: systemClock,
-    log,
+    log: hooks.log,
     onMember,
   });
 }

@@ -5,7 +5,7 @@ import type { NodeContext } from '../../node-context.ts';
 import type { Departure } from '../discovery-method.ts';
 import { deleteFoundingFile } from '../founding-file.ts';
 import type { Founding } from '../founding.ts';
-import { couldNotLeave, isLeaving, leave, serveLeaving } from '../leave-cluster.ts';
+import { couldNotLeave, isLeaving, leave } from '../leave-cluster.ts';
 import { deleteFounding, markFounded } from './founding-record.ts';
 import type { KeyStore } from './registry.ts';
 
@@ -26,14 +26,6 @@ export class LeaveOnStop implements Departure {
 
   constructor(options: LeaveOnStopOptions) {
     this.#options = options;
-  }
-
-  watch(consensus: Consensus<unknown>): void {
-    serveLeaving(consensus);
-  }
-
-  isExpected(error: unknown): boolean {
-    return isLeaving(this.#options.node) && TuttiError.from(error).code === 'REMOVED';
   }
 
   async leave(consensus: Consensus<unknown>): Promise<void> {

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { onceAnnounced } from '../../../../../node/src/server/discovery/registry/once-announced.ts';
-import type { PlanSource } from '../../../../../node/src/server/plan-source/source.ts';
+import { onceAnnounced, type PlanSource } from '../../../../../node/src/server/plan-source/source.ts';
 
 const plan = { text: 'a plan', submissionId: '1' };
 
