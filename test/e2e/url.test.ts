@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { PlanSubmission } from '../../node/src/cluster/coordinator/leader-runs.ts';
+import type { PlanSubmission } from '../../node/src/cluster/coordinator/run-service.ts';
 import { silentLog } from '../../node/src/lib/log.ts';
 import { startApi } from '../../node/src/server/api/server.ts';
 import { openTarget } from '../integration/load/run/target.ts';

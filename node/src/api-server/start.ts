@@ -18,10 +18,10 @@ import type { Environment } from '../settings/fields.ts';
 import type { Settings } from '../settings/schema.ts';
 import { followFile } from './desired-state/follow-file.ts';
 import { DesiredStateStore } from './desired-state/store.ts';
-import { exposureProblem } from './exposure.ts';
 import type { Patience } from './hosts/decide.ts';
 import { checkProcesses, openProvider } from './hosts/open-provider.ts';
 import { apiServerRoutes } from './routes.ts';
+import { isLoopback } from '../lib/net/loopback.ts';
 
 export interface ApiServerOptions {
   readonly settings: Settings;
@@ -100,4 +100,17 @@ async function lockDirectory(directory: string): Promise<Close> {
         : `cannot use ${directory} (${error instanceof TuttiError ? error.message : (code ?? String(error))})`;
     throw new TuttiError('DATA_DIR_UNUSABLE', `API_SERVER_DATA_DIR: ${why}`, { cause: error });
   }
+}
+
+/** Returns why the api-server must not listen on its address, or null. */
+export function exposureProblem({
+  apiServerAddress: { host },
+  apiAuthToken,
+  insecure,
+}: Pick<Settings, 'apiServerAddress' | 'apiAuthToken' | 'insecure'>): string | null {
+  if (isLoopback(host) || apiAuthToken !== null || insecure) return null;
+  return (
+    `API_SERVER_ADDR: ${host} is not loopback, and anyone who can reach it could start and delete nodes. ` +
+    'Set API_AUTH_TOKEN or API_AUTH_TOKEN_FILE, or set CLUSTER_INSECURE=true to allow it without a token'
+  );
 }

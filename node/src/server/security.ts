@@ -1,12 +1,13 @@
+import { statSync } from 'node:fs';
 import { insecureBindProblem } from '../consensus/transport/bind-security.ts';
 import type { TlsSource } from '../consensus/transport/options.ts';
 import { TuttiError } from '../lib/errors.ts';
 import { isLoopback } from '../lib/net/loopback.ts';
-import type { Settings } from '../settings/schema.ts';
+import { type Settings, settings } from '../settings/schema.ts';
 import { insecureApiProblem } from './api/http/access.ts';
 import { ApiKeys } from './keys/api-keys.ts';
 import { OwnKeys } from './keys/own-keys.ts';
-import { exposedFiles } from './keys/private-files.ts';
+import { usesConsul } from '../settings/idle.ts';
 
 /** What protects the connections between nodes. */
 export interface PeerSecurity {
@@ -59,4 +60,30 @@ export function exposureWarnings(settings: Settings): readonly string[] {
     'CLUSTER_HEALTH_ADDR: the API token and the plans cross the network in clear, so anyone on the way can read them; ' +
     'set API_TLS_CERT_FILE and API_TLS_KEY_FILE';
   return [...(isInClear ? [inClear] : []), ...exposedFiles(settings)];
+}
+
+const ownFiles = ['secretFile', 'apiAuthTokenFile', 'tlsKeyFile', 'apiTlsKeyFile', 'clientKeyFile'] as const;
+const filesForConsul = ['consulTokenFile', 'consulClientKey'] as const;
+const readableByGroup = 0o040;
+const readableByAll = 0o004;
+
+/** Returns a warning for each file with a secret that other users of this machine can read. */
+function exposedFiles(read: Settings): readonly string[] {
+  const userId = process.getuid?.();
+  // Only POSIX has such permissions.
+  if (userId === undefined) return [];
+  return [...ownFiles, ...(usesConsul(read) ? filesForConsul : [])].flatMap((name) => {
+    const file = read[name];
+    if (file === null || !isExposed(file, userId)) return [];
+    return [`${settings[name].env}: other users of this machine can read ${file}; make it private: chmod 600 ${file}`];
+  });
+}
+
+function isExposed(file: string, userId: number): boolean {
+  // A missing file is reported where it is read.
+  const found = statSync(file, { throwIfNoEntry: false });
+  if (found === undefined) return false;
+  // Kubernetes and systemd keep secrets as files of root that the node can read only through its group.
+  const isOwn = found.uid === userId;
+  return (found.mode & (isOwn ? readableByGroup | readableByAll : readableByAll)) !== 0;
 }

@@ -1,5 +1,3 @@
-import { randomUUID } from 'node:crypto';
-import { join } from 'node:path';
 import { timingProfiles } from '../consensus/raft/types.ts';
 import { formatAddress } from '../consensus/transport/addresses.ts';
 import { isWildcard } from '../consensus/transport/find-self.ts';

@@ -1,5 +1,3 @@
-import { randomUUID } from 'node:crypto';
-import { join } from 'node:path';
 import type { Consensus } from '../consensus/member/consensus.ts';
 import { formatAddress } from '../consensus/transport/addresses.ts';
 import type { ListedPeer } from '../consensus/transport/transport.ts';

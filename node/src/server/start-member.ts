@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { createNodeRuntime } from '../cluster/node-runtime.ts';
-import { createReplicatedState } from '../cluster/replicated-state.ts';
+import { createReplicatedState, type ReplicatedState } from '../cluster/replicated-state.ts';
 import type { ClusterState } from '../cluster/state/state.ts';
 import { isOver } from '../cluster/state/reducer/transitions.ts';
 import { warmUpIntervals } from '../cluster/warm-up.ts';
@@ -8,18 +8,20 @@ import { unsentIntervalWriter } from '../cluster/agent/unsent-interval-saver.ts'
 import { systemClock } from '../lib/clock.ts';
 import { createGeneratorPool } from '../load/run/generators/generator-pool.ts';
 import type { ApiBackend } from './api/backend.ts';
-import { createBackend } from './api/member-backend.ts';
+import { createBackend, createAdminBackend } from './api/member-backend.ts';
 import { withOfferedFiles } from './large-files/node-files.ts';
-import { createAdminBackend } from './member/admin-backend.ts';
-import { handingOver } from './member/hand-over.ts';
-import { keepFormat } from './member/keep-format.ts';
-import { keepingHistory } from './member/keep-history.ts';
+import { snapshotOnNewFormat, MemberFormats } from './member/member-formats.ts';
 import { keepResults } from './member/keep-results.ts';
-import { MemberFormats } from './member/member-formats.ts';
 import { watchUnreachable } from './member/watch-unreachable.ts';
 import type { ClusterBootstrap, NodeContext } from './node-context.ts';
 import { openOwnConsensus } from './own-consensus.ts';
 import { deliverPlans } from './plan-source/open-source.ts';
+import { reportInput } from '../cluster/state/views.ts';
+import { TuttiError } from '../lib/errors.ts';
+import type { Log } from '../lib/log.ts';
+import { buildReport } from '../load/result/build/build-report.ts';
+import type { History } from '../load/result/saved/history.ts';
+import type { Consensus } from '../consensus/member/consensus.ts';
 
 const newRunId = (): string => `run-${randomBytes(5).toString('hex')}`;
 
@@ -29,7 +31,7 @@ const newRunId = (): string => `run-${randomBytes(5).toString('hex')}`;
 export async function startMember(node: NodeContext, cluster: ClusterBootstrap): Promise<ApiBackend> {
   const { settings, hooks, checkPlan, readSecrets, source, files, writeResult, self, opened } = node;
   const { log, onFatal } = hooks;
-  const replicated = keepingHistory(createReplicatedState(), node.history, log);
+  const replicated = recordingHistory(createReplicatedState(), node.history, log);
   const state = (): ClusterState => replicated.state();
 
   const memberFormats = await MemberFormats.open(settings.dataDirectory, log);
@@ -44,7 +46,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
   });
   cluster.onConsensus(consensus);
   opened.push(memberFormats.watch(consensus));
-  opened.push(keepFormat(consensus, () => state().format, log));
+  opened.push(snapshotOnNewFormat(consensus, () => state().format, log));
   opened.push(watchUnreachable(() => consensus.peers(), cluster.origin, systemClock, log));
 
   const runtime = createNodeRuntime({
@@ -94,4 +96,67 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
 
 function currentRunId({ run }: ClusterState): string | undefined {
   return run === null || isOver(run.phase) ? undefined : run.id;
+}
+
+/**
+ * Returns a replica that also puts each run that ends into the node's history. It looks after every command, because a
+ * node that catches up applies several runs in one go. A failure is logged, and costs only that entry of the history.
+ */
+function recordingHistory(replicated: ReplicatedState, history: History, log: Log): ReplicatedState {
+  const { stateMachine } = replicated;
+  let keptId: string | null = null;
+  const look = (): void => {
+    const { run } = replicated.state();
+    if (run === null || run.id === keptId || !isOver(run.phase)) return;
+    keptId = run.id;
+    history
+      .keep(run.id, run.submittedAtUnixMs, () => buildReport(reportInput(run)))
+      .catch((error: unknown) => log.warn({ run: run.id }, TuttiError.from(error).message));
+  };
+  return {
+    ...replicated,
+    stateMachine: {
+      ...stateMachine,
+      apply(...given) {
+        const result = stateMachine.apply(...given);
+        look();
+        return result;
+      },
+      async restore(...given) {
+        await stateMachine.restore?.(...given);
+        look();
+      },
+    },
+  };
+}
+
+/**
+ * Returns a function that hands over the leadership of a stopping node, so that the cluster needs no election. Call it
+ * when the node begins to stop, and again right before the consensus closes: by then the new leader may have handed the
+ * leadership back, if this node is preferred.
+ */
+export function handingOver(consensus: Consensus<unknown>, log: Log): () => Promise<void> {
+  let staysLeader = false;
+  return async () => {
+    if (!staysLeader) staysLeader = !(await transferLeadership(consensus, log));
+  };
+}
+
+/** Returns false if this node stays leader, and logs why. */
+async function transferLeadership(consensus: Consensus<unknown>, log: Log): Promise<boolean> {
+  const { role, membership } = consensus.status();
+  if (role !== 'leader') return true;
+  if (membership?.voters.length === 1) {
+    log.info({}, 'stopping as leader: there is no other voter');
+    return false;
+  }
+  try {
+    await consensus.transferLeadership();
+    return true;
+  } catch (error) {
+    const { code, message } = TuttiError.from(error);
+    // A failed transfer explains itself. Any other error needs its stack.
+    log.info(code === 'TRANSFER_FAILED' ? { code } : { err: error }, `stopping as leader: ${message}`);
+    return false;
+  }
 }

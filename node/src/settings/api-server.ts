@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { oneOf, serviceAddress, setting, type Setting, text, wholeNumber } from './fields.ts';
+import { oneOf, serviceAddress, setting, type Setting, text, wholeNumber, optional } from './fields.ts';
 
 const forDocker = 'For API_SERVER_PROVIDER=docker.';
 const forGce = 'For API_SERVER_PROVIDER=gce.';
@@ -31,118 +31,93 @@ export const apiServerSettings = {
     'tutti-hosts',
     'For `tutti api-server`: the directory where it keeps the desired state, and the disks and logs of the nodes that it starts.',
   ),
-  hostProvider: {
-    ...setting(
-      'API_SERVER_PROVIDER',
-      oneOf(['process', 'docker', 'gce']).default('process'),
-      'process',
-      'For `tutti api-server`: what runs the nodes. process: processes on this machine. docker: containers; run the api-server in one too. gce: instances of Google Compute Engine; run the api-server in their network.',
-    ),
-    flag: 'provider',
-  },
-  hostsClusterName: {
-    ...setting(
-      'API_SERVER_CLUSTER_NAME',
-      text
-        .regex(
-          /^[a-z][a-z0-9-]{0,39}$/,
-          'must have 1 to 40 lower-case letters, digits and hyphens, and begin with a letter',
-        )
-        .nullable()
-        .default(null),
-      'the project of docker compose, else tutti',
-      'The first part of the names of the nodes’ containers or instances, and the value of their label tutti.cluster (tutti-cluster on Google Cloud). Only those are ever touched. For API_SERVER_PROVIDER=docker and gce.',
-    ),
-    flag: 'cluster-name',
-  },
-  dockerImage: {
-    ...setting(
-      'API_SERVER_DOCKER_IMAGE',
-      text.nullable().default(null),
-      'the image of the api-server’s own container',
-      `The image of the nodes. ${forDocker}`,
-    ),
-    flag: 'docker-image',
-  },
-  dockerNetworks: {
-    ...setting(
-      'API_SERVER_DOCKER_NETWORKS',
-      names.nullable().default(null),
-      'those of the api-server’s own container',
-      `The networks of the nodes, separated by commas. ${forDocker}`,
-    ),
-    flag: 'docker-networks',
-  },
-  dockerLabels: {
-    ...setting(
-      'API_SERVER_DOCKER_LABELS',
-      labels.default({}),
-      'none',
-      `Further labels of the containers and volumes: name=value,... ${forDocker}`,
-    ),
-    flag: 'docker-labels',
-  },
-  gceProject: {
-    ...setting(
-      'API_SERVER_GCE_PROJECT',
-      text.nullable().default(null),
-      'none (required)',
-      `The id of the project in which the nodes’ instances run. ${forGce}`,
-    ),
-    flag: 'gce-project',
-  },
-  gceZone: {
-    ...setting(
-      'API_SERVER_GCE_ZONE',
-      text.nullable().default(null),
-      'none (required)',
-      `Their zone, such as europe-west1-b. ${forGce}`,
-    ),
-    flag: 'gce-zone',
-  },
-  gceTemplate: {
-    ...setting(
-      'API_SERVER_GCE_TEMPLATE',
-      text.nullable().default(null),
-      'none (required)',
-      `The instance template of the nodes: its name or, if it is regional or of another project, its selfLink. ${forGce}`,
-    ),
-    flag: 'gce-template',
-  },
-  gceEndpoint: {
-    ...setting(
-      'GOOGLE_COMPUTE_CUSTOM_ENDPOINT',
-      httpUrl.nullable().default(null),
-      'https://compute.googleapis.com/compute/v1/',
-      `The address of the Compute Engine API up to the version, for an emulator or a private endpoint. An address with http:// gets no token. \`scripts/cloud\` reads this variable too. ${forGce}`,
-    ),
-    flag: null,
-  },
-  desiredStateFile: {
-    ...setting(
-      'API_SERVER_DESIRED_STATE',
-      text.nullable().default(null),
-      'none',
-      'For `tutti api-server`: a JSON or YAML file with numberReplicas, runningSince or both, which it reads again when it changes.',
-    ),
-    flag: 'desired-state',
-  },
-  firstClusterPort: {
-    ...setting(
-      'API_SERVER_FIRST_CLUSTER_PORT',
-      wholeNumber(1, 64_000).default(7101),
-      '7101',
-      'For `tutti api-server`: the port on 127.0.0.1 where the first node that it starts listens for the other nodes. Each further node gets the next free port.',
-    ),
-    flag: 'first-cluster-port',
-  },
-  firstApiPort: {
-    ...setting(
-      'API_SERVER_FIRST_API_PORT',
-      wholeNumber(1, 64_000).default(8080),
-      '8080',
-      'For `tutti api-server`: the port on 127.0.0.1 of the first node’s HTTP API. Each further node gets the next free port.',
-    ),
-    flag: 'first-api-port',
-  },
+  hostProvider: setting(
+    'API_SERVER_PROVIDER',
+    oneOf(['process', 'docker', 'gce']).default('process'),
+    'process',
+    'For `tutti api-server`: what runs the nodes. process: processes on this machine. docker: containers; run the api-server in one too. gce: instances of Google Compute Engine; run the api-server in their network.',
+    'provider',
+  ),
+  hostsClusterName: setting(
+    'API_SERVER_CLUSTER_NAME',
+    text
+      .regex(
+        /^[a-z][a-z0-9-]{0,39}$/,
+        'must have 1 to 40 lower-case letters, digits and hyphens, and begin with a letter',
+      )
+      .nullable()
+      .default(null),
+    'the project of docker compose, else tutti',
+    'The first part of the names of the nodes’ containers or instances, and the value of their label tutti.cluster (tutti-cluster on Google Cloud). Only those are ever touched. For API_SERVER_PROVIDER=docker and gce.',
+    'cluster-name',
+  ),
+  dockerImage: setting(
+    'API_SERVER_DOCKER_IMAGE',
+    text.nullable().default(null),
+    'the image of the api-server’s own container',
+    `The image of the nodes. ${forDocker}`,
+    'docker-image',
+  ),
+  dockerNetworks: setting(
+    'API_SERVER_DOCKER_NETWORKS',
+    names.nullable().default(null),
+    'those of the api-server’s own container',
+    `The networks of the nodes, separated by commas. ${forDocker}`,
+    'docker-networks',
+  ),
+  dockerLabels: setting(
+    'API_SERVER_DOCKER_LABELS',
+    labels.default({}),
+    'none',
+    `Further labels of the containers and volumes: name=value,... ${forDocker}`,
+    'docker-labels',
+  ),
+  gceProject: setting(
+    'API_SERVER_GCE_PROJECT',
+    text.nullable().default(null),
+    'none (required)',
+    `The id of the project in which the nodes’ instances run. ${forGce}`,
+    'gce-project',
+  ),
+  gceZone: setting(
+    'API_SERVER_GCE_ZONE',
+    text.nullable().default(null),
+    'none (required)',
+    `Their zone, such as europe-west1-b. ${forGce}`,
+    'gce-zone',
+  ),
+  gceTemplate: setting(
+    'API_SERVER_GCE_TEMPLATE',
+    text.nullable().default(null),
+    'none (required)',
+    `The instance template of the nodes: its name or, if it is regional or of another project, its selfLink. ${forGce}`,
+    'gce-template',
+  ),
+  gceEndpoint: setting(
+    'GOOGLE_COMPUTE_CUSTOM_ENDPOINT',
+    httpUrl.nullable().default(null),
+    'https://compute.googleapis.com/compute/v1/',
+    `The address of the Compute Engine API up to the version, for an emulator or a private endpoint. An address with http:// gets no token. \`scripts/cloud\` reads this variable too. ${forGce}`,
+    null,
+  ),
+  desiredStateFile: optional(
+    'API_SERVER_DESIRED_STATE',
+    text,
+    'For `tutti api-server`: a JSON or YAML file with numberReplicas, runningSince or both, which it reads again when it changes.',
+    'desired-state',
+  ),
+  firstClusterPort: setting(
+    'API_SERVER_FIRST_CLUSTER_PORT',
+    wholeNumber(1, 64_000).default(7101),
+    '7101',
+    'For `tutti api-server`: the port on 127.0.0.1 where the first node that it starts listens for the other nodes. Each further node gets the next free port.',
+    'first-cluster-port',
+  ),
+  firstApiPort: setting(
+    'API_SERVER_FIRST_API_PORT',
+    wholeNumber(1, 64_000).default(8080),
+    '8080',
+    'For `tutti api-server`: the port on 127.0.0.1 of the first node’s HTTP API. Each further node gets the next free port.',
+    'first-api-port',
+  ),
 } satisfies Record<string, Setting>;

@@ -1,11 +1,6 @@
-import { boolean, oneOf, secret, setting, type Setting, text } from './fields.ts';
+import { oneOf, secret, setting, type Setting, text, optional, toggle } from './fields.ts';
 
 const whenUsed = 'Read only if tutti uses Consul.';
-/**
- * Consul's own variables have no flags, and may be set for other programs: tutti reads them only if it uses Consul
- * itself.
- */
-const ofConsul = <Given extends Setting>(given: Given): Given => ({ ...given, flag: null });
 const optionalText = text.nullable().default(null);
 
 export const consulSettings = {
@@ -24,15 +19,10 @@ export const consulSettings = {
     'loadtest/config',
     'The key in Consul’s KV store that contains the plan, when CLUSTER_CONFIG_SOURCE is consul-kv.',
   ),
-  consulConfigWatch: {
-    ...setting(
-      'CONSUL_CONFIG_WATCH',
-      boolean.default(false),
-      'false',
-      'Whether the leader watches the key and submits each change as a new plan. Otherwise, use `tutti reload` after a change.',
-    ),
-    isSwitch: true,
-  },
+  consulConfigWatch: toggle(
+    'CONSUL_CONFIG_WATCH',
+    'Whether the leader watches the key and submits each change as a new plan. Otherwise, use `tutti reload` after a change.',
+  ),
   onConfigError: setting(
     'CLUSTER_ON_CONFIG_ERROR',
     oneOf(['retry', 'exit']).nullable().default(null),
@@ -45,55 +35,54 @@ export const consulSettings = {
     'refuse',
     'What happens if more than the load of a plan changes at its source during a run. refuse: the new plan is not run. next: it runs once the current run has ended.',
   ),
-  consulHttpAddress: ofConsul(
-    setting('CONSUL_HTTP_ADDR', optionalText, 'none', `The same as CONSUL_ADDR, which takes precedence. ${whenUsed}`),
+  // Consul's own variables may be set for other programs, so they have no flags.
+  consulHttpAddress: optional(
+    'CONSUL_HTTP_ADDR',
+    text,
+    `The same as CONSUL_ADDR, which takes precedence. ${whenUsed}`,
+    null,
   ),
-  consulToken: secret('CONSUL_HTTP_TOKEN', optionalText, `The token for Consul’s ACLs. ${whenUsed}`),
-  consulTokenFile: ofConsul(
-    setting(
-      'CONSUL_HTTP_TOKEN_FILE',
-      optionalText,
-      'none',
-      `A file that contains the token; it takes precedence over CONSUL_HTTP_TOKEN. ${whenUsed}`,
-    ),
+  consulToken: secret('CONSUL_HTTP_TOKEN', text, `The token for Consul’s ACLs. ${whenUsed}`),
+  consulTokenFile: optional(
+    'CONSUL_HTTP_TOKEN_FILE',
+    text,
+    `A file that contains the token; it takes precedence over CONSUL_HTTP_TOKEN. ${whenUsed}`,
+    null,
   ),
-  consulSsl: ofConsul(
-    setting(
-      'CONSUL_HTTP_SSL',
-      optionalText,
-      'false',
-      `Whether to use https if the address names no scheme. ${whenUsed}`,
-    ),
+  consulSsl: setting(
+    'CONSUL_HTTP_SSL',
+    optionalText,
+    'false',
+    `Whether to use https if the address names no scheme. ${whenUsed}`,
+    null,
   ),
-  consulSslVerify: ofConsul(
-    setting('CONSUL_HTTP_SSL_VERIFY', optionalText, 'true', `Whether to verify Consul’s certificate. ${whenUsed}`),
+  consulSslVerify: setting(
+    'CONSUL_HTTP_SSL_VERIFY',
+    optionalText,
+    'true',
+    `Whether to verify Consul’s certificate. ${whenUsed}`,
+    null,
   ),
-  consulCaCert: ofConsul(
-    setting(
-      'CONSUL_CACERT',
-      optionalText,
-      'the system’s authorities',
-      `PEM certificate of the authority that signed Consul’s certificate. ${whenUsed}`,
-    ),
+  consulCaCert: setting(
+    'CONSUL_CACERT',
+    optionalText,
+    'the system’s authorities',
+    `PEM certificate of the authority that signed Consul’s certificate. ${whenUsed}`,
+    null,
   ),
-  consulClientCert: ofConsul(
-    setting(
-      'CONSUL_CLIENT_CERT',
-      optionalText,
-      'none',
-      `PEM client certificate for Consul; needs CONSUL_CLIENT_KEY. ${whenUsed}`,
-    ),
+  consulClientCert: optional(
+    'CONSUL_CLIENT_CERT',
+    text,
+    `PEM client certificate for Consul; needs CONSUL_CLIENT_KEY. ${whenUsed}`,
+    null,
   ),
-  consulClientKey: ofConsul(
-    setting('CONSUL_CLIENT_KEY', optionalText, 'none', `PEM private key of the client certificate. ${whenUsed}`),
-  ),
-  consulTlsServerName: ofConsul(
-    setting(
-      'CONSUL_TLS_SERVER_NAME',
-      optionalText,
-      'the host in the address',
-      `The name to expect in Consul’s certificate. ${whenUsed}`,
-    ),
+  consulClientKey: optional('CONSUL_CLIENT_KEY', text, `PEM private key of the client certificate. ${whenUsed}`, null),
+  consulTlsServerName: setting(
+    'CONSUL_TLS_SERVER_NAME',
+    optionalText,
+    'the host in the address',
+    `The name to expect in Consul’s certificate. ${whenUsed}`,
+    null,
   ),
 } satisfies Record<string, Setting>;
 

@@ -1,4 +1,4 @@
-import { apiEndpoint, oneOf, setting, type Setting, text, wholeNumber } from './fields.ts';
+import { apiEndpoint, oneOf, setting, type Setting, text, wholeNumber, optional } from './fields.ts';
 
 /** cloud.google.com/secret-manager/docs/reference/rest/v1/projects.secrets */
 const secretName = text.regex(
@@ -17,22 +17,19 @@ export const credentialsSettings = {
     'none (required)',
     'For `tutti credentials sync`: the folder to write to. Its link `current` leads to node.pem, node.key, ca.pem and api-token.',
   ),
-  credentialsKeysSecret: setting(
+  credentialsKeysSecret: optional(
     'CREDENTIALS_KEYS_SECRET',
-    secretName.nullable().default(null),
-    'none',
+    secretName,
     'For `tutti credentials sync`: the secret in Secret Manager that contains this node’s key, certificate and authorities: projects/PROJECT/secrets/SECRET.',
   ),
-  credentialsTokenSecret: setting(
+  credentialsTokenSecret: optional(
     'CREDENTIALS_TOKEN_SECRET',
-    secretName.nullable().default(null),
-    'none',
+    secretName,
     'For `tutti credentials sync`: the secret that contains the API token: projects/PROJECT/secrets/SECRET.',
   ),
-  credentialsPlanSecret: setting(
+  credentialsPlanSecret: optional(
     'CREDENTIALS_PLAN_SECRET',
-    secretName.nullable().default(null),
-    'none',
+    secretName,
     'For `tutti credentials sync`: the secret with values for plans, {"secrets": {NAME: TEXT}, "env": {NAME: TEXT}}. They become files in the folders secrets and env, for PLAN_SECRETS_DIR and PLAN_ENV_DIR.',
   ),
   credentialsWatchSecs: setting(

@@ -1,4 +1,4 @@
-import { boolean, oneOf, serviceAddress, setting, type Setting, text, wholeNumber } from './fields.ts';
+import { oneOf, serviceAddress, setting, type Setting, text, wholeNumber, optional, toggle } from './fields.ts';
 
 const forConsul = 'For DISCOVERY_MODE=consul.';
 const forRegistries = 'For DISCOVERY_MODE=consul or gcs.';
@@ -27,15 +27,13 @@ export const discoverySettings = {
     'none (required when DISCOVERY_MODE is gce)',
     'The object gs://bucket/object that lists the nodes that create the cluster, in the format of CLUSTER_NODES. Create it once; nodes wait until it exists. For DISCOVERY_MODE=gce.',
   ),
-  gceMetadataHost: {
-    ...setting(
-      'GCE_METADATA_HOST',
-      text.nullable().default(null),
-      '169.254.169.254',
-      'The address of the machine’s metadata server. Google’s own libraries read this variable too. For DISCOVERY_MODE=gce.',
-    ),
-    flag: null,
-  },
+  gceMetadataHost: setting(
+    'GCE_METADATA_HOST',
+    text.nullable().default(null),
+    '169.254.169.254',
+    'The address of the machine’s metadata server. Google’s own libraries read this variable too. For DISCOVERY_MODE=gce.',
+    null,
+  ),
   clusterName: setting(
     'CLUSTER_ID',
     label,
@@ -48,10 +46,9 @@ export const discoverySettings = {
     'none (this or CLUSTER_MIN_PEERS is required)',
     `How many nodes create the cluster, including this one. Nodes that start later join it. ${forRegistries}`,
   ),
-  minPeers: setting(
+  minPeers: optional(
     'CLUSTER_MIN_PEERS',
-    wholeNumber(0, 999).nullable().default(null),
-    'none',
+    wholeNumber(0, 999),
     `The same as CLUSTER_EXPECT_NODES, but without this node: how many others it waits for. ${forRegistries}`,
   ),
   serviceName: setting(
@@ -60,10 +57,9 @@ export const discoverySettings = {
     'loadtest-cluster',
     `The service name under which the nodes register in Consul. ${forConsul}`,
   ),
-  consulDns: setting(
+  consulDns: optional(
     'CONSUL_DNS',
-    serviceAddress.nullable().default(null),
-    'none',
+    serviceAddress,
     `The address of Consul’s DNS server as host:port, usually port 8600. If set, nodes find each other through its SRV records, over TCP, instead of HTTP. ${forConsul}`,
   ),
   apiServerBaseUrl: setting(
@@ -81,22 +77,12 @@ export const discoverySettings = {
     'the address of this node',
     'This node as host or host:port, under which the api-server names it. For DISCOVERY_MODE=api-server.',
   ),
-  bootstrapHost: {
-    ...setting(
-      'BOOTSTRAP_HOST',
-      boolean.default(false),
-      'false',
-      'Whether this node founds the cluster if none of the other hosts knows one. Set it on one host only. For DISCOVERY_MODE=api-server.',
-    ),
-    isSwitch: true,
-  },
-  leaveOnStop: {
-    ...setting(
-      'CLUSTER_LEAVE_ON_STOP',
-      boolean.default(false),
-      'false',
-      'Whether a node leaves the cluster for good when SIGINT or SIGTERM stops it. It rejoins as a new member when it starts again. The last member stays one, except with DISCOVERY_MODE=consul or gcs, where the cluster ends with it. No effect with DISCOVERY_MODE=static, because most members of a fixed list could not rejoin.',
-    ),
-    isSwitch: true,
-  },
+  bootstrapHost: toggle(
+    'BOOTSTRAP_HOST',
+    'Whether this node founds the cluster if none of the other hosts knows one. Set it on one host only. For DISCOVERY_MODE=api-server.',
+  ),
+  leaveOnStop: toggle(
+    'CLUSTER_LEAVE_ON_STOP',
+    'Whether a node leaves the cluster for good when SIGINT or SIGTERM stops it. It rejoins as a new member when it starts again. The last member stays one, except with DISCOVERY_MODE=consul or gcs, where the cluster ends with it. No effect with DISCOVERY_MODE=static, because most members of a fixed list could not rejoin.',
+  ),
 } satisfies Record<string, Setting>;

@@ -8,7 +8,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** One row of the settings table. */
 export interface Setting {
   readonly env: string;
-  /** Null if there is no flag. Secrets have none, because other users of the machine can read a process's arguments. */
+  /** Null if there is no flag. */
   readonly flag: string | null;
   /** Whether the flag takes no argument and means true. */
   readonly isSwitch: boolean;
@@ -114,24 +114,32 @@ const flagOf = (env: string): string =>
     .replace(/^CLUSTER_/, '')
     .toLowerCase()
     .replaceAll('_', '-');
+/** Returns a row of the table. By default the flag is named after the variable: --data-dir for CLUSTER_DATA_DIR. */
 export const setting = <Schema extends z.ZodType>(
   env: string,
   schema: Schema,
   defaultText: string,
   help: string,
-): Setting & { schema: Schema } => ({
-  env,
-  flag: flagOf(env),
-  isSwitch: false,
-  schema,
-  defaultText,
-  help,
-});
-export const secret = <Schema extends z.ZodType>(
+  flag: string | null = flagOf(env),
+): Setting & { schema: Schema } => ({ env, flag, isSwitch: false, schema, defaultText, help });
+
+/** A setting that is null unless it is given. */
+export const optional = <Value>(
   env: string,
-  schema: Schema,
+  schema: z.ZodType<Value, string>,
   help: string,
-): Setting & { schema: Schema } => ({
-  ...setting(env, schema, 'none', help),
-  flag: null,
+  flag?: string | null,
+): Setting & { schema: z.ZodType<Value | null> } => setting(env, schema.nullable().default(null), 'none', help, flag);
+
+/** A setting that is false unless it is given, and whose flag takes no argument. */
+export const toggle = (env: string, help: string): Setting & { schema: z.ZodType<boolean> } => ({
+  ...setting(env, boolean.default(false), 'false', help),
+  isSwitch: true,
 });
+
+/** An optional setting without a flag, because other users of the machine can read a process's arguments. */
+export const secret = (
+  env: string,
+  schema: z.ZodType<string, string>,
+  help: string,
+): Setting & { schema: z.ZodType<string | null> } => optional(env, schema, help, null);

@@ -1,4 +1,4 @@
-import { apiEndpoint, oneOf, setting, type Setting, text, wholeNumber } from './fields.ts';
+import { apiEndpoint, oneOf, setting, type Setting, text, wholeNumber, optional } from './fields.ts';
 
 /** cloud.google.com/storage/docs/buckets#naming */
 const bucketName = text.regex(
@@ -32,10 +32,9 @@ export const gcsSettings = {
     'off',
     'How often the leader checks the object for a new generation, which it submits as a new plan. If not set, use `tutti reload` after a change.',
   ),
-  gcsResultsBucket: setting(
+  gcsResultsBucket: optional(
     'GCS_RESULTS_BUCKET',
-    bucketName.nullable().default(null),
-    'none',
+    bucketName,
     'A bucket where the leader stores the result of each run as JSON, HTML, CSV, JUnit and Markdown. Works with every CLUSTER_CONFIG_SOURCE.',
   ),
   gcsDiscoveryBucket: setting(

@@ -1,12 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { TuttiError } from '../lib/errors.ts';
 import { nearest } from '../lib/text/nearest.ts';
-import { discoveryProblems } from './check-discovery.ts';
-import { gcsProblems } from './check-gcs.ts';
 import { unsupportedConsulVariables } from './consul.ts';
 import { credentialsSettings } from './credentials.ts';
 import type { Environment } from './fields.ts';
-import { idleSettings, usesConsul } from './idle.ts';
+import { idleSettings, usesConsul, usesCloudStorage } from './idle.ts';
 import { isAskedFor, refusedVariables, rustLoadtestVariables } from './unsupported.ts';
 import { settings, type SettingName, type Settings } from './schema.ts';
 import { tokenPatternMessage, tokenPattern } from './token.ts';
@@ -159,4 +157,59 @@ function fromFile(env: string, value: string | null, file: string | null, proble
 function invalid(problems: readonly string[]): TuttiError {
   const count = problems.length === 1 ? '1 problem' : `${problems.length} problems`;
   return new TuttiError('SETTINGS_INVALID', `${problems.join('\n')}\n${count} in the settings; nothing was started`);
+}
+
+/** Returns a message for each setting that is missing for Cloud Storage, or would lead to the wrong service. */
+function gcsProblems(read: Settings, environment: Environment): readonly string[] {
+  if (!usesCloudStorage(read)) return [];
+  const ofPlan = { GCS_CONFIG_BUCKET: read.gcsBucket, GCS_CONFIG_OBJECT: read.gcsObject };
+  const missing = Object.entries(ofPlan).filter(([, value]) => read.configSource === 'gcs' && value === null);
+  return [
+    ...missing.map(([name]) => `${name}: required when CLUSTER_CONFIG_SOURCE is gcs`),
+    // Google's client libraries use this variable for an emulator. Ignoring it would send requests to the real service.
+    ...((environment.STORAGE_EMULATOR_HOST ?? '') === ''
+      ? []
+      : ['STORAGE_EMULATOR_HOST: is not supported; unset it and use GCS_API_ENDPOINT']),
+  ];
+}
+
+/** Returns a message for each setting that DISCOVERY_MODE needs, and for each that contradicts another. */
+function discoveryProblems(read: Settings): readonly string[] {
+  return problemsOf[read.discoveryMode](read);
+}
+
+const problemsOf = {
+  'api-server': ({ apiServerBaseUrl }: Settings) =>
+    apiServerBaseUrl === null
+      ? ['API_SERVER_BASE_URL: required when DISCOVERY_MODE is api-server: the address of `tutti api-server`']
+      : [],
+  consul: foundersProblems,
+  gcs: (read: Settings) => [
+    ...(read.gcsDiscoveryBucket === null
+      ? ['GCS_DISCOVERY_BUCKET: required when DISCOVERY_MODE is gcs: the bucket in which the nodes meet']
+      : []),
+    ...foundersProblems(read),
+  ],
+  gce: ({ founders }: Settings) =>
+    founders === null
+      ? ['CLUSTER_FOUNDERS: required when DISCOVERY_MODE is gce: the object gs://bucket/object that lists the founders']
+      : [],
+  static: ({ nodes }: Settings) =>
+    nodes === null
+      ? [
+          'CLUSTER_NODES: required when DISCOVERY_MODE is static; list all members, including this node: [id=]host[:port],...',
+        ]
+      : [],
+} as const;
+
+function foundersProblems({ discoveryMode, expectNodes, minPeers }: Settings): readonly string[] {
+  if (expectNodes === null && minPeers === null) {
+    return [
+      `CLUSTER_EXPECT_NODES: required when DISCOVERY_MODE is ${discoveryMode}: the number of nodes that create the cluster (or set CLUSTER_MIN_PEERS to one less)`,
+    ];
+  }
+  if (expectNodes === null || minPeers === null || minPeers + 1 === expectNodes) return [];
+  return [
+    `CLUSTER_EXPECT_NODES, CLUSTER_MIN_PEERS: contradict each other (${expectNodes} nodes in all, or this one and ${minPeers} others); set only one of the two`,
+  ];
 }

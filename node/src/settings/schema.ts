@@ -18,12 +18,13 @@ import {
   ipAddresses,
   wholeNumber,
   wholeRange,
+  optional,
+  toggle,
 } from './fields.ts';
 import { isPostgresUrl } from '../lib/net/postgres-url.ts';
 import { credentialsSettings } from './credentials.ts';
 import { gcsSettings } from './gcs.ts';
-import { planSecretsSettings } from './plan-secrets.ts';
-import { planSourceSettings } from './plan-source.ts';
+import { planSecretsSettings, planSourceSettings } from './plans.ts';
 import { tokenPatternMessage, tokenPattern } from './token.ts';
 
 export type { Setting } from './fields.ts';
@@ -43,15 +44,13 @@ const hostNames = z.string().transform((value, context) => {
  */
 export const settings = {
   // There is no flag, because `tutti run` and `tutti node` already say which one is meant.
-  clusterEnabled: {
-    ...setting(
-      'CLUSTER_ENABLED',
-      boolean.default(false),
-      'false',
-      'Whether this machine is a cluster node. `tutti run` refuses to start if it is true; `tutti node` ignores it.',
-    ),
-    flag: null,
-  },
+  clusterEnabled: setting(
+    'CLUSTER_ENABLED',
+    boolean.default(false),
+    'false',
+    'Whether this machine is a cluster node. `tutti run` refuses to start if it is true; `tutti node` ignores it.',
+    null,
+  ),
   bindAddress: setting(
     'CLUSTER_BIND_ADDR',
     peerAddress.default({ host: '127.0.0.1', port: 7000 }),
@@ -118,7 +117,7 @@ export const settings = {
   ),
   postgresUrl: secret(
     'CLUSTER_POSTGRES_URL',
-    z.string().refine(isPostgresUrl, 'must be postgres://user:password@host:port/database').nullable().default(null),
+    z.string().refine(isPostgresUrl, 'must be postgres://user:password@host:port/database'),
     'The database for CLUSTER_STORAGE=postgres, which requires it: postgres://user:password@host:port/database, with parameters such as sslmode (docs/reference/storage.md). It can leave out the password, which is then read from PGPASSFILE.',
   ),
   transport: setting(
@@ -133,16 +132,14 @@ export const settings = {
     'lan',
     'The heartbeat interval and the election timeouts; they must be the same on all nodes. lan: 50 ms and 150-300 ms. wan: 250 ms and 2.5-5 s. auto: derived from measured round-trip times, never shorter than lan. custom: CLUSTER_HEARTBEAT_MS and CLUSTER_ELECTION_TIMEOUT_MS.',
   ),
-  heartbeatMs: setting(
+  heartbeatMs: optional(
     'CLUSTER_HEARTBEAT_MS',
-    wholeNumber(10, 10_000).nullable().default(null),
-    'none',
+    wholeNumber(10, 10_000),
     'The interval between two heartbeats of the leader. For CLUSTER_TIMINGS=custom, which requires it.',
   ),
-  electionTimeoutMs: setting(
+  electionTimeoutMs: optional(
     'CLUSTER_ELECTION_TIMEOUT_MS',
-    wholeRange(30, 60_000).nullable().default(null),
-    'none',
+    wholeRange(30, 60_000),
     'The shortest and the longest election timeout, as in 300-500. With one number, the longest is twice as long. The shortest must be at least two heartbeat intervals. For CLUSTER_TIMINGS=custom, which requires it.',
   ),
   electionPriority: setting(
@@ -169,76 +166,51 @@ export const settings = {
     '64',
     'The node takes a snapshot at once, without waiting for the next check, when this many MiB of log have been applied since the last one.',
   ),
-  tlsCertFile: setting(
+  tlsCertFile: optional(
     'CLUSTER_TLS_CERT_FILE',
-    text.nullable().default(null),
-    'none',
+    text,
     'PEM certificate of this node, for mutual TLS between nodes, with its id and its address in subjectAltName. Needs CLUSTER_TLS_KEY_FILE and CLUSTER_TLS_CA_FILE as well. The node reloads all three files when they change.',
   ),
-  tlsKeyFile: setting('CLUSTER_TLS_KEY_FILE', text.nullable().default(null), 'none', 'PEM private key of this node.'),
-  tlsCaFile: setting(
+  tlsKeyFile: optional('CLUSTER_TLS_KEY_FILE', text, 'PEM private key of this node.'),
+  tlsCaFile: optional(
     'CLUSTER_TLS_CA_FILE',
-    text.nullable().default(null),
-    'none',
+    text,
     'PEM certificates of the authorities whose signatures the nodes accept: one, or two while one replaces the other.',
   ),
   secret: secret(
     'CLUSTER_SECRET',
-    z.string().min(16, 'must have at least 16 characters').nullable().default(null),
+    z.string().min(16, 'must have at least 16 characters'),
     'A secret that all nodes share. When they connect, they prove to each other that they know it. It encrypts nothing: plans, with the passwords and tokens in them, cross the network in clear unless mutual TLS is set up as well. One of the two is required for addresses other than loopback.',
   ),
-  secretFile: setting(
+  secretFile: optional(
     'CLUSTER_SECRET_FILE',
-    text.nullable().default(null),
-    'none',
+    text,
     'A file that contains CLUSTER_SECRET. Only the user of the node should be able to read it.',
   ),
-  insecure: {
-    ...setting(
-      'CLUSTER_INSECURE',
-      boolean.default(false),
-      'false',
-      'Allow addresses other than loopback without authentication. Anyone who can reach them can make this cluster send load.',
-    ),
-    isSwitch: true,
-  },
+  insecure: toggle(
+    'CLUSTER_INSECURE',
+    'Allow addresses other than loopback without authentication. Anyone who can reach them can make this cluster send load.',
+  ),
   apiAuthToken: secret(
     'API_AUTH_TOKEN',
-    z
-      .string()
-      .min(16, 'must have at least 16 characters')
-      .regex(tokenPattern, tokenPatternMessage)
-      .nullable()
-      .default(null),
+    z.string().min(16, 'must have at least 16 characters').regex(tokenPattern, tokenPatternMessage),
     'The bearer token for requests that change state (POST), and with HEALTH_AUTH_ENABLED for those that read. Required if CLUSTER_HEALTH_ADDR is not a loopback address.',
   ),
-  apiAuthTokenFile: setting(
+  apiAuthTokenFile: optional(
     'API_AUTH_TOKEN_FILE',
-    text.nullable().default(null),
-    'none',
+    text,
     'A file that contains API_AUTH_TOKEN. The node reloads it when it changes.',
   ),
-  healthAuthEnabled: {
-    ...setting(
-      'HEALTH_AUTH_ENABLED',
-      boolean.default(false),
-      'false',
-      'Whether reading needs the token too: results, reports, metrics, the state of the cluster and the data of the page. Health checks still get their answer. Needs API_AUTH_TOKEN or API_AUTH_TOKEN_FILE.',
-    ),
-    isSwitch: true,
-  },
-  apiTlsCertFile: setting(
+  healthAuthEnabled: toggle(
+    'HEALTH_AUTH_ENABLED',
+    'Whether reading needs the token too: results, reports, metrics, the state of the cluster and the data of the page. Health checks still get their answer. Needs API_AUTH_TOKEN or API_AUTH_TOKEN_FILE.',
+  ),
+  apiTlsCertFile: optional(
     'API_TLS_CERT_FILE',
-    text.nullable().default(null),
-    'none',
+    text,
     'PEM certificate with which the HTTP API speaks HTTPS, followed by those of intermediate authorities, if any. Needs API_TLS_KEY_FILE as well. The node reloads both files when they change. Without them, the token crosses the network in clear.',
   ),
-  apiTlsKeyFile: setting(
-    'API_TLS_KEY_FILE',
-    text.nullable().default(null),
-    'none',
-    'PEM private key of the certificate in API_TLS_CERT_FILE.',
-  ),
+  apiTlsKeyFile: optional('API_TLS_KEY_FILE', text, 'PEM private key of the certificate in API_TLS_CERT_FILE.'),
   apiHostNames: setting(
     'API_HOST_NAMES',
     hostNames.default([]),
@@ -260,34 +232,23 @@ export const settings = {
     'chosen by the system',
     'Addresses of this machine, separated by commas, from which connections to targets are opened in turn. Each allows about 28,000 connections to one address of a target.',
   ),
-  allowMetadataAddresses: {
-    ...setting(
-      'ALLOW_METADATA_ADDRESSES',
-      boolean.default(false),
-      'false',
-      "Lets plans send requests to link-local addresses and to the metadata servers of clouds, which hand out the machine's credentials.",
-    ),
-    isSwitch: true,
-  },
+  allowMetadataAddresses: toggle(
+    'ALLOW_METADATA_ADDRESSES',
+    "Lets plans send requests to link-local addresses and to the metadata servers of clouds, which hand out the machine's credentials.",
+  ),
   // There are no flags, because generators read these two variables themselves.
-  clientCertFile: {
-    ...setting(
-      'CLIENT_CERT_PATH',
-      text.nullable().default(null),
-      'none',
-      'PEM certificate that is shown to targets that require one, followed by those of intermediate authorities, if any. Needs CLIENT_KEY_PATH as well. Read at the start of each run with an https target.',
-    ),
-    flag: null,
-  },
-  clientKeyFile: {
-    ...setting(
-      'CLIENT_KEY_PATH',
-      text.nullable().default(null),
-      'none',
-      'PEM private key of the certificate in CLIENT_CERT_PATH, without a passphrase.',
-    ),
-    flag: null,
-  },
+  clientCertFile: optional(
+    'CLIENT_CERT_PATH',
+    text,
+    'PEM certificate that is shown to targets that require one, followed by those of intermediate authorities, if any. Needs CLIENT_KEY_PATH as well. Read at the start of each run with an https target.',
+    null,
+  ),
+  clientKeyFile: optional(
+    'CLIENT_KEY_PATH',
+    text,
+    'PEM private key of the certificate in CLIENT_CERT_PATH, without a passphrase.',
+    null,
+  ),
   historyMaxRuns: setting(
     'HISTORY_MAX_RUNS',
     wholeNumber(0, 1_000).default(100),

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { exposureProblem } from '../../../node/src/api-server/exposure.ts';
+import { exposureProblem } from '../../../node/src/api-server/start.ts';
 
 it('an address that other machines can reach needs a token or CLUSTER_INSECURE', () => {
   const at = (host: string, apiAuthToken: string | null, insecure: boolean): string | null =>

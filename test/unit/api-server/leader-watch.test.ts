@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { LeaderWatch } from '../../../node/src/api-server/leader-watch.ts';
+import { LeaderWatch } from '../../../node/src/api-server/routes.ts';
 import { silentLog } from '../../../node/src/lib/log.ts';
 
 it('leads to `tutti recover` once for each time that the nodes stay without a leader', () => {

@@ -7,15 +7,14 @@ import { replaceFile } from '../../lib/files/replace-file.ts';
 import { apiScheme } from '../../server/api/http/https.ts';
 import type { Environment } from '../../settings/fields.ts';
 import { checkNodeSettings, readSettings } from '../../settings/read.ts';
-import type { Settings } from '../../settings/schema.ts';
+import { type Settings, settings } from '../../settings/schema.ts';
 import { defaultPatience, type Patience } from './decide.ts';
 import type { HostProvider } from './host-provider.ts';
-import { MachineProvider } from './machines/machine-provider.ts';
-import { Numbers } from './machines/numbers.ts';
+import { MachineProvider, Numbers } from './machines/machine-provider.ts';
 import type { OpenedPlatform, PlatformOptions } from './machines/platform.ts';
-import { nodeSettings } from './node-settings.ts';
 import { nodeEnvironment } from './process/node-environment.ts';
 import { ProcessProvider } from './process/process-provider.ts';
+import { apiServerSettings } from '../../settings/api-server.ts';
 
 export interface ProviderOptions {
   readonly settings: Settings;
@@ -113,4 +112,23 @@ function ownSecret(directory: string): string {
   const path = join(directory, 'secret');
   if (!existsSync(path)) replaceFile(path, `${randomBytes(32).toString('hex')}\n`, 0o600);
   return path;
+}
+
+const ofApiServer = new Set<string>(Object.values(apiServerSettings).map(({ env }) => env));
+const ofNodes = new Set<string>(Object.values(settings).map(({ env }) => env));
+/** Variables that Node.js, Google's libraries and the client of Consul read. */
+const ofLibraries = /^(CONSUL_|GOOGLE_|SSL_CERT_|NODE_(EXTRA_CA_CERTS|USE_)|TZ$)|^(https?|no|all)_proxy$/i;
+/** Each host has its own. */
+const ofMachine = new Set(['PATH', 'HOME', 'HOSTNAME']);
+
+/**
+ * Returns the part of this process's environment that a node on another machine needs: no paths of this machine, and
+ * nothing that only the api-server uses. `forPlans` are the names in PLAN_ENV.
+ */
+export function nodeSettings(environment: Environment, forPlans: readonly string[]): Record<string, string> {
+  const isForPlans = (name: string): boolean => forPlans.includes(name) && !ofMachine.has(name);
+  const isForNodes = (name: string): boolean =>
+    !ofApiServer.has(name) && (ofNodes.has(name) || ofLibraries.test(name) || isForPlans(name));
+  const given = Object.entries(environment).filter(([name, value]) => (value ?? '') !== '' && isForNodes(name));
+  return Object.fromEntries(given) as Record<string, string>;
 }

@@ -5,15 +5,8 @@ import { isStoppable } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { earlierRulesWarning } from './format-readers.ts';
 import type { LeaderCall, LeaderCalls } from './leader-calls.ts';
-import {
-  adjustLoadAsLeader,
-  progressOf,
-  reportOf,
-  stopAsLeader,
-  submitAsLeader,
-  type PlanSubmission,
-} from './leader-runs.ts';
-import type { RunProgress, RunService, StopRequest, Submitted } from './run-service.ts';
+import { adjustLoadAsLeader, progressOf, reportOf, stopAsLeader, submitAsLeader } from './leader-runs.ts';
+import type { PlanSubmission, RunProgress, RunService, StopRequest, Submitted } from './run-service.ts';
 
 export interface RunServiceOptions {
   readonly calls: LeaderCalls;

@@ -22,40 +22,27 @@ export interface LeaderCall<Request extends object, Answer> {
   readonly local: (leader: LeaderContext, request: Request) => Promise<Answer> | Answer;
 }
 
-export interface LeaderCalls {
-  /** Answers calls of this kind from other nodes. Every node must register each kind once. */
-  register<Request extends object, Answer>(call: LeaderCall<Request, Answer>): void;
-  /**
-   * Carries out the call on the leader. Retries it for up to ten seconds, then rejects with NO_LEADER and the last
-   * failure.
-   */
-  call<Request extends object, Answer>(
-    call: LeaderCall<Request, Answer>,
-    request: Request,
-    signal?: AbortSignal,
-  ): Promise<Answer>;
+interface LeaderCallsOptions {
+  readonly consensus: Consensus<CommandResult>;
+  /** Returns the leader's context while this node is the leader, else null. */
+  readonly leading: () => LeaderContext | null;
+  readonly clock: Clock;
 }
+
+export const createLeaderCalls = (options: LeaderCallsOptions): LeaderCalls => new LeaderCalls(options);
 
 /**
  * Lets any node make calls that only the leader can carry out. The leader runs them locally; other nodes forward them
  * over the cluster's streams.
  */
-export function createLeaderCalls(options: {
-  readonly consensus: Consensus<CommandResult>;
-  /** Returns the leader's context while this node is the leader, else null. */
-  readonly leading: () => LeaderContext | null;
-  readonly clock: Clock;
-}): LeaderCalls {
-  return new ForwardedCalls(options);
-}
+export class LeaderCalls {
+  readonly #options: LeaderCallsOptions;
 
-class ForwardedCalls implements LeaderCalls {
-  readonly #options: Parameters<typeof createLeaderCalls>[0];
-
-  constructor(options: Parameters<typeof createLeaderCalls>[0]) {
+  constructor(options: LeaderCallsOptions) {
     this.#options = options;
   }
 
+  /** Serves calls of this kind from other nodes. Every node must register each kind once. */
   register<Request extends object, Answer>(call: LeaderCall<Request, Answer>): void {
     this.#options.consensus.handle(call.method, async (body) => {
       const request = await Promise.resolve(body).then(fromJson);
@@ -66,6 +53,7 @@ class ForwardedCalls implements LeaderCalls {
     });
   }
 
+  /** Carries out the call on the leader. Retries for ten seconds, then rejects with NO_LEADER and the last failure. */
   async call<Request extends object, Answer>(
     call: LeaderCall<Request, Answer>,
     request: Request,

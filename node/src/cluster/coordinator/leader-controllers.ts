@@ -2,18 +2,18 @@ import type { Run } from '../state/state.ts';
 import { isOver } from '../state/reducer/transitions.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Controller, LeaderContext } from './context.ts';
-import { FinishController } from './controllers/finish.ts';
+import { FinishController, ThresholdController } from './controllers/finish.ts';
 import { HandOverController } from './controllers/hand-over.ts';
 import { HorizonController } from './controllers/horizon.ts';
 import { IntervalCollector, type WhyNotFiring } from './controllers/interval-collector.ts';
-import { IntervalController } from './controllers/intervals.ts';
+import { IntervalController, StepController } from './controllers/intervals.ts';
 import { HookController } from './controllers/setup-teardown.ts';
 import { PrepareController } from './controllers/prepare.ts';
 import { StartController } from './controllers/start.ts';
-import { StepController } from './controllers/steps.ts';
-import { ThresholdController } from './controllers/thresholds.ts';
 import { reconcileIntervalMs } from './timings.ts';
 import { WorkSlices } from './work-slices.ts';
+
+type NamedController = { readonly name: string; readonly controller: Controller; isBusy: boolean };
 
 /**
  * The controllers that a leader runs during its term. Each compares the replicated state with what it observes. They
@@ -24,7 +24,7 @@ export class LeaderControllers {
   readonly collector = new IntervalCollector();
   /** For the work that grows with the number of nodes. */
   readonly slices: WorkSlices;
-  readonly #controllers: readonly { readonly name: string; readonly controller: Controller; isBusy: boolean }[];
+  readonly #controllers: readonly NamedController[];
   readonly #onBug: (error: unknown) => void;
   #isOpen = true;
   #isScheduled = false;
@@ -37,17 +37,17 @@ export class LeaderControllers {
     this.#onBug = onBug;
     const whyNotFiring = (key: string): WhyNotFiring | null => this.collector.whyNotFiring(key);
     const lastHeardMs = (key: string): number | null => this.collector.lastHeardMs(key);
-    const once = new HookController(context, whyNotFiring);
+    const hooks = new HookController(context, whyNotFiring);
     this.#controllers = Object.entries({
       prepare: new PrepareController(context),
-      once,
+      once: hooks,
       start: new StartController(context),
       handOver: new HandOverController(context, this.collector),
       horizon: new HorizonController(context, whyNotFiring),
       intervals: new IntervalController(context, this.collector, this.slices),
       steps: new StepController(context),
       thresholds: new ThresholdController(context),
-      finish: new FinishController(context, lastHeardMs, (run) => once.begin(run, 'teardown')),
+      finish: new FinishController(context, lastHeardMs, (run) => hooks.begin(run, 'teardown')),
     }).map(([name, controller]) => ({ name, controller, isBusy: false }));
     this.scheduleReconcile();
   }
@@ -79,10 +79,7 @@ export class LeaderControllers {
     this.#cancelTimer = clock.at(clock.nowMs() + reconcileIntervalMs, () => this.scheduleReconcile());
   }
 
-  async #reconcile(
-    each: { readonly name: string; readonly controller: Controller; isBusy: boolean },
-    run: Run,
-  ): Promise<void> {
+  async #reconcile(each: NamedController, run: Run): Promise<void> {
     each.isBusy = true;
     try {
       await each.controller.reconcile(run);

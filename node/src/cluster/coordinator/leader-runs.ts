@@ -11,7 +11,6 @@ import { termsOf } from '../../load/schedule/load-changes.ts';
 import { changedTerms, type LoadChange } from '../../load/schedule/requested-change.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { planHash } from '../../load/plan/check/plan-hash.ts';
-import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
 import { toLiteralFields } from '../../load/plan/template/literal-text.ts';
 import { buildReport } from '../../load/result/build/build-report.ts';
 import type { LiveRun } from '../../load/result/progress.ts';
@@ -20,21 +19,8 @@ import { skippedBaselines } from '../../load/judge/thresholds/baseline.ts';
 import type { LeaderContext } from './context.ts';
 import { hastenEnd, stopRun } from './controllers/finish.ts';
 import { lossBy } from './format-readers.ts';
-import type { RunProgress, Submitted } from './run-service.ts';
+import type { RunProgress, Submitted, PlanSubmission } from './run-service.ts';
 import { goneAfterMs } from './timings.ts';
-
-export interface PlanSubmission {
-  readonly planText: string;
-  /** The files that came with the plan. Absent if there are none. */
-  readonly files?: PlanFiles;
-  readonly submissionId: string;
-  /**
-   * Where the plan came from, if no client submitted it. The decision on it is kept for good under this name (ADR 83).
-   */
-  readonly source?: string;
-  /** The name of the file in error messages. It is not replicated. */
-  readonly fileName?: string;
-}
 
 /**
  * Commits a new run for the agents that are connected to this leader. A new leader first waits a few seconds for

@@ -5,6 +5,19 @@ import type { RunReport } from '../../load/result/schema/report.ts';
 
 export type { RunProgress } from '../../load/result/progress.ts';
 
+export interface PlanSubmission {
+  readonly planText: string;
+  /** The files that came with the plan. Absent if there are none. */
+  readonly files?: PlanFiles;
+  readonly submissionId: string;
+  /**
+   * Where the plan came from, if no client submitted it. The decision on it is kept for good under this name (ADR 83).
+   */
+  readonly source?: string;
+  /** The name of the file in error messages. It is not replicated. */
+  readonly fileName?: string;
+}
+
 export interface Submitted {
   readonly runId: string;
   /** Whether this submission created the run. If not, an earlier submission with the same id did. */
@@ -39,24 +52,9 @@ export interface RunService {
    * Validates the plan and commits a run. The same submission id never creates a second run. Rejects with PLAN_INVALID,
    * which lists every problem, or with RUN_IN_PROGRESS.
    */
-  submit(
-    submission: {
-      readonly planText: string;
-      /** The files that came with the plan. */
-      readonly files?: PlanFiles;
-      readonly submissionId: string;
-      /** Where the plan came from, if no client submitted it. The first decision on such a plan is final (ADR 83). */
-      readonly source?: string;
-      readonly fileName?: string;
-    },
-    signal?: AbortSignal,
-  ): Promise<Submitted>;
+  submit(submission: PlanSubmission, signal?: AbortSignal): Promise<Submitted>;
   /** Checks a plan as `submit` does, without running it, and resolves with its warnings. Rejects with PLAN_INVALID. */
-  validate(plan: {
-    readonly planText: string;
-    readonly files?: PlanFiles;
-    readonly fileName?: string;
-  }): Promise<readonly string[]>;
+  validate(plan: Pick<PlanSubmission, 'planText' | 'files' | 'fileName'>): Promise<readonly string[]>;
   /**
    * Changes the load of the run from its horizon on. The request may be repeated. Rejects with RUN_NOT_FOUND if this run
    * is not in progress or is about to end, and with PLAN_INVALID if it cannot have this load.

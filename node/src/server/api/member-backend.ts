@@ -13,6 +13,8 @@ import { memberIds } from '../../consensus/raft/state/membership.ts';
 import { buildReport } from '../../load/result/build/build-report.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { PlanDelivery } from '../plan-source/source.ts';
+import { LeaderClient } from '../../consensus/admin/leader-client.ts';
+import { systemClock } from '../../lib/clock.ts';
 
 /** Serves the API of a member from its consensus and its replica of the state. */
 export function createBackend(parts: {
@@ -72,4 +74,35 @@ export function createBackend(parts: {
 /** A run leaves the phase `preparing` only when all expected agents have acknowledged it. */
 function isAcknowledged(run: Run): boolean {
   return run.phase.name !== 'preparing' && !isOver(run.phase);
+}
+
+/** Serves the admin API of a node's own consensus. Call this once for each member. */
+export function createAdminBackend(consensus: Consensus<unknown>, state: () => ClusterState): AdminBackend {
+  return {
+    member: consensus,
+    clock: systemClock,
+    unixMs: Date.now,
+    leader: new LeaderClient(consensus, systemClock),
+    apply() {
+      const message =
+        'the commands of this cluster are made by its own coordinator: submit a plan with POST /config, and stop a run with POST /stop';
+      return Promise.reject(new TuttiError('NOT_SET_UP', message));
+    },
+    read: () => consensus.read(() => withoutPlan(state())),
+  };
+}
+
+/** Leaves out the plan, which may contain passwords, and the measurements, which `GET /result` shows in full. */
+export function withoutPlan({ run, ...state }: ClusterState): object {
+  if (run === null) return { ...state, run };
+  const {
+    planText: _text,
+    plan: _plan,
+    regions: _regions,
+    firedPerSecond: _fired,
+    endedPerSecond: _ended,
+    timeline: _timeline,
+    ...rest
+  } = run;
+  return { ...state, run: rest };
 }

@@ -14,15 +14,15 @@ export interface FormingNode {
 /** Serves the API of a node that does not belong to a cluster yet. `show` switches to the backend of the member. */
 export class SwitchableBackend implements ApiBackend {
   #current: ApiBackend;
-  readonly #waiting: { reason: string } = { reason: 'looking for the other nodes' };
+  #waitingReason = 'looking for the other nodes';
 
   constructor(node: FormingNode) {
-    this.#current = formingBackend(node, () => this.#waiting.reason);
+    this.#current = formingBackend(node, () => this.#waitingReason);
   }
 
   /** Sets the sentence that explains to clients why the node cannot answer yet. */
   waitsFor(reason: string): void {
-    this.#waiting.reason = reason;
+    this.#waitingReason = reason;
   }
 
   show(backend: ApiBackend): void {

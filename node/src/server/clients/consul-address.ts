@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
 import type { ConsulAddress } from '../../integrations/consul/http.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { tokenPattern } from '../../settings/token.ts';
+import { readSettingFile } from '../keys/key-files.ts';
 
 const defaultAddress = '127.0.0.1:8500';
 const defaultPort = '8500';
@@ -55,7 +55,10 @@ function urlOf({ consulAddress: ownAddress, consulHttpAddress, consulSsl }: Sett
 }
 
 function tokenOf({ consulToken, consulTokenFile }: Settings): string | null {
-  const token = consulTokenFile === null ? consulToken : read('CONSUL_HTTP_TOKEN_FILE', consulTokenFile).trim();
+  const token =
+    consulTokenFile === null
+      ? consulToken
+      : readSettingFile('CONSUL_HTTP_TOKEN_FILE', consulTokenFile).toString().trim();
   if (token !== null && !tokenPattern.test(token)) {
     const env = consulTokenFile === null ? 'CONSUL_HTTP_TOKEN' : 'CONSUL_HTTP_TOKEN_FILE';
     throw new Error(`${env}: must be one line of visible ASCII characters`);
@@ -73,17 +76,7 @@ function parseBoolean(env: string, value: string | null, otherwise: boolean): bo
 
 function pem(env: string, file: string | null): string | null {
   if (file === null) return null;
-  const text = read(env, file);
+  const text = readSettingFile(env, file).toString();
   if (!text.includes('-----BEGIN ')) throw new Error(`${env}: ${file} does not contain PEM data`);
   return text;
-}
-
-function read(env: string, file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    throw new Error(`${env}: cannot read ${file} (${(error as NodeJS.ErrnoException).code ?? String(error)})`, {
-      cause: error,
-    });
-  }
 }

@@ -5,6 +5,7 @@ import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeContext } from '../node-context.ts';
+import { sleep } from '../waiting.ts';
 
 const method = 'membership.leave';
 /** Short enough for the time that supervisors give a process to stop. */
@@ -92,7 +93,7 @@ async function requestRemoval(
         if (code === 'SHUTTING_DOWN') return { failure };
       }
     } else if (!isMember) return 'left';
-    await new Promise<void>((resolve) => void clock.at(clock.nowMs() + retryAfterMs, resolve));
+    await sleep(clock, retryAfterMs);
   }
   return { failure };
 }

@@ -1,9 +1,7 @@
-import type { Clock } from '../../lib/clock.ts';
-import type { Log } from '../../lib/log.ts';
 import { checkUsable, parseKeyPair } from '../../consensus/transport/tls/keys.ts';
 import type { ApiCertificate } from '../api/http/https.ts';
 import type { Close } from '../close-all.ts';
-import { KeyFiles, type ParsedKeys } from './key-files.ts';
+import { KeyFiles, type ParsedKeys, type WatchOptions } from './key-files.ts';
 
 interface ApiKeyPair extends ParsedKeys {
   readonly pair: { readonly cert: Buffer; readonly key: Buffer };
@@ -36,7 +34,7 @@ export class ApiKeys implements ApiCertificate {
   /**
    * Watches the files, and logs which new keys are used and which are rejected. Returns the function that stops this.
    */
-  watch(watch: { readonly clock: Clock; readonly unixMs: () => number; readonly log: Log }): Close {
+  watch(watch: WatchOptions): Close {
     const purpose = 'new connections to the API';
     return this.#files.watch({ ...watch, purpose, check: () => undefined, describe: () => ({}) });
   }

@@ -4,7 +4,6 @@ import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Close } from '../close-all.ts';
-import { watchExpiry } from './expiry.ts';
 import { watchFiles } from './watch-files.ts';
 
 /** A file and the setting that names it. */
@@ -18,10 +17,13 @@ export interface ParsedKeys {
   readonly validToMs: number;
 }
 
-export interface KeyFilesWatch<Keys> {
+export interface WatchOptions {
   readonly clock: Clock;
   readonly unixMs: () => number;
   readonly log: Log;
+}
+
+interface KeyFilesWatch<Keys> extends WatchOptions {
   /** Throws a TuttiError if these keys may not be used. */
   readonly check: (keys: Keys) => void;
   /** What the keys are for, for the log. */
@@ -45,7 +47,7 @@ export class KeyFiles<Keys extends ParsedKeys> {
   constructor(files: readonly KeyFile[], parse: (contents: readonly Buffer[]) => Keys) {
     this.#files = files;
     this.#parse = parse;
-    this.#contents = files.map(readPem);
+    this.#contents = files.map(({ setting, holder }) => readSettingFile(setting, holder));
     this.#keys = parse(this.#contents);
   }
 
@@ -93,11 +95,51 @@ export class KeyFiles<Keys extends ParsedKeys> {
   }
 }
 
-function readPem({ setting, holder }: KeyFile): Buffer {
+/** Reads the file that a setting names. Throws SETTINGS_INVALID. */
+export function readSettingFile(setting: string, path: string): Buffer {
   try {
-    return readFileSync(holder);
+    return readFileSync(path);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new TuttiError('SETTINGS_INVALID', `${setting}: cannot read ${holder} (${code})`, { cause: error });
+    throw new TuttiError('SETTINGS_INVALID', `${setting}: cannot read ${path} (${code})`, { cause: error });
   }
+}
+
+const dayMs = 86_400_000;
+/** Leaves time to renew the certificate during working hours. */
+const warnBeforeMs = 7 * dayMs;
+/** A timer cannot wait longer than 24 days, and the system clock may be corrected in the meantime. */
+const checkEveryMs = 3_600_000;
+
+interface ExpiryOptions extends WatchOptions {
+  /** When the current certificate expires, in Unix milliseconds. */
+  readonly validToMs: () => number;
+  /** The settings that name the files of the certificate and the key. */
+  readonly settings: string;
+}
+
+/**
+ * Logs once that the certificate is about to expire, and once that it has expired. Returns the function that stops
+ * this.
+ */
+export function watchExpiry({ clock, unixMs, validToMs, settings, log }: ExpiryOptions): () => void {
+  let reported = '';
+  let cancel = (): void => undefined;
+  const look = (): void => {
+    const untilMs = validToMs();
+    const leftMs = untilMs - unixMs();
+    const state = leftMs <= 0 ? 'expired' : leftMs <= warnBeforeMs ? 'expires' : '';
+    const key = `${state} ${untilMs}`;
+    if (state !== '' && key !== reported) report(state === 'expired', new Date(untilMs).toISOString());
+    reported = key;
+    cancel = clock.at(clock.nowMs() + checkEveryMs, look);
+  };
+  const report = (hasExpired: boolean, at: string): void => {
+    const renew = `renew the files of ${settings}; the node reads them without a restart`;
+    if (hasExpired)
+      log.error({ expired: at }, `the certificate of this node has expired, so new connections fail; ${renew}`);
+    else log.warn({ expires: at }, `the certificate of this node is about to expire; ${renew}`);
+  };
+  look();
+  return () => cancel();
 }

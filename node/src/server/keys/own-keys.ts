@@ -1,23 +1,14 @@
-import type { Clock } from '../../lib/clock.ts';
-import type { Log } from '../../lib/log.ts';
 import type { TlsSource } from '../../consensus/transport/options.ts';
 import { type NodeKeys, parseKeys } from '../../consensus/transport/tls/keys.ts';
 import type { Close } from '../close-all.ts';
-import { checkName } from './check-name.ts';
-import { KeyFiles } from './key-files.ts';
+import { KeyFiles, type WatchOptions } from './key-files.ts';
+import { TuttiError } from '../../lib/errors.ts';
 
 /** The paths of the three PEM files for mutual TLS. */
 export interface TlsFiles {
   readonly cert: string;
   readonly key: string;
   readonly ca: string;
-}
-
-export interface KeyWatch {
-  readonly nodeId: string;
-  readonly clock: Clock;
-  readonly unixMs: () => number;
-  readonly log: Log;
 }
 
 /**
@@ -54,7 +45,7 @@ export class OwnKeys {
   /**
    * Watches the files, and logs which new keys are used and which are rejected. Returns the function that stops this.
    */
-  watch({ nodeId, ...watch }: KeyWatch): Close {
+  watch({ nodeId, ...watch }: WatchOptions & { readonly nodeId: string }): Close {
     return this.#files.watch({
       ...watch,
       check: (keys) => checkName(keys, nodeId),
@@ -62,4 +53,14 @@ export class OwnKeys {
       describe: ({ authorities }) => ({ authorities }),
     });
   }
+}
+
+/** Throws SETTINGS_INVALID if the certificate belongs to another node, because every peer would refuse it. */
+function checkName(keys: NodeKeys, nodeId: string): void {
+  if (keys.names.include(nodeId)) return;
+  throw new TuttiError(
+    'SETTINGS_INVALID',
+    `CLUSTER_TLS_CERT_FILE: the certificate is not for node "${nodeId}", but for: ${keys.names.text}. Give this node a certificate with its id ` +
+      `as a DNS name in subjectAltName (DNS:${nodeId}), or set CLUSTER_NODE_ID to the id in the certificate`,
+  );
 }

@@ -12,6 +12,7 @@ import {
 } from '../../load/plan/files/plan-files.ts';
 import type { DataFormat, LargeFile } from '../../load/plan/plan.ts';
 import { type FilePlace, type FoundFile, type LocalFile, unreadable } from './places.ts';
+import { unlessAborted } from '../waiting.ts';
 
 /** Reads the large files of plans from the places of this node, in their order. */
 export class LargeFiles {
@@ -41,7 +42,8 @@ export class LargeFiles {
       summary.catch(() => this.#summaries.delete(found.name));
     }
     const { summary } = this.#summaries.get(found.name)!;
-    return unlessAborted(summary, signal, `still reading ${found.name}; try again in a moment`);
+    const tooSlow = `still reading ${found.name}; try again in a moment`;
+    return unlessAborted(summary, signal, () => new TuttiError('SOURCE_FAILED', tooSlow));
   }
 
   /**
@@ -56,8 +58,8 @@ export class LargeFiles {
     for (const file of files) {
       const fetching = this.#fetchChecked(file, signal);
       try {
-        const remedy = 'raise CLUSTER_CONFIG_TIMEOUT_SECS on all nodes';
-        fetched.push(await unlessAborted(fetching, signal, `ran out of time while reading ${file.path}; ${remedy}`));
+        const tooSlow = `ran out of time while reading ${file.path}; raise CLUSTER_CONFIG_TIMEOUT_SECS on all nodes`;
+        fetched.push(await unlessAborted(fetching, signal, () => new TuttiError('SOURCE_FAILED', tooSlow)));
       } catch (error) {
         fetching.then((late) => late.release()).catch(() => undefined);
         await release();
@@ -134,14 +136,4 @@ export class LargeFiles {
       void worker.on('error', () => undefined).terminate();
     }
   }
-}
-
-/** Rejects with the message when the signal aborts, even if a file system hangs. */
-function unlessAborted<Value>(promise: Promise<Value>, signal: AbortSignal, message: string): Promise<Value> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(new TuttiError('SOURCE_FAILED', message));
-    if (signal.aborted) abort();
-    signal.addEventListener('abort', abort, { once: true });
-    void promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
-  });
 }

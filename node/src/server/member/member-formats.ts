@@ -8,6 +8,7 @@ import { boundIncarnation } from '../../consensus/raft/state/membership.ts';
 import type { Membership } from '../../consensus/raft/types.ts';
 import type { PeerIdentity } from '../../consensus/transport/transport.ts';
 import type { Log } from '../../lib/log.ts';
+import { TuttiError } from '../../lib/errors.ts';
 
 const fileName = 'member-formats.json';
 const fileSchema = z.array(z.object({ id: z.string(), incarnation: z.string(), readableFormat: z.int() }));
@@ -113,4 +114,30 @@ function isMember(node: Announcement, membership: Membership): boolean {
   if (bound !== null) return bound === node.incarnation;
   const isReplaced = wasRemoved(membership, node) || wasRemovedWhileAway(membership, node.id);
   return membership.learners.includes(node.id) && !isReplaced;
+}
+
+/**
+ * Takes a snapshot as soon as the replicated state has a newer format. A restarted node applies its log only once there
+ * is a leader, but it reads the snapshot at once, so it can refuse a peer that is too old for the format. Returns the
+ * function that stops this.
+ */
+export function snapshotOnNewFormat(
+  consensus: Pick<Consensus<unknown>, 'subscribe' | 'snapshot'>,
+  format: () => number,
+  log: Log,
+): () => void {
+  let kept = format();
+  return consensus.subscribe(
+    () => {
+      if (format() === kept) return;
+      kept = format();
+      consensus.snapshot().catch((thrown: unknown) => {
+        log.debug(
+          { format: kept, why: TuttiError.from(thrown).message },
+          'could not take a snapshot for the new format; the next regular one will keep it',
+        );
+      });
+    },
+    ({ kind }) => kind === 'applied',
+  );
 }

@@ -7,8 +7,8 @@ import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { CheckPlan } from '../../load/plan/check/check-plan.ts';
 import type { Log } from '../../lib/log.ts';
-import type { PlanDelivery, DeliveryProblem, PlanSource, SourcedPlan } from './source.ts';
-import { submissionOf } from './submission.ts';
+import { type PlanDelivery, type DeliveryProblem, type PlanSource, type SourcedPlan, submissionOf } from './source.ts';
+import { unlessStopped } from '../waiting.ts';
 
 /** Short, because each attempt has already spent ten seconds looking for a leader. */
 const retryAfterMs = 1_000;
@@ -131,4 +131,39 @@ export class FileDelivery implements PlanDelivery {
 
 function notRun(why: string): string {
   return `plan not run; it will not be retried automatically: ${why}. Submit it with POST /config, or run \`tutti reload\` at this node`;
+}
+
+/** What a node that is still starting passes on. */
+export interface StartHooks {
+  readonly log: Log;
+  /** Aborted when the node is stopped. */
+  readonly stopped: AbortSignal;
+}
+
+const noticeAfterMs = 3_000;
+/** A node may start with a pipe as its plan file, and the program that writes the plan may take a while. */
+const timeoutMs = 60_000;
+
+/**
+ * Reads the plan that a node starts with, and logs that it waits for one. Rejects as `readPlan` does, or with
+ * SHUTTING_DOWN as soon as the node is stopped.
+ */
+export async function readFirstPlan(
+  source: PlanSource,
+  checkPlan: CheckPlan,
+  { clock, log, stopped }: StartHooks & { readonly clock: Clock },
+): Promise<SourcedPlan> {
+  const patience = new AbortController();
+  const startedMs = clock.nowMs();
+  const cancelNotice = clock.at(startedMs + noticeAfterMs, () =>
+    log.info({ path: source.name }, `waiting for a plan from ${source.name}`),
+  );
+  const cancelTimeout = clock.at(startedMs + timeoutMs, () => patience.abort());
+  const ends = AbortSignal.any([patience.signal, stopped]);
+  try {
+    return await unlessStopped(readPlan(source, checkPlan, ends), stopped);
+  } finally {
+    cancelNotice();
+    cancelTimeout();
+  }
 }

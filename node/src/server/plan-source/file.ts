@@ -5,6 +5,7 @@ import { readBinaryFile, readTextFile } from '../../lib/text/read-text.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';
 import type { FilesOptions } from './with-files.ts';
+import { unlessAborted } from '../waiting.ts';
 
 type Read = typeof readTextFile;
 
@@ -20,7 +21,7 @@ export function fileSource(path: string, read: Read = readTextFile): PlanSource 
       return read(path, planLimits.textBytes, signal);
     });
     free = reading.catch(() => undefined);
-    return inTime(reading, signal).then(sourcedPlan, (error: unknown) => {
+    return unlessAborted(reading, signal, () => tooLate).then(sourcedPlan, (error: unknown) => {
       throw unreadable(path, signal.aborted ? tooLate : error);
     });
   };
@@ -52,16 +53,6 @@ export function filesBeside(planFile: string): FilesOptions['readFile'] {
  */
 function sourcedPlan(text: string): SourcedPlan {
   return { text, submissionId: `file:${createHash('sha256').update(text).digest('hex')}` };
-}
-
-/** Rejects when the signal aborts, even if the promise never settles. */
-function inTime<Value>(promise: Promise<Value>, signal: AbortSignal): Promise<Value> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(tooLate);
-    if (signal.aborted) abort();
-    signal.addEventListener('abort', abort, { once: true });
-    void promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
-  });
 }
 
 const tooLate = new Error(

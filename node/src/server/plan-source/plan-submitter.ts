@@ -5,8 +5,7 @@ import type { SourceDecision } from '../../cluster/state/state.ts';
 import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import type { PlanSource, SourcedPlan, StartedPlans } from './source.ts';
-import { submissionOf } from './submission.ts';
+import { type PlanSource, type SourcedPlan, type StartedPlans, submissionOf } from './source.ts';
 import { withoutFiles } from './with-files.ts';
 
 export interface PlanSubmitterOptions {

@@ -1,4 +1,4 @@
-import { problemOfSource } from '../../cluster/state/reducer/sources.ts';
+import { problemOfSource } from '../../cluster/state/reducer/submissions.ts';
 import type { CommandResult } from '../../cluster/state/commands.ts';
 import type { ClusterState } from '../../cluster/state/state.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';

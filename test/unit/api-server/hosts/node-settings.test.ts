@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { nodeSettings } from '../../../../node/src/api-server/hosts/node-settings.ts';
+import { nodeSettings } from '../../../../node/src/api-server/hosts/open-provider.ts';
 
 it('nodes on other machines get settings, but no paths of this machine and no settings of the api-server', () => {
   const forNodes = {

@@ -3,7 +3,7 @@ import { initialState } from '../../../../node/src/cluster/state/reducer/reducer
 import type { ClusterState, Run } from '../../../../node/src/cluster/state/state.ts';
 import type { AdminBackend } from '../../../../node/src/consensus/admin/endpoints.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
-import { createAdminBackend, withoutPlan } from '../../../../node/src/server/member/admin-backend.ts';
+import { createAdminBackend, withoutPlan } from '../../../../node/src/server/api/member-backend.ts';
 import { MemoryCluster } from '../../consensus/member/memory-cluster.ts';
 import { call, closeServers, start } from './api-server.ts';
 import { fakeBackend } from './fake-backend.ts';

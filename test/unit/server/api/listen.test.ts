@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import fastify from 'fastify';
 import { expect, it } from 'vitest';
-import { addressesOf, listen } from '../../../../node/src/server/api/http/listen.ts';
+import { addressesOf, listen } from '../../../../node/src/server/api/http/http-server.ts';
 
 it('one server answers on every address, until it closes', async () => {
   const server = fastify({ forceCloseConnections: true });

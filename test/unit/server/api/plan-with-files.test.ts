@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from 'vitest';
-import type { PlanSubmission } from '../../../../node/src/cluster/coordinator/leader-runs.ts';
+import type { PlanSubmission } from '../../../../node/src/cluster/coordinator/run-service.ts';
 import { closeServers, start } from './api-server.ts';
 import { fakeBackend } from './fake-backend.ts';
 

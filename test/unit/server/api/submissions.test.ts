@@ -1,6 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { PlanSubmission } from '../../../../node/src/cluster/coordinator/leader-runs.ts';
-import type { Submitted } from '../../../../node/src/cluster/coordinator/run-service.ts';
+import type { PlanSubmission, Submitted } from '../../../../node/src/cluster/coordinator/run-service.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { checkPlanHere } from '../../../../node/src/load/plan/check/check-plan.ts';
 import { call, closeServers, start, yaml } from './api-server.ts';

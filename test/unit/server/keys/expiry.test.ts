@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import { silentLog } from '../../../../node/src/lib/log.ts';
-import { watchExpiry } from '../../../../node/src/server/keys/expiry.ts';
+import { watchExpiry } from '../../../../node/src/server/keys/key-files.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 const dayMs = 86_400_000;

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Consensus, ConsensusStatus } from '../../../../node/src/consensus/member/consensus.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
-import { handingOver } from '../../../../node/src/server/member/hand-over.ts';
+import { handingOver } from '../../../../node/src/server/start-member.ts';
 
 interface Ended {
   readonly transfers: number;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { EventFilter, ObservedEvent } from '../../../../node/src/consensus/member/observation/observers.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
-import { keepFormat } from '../../../../node/src/server/member/keep-format.ts';
+import { snapshotOnNewFormat } from '../../../../node/src/server/member/member-formats.ts';
 import { observed } from '../../../support/observed.ts';
 
 it('takes one snapshot after the format has changed, and none before', () => {
@@ -18,7 +18,7 @@ it('takes one snapshot after the format has changed, and none before', () => {
       return Promise.reject(new Error('the disk is full'));
     },
   };
-  keepFormat(consensus, () => state.format, silentLog);
+  snapshotOnNewFormat(consensus, () => state.format, silentLog);
   const apply = (index: number): void => listeners.forEach((tell) => tell(observed({ kind: 'applied', index })));
   apply(1);
   expect(snapshots).toBe(0);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Clock } from '../../../../node/src/lib/clock.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
-import { readFirstPlan } from '../../../../node/src/server/plan-source/first-plan.ts';
+import { readFirstPlan } from '../../../../node/src/server/plan-source/file-delivery.ts';
 import type { PlanSource } from '../../../../node/src/server/plan-source/source.ts';
 
 const checkPlan = (): Promise<never> => Promise.reject(new Error('there is no plan to check'));

@@ -1,7 +1,7 @@
 import type Docker from 'dockerode';
 import type { Container, ContainerInfo } from 'dockerode';
 import { exitCodes } from '../../../lib/exit-codes.ts';
-import { lastMessage } from '../last-message.ts';
+import { lastMessage } from '../supervisor.ts';
 import type { Machine, Platform } from '../machines/platform.ts';
 import { engineError, unlessGone } from './engine-errors.ts';
 import {

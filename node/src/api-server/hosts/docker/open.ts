@@ -1,12 +1,12 @@
 import { hostname } from 'node:os';
 import type Docker from 'dockerode';
+import type { ContainerInfo, Mount } from 'dockerode';
 import { TuttiError } from '../../../lib/errors.ts';
 import { defaultPatience } from '../decide.ts';
 import type { OpenedPlatform, PlatformOptions } from '../machines/platform.ts';
 import { DockerPlatform } from './docker-platform.ts';
 import { unlessGone } from './engine-errors.ts';
 import { containerEnvironment, type ContainerTemplate } from './node-container.ts';
-import { type OwnContainer, ownContainer } from './own-container.ts';
 
 /** More would only slow each other down on one machine. */
 const mostNodes = 64;
@@ -92,3 +92,31 @@ function baseUrlOf(own: OwnContainer | null, scheme: string, port: number): stri
 
 const outside = (setting: string): Error =>
   new Error(`set ${setting}, because this api-server does not run in a container whose settings the nodes could share`);
+
+/** What the nodes' containers take over from the one that the api-server runs in. */
+interface OwnContainer {
+  readonly name: string;
+  /** The image's digest, which stays the same when its tag moves on. */
+  readonly image: string;
+  readonly networks: readonly string[];
+  /** The name of its project in docker compose, or null. */
+  readonly project: string | null;
+  /** Its read-only files, such as keys and tokens. */
+  readonly mounts: readonly Mount[];
+}
+
+/** Returns the same for the container with this description. */
+function ownContainer({ Name, Image, Config, Mounts, NetworkSettings }: ContainerInfo): OwnContainer {
+  return {
+    name: Name.replace(/^\//, ''),
+    image: Image,
+    networks: Object.keys(NetworkSettings.Networks),
+    project: Config.Labels['com.docker.compose.project'] ?? null,
+    mounts: Mounts.flatMap((mount) => {
+      // The socket of the Docker engine would make a node root on this machine.
+      if (mount.RW || mount.Source.endsWith('.sock') || !['bind', 'volume'].includes(mount.Type)) return [];
+      const source = mount.Type === 'volume' ? mount.Name! : mount.Source;
+      return [{ Type: mount.Type as 'bind' | 'volume', Source: source, Target: mount.Destination, ReadOnly: true }];
+    }),
+  };
+}

@@ -1,9 +1,8 @@
 import { spawn } from 'node:child_process';
-import { closeSync, openSync, renameSync, statSync } from 'node:fs';
+import { closeSync, openSync, renameSync, statSync, fstatSync, readSync } from 'node:fs';
 import { type ProcessTable, systemProcesses } from '../../../consensus/storage/data-dir/lock-file.ts';
 import type { Clock } from '../../../lib/clock.ts';
-import type { End } from '../supervisor.ts';
-import { lastLine } from './last-line.ts';
+import { type End, lastMessage } from '../supervisor.ts';
 import type { ProcessId } from './stored-hosts.ts';
 
 /** A running node, whether this process started it or an earlier one. */
@@ -84,4 +83,18 @@ export function findProcess(
 function keepShort(logFile: string): void {
   const found = statSync(logFile, { throwIfNoEntry: false });
   if (found !== undefined && found.size > longestLogBytes) renameSync(logFile, `${logFile}.old`);
+}
+
+const tailBytes = 4 * 1024;
+
+/** Returns the last message in a log file. It is empty if there is none. */
+function lastLine(logFile: string): string {
+  const file = openSync(logFile, 'r');
+  try {
+    const { size } = fstatSync(file);
+    const bytes = Buffer.alloc(Math.min(size, tailBytes));
+    return lastMessage(bytes.toString('utf8', 0, readSync(file, bytes, 0, bytes.length, size - bytes.length)));
+  } finally {
+    closeSync(file);
+  }
 }

@@ -1,11 +1,11 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { createServer } from 'node:net';
 import type { Environment } from '../../../settings/fields.ts';
 import type { Host, HostProvider } from '../host-provider.ts';
 import { allRecoveredMs, decide, type HostHealth } from '../decide.ts';
 import { type End, Supervisor, type SupervisorOptions } from '../supervisor.ts';
-import { isFree, type Ports, portsOf } from './free-ports.ts';
 import { findProcess, type HostProcess, startProcess } from './host-process.ts';
 import { hostName, nodeEnvironment } from './node-environment.ts';
 import { readHosts, type StoredHost, type StoredHosts, writeHosts } from './stored-hosts.ts';
@@ -242,4 +242,27 @@ export class ProcessProvider implements HostProvider {
   #directoryOf(id: string): string {
     return join(this.#options.directory, id);
   }
+}
+
+/** The ports of one kind, such as those of the API, are `first` and as many after it. */
+const rangeSize = 900;
+
+interface Ports {
+  readonly clusterPort: number;
+  readonly apiPort: number;
+}
+
+/** Returns the ports of the host with this number, counted from 1. */
+const portsOf = (number: number, first: Ports): Ports => ({
+  clusterPort: first.clusterPort + ((number - 1) % rangeSize),
+  apiPort: first.apiPort + ((number - 1) % rangeSize),
+});
+
+/** Resolves with whether nobody listens on this port of 127.0.0.1. */
+function isFree(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer();
+    server.once('error', () => resolve(false));
+    server.listen({ host: '127.0.0.1', port }, () => server.close(() => resolve(true)));
+  });
 }

@@ -1,6 +1,6 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import { byAgent } from '../../state/by-agent.ts';
-import { canHandOver } from '../../state/reducer/hand-over.ts';
+import { canHandOver } from '../../state/reducer/horizon.ts';
 import type { AgentRef, Run } from '../../state/state.ts';
 import { assignedAgents, type Controller, type LeaderContext } from '../context.ts';
 import type { IntervalCollector } from './interval-collector.ts';

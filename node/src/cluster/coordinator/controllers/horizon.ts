@@ -13,6 +13,8 @@ import {
 } from '../timings.ts';
 import type { WhyNotFiring } from './interval-collector.ts';
 
+const notFiringTexts = { shuttingDown: 'is shutting down', noGenerator: 'has no generator left' };
+
 /**
  * Keeps the horizon ahead of the run, and assigns the stripes to agents that can send load. It takes stripes from lost
  * agents before it moves the horizon, so the load of a lost node is missing only up to the old horizon.
@@ -65,7 +67,7 @@ export class HorizonController implements Controller {
     const { log, propose } = this.#context;
     const { horizonMs: atMs, id: runId } = run;
     const reason = 'no node is left that can send load';
-    if (awaitsTeardown(run) && readyAgents(run).some((key) => this.#whyNotFiring(key) === 'has no generator left')) {
+    if (awaitsTeardown(run) && readyAgents(run).some((key) => this.#whyNotFiring(key) === 'noGenerator')) {
       const stop = { reason: 'stopped', atMs, deadlineMs: atMs, abortReason: reason } as const;
       try {
         await propose({ kind: 'beginDraining', runId, stop });
@@ -110,7 +112,7 @@ export class HorizonController implements Controller {
     const names = (keys: Iterable<string>): string => [...keys].map((key) => nodeOf(run, key)).join(', ');
     const reasons = [
       ...(gone.size > 0 ? [`${names(gone)} ${gone.size === 1 ? 'is' : 'are'} gone`] : []),
-      ...[...broken].map((key) => `${names([key])} ${this.#whyNotFiring(key) ?? ''}`),
+      ...[...broken].map((key) => `${names([key])} ${notFiringTexts[this.#whyNotFiring(key)!]}`),
       ...(joining.length > 0 ? [`${names(joining)} joined`] : []),
     ];
     return { next: [...stay, ...joining].sort(), reason: reasons.length === 0 ? null : reasons.join('; ') };

@@ -4,7 +4,7 @@ import { agentKey, type AgentRef, type Run, type StartQuality } from '../../stat
 import { TuttiError } from '../../../lib/errors.ts';
 import { maxCollectedBytes, maxCollectedPerAgent } from '../timings.ts';
 
-export type WhyNotFiring = 'is shutting down' | 'has no generator left';
+export type WhyNotFiring = 'shuttingDown' | 'noGenerator';
 
 export interface CollectedInterval {
   readonly agent: AgentRef;
@@ -87,8 +87,8 @@ export class IntervalCollector {
   /** Returns why the agent cannot send load, as it reported itself, or null if it can. */
   whyNotFiring(key: string): WhyNotFiring | null {
     const known = this.#agents.get(key);
-    if (known?.isEnding === true) return 'is shutting down';
-    return known?.generators === 0 ? 'has no generator left' : null;
+    if (known?.isEnding === true) return 'shuttingDown';
+    return known?.generators === 0 ? 'noGenerator' : null;
   }
 
   /** Returns the agents of a run that have promised to start nothing from a run time on. */

@@ -53,8 +53,7 @@ export class HookController implements Controller {
     const { presence, self } = this.#context;
     const prepared = acknowledgements.filter(({ outcome }) => outcome.ok).map(({ agent }) => agent);
     const staying = [...prepared, ...(setup?.agent === undefined ? [] : [setup.agent])].filter(
-      (agent) =>
-        presence.downForMs(agentKey(agent)) === 0 && this.#whyNotFiring(agentKey(agent)) !== 'is shutting down',
+      (agent) => presence.downForMs(agentKey(agent)) === 0 && this.#whyNotFiring(agentKey(agent)) !== 'shuttingDown',
     );
     const able = staying.filter((agent) => this.#whyNotFiring(agentKey(agent)) === null);
     return able.find((agent) => agentKey(agent) === agentKey(self)) ?? able[0] ?? staying[0];

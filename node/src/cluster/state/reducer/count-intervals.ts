@@ -5,45 +5,42 @@ import { zeroCounts, type Measurements } from '../../../load/measure/measurement
 import { withUsage } from '../../../load/measure/node-usage.ts';
 import { addSample, decodeSample, type Sample } from '../../../load/judge/thresholds/sample.ts';
 import { createWindows, type MeasuredRegion } from '../../../load/judge/thresholds/windows.ts';
-import type { CommandBody, CountedInterval } from '../commands.ts';
+import type { CountedInterval } from '../commands.ts';
 import { byAgent, isReady } from '../by-agent.ts';
 import { agentKey, type AgentProgress, type Run } from '../state.ts';
 import { countConnections, countSeconds } from './count-seconds.ts';
+import type { CommandOf, RunOrRefusal } from './apply-result.ts';
 
 /** One hour beyond the time to finish. The limit keeps an interval with an absurd number from filling the memory. */
 const maxSecondsAfterPlan = 3_600;
 
-type CountIntervals = Extract<CommandBody, { kind: 'countIntervals' }>;
-type Counted = { readonly ok: true; readonly run: Run } | { readonly ok: false; readonly why: string };
+type CountIntervals = CommandOf<'countIntervals'>;
 
 /**
  * Counts a batch of intervals, or returns why it is refused as a whole. Each interval, identified by run, node, session
  * and number, counts at most once. Returns a new run and leaves `run` as it is.
  */
-export function countIntervals(run: Run, command: CountIntervals): Counted {
+export function countIntervals(run: Run, command: CountIntervals): RunOrRefusal {
   const agents = new Map(byAgent(run.agents));
   for (const interval of command.intervals) {
     const key = agentKey(interval.agent);
     const why = refusal(run, agents.get(key), interval);
-    if (why !== null) return { ok: false, why: `interval ${interval.number} of ${key}: ${why}` };
+    if (why !== null) return `interval ${interval.number} of ${key}: ${why}`;
     agents.set(key, advanced(agents.get(key), interval));
   }
   const added = decodeRegions(run, command.regions);
-  if (typeof added === 'string') return { ok: false, why: added };
+  if (typeof added === 'string') return added;
   // This comes first, because merging changes the decoded measurements.
   const timeline = countSeconds(run.timeline, command.intervals, added);
   const connections = countConnections(run.connections, command.intervals);
   return {
-    ok: true,
-    run: {
-      ...run,
-      agents: [...agents.values()],
-      regions: mergedRegions(run, added),
-      timeline,
-      ...(connections && { connections }),
-      firedPerSecond: withIntervals(run.firedPerSecond, run, command, ({ books }) => books.fired),
-      endedPerSecond: withIntervals(run.endedPerSecond, run, command, ({ books }) => books.answered + books.failed),
-    },
+    ...run,
+    agents: [...agents.values()],
+    regions: mergedRegions(run, added),
+    timeline,
+    ...(connections && { connections }),
+    firedPerSecond: withIntervals(run.firedPerSecond, run, command, ({ books }) => books.fired),
+    endedPerSecond: withIntervals(run.endedPerSecond, run, command, ({ books }) => books.answered + books.failed),
   };
 }
 
@@ -120,4 +117,27 @@ function withIntervals(
     longer[step]! += amount(interval);
   }
   return longer;
+}
+
+/**
+ * Merges neighbouring steps of the time series in pairs, so that they stay short in a run of many days. Does nothing if
+ * the steps are as wide already.
+ */
+export function widenSteps(run: Run, { secondsPerStep }: CommandOf<'widenSteps'>): RunOrRefusal {
+  if (secondsPerStep === run.secondsPerStep) return run;
+  if (secondsPerStep !== 2 * run.secondsPerStep)
+    return `steps of ${secondsPerStep} s do not follow those of ${run.secondsPerStep} s`;
+  return {
+    ...run,
+    secondsPerStep,
+    firedPerSecond: inPairs(run.firedPerSecond),
+    endedPerSecond: inPairs(run.endedPerSecond),
+  };
+}
+
+function inPairs(series: readonly number[]): readonly number[] {
+  return Array.from(
+    { length: Math.ceil(series.length / 2) },
+    (_, pair) => series[2 * pair]! + (series[2 * pair + 1] ?? 0),
+  );
 }

@@ -1,20 +1,23 @@
-import { changePhase, wrongPhase, refuse, type ApplyResult, type RunOrRefusal } from './apply-result.ts';
+import {
+  changePhase,
+  wrongPhase,
+  refuse,
+  type ApplyResult,
+  type RunOrRefusal,
+  type CommandOf,
+} from './apply-result.ts';
 import type { Command } from '../commands.ts';
-import { countIntervals } from './count-intervals.ts';
-import { handOver } from './hand-over.ts';
-import { assignStripes, extendHorizon, scheduleStart } from './horizon.ts';
+import { countIntervals, widenSteps } from './count-intervals.ts';
+import { handOver, assignStripes, extendHorizon, scheduleStart } from './horizon.ts';
 import { dealIterations, iterationsOf } from './iterations.ts';
 import { changeLoad } from './load-change.ts';
-import { abortAfterTeardown, awaitsTeardown, beginOnce, endOnce } from './setup-teardown.ts';
-import { acknowledge, retryPrepare } from './preparing.ts';
+import { abortAfterTeardown, awaitsTeardown, beginHook, endHook } from './setup-teardown.ts';
 import { lostSpans, plannedEndMs } from './settle.ts';
-import { noteSource } from './sources.ts';
+import { noteSource, submitRun } from './submissions.ts';
 import { firstFormat } from '../formats.ts';
-import type { ClusterState, DrainOrder, LostSpan, Run } from '../state.ts';
+import { type ClusterState, type DrainOrder, type LostSpan, type Run, agentKey } from '../state.ts';
 import { standbyOf } from '../standby.ts';
-import { submitRun } from './submissions.ts';
 import { isOver, shortensDrain } from './transitions.ts';
-import { widenSteps } from './widen-steps.ts';
 
 export type { ApplyResult } from './apply-result.ts';
 export { decodeCommand, encodeCommand } from '../codec.ts';
@@ -88,17 +91,14 @@ function applyToRun(run: Run, command: RunCommand): RunOrRefusal {
       return assignStripes(run, command);
     case 'handOver':
       return handOver(run, command);
-    case 'countIntervals': {
-      if (!isStarted(run)) return wrongPhase(run, 'it has no intervals yet');
-      const counted = countIntervals(run, command);
-      return counted.ok ? counted.run : counted.why;
-    }
+    case 'countIntervals':
+      return isStarted(run) ? countIntervals(run, command) : wrongPhase(run, 'it has no intervals yet');
     case 'widenSteps':
       return widenSteps(run, command);
     case 'beginOnce':
-      return beginOnce(run, command);
+      return beginHook(run, command);
     case 'endOnce':
-      return endOnce(run, command);
+      return endHook(run, command);
     case 'dealIterations':
       return dealIterations(run, command);
     case 'beginDraining':
@@ -147,4 +147,38 @@ function withElection(run: Run, command: RunCommand): Run {
 
 function isStarted(run: Run): boolean {
   return run.phase.name === 'scheduled' || run.phase.name === 'running' || run.phase.name === 'draining';
+}
+
+/**
+ * Records an agent's acknowledgement of the latest attempt. A success is final, but a failure may be followed by a
+ * success. An agent that was not expected joins the run.
+ */
+function acknowledge(run: Run, command: CommandOf<'acknowledge'>): RunOrRefusal {
+  const { acknowledgement } = command;
+  if (run.phase.name === 'draining') return wrongPhase(run, 'it accepts no further agents');
+  if (acknowledgement.attempt !== run.attempt) {
+    return `attempt ${acknowledgement.attempt} is not the latest one, ${run.attempt}`;
+  }
+  const key = agentKey(acknowledgement.agent);
+  const before = run.acknowledgements.find((each) => agentKey(each.agent) === key);
+  if (before !== undefined && (before.outcome.ok || !acknowledgement.outcome.ok)) return run;
+  const others = run.acknowledgements.filter((each) => each !== before);
+  const acknowledged: Run = { ...run, acknowledgements: [...others, acknowledgement] };
+  const prepared = new Set(
+    acknowledged.acknowledgements.filter((each) => each.outcome.ok).map((each) => agentKey(each.agent)),
+  );
+  const everyone = run.expected.every((agent) => prepared.has(agentKey(agent)));
+  if (!everyone || run.phase.name !== 'preparing') return acknowledged;
+  return changePhase(acknowledged, { kind: 'everyoneAcknowledged' });
+}
+
+function retryPrepare(run: Run, command: CommandOf<'retryPrepare'>): RunOrRefusal {
+  if (run.phase.name !== 'preparing') return wrongPhase(run, 'it has already been prepared');
+  if (command.attempt !== run.attempt + 1) return `attempt ${command.attempt} does not follow ${run.attempt}`;
+  const { attempt, expected } = command;
+  const kept = new Set(expected.map(agentKey));
+  const dropped = run.expected.filter((agent) => !kept.has(agentKey(agent))).map((agent) => agent.node);
+  const failedAttempts = run.failedAttempts + (dropped.length === 0 ? 1 : 0);
+  const missing = [...run.missing, ...dropped];
+  return { ...run, attempt, failedAttempts, expected, missing, acknowledgements: [] };
 }

@@ -11,7 +11,7 @@ export const awaitsTeardown = ({ plan, teardown }: Run): boolean =>
   plan.teardown !== undefined && teardown?.outcome === undefined;
 
 /** Names the one agent that may run the setup or the teardown. No second command does so, whatever happens (ADR 130). */
-export function beginOnce(run: Run, { part, agent }: CommandOf<'beginOnce'>): RunOrRefusal {
+export function beginHook(run: Run, { part, agent }: CommandOf<'beginOnce'>): RunOrRefusal {
   if (run[part] !== undefined) return `the ${part} of run ${run.id} has already begun`;
   const isDue =
     part === 'setup' ? run.phase.name === 'ready' : run.phase.name === 'draining' || run.abortReason !== undefined;
@@ -19,7 +19,7 @@ export function beginOnce(run: Run, { part, agent }: CommandOf<'beginOnce'>): Ru
 }
 
 /** Records the first outcome of the setup or the teardown. */
-export function endOnce(run: Run, { part, outcome }: CommandOf<'endOnce'>): RunOrRefusal {
+export function endHook(run: Run, { part, outcome }: CommandOf<'endOnce'>): RunOrRefusal {
   if (run[part]?.outcome !== undefined) return run;
   const ended: Run = { ...run, [part]: { ...run[part], outcome } };
   if (part === 'teardown') return run.abortReason === undefined ? ended : abortBeforeStart(ended, run.abortReason);

@@ -1,5 +1,6 @@
 import type { FastifyInstance } from 'fastify';
 import type { Clock } from '../../../lib/clock.ts';
+import { sleepUntil } from '../../waiting.ts';
 
 /** Far above the result of the largest plan, after a run of weeks on nodes in dozens of regions. */
 export const maxAnswerBytes = 64 * 1024 * 1024;
@@ -30,7 +31,6 @@ const longestWaitMs = 250;
  * much time for other work, such as accepting connections, but no more than `longestWaitMs`.
  */
 export function shared<Answer>(compute: () => Promise<Answer>, clock: Clock): () => Promise<Answer> {
-  const until = (atMs: number): Promise<void> => new Promise((resolve) => void clock.at(atMs, resolve));
   let free = Promise.resolve();
   let next: Promise<Answer> | null = null;
   return () => {
@@ -42,9 +42,9 @@ export function shared<Answer>(compute: () => Promise<Answer>, clock: Clock): ()
         () => undefined,
         () => undefined,
       );
-      free = Promise.race([ended, until(startedMs + longestWaitMs)]).then(() => {
+      free = Promise.race([ended, sleepUntil(clock, startedMs + longestWaitMs)]).then(() => {
         const nowMs = clock.nowMs();
-        return until(nowMs + Math.min(longestWaitMs, nowMs - startedMs));
+        return sleepUntil(clock, nowMs + Math.min(longestWaitMs, nowMs - startedMs));
       });
       return answer;
     });

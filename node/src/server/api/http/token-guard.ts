@@ -2,6 +2,7 @@ import { LogThrottle } from '../../../consensus/member/observation/log-throttle.
 import type { Clock } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import { checkToken, type RequestRefusal } from './access.ts';
+import { sleepUntil } from '../../waiting.ts';
 
 /** People mistype, and scripts start with an old token, so the first refusals of an address are answered at once. */
 const promptRefusals = 5;
@@ -65,7 +66,7 @@ export class TokenGuard {
     const repeated = this.#throttle.record(line);
     if (repeated !== null) log.warn({ from }, `${line}${repeated.ending}`);
     const answeredMs = this.#record(from, nowMs);
-    if (answeredMs > nowMs) await new Promise<void>((resolve) => void clock.at(answeredMs, resolve));
+    if (answeredMs > nowMs) await sleepUntil(clock, answeredMs);
     return refusal;
   }
 

@@ -16,7 +16,7 @@ import { DepartedMember } from '../departed-member.ts';
 import type { ClusterSearch, Departure, DiscoveredMember, DiscoveryMethod, FoundCluster } from '../discovery-method.ts';
 import type { Founding, LocatedNode } from '../founding.ts';
 import { type HostAndPort, reachableAddress } from '../own-address.ts';
-import { unlessStopped } from '../unless-stopped.ts';
+import { unlessStopped, sleep } from '../../waiting.ts';
 import { HostsController } from './hosts-controller.ts';
 import { changesByHosts } from './hosts-policy.ts';
 import { askToJoin, canAskToJoin } from './join-request.ts';
@@ -139,7 +139,7 @@ export class ApiServerDiscovery implements DiscoveryMethod {
         onWaiting('no host belongs to a cluster yet; the one with BOOTSTRAP_HOST=true founds it');
       } else if (silent.length > 0) onWaiting(`waiting for ${silent.join(', ')}, which may know of a cluster`);
       else return { founders: [{ id: this.#self.nodeId, address: this.#self.address }], clusterId: null };
-      await unlessStopped(pause(retryMs), signal);
+      await unlessStopped(sleep(systemClock, retryMs), signal);
     }
   }
 
@@ -161,11 +161,7 @@ export class ApiServerDiscovery implements DiscoveryMethod {
         if (why === null || hasEnded()) return;
         hooks.log.debug({ host, why }, 'could not ask to join yet');
       }
-      await pause(retryMs);
+      await sleep(systemClock, retryMs);
     }
   }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => void systemClock.at(systemClock.nowMs() + ms, resolve));
 }

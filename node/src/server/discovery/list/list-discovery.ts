@@ -6,7 +6,7 @@ import { locateNodes } from '../../../consensus/discovery/membership/address-pro
 import { DepartedMember } from '../departed-member.ts';
 import type { ClusterSearch, Departure, DiscoveryMethod, FoundCluster } from '../discovery-method.ts';
 import type { Founder, Founding } from '../founding.ts';
-import { unlessStopped } from '../unless-stopped.ts';
+import { unlessStopped } from '../../waiting.ts';
 import { type JoinDecision, decideJoin } from './join-decision.ts';
 import { ListPolicy } from './list-policy.ts';
 import { foundersOf } from './founders-object.ts';

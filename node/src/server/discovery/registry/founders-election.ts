@@ -24,7 +24,7 @@ export interface FoundersElectionOptions {
   readonly addresses: () => readonly string[];
   readonly identify: Identify;
   readonly log: Log;
-  /** Called with a sentence when the node starts to wait for something else. */
+  /** Called with a sentence that says what the node is waiting for. */
   readonly onWaiting: (reason: string) => void;
 }
 
@@ -42,7 +42,6 @@ export class FoundersElection {
   #isClosed = false;
   #isTrying = false;
   #cancel: () => void = () => undefined;
-  #waitsFor = '';
 
   constructor(options: FoundersElectionOptions) {
     this.#options = options;
@@ -112,8 +111,6 @@ export class FoundersElection {
   }
 
   #wait(reason: string): void {
-    if (this.#isClosed || reason === this.#waitsFor) return;
-    this.#waitsFor = reason;
-    this.#options.onWaiting(reason);
+    if (!this.#isClosed) this.#options.onWaiting(reason);
   }
 }

@@ -9,7 +9,7 @@ import type { NodeContext } from '../../node-context.ts';
 import { wantedAdmissions } from '../../../consensus/discovery/membership/admissions.ts';
 import type { ClusterSearch, Departure, DiscoveryMethod, FoundCluster } from '../discovery-method.ts';
 import type { Founding, LocatedNode } from '../founding.ts';
-import { unlessStopped } from '../unless-stopped.ts';
+import { unlessStopped, sleep } from '../../waiting.ts';
 import { FoundersElection } from './founders-election.ts';
 import { FoundingRecord } from './founding-record.ts';
 import { LeaveOnStop } from './leave.ts';
@@ -163,10 +163,7 @@ export class RegistryDiscovery implements DiscoveryMethod {
         if (error.code !== store.failureCode) throw error;
         onWaiting(error.message);
       }
-      const pause = new Promise<void>((resolve) => {
-        systemClock.at(systemClock.nowMs() + claimAgainAfterMs, resolve);
-      });
-      await unlessStopped(pause, signal);
+      await unlessStopped(sleep(systemClock, claimAgainAfterMs), signal);
     }
   }
 

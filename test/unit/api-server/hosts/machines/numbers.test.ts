@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { Numbers } from '../../../../../node/src/api-server/hosts/machines/numbers.ts';
+import { Numbers } from '../../../../../node/src/api-server/hosts/machines/machine-provider.ts';
 
 let directory: string;
 beforeEach(() => {

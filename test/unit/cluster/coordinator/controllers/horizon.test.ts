@@ -40,8 +40,7 @@ describe('the horizon controller', () => {
       log: silentLog,
       horizonLengthMs: 1_500,
     };
-    elected = () =>
-      new HorizonController(context as LeaderContext, (key) => (dead.has(key) ? 'has no generator left' : null));
+    elected = () => new HorizonController(context as LeaderContext, (key) => (dead.has(key) ? 'noGenerator' : null));
     controller = elected();
   });
 

@@ -86,11 +86,11 @@ describe('IntervalCollector', () => {
     const collector = new IntervalCollector();
     collector.take(message(a, [0], 0), 1, 70);
     expect(collector.lastHeardMs(agentKey(a))).toBe(70);
-    expect(collector.whyNotFiring(agentKey(a))).toBe('has no generator left');
+    expect(collector.whyNotFiring(agentKey(a))).toBe('noGenerator');
     expect(collector.lastHeardMs(agentKey(b))).toBeNull();
     expect(collector.whyNotFiring(agentKey(b))).toBeNull();
     collector.take({ ...message(b, []), isEnding: true }, 1, 90);
-    expect(collector.whyNotFiring(agentKey(b))).toBe('is shutting down');
+    expect(collector.whyNotFiring(agentKey(b))).toBe('shuttingDown');
   });
 
   it('forgets the intervals of a run when another one begins', () => {

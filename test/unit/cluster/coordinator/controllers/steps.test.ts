@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { LeaderContext } from '../../../../../node/src/cluster/coordinator/context.ts';
-import { StepController } from '../../../../../node/src/cluster/coordinator/controllers/steps.ts';
+import { StepController } from '../../../../../node/src/cluster/coordinator/controllers/intervals.ts';
 import { maxSteps, widenAgainAfterMs } from '../../../../../node/src/cluster/coordinator/timings.ts';
 import type { CommandBody } from '../../../../../node/src/cluster/state/commands.ts';
 import type { Run } from '../../../../../node/src/cluster/state/state.ts';

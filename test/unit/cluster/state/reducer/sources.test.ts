@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
-import { problemOfSource } from '../../../../../node/src/cluster/state/reducer/sources.ts';
+import { problemOfSource } from '../../../../../node/src/cluster/state/reducer/submissions.ts';
 import { planText, Script } from './script.ts';
 
 const kind = 'noteSource';
