@@ -126,7 +126,7 @@ export default {
         'load/',
         'report/',
         'cli/',
-        'integrations/google/failure',
+        'integrations/google/',
         'server/api/health',
         'cluster/coordinator/run-service',
       ].map((name) => `${ours}${name}`),

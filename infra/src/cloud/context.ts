@@ -4,15 +4,13 @@ import { fileURLToPath } from 'node:url';
 import { type CloudContext, type CommandOptions, textOf } from './command.ts';
 import { automationEngine } from './engine/automation.ts';
 import { rememberProject } from './engine/engine.ts';
-import { ComputeClients } from './google/compute-clients.ts';
+import { computeRequests, googleRest, userCredentials } from './google/requests.ts';
 import { computeOf } from './google/compute.ts';
-import { applicationDefault } from './google/credentials.ts';
 import { endpointsOf } from './google/endpoints.ts';
 import { loggingOf } from './google/logging.ts';
 import { networksOf } from './google/networks.ts';
 import { poolsOf } from './google/pools.ts';
 import { projectFactsOf } from './google/project.ts';
-import { GoogleRest } from './google/rest.ts';
 import { secretsOf } from './google/secrets.ts';
 import { storageOf } from './google/storage.ts';
 import { createPrinter } from './printer.ts';
@@ -36,20 +34,20 @@ export function contextOf(options: CommandOptions, interrupts: Interrupts): Clou
   const chosen = chooseStack(options, folders);
   const { engine, projectId } = rememberProject(automationEngine(chosen, printer.progress));
   const quotaProject = (): string | null => projectId() ?? textOf(options, 'project');
-  const authorize = applicationDefault();
+  const credentials = userCredentials();
   const endpoints = endpointsOf(process.env);
   const boundTo = (signal: AbortSignal): CloudContext => {
-    const rest = new GoogleRest({ endpoints, authorize, signal, quotaProject });
+    const rest = googleRest({ endpoints, credentials, signal, quotaProject });
     return {
       engine,
       own: chosen instanceof OwnStack ? chosen : null,
-      compute: computeOf(new ComputeClients({ endpoint: endpoints.compute, authorize, signal })),
+      compute: computeOf(computeRequests({ endpoint: endpoints.compute, credentials, signal })),
       pools: poolsOf(rest),
       networks: networksOf(rest),
-      storage: storageOf({ endpoint: endpoints.storage, authorize, signal }),
+      storage: storageOf({ endpoint: endpoints.storage, credentials, signal }),
       logging: loggingOf(rest),
       secrets: secretsOf(rest),
-      facts: projectFactsOf(rest, authorize),
+      facts: projectFactsOf(rest, credentials),
       tunnels: gcloudTunnels(signal),
       printer,
       nowMs: () => performance.now(),

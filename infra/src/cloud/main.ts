@@ -18,6 +18,7 @@ import { up } from './commands/up.ts';
 import { upload } from './commands/upload.ts';
 import { contextOf, type Interrupts } from './context.ts';
 import { CloudFailure } from './failure.ts';
+import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 
 /** In the order in which users need them. */
 export const commands: readonly CloudCommand[] = [
@@ -52,9 +53,9 @@ export async function main(argv: readonly string[]): Promise<never> {
   } catch (thrown) {
     if (thrown instanceof CommanderError) process.exit(thrown.exitCode === 0 ? exitCodes.ok : exitCodes.invalidInput);
     if (interrupts.first.aborted) process.exit(exitCodes.interrupted);
-    if (!(thrown instanceof CloudFailure)) fail(thrown);
+    if (!(thrown instanceof CloudFailure || thrown instanceof GoogleFailure)) fail(thrown);
     process.stderr.write(`tutti cloud: ${visibleLines(thrown.message)}\n`);
-    process.exit(thrown.exitCode);
+    process.exit(thrown instanceof CloudFailure ? thrown.exitCode : exitCodes.unexpected);
   }
   process.exit();
 }

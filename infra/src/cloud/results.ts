@@ -3,7 +3,7 @@ import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { CloudContext } from './command.ts';
 import { CloudFailure } from './failure.ts';
-import { mayPass } from './google/requests.ts';
+import { mayRetry } from './google/requests.ts';
 import type { Storage } from './google/storage.ts';
 
 const pollMs = 3_000;
@@ -70,7 +70,7 @@ export async function awaitResult(context: CloudContext, awaited: AwaitedResult)
   for (;;) {
     // A test may take hours, and the user's network need not hold for all of them.
     const names = await resultNames(storage, bucket).catch((thrown: unknown) => {
-      if (signal.aborted || !mayPass(thrown)) throw thrown;
+      if (signal.aborted || !mayRetry(thrown)) throw thrown;
       const { message } = thrown as Error;
       if (message !== lastProblem) printer.progress(`cannot look for the result; retrying: ${message}`);
       lastProblem = message;

@@ -3,7 +3,7 @@ import { poolNetworkOf } from '../plan/pool-network.ts';
 import type { CloudContext } from './command.ts';
 import { outputsIfReadable } from './deployed.ts';
 import type { BilledResource } from './google/compute.ts';
-import { GoogleFailure } from './google/requests.ts';
+import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 
 /** What is known about a stack before it is deleted. */
 export interface DoomedStack {

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import fastify from 'fastify';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkAccess } from '../../../node/src/consensus/admin/access.ts';
+import { checkAccess } from '../../../node/src/consensus/admin/api.ts';
 import {
   type AdminApiOptions,
   type Consensus,

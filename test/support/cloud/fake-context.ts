@@ -5,7 +5,7 @@ import type { Engine } from '../../../infra/src/cloud/engine/engine.ts';
 import type { Compute, Machine } from '../../../infra/src/cloud/google/compute.ts';
 import type { Inventory } from '../../../infra/src/cloud/google/inventory.ts';
 import type { ProjectFacts } from '../../../infra/src/cloud/google/project.ts';
-import { GoogleFailure } from '../../../infra/src/cloud/google/requests.ts';
+import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 import type { Secrets } from '../../../infra/src/cloud/google/secrets.ts';
 import type { Storage } from '../../../infra/src/cloud/google/storage.ts';
 import { parseStackConfig } from '../../../infra/src/config/parse.ts';
@@ -157,7 +157,7 @@ export class FakeStorage implements Storage {
     this.reads += 1;
     const found = this.objects.get(`${bucket}/${object}`);
     return found === undefined
-      ? Promise.reject(new GoogleFailure(404, 'notFound', 'No such object'))
+      ? Promise.reject(new GoogleFailure('missing', 'No such object', { status: 404 }))
       : Promise.resolve(found.text);
   };
 

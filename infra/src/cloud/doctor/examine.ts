@@ -4,13 +4,13 @@ import { poolNameOf } from '../../plan/pool-network.ts';
 import type { CloudContext } from '../command.ts';
 import type { Machine } from '../google/compute.ts';
 import type { Inventory } from '../google/inventory.ts';
-import { GoogleFailure } from '../google/requests.ts';
 import type { Printer } from '../printer.ts';
 import { checkApis, neededApis } from './apis.ts';
 import { type Finding, missing, ok, unknown } from './finding.ts';
 import { checkPolicies, constraintNames } from './policies.ts';
 import { checkQuotas, quotaNeedsOf } from './quotas.ts';
 import { checkRoles, rolesOf } from './rights.ts';
+import { isErrorResponse } from '../google/requests.ts';
 
 /** Checks the two logins on this machine: gcloud has its own, and everything else uses Application Default Credentials. */
 export async function localFindings({ facts, tunnels }: CloudContext): Promise<Record<'gcloud' | 'login', Finding>> {
@@ -85,7 +85,7 @@ async function unlessRefused<Value>(asked: Promise<Value>): Promise<Value | null
   try {
     return await asked;
   } catch (thrown) {
-    if (thrown instanceof GoogleFailure) return null;
+    if (isErrorResponse(thrown)) return null;
     throw thrown;
   }
 }

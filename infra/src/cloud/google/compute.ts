@@ -1,8 +1,8 @@
 import type { google } from '@google-cloud/compute/build/protos/protos.js';
 import { CloudFailure } from '../failure.ts';
-import type { ComputeClients } from './compute-clients.ts';
+import type { ComputeRequests } from './requests.ts';
 import { type Inventory, itemsOfStack, lastPart } from './inventory.ts';
-import { allPages } from './pages.ts';
+import { allPages } from '../../../../node/src/integrations/google/request.ts';
 
 /** The project, zone and name of a machine. */
 export interface MachineLocation {
@@ -76,17 +76,17 @@ export function mayBeRunning({ items, unreachable }: Inventory<Machine>, name: s
   return machine === undefined ? unreachable.length > 0 : machine.status === 'RUNNING';
 }
 
-export function computeOf(clients: ComputeClients): Compute {
+export function computeOf(send: ComputeRequests): Compute {
   return {
     async machines(project, stack) {
-      const { items, unreachable } = await itemsOfStack(clients, project, 'instances', stack);
+      const { items, unreachable } = await itemsOfStack(send, project, 'instances', stack);
       return { items: items.map(machineOf), unreachable };
     },
     async billedResources(project, stack) {
       const kinds = { instance: 'instances', disk: 'disks', address: 'addresses' } as const;
       const found = await Promise.all(
         Object.entries(kinds).map(async ([kind, list]): Promise<Inventory<BilledResource>> => {
-          const { items, unreachable } = await itemsOfStack(clients, project, list, stack);
+          const { items, unreachable } = await itemsOfStack(send, project, list, stack);
           const resources = items.map(({ name, zone, region }: Placed) => ({
             kind: kind as BilledResource['kind'],
             name: name ?? '',
@@ -101,7 +101,7 @@ export function computeOf(clients: ComputeClients): Compute {
     async lastOperation({ project, zone }, id) {
       const request = { project, zone, filter: `targetId = "${id}"`, maxResults: 100 };
       const pages = allPages(async (next) => {
-        const answer = await clients.read('zoneOperations', (client, options) =>
+        const answer = await send('zoneOperations', 'retry', (client, options) =>
           client.list({ ...request, ...next }, options),
         );
         return answer[2];
@@ -111,11 +111,11 @@ export function computeOf(clients: ComputeClients): Compute {
       own.sort((a, b) => ((a.insertTime ?? '') < (b.insertTime ?? '') ? 1 : -1));
       return own[0]?.operationType ?? null;
     },
-    stop: (address) => change(clients, address, 'stop'),
-    start: (address) => change(clients, address, 'start'),
+    stop: (address) => change(send, address, 'stop'),
+    start: (address) => change(send, address, 'start'),
     async serialPort({ project, zone, instance }) {
       const request = { project, zone, instance, port: 1 };
-      const [{ contents }] = await clients.read('instances', (client, options) =>
+      const [{ contents }] = await send('instances', 'retry', (client, options) =>
         client.getSerialPortOutput(request, options),
       );
       return contents ?? '';
@@ -123,8 +123,8 @@ export function computeOf(clients: ComputeClients): Compute {
     async quotas(project, region) {
       const [{ quotas }] =
         region === null
-          ? await clients.read('projects', (client, options) => client.get({ project }, options))
-          : await clients.read('regions', (client, options) => client.get({ project, region }, options));
+          ? await send('projects', 'retry', (client, options) => client.get({ project }, options))
+          : await send('regions', 'retry', (client, options) => client.get({ project, region }, options));
       return (quotas ?? []).map(({ metric, limit, usage }) => ({
         metric: metric ?? '',
         limit: limit ?? 0,
@@ -136,11 +136,11 @@ export function computeOf(clients: ComputeClients): Compute {
 
 /** Resolves once the operation is done. Rejects with a CloudFailure if it fails. */
 async function change(
-  clients: ComputeClients,
+  send: ComputeRequests,
   { project, zone, instance }: MachineLocation,
   verb: 'stop' | 'start',
 ): Promise<void> {
-  let operation = await clients.change('instances', async (client, options) => {
+  let operation = await send('instances', 'once', async (client, options) => {
     const [{ latestResponse }] = await client[verb]({ project, zone, instance }, options);
     // The library declares it as an operation of another API.
     return named(latestResponse as Operation);
@@ -148,7 +148,7 @@ async function change(
   // Google answers each wait within two minutes, even if the operation is not done.
   while (operation.status !== 'DONE') {
     const request = { project, zone, operation: operation.name };
-    operation = await clients.change('zoneOperations', async (client, options) => {
+    operation = await send('zoneOperations', 'once', async (client, options) => {
       const [answer] = await client.wait(request, options);
       return named(answer);
     });

@@ -1,6 +1,7 @@
 import type { google } from '@google-cloud/compute/build/protos/protos.js';
-import type { CallOptions, ComputeClients } from './compute-clients.ts';
-import { allPages } from './pages.ts';
+import type { ComputeRequests } from './requests.ts';
+import type { CallOptions } from '../../../../node/src/integrations/google/compute/client.ts';
+import { allPages } from '../../../../node/src/integrations/google/request.ts';
 
 /** The resources in all zones and regions that Compute Engine could reach. */
 export interface Inventory<Item> {
@@ -34,7 +35,7 @@ export const lastPart = (url: string): string => url.split('/').at(-1) ?? '';
  * since fakes of the API may ignore the filter.
  */
 export async function itemsOfStack<Of extends Kind>(
-  clients: ComputeClients,
+  send: ComputeRequests,
   project: string,
   kind: Of,
   stack: string,
@@ -44,7 +45,7 @@ export async function itemsOfStack<Of extends Kind>(
   const filter = `(labels.application = "tutti") AND (labels.stack = "${stack}")`;
   const request = { project, filter, returnPartialSuccess: true };
   const pages = allPages((next) =>
-    clients.read(kind, (client, options) => pageOf<Of>(client, { ...request, ...next }, options)),
+    send(kind, 'retry', (client, options) => pageOf<Of>(client, { ...request, ...next }, options)),
   );
   for await (const page of pages) {
     for (const [place, content] of Object.entries(page.items)) {

@@ -1,5 +1,5 @@
-import { allPages } from './pages.ts';
-import type { GoogleRest } from './rest.ts';
+import { allPages } from '../../../../node/src/integrations/google/request.ts';
+import type { GoogleRest } from './requests.ts';
 
 export interface LogEntry {
   /** Unique, and sorts entries of the same time. */
@@ -58,7 +58,7 @@ export function loggingOf(rest: GoogleRest): Logging {
       };
       const found: Resource[] = [];
       const pages = allPages((next) =>
-        rest.json<EntryList>({
+        rest<EntryList>({
           api: 'logging',
           method: 'POST',
           changesNothing: true,

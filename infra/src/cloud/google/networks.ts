@@ -1,6 +1,6 @@
 import { CloudFailure } from '../failure.ts';
-import { GoogleFailure } from './requests.ts';
-import type { GoogleRest } from './rest.ts';
+import { GoogleFailure, unlessMissing } from '../../../../node/src/integrations/google/failure.ts';
+import type { GoogleRest } from './requests.ts';
 
 export interface Networks {
   /**
@@ -24,14 +24,13 @@ export function networksOf(rest: GoogleRest): Networks {
   const remove = async (scope: string, resource: string): Promise<boolean> => {
     let operation: Operation;
     try {
-      operation = await rest.json<Operation>({ api, method: 'DELETE', path: `${scope}/${resource}` });
+      operation = await rest<Operation>({ api, method: 'DELETE', path: `${scope}/${resource}` });
     } catch (thrown) {
       if (thrown instanceof GoogleFailure && thrown.reason === 'resourceInUseByAnotherResource') return false;
       throw thrown;
     }
     const path = `${scope}/operations/${operation.name}/wait`;
-    while (operation.status !== 'DONE')
-      operation = await rest.json({ api, method: 'POST', path, changesNothing: true });
+    while (operation.status !== 'DONE') operation = await rest({ api, method: 'POST', path, changesNothing: true });
     const [error] = operation.error?.errors ?? [];
     if (error === undefined) return true;
     if (error.code === 'RESOURCE_IN_USE_BY_ANOTHER_RESOURCE') return false;
@@ -40,13 +39,9 @@ export function networksOf(rest: GoogleRest): Networks {
   return {
     async remove(project, name) {
       const scope = `projects/${project}/global`;
-      let network: { readonly subnetworks?: readonly string[] };
-      try {
-        network = await rest.json({ api, path: `${scope}/networks/${name}` });
-      } catch (thrown) {
-        if (thrown instanceof GoogleFailure && thrown.status === 404) return true;
-        throw thrown;
-      }
+      const path = `${scope}/networks/${name}`;
+      const network = await unlessMissing(rest<{ readonly subnetworks?: readonly string[] }>({ api, path }));
+      if (network === null) return true;
       const subnets = (network.subnetworks ?? []).map((url) => {
         const [region = '', , subnet = ''] = url.split('/').slice(-3);
         return remove(`projects/${project}/regions/${region}`, `subnetworks/${subnet}`);

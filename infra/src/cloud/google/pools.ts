@@ -1,7 +1,7 @@
 import type { Machine, MachineLocation } from './compute.ts';
 import { lastPart } from './inventory.ts';
-import { allPages } from './pages.ts';
-import type { GoogleRest } from './rest.ts';
+import { allPages } from '../../../../node/src/integrations/google/request.ts';
+import type { GoogleRest } from './requests.ts';
 
 /** The worker pools of Cloud Run. Each has one instance, so the commands treat it as a machine whose zone is its region. */
 export interface Pools {
@@ -32,7 +32,7 @@ export function poolsOf(rest: GoogleRest): Pools {
       const inRegion = async (region: string): Promise<readonly Machine[]> => {
         const found: Pool[] = [];
         const path = pathOf(project, region);
-        for await (const page of allPages((next) => rest.json<PoolList>({ api: 'run', path, query: { ...next } })))
+        for await (const page of allPages((next) => rest<PoolList>({ api: 'run', path, query: { ...next } })))
           found.push(...(page.workerPools ?? []));
         return found
           .filter(({ labels }) => labels?.['application'] === 'tutti' && labels['stack'] === stack)
@@ -41,7 +41,7 @@ export function poolsOf(rest: GoogleRest): Pools {
       return (await Promise.all([...new Set(regions)].map(inRegion))).flat();
     },
     async start({ project, zone, instance }) {
-      await rest.json({
+      await rest({
         api: 'run',
         method: 'PATCH',
         path: `${pathOf(project, zone)}/${instance}`,

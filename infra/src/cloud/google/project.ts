@@ -1,5 +1,4 @@
-import { GoogleFailure } from './requests.ts';
-import type { GoogleRest } from './rest.ts';
+import { type GoogleRest, isErrorResponse, mayRetry, type RestRequest } from './requests.ts';
 
 /** Null if the user may not see it, or if the API that knows it is not enabled. */
 export type Known<Value> = Value | null;
@@ -30,12 +29,11 @@ export interface OrganizationPolicy {
 }
 
 export function projectFactsOf(rest: GoogleRest, login: () => Promise<unknown>): ProjectFacts {
-  const known = async <Answer>(request: Parameters<GoogleRest['json']>[0]): Promise<Known<Answer>> => {
+  const known = async <Answer>(request: RestRequest): Promise<Known<Answer>> => {
     try {
-      return await rest.json<Answer>(request);
+      return await rest<Answer>(request);
     } catch (thrown) {
-      if (thrown instanceof GoogleFailure && !thrown.isTemporary && (thrown.status === 403 || thrown.status === 404))
-        return null;
+      if (isErrorResponse(thrown) && !mayRetry(thrown) && (thrown.status === 403 || thrown.status === 404)) return null;
       throw thrown;
     }
   };

@@ -1,58 +1,149 @@
-import { setTimeout as delay } from 'node:timers/promises';
-import { isOverQuota, isRateLimit, quotaRemedy } from '../../../../node/src/integrations/google/failure.ts';
-import { backoffMs } from '../../../../node/src/lib/async/backoff.ts';
-import { CloudFailure } from '../failure.ts';
+import {
+  type ComputeCall,
+  ComputeClient,
+  computeTimeoutMs,
+  type ResourceKind,
+} from '../../../../node/src/integrations/google/compute/client.ts';
+import {
+  type Credentials,
+  defaultCredentials,
+  noCredentials,
+} from '../../../../node/src/integrations/google/credentials.ts';
+import { GoogleFailure, isTransient } from '../../../../node/src/integrations/google/failure.ts';
+import {
+  fetchBody,
+  fourAttempts,
+  type GoogleRequest,
+  withRetries,
+} from '../../../../node/src/integrations/google/request.ts';
+import type { Api, Endpoints } from './endpoints.ts';
 
-/** Google answers most requests within seconds, and a wait for an operation within two minutes. */
-export const requestTimeoutMs = 150_000;
 /** Far more than the result of the longest run, which has some megabytes. */
-export const maxAnswerBytes = 64 * 1024 * 1024;
-/** For requests that change nothing. */
-const attempts = 4;
-const pauses = { firstMs: 300, maxMs: 4_000 };
+export const maxResponseBytes = 64 * 1024 * 1024;
 
-/** Returns the headers that authenticate the user. */
-export type Authorize = () => Promise<Headers>;
+/** Returns the user's Application Default Credentials. Google's library is loaded on first use. */
+export function userCredentials(): Credentials {
+  let loaded: Promise<Credentials> | null = null;
+  return async () => (await (loaded ??= defaultCredentials('https://www.googleapis.com/auth/cloud-platform')))();
+}
 
-/** An error response of Google. */
-export class GoogleFailure extends CloudFailure {
-  readonly status: number;
-  /** Google's code for it, such as SERVICE_DISABLED; may be empty. */
-  readonly reason: string;
-  /** Whether the same request may succeed a moment later. */
-  readonly isTemporary: boolean;
+/** How a command reaches one of Google's APIs. */
+export interface ApiOptions {
+  /** The URL of the API, up to and including the version. */
+  readonly endpoint: URL;
+  readonly credentials: Credentials;
+  /** Aborted when the user interrupts the command. */
+  readonly signal: AbortSignal;
+  /** The time limit of each request. */
+  readonly timeoutMs?: number;
+}
 
-  /** Adds to the message what the user can do about it. */
-  constructor(status: number, reason: string, message: string) {
-    const said = `${reason} ${message}`;
-    const isTooFast = status === 429 || (status === 403 && isRateLimit(said));
-    super(
-      `${message}${isTooFast ? '; Google limits the rate of requests, so try again in a minute' : remedyOf(status, said)}`,
+/** Returns the credentials to send. The token is never sent over an unencrypted connection. */
+export const credentialsFor = ({ endpoint, credentials }: ApiOptions): Credentials =>
+  endpoint.protocol === 'http:' ? noCredentials : credentials;
+
+/** Whether Google has responded with an error status. */
+export const isErrorResponse = (thrown: unknown): thrown is GoogleFailure =>
+  thrown instanceof GoogleFailure && thrown.status !== null;
+
+/** Whether a retry may succeed: after a transient error response, and after any failure without an error response. */
+export const mayRetry = (thrown: unknown): boolean => !isErrorResponse(thrown) || isTransient(thrown);
+
+/** A request that changes nothing is retried after transient failures. Other requests are sent once. */
+export type Attempts = 'retry' | 'once';
+
+/**
+ * Sends a request about a resource, with the time limit and the remedies of `tutti cloud`. Rejects with a GoogleFailure,
+ * or with the reason of the signal if the user interrupts.
+ */
+export function send<Result>(
+  { signal, timeoutMs = computeTimeoutMs }: ApiOptions,
+  about: string,
+  attempts: Attempts,
+  attempt: (request: GoogleRequest) => Promise<Result>,
+): Promise<Result> {
+  const request: GoogleRequest = {
+    about,
+    timeoutMs,
+    signal,
+    missing: `${about}: not found (404)`,
+    denied: 'to see what is missing: tutti cloud doctor',
+    rateLimited: 'try again in a minute',
+    noResponse: 'check the network connection',
+  };
+  const policy = attempts === 'retry' ? fourAttempts(mayRetry) : () => null;
+  return withRetries(() => attempt(request), policy, { signal }).catch((thrown: unknown) => {
+    signal.throwIfAborted();
+    throw thrown;
+  });
+}
+
+/** Sends a request with Google's library for Compute Engine. Rejects as `send` does. */
+export type ComputeRequests = <Kind extends ResourceKind, Result>(
+  kind: Kind,
+  attempts: Attempts,
+  call: ComputeCall<Kind, Result>,
+) => Promise<Result>;
+
+export function computeRequests(options: ApiOptions): ComputeRequests {
+  const client = new ComputeClient(options.endpoint, credentialsFor(options), maxResponseBytes);
+  return (kind, attempts, call) =>
+    send(options, 'Compute Engine', attempts, (request) => client.request(kind, request, call));
+}
+
+export interface RestRequest {
+  readonly api: Api;
+  readonly method?: 'GET' | 'POST' | 'PATCH' | 'DELETE';
+  /** Allows retries of a request other than GET. */
+  readonly changesNothing?: true;
+  /** Relative to the endpoint, encoded, without a leading slash. */
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string>>;
+  /** Sent as JSON. */
+  readonly body?: object;
+}
+
+export interface RestOptions extends Omit<ApiOptions, 'endpoint'> {
+  readonly endpoints: Endpoints;
+  /**
+   * Returns the project whose quota the requests use, or null if it is not known yet. Google requires a quota project
+   * with the credentials of a person.
+   */
+  readonly quotaProject?: () => string | null;
+}
+
+/** Sends a request to one of Google's JSON APIs and parses the response. Rejects as `send` does. */
+export type GoogleRest = <Result>(request: RestRequest) => Promise<Result>;
+
+export function googleRest({ endpoints, quotaProject, ...shared }: RestOptions): GoogleRest {
+  const credentials: Credentials = async () => {
+    const headers = new Headers(await shared.credentials());
+    const project = quotaProject?.() ?? null;
+    if (project !== null) headers.set('x-goog-user-project', project);
+    return headers;
+  };
+  return async <Result>({ api, method = 'GET', changesNothing, path, query = {}, body }: RestRequest) => {
+    const options = { ...shared, credentials, endpoint: endpoints[api] };
+    // Without "./", the URL parser would take "entries:" in "entries:list" for a scheme.
+    const url = new URL(`./${path}`, options.endpoint);
+    for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
+    const about = `${api} ${path.split('?')[0]}`;
+    const attempts = method === 'GET' || changesNothing === true ? 'retry' : 'once';
+    const text = await send(options, about, attempts, async (request) =>
+      bodyText(
+        await fetchBody(credentialsFor(options), url, { ...request, method, json: body, maxBytes: maxResponseBytes }),
+      ),
     );
-    this.status = status;
-    this.reason = reason;
-    this.isTemporary = isTooFast || status >= 500;
-  }
-}
-
-function remedyOf(status: number, said: string): string {
-  if (status === 401) return '; to log in: gcloud auth application-default login';
-  if (status !== 403) return '';
-  return isOverQuota(said) ? `; ${quotaRemedy}` : '; to see what is missing: tutti cloud doctor';
-}
-
-/** Whether a request that failed so may succeed later. That includes every request without an answer. */
-export const mayPass = (thrown: unknown): boolean => !(thrown instanceof GoogleFailure) || thrown.isTemporary;
-
-/** Sends a request that changes nothing, and repeats it after temporary errors. Rejects with the last error. */
-export async function withRetries<Answer>(signal: AbortSignal, send: () => Promise<Answer>): Promise<Answer> {
-  for (let failures = 1; ; failures += 1) {
     try {
-      return await send();
-    } catch (thrown) {
-      signal.throwIfAborted();
-      if (!mayPass(thrown) || failures === attempts) throw thrown;
-      await delay(backoffMs(failures, Math.random, pauses), undefined, { signal });
+      return (text === '' ? {} : JSON.parse(text)) as Result;
+    } catch (cause) {
+      throw new GoogleFailure('transient', 'the response is not JSON', { about, cause });
     }
-  }
+  };
+}
+
+/** Decodes the body of a response. Throws a GoogleFailure if it was too large to read. */
+export function bodyText(body: Buffer | null): string {
+  if (body !== null && body.length <= maxResponseBytes) return body.toString('utf8');
+  throw new GoogleFailure('transient', `Google sent a response of more than ${maxResponseBytes} bytes`);
 }

@@ -1,5 +1,5 @@
-import { GoogleFailure } from './requests.ts';
-import type { GoogleRest } from './rest.ts';
+import { unlessMissing } from '../../../../node/src/integrations/google/failure.ts';
+import type { GoogleRest } from './requests.ts';
 
 /**
  * The parts of Secret Manager that tutti cloud uses. Names are full ones:
@@ -19,24 +19,19 @@ export function secretsOf(rest: GoogleRest): Secrets {
   const api = 'secretManager';
   return {
     async hasVersion(secret) {
-      try {
-        const { state } = await rest.json<{ readonly state?: string }>({ api, path: `${secret}/versions/latest` });
-        return state === 'ENABLED';
-      } catch (thrown) {
-        if (!(thrown instanceof GoogleFailure) || thrown.status !== 404) throw thrown;
-        // Either the secret has no version or it does not exist; the next request rejects in the second case.
-        await rest.json({ api, path: secret });
-        return false;
-      }
+      const latest = await unlessMissing(rest<{ readonly state?: string }>({ api, path: `${secret}/versions/latest` }));
+      // A 404 means either no version or no secret. This request rejects if there is no secret.
+      if (latest === null) await rest({ api, path: secret });
+      return latest?.state === 'ENABLED';
     },
     async read(secret) {
       const path = `${secret}/versions/latest:access`;
-      const { payload } = await rest.json<{ readonly payload: { readonly data: string } }>({ api, path });
+      const { payload } = await rest<{ readonly payload: { readonly data: string } }>({ api, path });
       return Buffer.from(payload.data, 'base64').toString('utf8');
     },
     async addVersion(secret, text) {
       const body = { payload: { data: Buffer.from(text).toString('base64') } };
-      const { name } = await rest.json<{ readonly name: string }>({
+      const { name } = await rest<{ readonly name: string }>({
         api,
         method: 'POST',
         path: `${secret}:addVersion`,

@@ -7,7 +7,7 @@ import { type NodeOutputs, objectOf, type StackOutputs } from '../../outputs.ts'
 import type { CloudContext } from '../command.ts';
 import { locationOf } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
-import { GoogleFailure } from '../google/requests.ts';
+import { unlessMissing } from '../../../../node/src/integrations/google/failure.ts';
 import type { Storage } from '../google/storage.ts';
 
 const answerTimeoutMs = 5_000;
@@ -36,11 +36,8 @@ export async function fetchReport(url: string): Promise<ClusterReport> {
 /** Reads the report that the leader keeps in a bucket on Cloud Run. Rejects with a CloudFailure if none is recent. */
 export async function storedReport(storage: Storage, url: string): Promise<ClusterReport> {
   const { bucket, object } = objectOf(url);
-  const text = await storage.read(bucket, object).catch((thrown: unknown) => {
-    throw thrown instanceof GoogleFailure && thrown.status === 404
-      ? new CloudFailure('no leader has reported yet')
-      : thrown;
-  });
+  const text = await unlessMissing(storage.read(bucket, object));
+  if (text === null) throw new CloudFailure('no leader has reported yet');
   const { written_at: writtenAt, health, run } = JSON.parse(text) as ClusterReport & { readonly written_at: string };
   if (Date.now() - Date.parse(writtenAt) > maxAgeMs)
     throw new CloudFailure(`no leader has reported since ${writtenAt}`);

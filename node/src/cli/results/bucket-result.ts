@@ -1,6 +1,5 @@
 import { GoogleFailure } from '../../integrations/google/failure.ts';
-import { allowOn } from '../../integrations/google/storage/access.ts';
-import type { StorageClient } from '../../integrations/google/storage/client.ts';
+import { allowOn, type StorageClient } from '../../integrations/google/storage/client.ts';
 import { readObjectBytes, tooLarge } from '../../integrations/google/storage/read-object.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { maxResultBytes } from '../../load/result/saved/result-json.ts';
@@ -39,7 +38,7 @@ export async function bucketRuns(name: string, count: number, isWanted: (run: Ke
     signal,
     missingCode: 'SOURCE_FAILED',
     missing: `there is no bucket gs://${bucket}`,
-    allow: allowOn(bucket, 'roles/storage.objectViewer'),
+    denied: allowOn(bucket, 'roles/storage.objectViewer'),
   } as const;
   const [files] = await reading(name, () =>
     client.request(request, (storage) => storage.bucket(bucket).getFiles({ prefix })),

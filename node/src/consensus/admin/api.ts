@@ -3,11 +3,12 @@ import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleJson } from '../../lib/escape/json.ts';
 import type { ConsensusService } from '../member/service.ts';
-import { checkAccess } from './access.ts';
 import { type AdminAnswer, type AdminBackend, type AdminCommand, commandOf, endpoints } from './endpoints.ts';
 import { type AdminErrorBody, BadAdminRequest, statusOfError } from './errors.ts';
 import { LeaderClient } from './leader-client.ts';
-import { readJson } from './read-json.ts';
+import { hasBearerToken } from '../../lib/net/bearer-token.ts';
+import { isLoopback } from '../../lib/net/loopback.ts';
+import { readUpTo } from '../../lib/read-up-to.ts';
 
 export interface AdminApiOptions {
   /** The path before the endpoints. Default: `/consensus`. */
@@ -128,6 +129,44 @@ async function refusing<Value>(call: () => Value): Promise<Value> {
   } catch (thrown) {
     if (thrown instanceof TuttiError) throw thrown;
     throw new BadAdminRequest(thrown instanceof Error ? thrown.message : String(thrown));
+  }
+}
+
+/**
+ * Throws if this request may not change or read the replicated state. With a token, the request must carry it. Without
+ * one, it must come from this machine, and not from a web page: any page can send requests to loopback. `insecure` lifts
+ * the first of these two conditions.
+ */
+export function checkAccess(request: IncomingMessage, token: string | null, insecure: boolean): void {
+  const { authorization, origin, forwarded, 'x-forwarded-for': forwardedFor } = request.headers;
+  if (token !== null) {
+    if (hasBearerToken(authorization, token)) return;
+    throw new BadAdminRequest('send the header "Authorization: Bearer TOKEN" with the token of this API', 401);
+  }
+  if (origin !== undefined) throw new BadAdminRequest('requests from web pages are refused without a token', 403);
+  // Behind a proxy on this machine, every request seems to come from here.
+  const isLocal = isLoopback(request.socket.remoteAddress ?? '') && forwarded === undefined && !forwardedFor;
+  if (isLocal || insecure) return;
+  throw new BadAdminRequest(
+    'without a token, only programs on this machine may do this: give createAdminApi a `token`, or `insecure: true` to let anyone',
+    403,
+  );
+}
+
+/** The largest command that members forward to each other, since JSON is at least as large. */
+const maxBodyBytes = 8 * 1024 * 1024;
+
+/** Reads the body as JSON; an empty one is undefined. Throws BadAdminRequest if it is too large or no JSON in UTF-8. */
+async function readJson(request: IncomingMessage): Promise<unknown> {
+  // The socket must stay open for the response if reading ends early.
+  const body = await readUpTo(request.iterator({ destroyOnReturn: false }), maxBodyBytes);
+  if (body.length > maxBodyBytes) throw new BadAdminRequest(`the body has more than ${maxBodyBytes} bytes`, 413);
+  if (body.length === 0) return undefined;
+  try {
+    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(body));
+  } catch {
+    // The message of the parser would quote the body.
+    throw new BadAdminRequest('the body is not JSON in UTF-8');
   }
 }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { TuttiError } from '../../lib/errors.ts';
-import { readBody } from '../../lib/net/read-body.ts';
+import { readUpTo } from '../../lib/read-up-to.ts';
 
 const timeoutMs = 5_000;
 /** Thousands of host names fit into this. */
@@ -61,8 +61,9 @@ export class ApiServerClient {
         },
         ...(body !== null && { body: JSON.stringify(body) }),
       });
-      const text = await readBody(response, maxAnswerBytes);
-      if (response.ok) return text;
+      const received = await readUpTo(response.body, maxAnswerBytes);
+      if (received.length > maxAnswerBytes) throw new Error(`the answer is larger than ${maxAnswerBytes} bytes`);
+      if (response.ok) return received.toString('utf8');
       const remedy = response.status === 401 ? '; give both the same API_AUTH_TOKEN' : '';
       throw new Error(`it answered ${response.status}${remedy}`);
     } catch (thrown) {

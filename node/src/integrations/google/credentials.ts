@@ -31,7 +31,9 @@ export async function defaultCredentials(scope: string): Promise<Credentials> {
       const what = isMissing
         ? 'there are no Google credentials'
         : `cannot get a token with the Google credentials: ${message}`;
-      throw new GoogleFailure(isMissing ? 'lasting' : 'passing', `${what}; ${credentialsRemedy}`, { cause: thrown });
+      throw new GoogleFailure(isMissing ? 'permanent' : 'transient', `${what}; ${credentialsRemedy}`, {
+        cause: thrown,
+      });
     }
   };
 }

@@ -1,33 +1,38 @@
 import { TuttiError, type ErrorCode } from '../../lib/errors.ts';
 
-/** The first words of an error answer are enough to explain it. */
-const maxReasonChars = 300;
+/** The beginning of an error response is enough to explain it. */
+const maxMessageChars = 500;
 
-/**
- * Why one attempt failed, and whether another one may succeed. missing: an upload may just be replacing the object.
- * passing: status 429 or 5xx, or no answer. lasting: somebody has to fix it.
- */
+export const credentialsRemedy =
+  'Application Default Credentials come from the service account of the machine (on Google Cloud), from the file that ' +
+  'GOOGLE_APPLICATION_CREDENTIALS names, or from: gcloud auth application-default login';
+const quotaRemedy = 'to raise it: https://console.cloud.google.com/iam-admin/quotas';
+
+/** A failed request to Google. */
 export class GoogleFailure extends Error {
-  readonly kind: 'missing' | 'passing' | 'lasting';
-  /** Null: the caller chooses the code. */
+  /**
+   * `missing`: status 404. `transient`: a rate limit, a server error or no response, so a retry may succeed.
+   * `permanent`: someone has to fix the cause first.
+   */
+  readonly kind: 'missing' | 'transient' | 'permanent';
+  /** The error code to report. Null: the caller chooses the code. */
   readonly code: ErrorCode | null;
-  /** The status of Google's answer. Null: the failure is not about an answer with an error status. */
+  /** The HTTP status of the error response, or null if there was no error response. */
   readonly status: number | null;
-  /** The message without the name of the resource in front, for callers that name it themselves. */
+  /** Google's code for the error, such as SERVICE_DISABLED. May be empty. */
+  readonly reason: string;
+  /** The message without the name of the resource in front, for callers that name the resource themselves. */
   readonly problem: string;
   readonly isBucketMissing: boolean;
 
-  constructor(
-    kind: GoogleFailure['kind'],
-    problem: string,
-    { about, code, status, isBucketMissing, cause }: FailureOptions = {},
-  ) {
-    super(about === undefined ? problem : `${about}: ${problem}`, { cause });
-    this.problem = problem;
-    this.isBucketMissing = isBucketMissing ?? false;
+  constructor(kind: GoogleFailure['kind'], problem: string, options: FailureOptions = {}) {
+    super(options.about === undefined ? problem : `${options.about}: ${problem}`, { cause: options.cause });
     this.kind = kind;
-    this.code = code ?? null;
-    this.status = status ?? null;
+    this.code = options.code ?? null;
+    this.status = options.status ?? null;
+    this.reason = options.reason ?? '';
+    this.problem = problem;
+    this.isBucketMissing = options.isBucketMissing ?? false;
   }
 
   asError(code: ErrorCode): TuttiError {
@@ -38,83 +43,85 @@ export class GoogleFailure extends Error {
 interface FailureOptions {
   /** The resource that the message begins with. */
   readonly about?: string;
-  readonly isBucketMissing?: boolean;
-  readonly code?: ErrorCode;
+  readonly code?: ErrorCode | undefined;
   readonly status?: number;
+  readonly reason?: string;
+  readonly isBucketMissing?: boolean;
   readonly cause?: unknown;
 }
 
+export const isTransient = (thrown: unknown): boolean => thrown instanceof GoogleFailure && thrown.kind === 'transient';
+
+/** Resolves with null if Google responds with 404. Passes on every other failure. */
+export function unlessMissing<Result>(request: Promise<Result>): Promise<Result | null> {
+  return request.catch((thrown: unknown) => {
+    if (thrown instanceof GoogleFailure && thrown.kind === 'missing') return null;
+    throw thrown;
+  });
+}
+
+/** The parts of a failure's message that only the sender of the request knows. */
 export interface FailureTexts {
-  /** What people call the resource, such as gs://bucket/object. */
+  /** The name of the resource as users know it, such as gs://bucket/object. */
   readonly about: string;
   /** What a 404 means and what to do about it. */
   readonly missing: string;
   /** The error code for a 404. */
   readonly missingCode?: ErrorCode;
-  /** The command that grants the permission. */
-  readonly allow: string;
+  /** The remedy if access is denied. */
+  readonly denied: string;
+  /** The remedy for a rate limit. A caller that keeps retrying needs none. */
+  readonly rateLimited?: string;
+  /** The remedy if there is no valid response. */
+  readonly noResponse?: string;
 }
 
-/** Explains what an answer with this status means and what to do about it. */
-export function failureOf(
-  status: number,
-  body: string,
-  { about, missing, missingCode, allow }: FailureTexts,
-): GoogleFailure {
-  const message = messageIn(body);
-  const reason = message === '' ? '' : ` (${message})`;
-  switch (status) {
-    case 404: {
-      // Google gives a missing bucket and a missing object the same code, so only its words tell them apart.
-      const isBucketMissing = /bucket does not exist/i.test(message);
-      const options = { status, isBucketMissing, ...(missingCode !== undefined && { code: missingCode }) };
-      return new GoogleFailure('missing', `${missing}${reason}`, options);
-    }
-    case 401: {
-      const text = `Google refused the credentials (401)${reason}; ${credentialsRemedy}`;
-      return new GoogleFailure('lasting', text, { about, status });
-    }
-    case 403: {
-      if (isRateLimit(body))
-        return new GoogleFailure('passing', `Google limits the rate of requests (403)${reason}`, { about, status });
-      if (isOverQuota(body))
-        return new GoogleFailure('lasting', `a quota is used up (403)${reason}; ${quotaRemedy}`, { about, status });
-      const text = `access denied (403)${reason}; to allow it, run: ${allow}`;
-      return new GoogleFailure('lasting', text, { about, status });
-    }
-    default: {
-      const mayPass = status === 408 || status === 429 || status >= 500;
-      const text = `Google answered ${status}${reason}`;
-      return new GoogleFailure(mayPass ? 'passing' : 'lasting', text, { about, status });
-    }
+// Compute Engine and Cloud Storage also use status 403 for rate limits and quotas. The patterns match both Google's code
+// and its message, because the client for Compute Engine often passes on only the message.
+const rateLimit =
+  /rate_?limit_?exceeded|rate limit exceeded|operation rate exceeded|exceeded.* per (second|minute|100 seconds)/i;
+const overQuota = /quota_?exceeded|quota '?\w*'? ?exceeded/i;
+
+/** Turns an error response into a failure with a remedy. Pass `knownReason` if a library has already parsed the body. */
+export function failureOf(status: number, body: string, texts: FailureTexts, knownReason?: string): GoogleFailure {
+  const error = errorIn(body);
+  const reason = knownReason ?? error.reason;
+  const detail = error.message === '' ? '' : ` (${error.message})`;
+  const failure = (kind: GoogleFailure['kind'], problem: string, remedy?: string): GoogleFailure =>
+    new GoogleFailure(kind, withRemedy(`${problem}${detail}`, remedy), { about: texts.about, status, reason });
+  const is403For = (cause: RegExp): boolean => status === 403 && cause.test(`${reason} ${body}`);
+  if (status === 404) {
+    // Google gives a missing bucket and a missing object the same code, so only its message tells them apart.
+    const isBucketMissing = /bucket does not exist/i.test(error.message);
+    const options = { status, reason, isBucketMissing, code: texts.missingCode };
+    return new GoogleFailure('missing', `${texts.missing}${detail}`, options);
   }
+  if (status === 429 || is403For(rateLimit))
+    return failure('transient', `Google limits the rate of requests (${status})`, texts.rateLimited);
+  if (is403For(overQuota)) return failure('permanent', 'a quota is used up (403)', quotaRemedy);
+  if (status === 403) return failure('permanent', 'access denied (403)', texts.denied);
+  if (status === 401) return failure('permanent', 'Google refused the credentials (401)', credentialsRemedy);
+  return failure(status === 408 || status >= 500 ? 'transient' : 'permanent', `Google responded with ${status}`);
 }
 
-/**
- * Whether the answer or the message of a 403 says that requests came too fast. Compute Engine and Cloud Storage use this
- * status for that too, and Google's client for Compute Engine passes on only the message.
- */
-export const isRateLimit = (text: string): boolean =>
-  /rate_?limit_?exceeded|rate limit exceeded|operation rate exceeded|exceeded.* per (second|minute|100 seconds)/i.test(
-    text,
-  );
+export const withRemedy = (problem: string, remedy: string | undefined): string =>
+  remedy === undefined ? problem : `${problem}; ${remedy}`;
 
-/** Whether the answer or the message of a 403 says that the project may have no more of something. */
-export const isOverQuota = (text: string): boolean => /quota_?exceeded|quota '?\w*'? ?exceeded/i.test(text);
+/** google.rpc.Status, the error format of the JSON APIs (cloud.google.com/apis/design/errors). */
+interface RpcStatus {
+  readonly message?: unknown;
+  readonly errors?: readonly { readonly reason?: string }[];
+  readonly details?: readonly { readonly reason?: string }[];
+}
 
-export const quotaRemedy = 'to raise it: https://console.cloud.google.com/iam-admin/quotas';
-
-export const credentialsRemedy =
-  'Application Default Credentials come from the service account of the machine (on Google Cloud), from the file that ' +
-  'GOOGLE_APPLICATION_CREDENTIALS names, or from: gcloud auth application-default login';
-
-/** Google's JSON errors contain a message; its other errors are a line of text. */
-function messageIn(body: string): string {
+/** Returns Google's message and code from the body of an error response. */
+function errorIn(body: string): { readonly message: string; readonly reason: string } {
   try {
-    const { error } = JSON.parse(body) as { readonly error?: { readonly message?: unknown } };
-    if (typeof error?.message === 'string') return error.message.slice(0, maxReasonChars);
+    const { message, details = [], errors = [] } = (JSON.parse(body) as { readonly error: RpcStatus }).error;
+    const reason = [...details, ...errors].find((entry) => entry.reason !== undefined)?.reason ?? '';
+    return { message: (typeof message === 'string' ? message : body).slice(0, maxMessageChars), reason };
   } catch {
-    // The answer is plain text.
+    // The body is plain text, or JSON of another form.
+    return { message: body.trim().slice(0, maxMessageChars), reason: '' };
   }
-  return body.trim().slice(0, maxReasonChars);
 }

@@ -1,103 +1,129 @@
+import { backoffMs } from '../../lib/async/backoff.ts';
 import { deferred } from '../../lib/async/deferred.ts';
+import { type Clock, systemClock, waitUntil } from '../../lib/clock.ts';
+import { readUpTo } from '../../lib/read-up-to.ts';
 import type { Credentials } from './credentials.ts';
-import { type FailureTexts, credentialsRemedy, failureOf, GoogleFailure } from './failure.ts';
+import { type FailureTexts, credentialsRemedy, failureOf, GoogleFailure, withRemedy } from './failure.ts';
 
-/** Limits the part of an error answer that is read. */
-const maxErrorBytes = 16 * 1024;
-
-/** Where Google's JSON APIs are, and the credentials for them. */
+/** Where one of Google's APIs is, and the credentials for it. */
 export interface GoogleAccess {
-  /** An emulator or a private endpoint. Null: Google's own. */
+  /** An emulator or a private endpoint. Null: Google's public endpoint. */
   readonly endpoint: URL | null;
   readonly credentials: Credentials;
 }
 
-export interface Attempt {
-  readonly credentials: Credentials;
-  /** What the request is about and where it goes, for messages. */
-  readonly about: string;
-  /** From the call to the last byte of the answer. */
+export interface GoogleRequest extends FailureTexts {
+  /** From the call to the last byte of the response. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
+/** The signal for a request that nothing cancels. */
+export const neverAborted = new AbortController().signal;
+
 /**
- * Makes one attempt: `send` gets the headers that authenticate the request, and has to read the whole answer before the
- * signal aborts. Rejects with a GoogleFailure, which is `passing` if there is no answer.
+ * Makes one attempt at a request to `host`. `send` gets the headers that authenticate the request, and must read the
+ * whole response before its signal aborts. Rejects with a GoogleFailure, which is transient if there is no response.
  */
-export async function attempt<Taken>(
-  { credentials, about, timeoutMs, ...asked }: Attempt,
-  send: (headers: Headers, signal: AbortSignal) => Promise<Taken>,
-): Promise<Taken> {
-  const inTime = AbortSignal.timeout(timeoutMs);
-  const signal = AbortSignal.any([inTime, asked.signal]);
+export async function attempt<Result>(
+  credentials: Credentials,
+  host: string,
+  request: GoogleRequest,
+  send: (headers: Headers, signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const { about, noResponse, timeoutMs } = request;
+  const timeout = AbortSignal.timeout(timeoutMs);
+  const signal = AbortSignal.any([timeout, request.signal]);
   try {
-    return await send(new Headers(await inTimeOf(credentials(), signal)), signal);
+    return await send(new Headers(await untilAborted(credentials(), signal)), signal);
   } catch (thrown) {
     if (thrown instanceof GoogleFailure) throw thrown;
-    const why = inTime.aborted ? `no answer within ${timeoutMs / 1000} s` : fetchProblem(thrown);
-    throw new GoogleFailure('passing', `${about}: ${why}`, { cause: thrown });
+    const why = timeout.aborted ? `no response within ${timeoutMs / 1000} s` : fetchProblem(thrown);
+    throw new GoogleFailure('transient', withRemedy(`${about} at ${host}: ${why}`, noResponse), { cause: thrown });
   }
-}
-
-export interface GoogleRequest {
-  /** Google's own endpoint for this API. */
-  readonly publicEndpoint: string;
-  /** The encoded path from the root. */
-  readonly path: string;
-  /** What the request is about, for messages. */
-  readonly about: string;
-  readonly timeoutMs: number;
-  readonly signal: AbortSignal;
-}
-
-/** Sends one GET request as one attempt. Rejects with a GoogleFailure. */
-export function askGoogle<Taken>(
-  { endpoint, credentials }: GoogleAccess,
-  { publicEndpoint, path, about, timeoutMs, signal }: GoogleRequest,
-  take: (response: Response) => Promise<Taken>,
-): Promise<Taken> {
-  const url = new URL(path, endpoint ?? publicEndpoint);
-  return attempt({ credentials, about: `${about} at ${url.host}`, timeoutMs, signal }, async (headers, inTime) =>
-    // This API never redirects, and following a redirect could send the token to another server.
-    take(await fetch(url, { headers, signal: inTime, redirect: 'error', cache: 'no-store' })),
-  );
-}
-
-/** Turns an unexpected answer into a failure. */
-export async function failureIn(response: Response, asked: FailureTexts): Promise<GoogleFailure> {
-  const body = await readBytes(response.body, maxErrorBytes);
-  return failureOf(response.status, (body ?? Buffer.alloc(0)).toString('utf8'), asked);
-}
-
-/** Returns null, and reads no further, if there are more bytes. */
-export async function readBytes(body: AsyncIterable<Uint8Array> | null, maxBytes: number): Promise<Buffer | null> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of body ?? []) {
-    bytes += chunk.byteLength;
-    if (bytes > maxBytes) return null;
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
 }
 
 /**
- * Limits the wait for credentials, because the library accepts no signal. Credentials that it finds too late serve the
- * next attempt.
+ * Makes one attempt at a request to a JSON API for which tutti uses no library. Resolves with the body of the response,
+ * or with null if that is larger than `maxBytes`. Rejects with a GoogleFailure.
  */
-function inTimeOf(credentials: Promise<Headers>, signal: AbortSignal): Promise<Headers> {
+export function fetchBody(
+  credentials: Credentials,
+  url: URL,
+  request: GoogleRequest & { readonly maxBytes: number; readonly method?: string; readonly json?: object | undefined },
+): Promise<Buffer | null> {
+  const { json, maxBytes, method = 'GET' } = request;
+  return attempt(credentials, url.host, request, async (headers, signal) => {
+    if (json !== undefined) headers.set('content-type', 'application/json');
+    const body = json === undefined ? null : JSON.stringify(json);
+    // These APIs never redirect, and following a redirect could send the token to another server.
+    const response = await fetch(url, { method, headers, body, signal, redirect: 'error', cache: 'no-store' });
+    const received = await readUpTo(response.body, maxBytes);
+    if (!response.ok) throw failureOf(response.status, received.toString('utf8'), request);
+    return received.length > maxBytes ? null : received;
+  });
+}
+
+/**
+ * Limits the wait for credentials, because the library accepts no signal. If it finds them too late, the next attempt
+ * uses them.
+ */
+function untilAborted(credentials: Promise<Headers>, signal: AbortSignal): Promise<Headers> {
   const aborted = deferred<never>();
   const message = `timed out looking for Google credentials; ${credentialsRemedy}`;
-  const abort = (): void => aborted.reject(new GoogleFailure('passing', message));
+  const abort = (): void => aborted.reject(new GoogleFailure('transient', message));
   if (signal.aborted) abort();
   signal.addEventListener('abort', abort, { once: true });
   return Promise.race([credentials, aborted.promise]).finally(() => signal.removeEventListener('abort', abort));
 }
 
-/** The message of a failed fetch does not say what happened; its cause does. */
+/** Returns why a fetch failed. The error itself only says "fetch failed"; its cause has the reason. */
 export function fetchProblem(thrown: unknown): string {
   const { cause = thrown } = thrown as Error;
   const { code, message } = (cause instanceof Error ? cause : thrown) as NodeJS.ErrnoException;
   return typeof code === 'string' ? code : message;
+}
+
+/** Returns the pause before the next attempt in milliseconds, or null to give up. `failures` counts from 1. */
+export type RetryPolicy = (thrown: unknown, failures: number) => number | null;
+
+/** Returns the policy for requests that no deadline limits: four attempts, with about two seconds of pauses in all. */
+export const fourAttempts =
+  (mayRetry: (thrown: unknown) => boolean): RetryPolicy =>
+  (thrown, failures) =>
+    mayRetry(thrown) && failures < 4 ? backoffMs(failures, Math.random, { firstMs: 300, maxMs: 4_000 }) : null;
+
+/** Calls `send` until it succeeds. Rejects with the last error if the policy gives up or the signal aborts. */
+export async function withRetries<Result>(
+  send: () => Promise<Result>,
+  policy: RetryPolicy,
+  { clock = systemClock, signal = neverAborted }: { readonly clock?: Clock; readonly signal?: AbortSignal } = {},
+): Promise<Result> {
+  for (let failures = 1; ; failures += 1) {
+    try {
+      return await send();
+    } catch (thrown) {
+      const pauseMs = signal.aborted ? null : policy(thrown, failures);
+      if (pauseMs === null || !(await waitUntil(clock, clock.nowMs() + pauseMs, signal))) throw thrown;
+    }
+  }
+}
+
+/**
+ * Requests the pages of a list one after the other. `request` gets the token of the page, or nothing for the first page.
+ * An empty page is not always the last. Throws a GoogleFailure if the list has more than `maxPages`.
+ */
+export async function* allPages<Page extends { readonly nextPageToken?: string | null }>(
+  request: (next: { readonly pageToken?: string }) => Promise<Page>,
+  maxPages = 1_000,
+): AsyncGenerator<Page> {
+  let next = {};
+  for (let pages = 1; pages <= maxPages; pages += 1) {
+    const page = await request(next);
+    yield page;
+    const pageToken = page.nextPageToken ?? '';
+    if (pageToken === '') return;
+    next = { pageToken };
+  }
+  throw new GoogleFailure('permanent', `Google sent a list with more than ${maxPages} pages; try again later`);
 }

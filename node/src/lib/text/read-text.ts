@@ -4,6 +4,7 @@ import { Socket } from 'node:net';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { decodeUnicode } from './decode-unicode.ts';
+import { readUpTo } from '../read-up-to.ts';
 
 /**
  * Reads a file, or what a program writes to a pipe, as `readText` does. Rejects with the reason in words if the path
@@ -51,14 +52,7 @@ export async function readText(stream: Readable, maxBytes: number, signal: Abort
   return content.length > maxBytes ? content.toString('latin1') : decodeUnicode(content);
 }
 
-/** Reads a stream up to its end, or a little more than `maxBytes`. */
-export async function readBytes(stream: Readable, maxBytes: number, signal: AbortSignal | null): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of signal === null ? stream : addAbortSignal(signal, stream)) {
-    chunks.push(chunk as Buffer);
-    bytes += (chunk as Buffer).length;
-    if (bytes > maxBytes) break;
-  }
-  return Buffer.concat(chunks);
+/** Reads a stream as `readUpTo` does, until the signal aborts. */
+export function readBytes(stream: Readable, maxBytes: number, signal: AbortSignal | null): Promise<Buffer> {
+  return readUpTo(signal === null ? stream : addAbortSignal(signal, stream), maxBytes);
 }

@@ -1,5 +1,4 @@
-import { gcsScopes } from '../../integrations/google/storage/access.ts';
-import { loadStorageClient, type StorageClient } from '../../integrations/google/storage/client.ts';
+import { gcsScopes, loadStorageClient, type StorageClient } from '../../integrations/google/storage/client.ts';
 import type { ObjectAddress } from '../../integrations/google/storage/read-object.ts';
 import { defaultCredentials, noCredentials } from '../../integrations/google/credentials.ts';
 import { TuttiError } from '../../lib/errors.ts';

@@ -7,7 +7,7 @@ import { reportInput } from '../../cluster/state/views.ts';
 import type { CommandResult } from '../../cluster/state/commands.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
-import { type Clock, waitUntil } from '../../lib/clock.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
@@ -15,6 +15,7 @@ import { ReportRenderer } from '../../report/thread/report-renderer.ts';
 import { jsonInSlices } from '../../load/result/saved/result-json.ts';
 import { buildReport } from '../../load/result/build/build-report.ts';
 import { contentTypes, derivedFormats } from '../../report/formats.ts';
+import { type RetryPolicy, withRetries } from '../../integrations/google/request.ts';
 
 type ResultObject = Pick<NewObject, 'object' | 'content' | 'contentType'>;
 
@@ -116,23 +117,20 @@ class ResultKeeper {
   /** Retries until the object exists. Returns false if the signal is aborted first. */
   async #write(result: ResultObject, runId: string, signal: AbortSignal): Promise<boolean> {
     const { clock, log, random, write } = this.#options;
-    const isAborted = (): boolean => signal.aborted;
     let lastFailure = '';
-    for (let failures = 1; !isAborted(); failures += 1) {
-      try {
-        const { isNew, where } = await write(result, signal);
-        if (isNew) log.info({ run: runId, where }, 'wrote the result');
-        else log.debug({ run: runId, where }, 'the result already exists');
-        return true;
-      } catch (thrown) {
-        if (isAborted()) break;
-        const { message } = TuttiError.from(thrown);
-        if (message !== lastFailure) log.error({ run: runId }, `could not write the result yet; retrying: ${message}`);
-        lastFailure = message;
-        await waitUntil(clock, clock.nowMs() + backoffMs(failures, random, sharedServiceBackoff), signal);
-      }
-    }
-    return false;
+    const policy: RetryPolicy = (thrown, failures) => {
+      const { message } = TuttiError.from(thrown);
+      if (message !== lastFailure) log.error({ run: runId }, `could not write the result yet; retrying: ${message}`);
+      lastFailure = message;
+      return backoffMs(failures, random, sharedServiceBackoff);
+    };
+    if (signal.aborted) return false;
+    // The policy never gives up, so only the signal makes this reject.
+    const written = await withRetries(() => write(result, signal), policy, { clock, signal }).catch(() => null);
+    if (written === null) return false;
+    if (written.isNew) log.info({ run: runId, where: written.where }, 'wrote the result');
+    else log.debug({ run: runId, where: written.where }, 'the result already exists');
+    return true;
   }
 }
 

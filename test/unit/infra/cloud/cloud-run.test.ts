@@ -9,7 +9,7 @@ import { endpointsOf } from '../../../../infra/src/cloud/google/endpoints.ts';
 import { loggingOf } from '../../../../infra/src/cloud/google/logging.ts';
 import { networksOf } from '../../../../infra/src/cloud/google/networks.ts';
 import { poolsOf } from '../../../../infra/src/cloud/google/pools.ts';
-import { GoogleRest } from '../../../../infra/src/cloud/google/rest.ts';
+import { googleRest } from '../../../../infra/src/cloud/google/requests.ts';
 import { tunnelCommand } from '../../../../infra/src/cloud/tunnel/gcloud.ts';
 import type { StackOutputs } from '../../../../infra/src/outputs.ts';
 import {
@@ -54,9 +54,9 @@ beforeEach(async () => {
   }));
   storage = new FakeStorage();
   const { signal } = new AbortController();
-  const rest = new GoogleRest({
+  const rest = googleRest({
     endpoints: endpointsOf(google.environment),
-    authorize: () => Promise.resolve(new Headers()),
+    credentials: () => Promise.resolve(new Headers()),
     signal,
   });
   fake = fakeContext({

@@ -4,22 +4,21 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
-import { ComputeClients, type ComputeOptions } from '../../../../infra/src/cloud/google/compute-clients.ts';
+import { computeRequests, type ApiOptions } from '../../../../infra/src/cloud/google/requests.ts';
 import { type Compute, computeOf } from '../../../../infra/src/cloud/google/compute.ts';
 import { endpointsOf } from '../../../../infra/src/cloud/google/endpoints.ts';
-import { GoogleFailure } from '../../../../infra/src/cloud/google/requests.ts';
+import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
 import { issueCertificate, makeAuthority } from '../../../../infra/src/cloud/keys/certificates.ts';
 import { rateLimited } from '../../../support/cloud/fake-compute.ts';
 import { FakeGoogleCloud } from '../../../support/cloud/fake-google-cloud.ts';
 
 let google: FakeGoogleCloud;
 let compute: Compute;
-const computeAt = (endpoint: URL, options: Partial<ComputeOptions> = {}): Compute =>
+const computeAt = (endpoint: URL, options: Partial<ApiOptions> = {}): Compute =>
   computeOf(
-    new ComputeClients({
+    computeRequests({
       endpoint,
-      authorize: () => Promise.resolve(new Headers({ authorization: 'Bearer secret' })),
+      credentials: () => Promise.resolve(new Headers({ authorization: 'Bearer secret' })),
       signal: new AbortController().signal,
       ...options,
     }),
@@ -38,7 +37,7 @@ describe('Compute Engine', () => {
     google.failures.push(rateLimited);
     expect(await compute.quotas('p', 'r')).toEqual([]);
     google.failures.push(rateLimited);
-    await expect(compute.stop(address)).rejects.toThrow(/403: .*try again in a minute$/);
+    await expect(compute.stop(address)).rejects.toThrow(/\(403\) .*try again in a minute$/);
   });
 
   it('says by a code that its API is not enabled', async () => {
@@ -152,14 +151,14 @@ describe('a request to Compute Engine', () => {
     expect(await compute.quotas('p', 'r')).toEqual([]);
     expect(google.asked).toHaveLength(3);
     google.failures.push({ status: 503, body: 'later' });
-    expect(String(await failed(compute.stop(address)))).toMatch(/compute answered 503: .*later/);
+    expect(String(await failed(compute.stop(address)))).toMatch(/Google responded with 503 .*later/);
     expect(google.asked).toHaveLength(4);
   });
 
   it.each([
-    [401, 'not today; to log in: gcloud auth application-default login'],
-    [403, 'not today; to see what is missing: tutti cloud doctor'],
-    [404, 'not today'],
+    [401, /^Compute Engine: Google refused the credentials \(401\) \(not today\.\); .*application-default login$/],
+    [403, /^Compute Engine: access denied \(403\) \(not today\.\); to see what is missing: tutti cloud doctor$/],
+    [404, /^Compute Engine: not found \(404\) \(not today\.\)$/],
   ])('reports the answer %i with the message and the reason of Google, and the remedy', async (status, text) => {
     const details = [
       { '@type': 'type.googleapis.com/google.rpc.Help', links: [{ url: 'https://example.com' }] },
@@ -168,11 +167,8 @@ describe('a request to Compute Engine', () => {
     google.failures.push({ status, body: { error: { code: status, message: 'not today.', details } } });
     const failure = await failed(compute.machines('p', 'dev'));
     expect(failure).toBeInstanceOf(GoogleFailure);
-    expect(failure).toMatchObject({
-      status,
-      reason: 'SERVICE_DISABLED',
-      message: `compute answered ${status}: ${text}`,
-    });
+    expect(failure).toMatchObject({ status, reason: 'SERVICE_DISABLED' });
+    expect(failure.message).toMatch(text);
     expect(google.asked).toHaveLength(1);
   });
 
@@ -186,15 +182,15 @@ describe('a request to Compute Engine', () => {
       response.writeHead(200, { 'content-length': length }).write(text, () => response.destroy());
     });
     const failure = await failed(computeAt(endpoint).stop(address));
-    expect(failure).toBeInstanceOf(CloudFailure);
-    expect(failure.message).toMatch(`no valid answer from ${endpoint.host}: `);
+    expect(failure).toBeInstanceOf(GoogleFailure);
+    expect(failure.message).toMatch(`Compute Engine at ${endpoint.host}: `);
   });
 
   it('ends after its time limit if the answer never comes', async () => {
     const endpoint = await serve(() => undefined);
     const failure = await failed(computeAt(endpoint, { timeoutMs: 20 }).stop(address));
-    expect(failure.message).toMatch(`no valid answer from ${endpoint.host}: `);
-    expect(failure.message).toMatch(/did not respond within (1?\d|20) milliseconds; check the connection/);
+    expect(failure.message).toMatch(`Compute Engine at ${endpoint.host}: `);
+    expect(failure.message).toMatch(/(within 0\.02 s|within (1?\d|20) milliseconds\.?); check the network connection/);
   });
 
   it('is cancelled when the user interrupts', async () => {

@@ -9,7 +9,7 @@ import { checkRoles, rolesOf } from '../../../../infra/src/cloud/doctor/rights.t
 import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
 import type { Machine } from '../../../../infra/src/cloud/google/compute.ts';
 import type { OrganizationPolicy } from '../../../../infra/src/cloud/google/project.ts';
-import { GoogleFailure } from '../../../../infra/src/cloud/google/requests.ts';
+import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
 import { planCluster } from '../../../../infra/src/plan/cluster-plan.ts';
 import { poolNameOf } from '../../../../infra/src/plan/pool-network.ts';
 import {
@@ -131,7 +131,8 @@ describe('doctor', () => {
   });
 
   it('fails if it cannot check the quotas, as in a project without the API', async () => {
-    const quotas = (): Promise<never> => Promise.reject(new GoogleFailure(403, 'SERVICE_DISABLED', 'disabled'));
+    const quotas = (): Promise<never> =>
+      Promise.reject(new GoogleFailure('permanent', 'disabled', { status: 403, reason: 'SERVICE_DISABLED' }));
     const { code, findings } = await findingsOf({ compute: { quotas } });
     expect([code, missingOf(findings)]).toEqual([1, []]);
     expect(findings.find(({ state }) => state === 'unknown')?.command).toContain('enable compute.googleapis.com');

@@ -1,10 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
 import { endpointsOf } from '../../../../infra/src/cloud/google/endpoints.ts';
 import { loggingOf } from '../../../../infra/src/cloud/google/logging.ts';
 import { projectFactsOf } from '../../../../infra/src/cloud/google/project.ts';
-import type { GoogleFailure } from '../../../../infra/src/cloud/google/requests.ts';
-import { GoogleRest } from '../../../../infra/src/cloud/google/rest.ts';
+import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
+import { type GoogleRest, googleRest } from '../../../../infra/src/cloud/google/requests.ts';
 import { secretsOf } from '../../../../infra/src/cloud/google/secrets.ts';
 import { type Engine, rememberProject } from '../../../../infra/src/cloud/engine/engine.ts';
 import { fakeContext } from '../../../support/cloud/fake-context.ts';
@@ -16,9 +15,9 @@ let rest: GoogleRest;
 const token = (): Promise<Headers> => Promise.resolve(new Headers({ authorization: 'Bearer secret' }));
 beforeEach(async () => {
   google = await FakeGoogleCloud.start();
-  rest = new GoogleRest({
+  rest = googleRest({
     endpoints: endpointsOf(google.environment),
-    authorize: token,
+    credentials: token,
     signal: new AbortController().signal,
   });
 });
@@ -34,7 +33,9 @@ describe('a request to an API of Google', () => {
     expect(google.asked).toHaveLength(3);
     google.failures.push({ status: 503, body: 'later' });
     const failure = await failed(secretsOf(rest).addVersion(secret, 'second'));
-    expect((failure as GoogleFailure).message).toBe(`secretManager answered 503 to ${secret}:addVersion: later`);
+    expect((failure as GoogleFailure).message).toBe(
+      `secretManager ${secret}:addVersion: Google responded with 503 (later)`,
+    );
     expect(google.secrets.get(secret)).toEqual(['first']);
   });
 
@@ -42,7 +43,9 @@ describe('a request to an API of Google', () => {
     const error = { message: 'Required permission', details: [{ reason: 'IAM_PERMISSION_DENIED' }] };
     google.failures.push({ status: 403, body: { error } });
     const failure = (await failed(secretsOf(rest).hasVersion(secret))) as GoogleFailure;
-    expect(failure.message).toMatch(/^secretManager answered 403 to \S+: Required permission; .*tutti cloud doctor/);
+    expect(failure.message).toMatch(
+      /^secretManager \S+: access denied \(403\) \(Required permission\); .*tutti cloud doctor/,
+    );
     expect([failure.status, failure.reason, google.asked.length]).toEqual([403, 'IAM_PERMISSION_DENIED', 1]);
     google.failures.push({ status: 401, body: 'who?' });
     expect(String(await failed(secretsOf(rest).hasVersion(secret)))).toContain('gcloud auth application-default login');
@@ -65,7 +68,7 @@ describe('a request to an API of Google', () => {
         const { engine, projectId } = rememberProject(fakeContext().context.engine);
         const endpoints = endpointsOf({});
         const signal = new AbortController().signal;
-        const encrypted = new GoogleRest({ endpoints, authorize: token, signal, quotaProject: projectId });
+        const encrypted = googleRest({ endpoints, credentials: token, signal, quotaProject: projectId });
         await know(engine);
         await secretsOf(encrypted).addVersion(secret, 'text');
       };
@@ -80,17 +83,17 @@ describe('a request to an API of Google', () => {
 
   it('names the host that does not answer', async () => {
     const endpoints = { ...endpointsOf(google.environment), logging: new URL('http://127.0.0.1:1/v2/') };
-    const nobody = new GoogleRest({ endpoints, authorize: token, signal: new AbortController().signal });
+    const nobody = googleRest({ endpoints, credentials: token, signal: new AbortController().signal });
     const question = { project: 'p', ids: ['1'], since: '', limit: 1 };
     const failure = await failed(loggingOf(nobody).entries(question));
-    expect(failure).toBeInstanceOf(CloudFailure);
-    expect((failure as Error).message).toContain('127.0.0.1:1 did not answer');
+    expect(failure).toBeInstanceOf(GoogleFailure);
+    expect((failure as Error).message).toContain('logging entries:list at 127.0.0.1:1: ');
   });
 
   it('is cancelled when the user interrupts', async () => {
     const interrupted = new AbortController();
     const endpoints = endpointsOf(google.environment);
-    const one = new GoogleRest({ endpoints, authorize: token, signal: interrupted.signal });
+    const one = googleRest({ endpoints, credentials: token, signal: interrupted.signal });
     google.failures.push({ status: 503, body: '' }, { status: 503, body: '' }, { status: 503, body: '' });
     const asked = failed(secretsOf(one).hasVersion(secret));
     interrupted.abort(new Error('interrupted'));

@@ -3,14 +3,14 @@ import { readFileSync } from 'node:fs';
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
-import type { GoogleFailure } from '../../../../infra/src/cloud/google/requests.ts';
-import { type Storage, type StorageOptions, storageOf } from '../../../../infra/src/cloud/google/storage.ts';
+import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
+import { type Storage, storageOf } from '../../../../infra/src/cloud/google/storage.ts';
 import { FakeGoogleCloud } from '../../../support/cloud/fake-google-cloud.ts';
+import type { ApiOptions } from '../../../../infra/src/cloud/google/requests.ts';
 
-const authorize = (): Promise<Headers> => Promise.resolve(new Headers({ authorization: 'Bearer secret' }));
-const open = (endpoint: string, options: Partial<StorageOptions> = {}): Storage =>
-  storageOf({ endpoint: new URL(endpoint), authorize, signal: new AbortController().signal, ...options });
+const credentials = (): Promise<Headers> => Promise.resolve(new Headers({ authorization: 'Bearer secret' }));
+const open = (endpoint: string, options: Partial<ApiOptions> = {}): Storage =>
+  storageOf({ endpoint: new URL(endpoint), credentials, signal: new AbortController().signal, ...options });
 const failed = async (asked: Promise<unknown>): Promise<Error> =>
   asked.then(
     (answer) => expect.fail(`resolved with ${JSON.stringify(answer)}`),
@@ -71,7 +71,7 @@ describe('Cloud Storage', () => {
     expect(google.asked).toHaveLength(3);
     google.failures.push({ status: 503, body: 'later' });
     expect((await failed(storage.write('b', 'o', 'text', 'text/plain'))).message).toBe(
-      'storage answered 503 to gs://b/o: later',
+      'gs://b/o: Google responded with 503 (later)',
     );
     expect(google.objects.size).toBe(0);
   });
@@ -84,7 +84,9 @@ describe('Cloud Storage', () => {
     const error = { message: 'Required permission', details: [{ reason: 'IAM_PERMISSION_DENIED' }] };
     google.failures.push({ status: 403, body: { error } });
     const failure = (await failed(ask(storage))) as GoogleFailure;
-    expect(failure.message).toMatch(/^storage answered 403 to gs:\/\/b\S*: Required permission; .*tutti cloud doctor/);
+    expect(failure.message).toMatch(
+      /^gs:\/\/b\S*: access denied \(403\) \(Required permission\); .*tutti cloud doctor/,
+    );
     expect([failure.status, failure.reason, google.asked.length]).toEqual([403, 'IAM_PERMISSION_DENIED', 1]);
     google.failures.push({ status: 401, body: 'who?' });
     expect((await failed(ask(storage))).message).toContain('gcloud auth application-default login');
@@ -109,7 +111,7 @@ describe('a Cloud Storage that misbehaves', () => {
     server.close();
     await once(server, 'close');
   });
-  const at = (path = '/storage/v1/', options?: Partial<StorageOptions>): Storage =>
+  const at = (path = '/storage/v1/', options?: Partial<ApiOptions>): Storage =>
     open(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`, options);
 
   it('and answers with something else is no empty bucket', async () => {
@@ -124,8 +126,8 @@ describe('a Cloud Storage that misbehaves', () => {
       response.writeHead(200, { 'content-type': type }).end(body);
     };
     const failure = await failed(at().list('b'));
-    expect(failure).toBeInstanceOf(CloudFailure);
-    expect(failure.message).toMatch(/^127\.0\.0\.1:\d+ answered with something other than JSON/);
+    expect(failure).toBeInstanceOf(GoogleFailure);
+    expect(failure.message).toMatch(/^127\.0\.0\.1:\d+: the response is not JSON/);
     expect(paths).toHaveLength(answers.length);
   });
 
@@ -152,13 +154,15 @@ describe('a Cloud Storage that misbehaves', () => {
   it('and hangs during a write is reported by its host', async () => {
     act = () => undefined;
     const failure = await failed(at('/storage/v1/', { timeoutMs: 50 }).write('b', 'o', 'text', 'text/plain'));
-    expect(failure).toBeInstanceOf(CloudFailure);
-    expect(failure.message).toMatch(/^127\.0\.0\.1:\d+ did not answer within 0\.05 s$/);
+    expect(failure).toBeInstanceOf(GoogleFailure);
+    expect(failure.message).toMatch(/ at 127\.0\.0\.1:\d+: no response within 0\.05 s; check the network connection$/);
   });
 
   it('and hangs up is reported with the reason', async () => {
     act = (response) => void response.destroy();
-    expect((await failed(at().write('b', 'o', 'text', 'text/plain'))).message).toMatch(/ did not answer: ECONNRESET$/);
+    expect((await failed(at().write('b', 'o', 'text', 'text/plain'))).message).toMatch(
+      /: ECONNRESET; check the network connection$/,
+    );
   });
 
   it('may have another path, which a private endpoint chooses', async () => {

@@ -1,6 +1,5 @@
 import { GoogleFailure } from '../../../integrations/google/failure.ts';
-import { allowOn } from '../../../integrations/google/storage/access.ts';
-import type { StorageClient } from '../../../integrations/google/storage/client.ts';
+import { allowOn, type StorageClient } from '../../../integrations/google/storage/client.ts';
 import { readObjectBytes } from '../../../integrations/google/storage/read-object.ts';
 import { writeNewObject } from '../../../integrations/google/storage/write-object.ts';
 import { contentTypes, formatOfName } from '../../../report/formats.ts';
@@ -28,13 +27,13 @@ export async function bucketTarget(name: string): Promise<Target> {
   const format = formatOfName(object);
   return {
     format,
-    check: () => withRetries(name, () => earlierResult(place)),
+    check: () => writing(name, () => earlierResult(place)),
     write: (content) =>
-      withRetries(name, async () => {
+      writing(name, async () => {
         const replaces = await earlierResult(place);
         const what = { bucket, object, content, contentType: contentTypes[format] };
         if (await writeNewObject(place.client, { ...what, ...(replaces !== null && { replaces }) }, signal)) return;
-        const remedy = `choose another name, or allow it with: ${allowOn(bucket, 'roles/storage.objectUser')}`;
+        const remedy = `choose another name or, ${allowOn(bucket, 'roles/storage.objectUser')}`;
         throw TargetProblem.cannotWrite(name, `it exists, and could not be read and replaced; ${remedy}`);
       }),
   };
@@ -59,7 +58,7 @@ async function earlierResult({ name, ...address }: Place): Promise<string | null
   }
 }
 
-async function withRetries(name: string, attempt: () => Promise<unknown>): Promise<void> {
+async function writing(name: string, attempt: () => Promise<unknown>): Promise<void> {
   await retrying(attempt).catch((thrown: unknown) => {
     throw thrown instanceof GoogleFailure ? TargetProblem.cannotWrite(name, thrown.problem, thrown) : thrown;
   });

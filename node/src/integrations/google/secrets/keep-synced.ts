@@ -2,14 +2,15 @@ import { type Backoff, backoffMs } from '../../../lib/async/backoff.ts';
 import { type Clock, waitUntil } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
-import { GoogleFailure } from '../failure.ts';
+import { GoogleFailure, isTransient } from '../failure.ts';
 import type { Synced } from './sync.ts';
+import { type RetryPolicy, withRetries } from '../request.ts';
 
 /** A temporary failure has usually passed after the first pause. */
 const pauses: Backoff = { firstMs: 500, maxMs: 2_000 };
 const patienceMs = 8_000;
 /** Longer, because somebody has to act or Google is unavailable. */
-const lastingPauses: Backoff = { firstMs: 5_000, maxMs: 60_000 };
+const longPauses: Backoff = { firstMs: 5_000, maxMs: 60_000 };
 
 export interface SyncLoop {
   /** Makes one attempt. */
@@ -21,17 +22,14 @@ export interface SyncLoop {
 }
 
 /** Syncs once, with retries for a few seconds if they may help. Rejects with CREDENTIALS_FAILED. */
-export async function syncOnce({ sync, clock, random, signal }: SyncLoop): Promise<Synced> {
-  const startedMs = clock.nowMs();
-  for (let failures = 1; ; failures += 1) {
-    try {
-      return await sync(signal);
-    } catch (thrown) {
-      const nextMs = clock.nowMs() + backoffMs(failures, random, pauses);
-      const mayPass = thrown instanceof GoogleFailure && thrown.kind === 'passing' && nextMs <= startedMs + patienceMs;
-      if (!mayPass || !(await waitUntil(clock, nextMs, signal))) throw asError(thrown);
-    }
-  }
+export function syncOnce(loop: SyncLoop): Promise<Synced> {
+  const { sync, clock, random, signal } = loop;
+  const deadlineMs = clock.nowMs() + patienceMs;
+  const policy: RetryPolicy = (thrown, failures) => {
+    const pauseMs = backoffMs(failures, random, pauses);
+    return isTransient(thrown) && clock.nowMs() + pauseMs <= deadlineMs ? pauseMs : null;
+  };
+  return withRetries(() => sync(signal), policy, loop).catch((thrown: unknown) => Promise.reject(asError(thrown)));
 }
 
 /**
@@ -55,7 +53,7 @@ export async function keepSynced(loop: SyncLoop & { readonly everyMs: number; re
       if (isOver()) return;
       const { code, message } = asError(thrown);
       failures += 1;
-      pauseMs = Math.min(pauseMs, backoffMs(failures, random, lastingPauses));
+      pauseMs = Math.min(pauseMs, backoffMs(failures, random, longPauses));
       if (message !== lastFailure) log.error({ code }, message);
       lastFailure = message;
     }

@@ -1,5 +1,5 @@
 import { GoogleFailure } from '../failure.ts';
-import { askGoogle, failureIn, type GoogleAccess, readBytes } from '../request.ts';
+import { fetchBody, type GoogleAccess } from '../request.ts';
 
 /** The JSON API of Secret Manager. */
 const publicEndpoint = 'https://secretmanager.googleapis.com';
@@ -8,7 +8,7 @@ export const secretScope = 'https://www.googleapis.com/auth/cloud-platform';
 /** Secret Manager answers within a tenth of a second. */
 const requestTimeoutMs = 5_000;
 /** A secret has at most 64 KiB, which are 86 KiB in base64. */
-const maxAnswerBytes = 128 * 1024;
+const maxResponseBytes = 128 * 1024;
 
 /** "projects/PROJECT/secrets/SECRET". */
 export const secretName = /^projects\/([a-z0-9:.-]+)\/secrets\/([A-Za-z0-9_-]{1,255})$/;
@@ -25,30 +25,27 @@ export interface SecretText {
  * (cloud.google.com/secret-manager/docs/reference/rest/v1/projects.secrets.versions/access). Rejects with a
  * GoogleFailure.
  */
-export function readSecret(access: GoogleAccess, name: string, signal: AbortSignal): Promise<SecretText> {
-  const path = `/v1/${name}/versions/latest:access`;
-  const request = { publicEndpoint, path, about: name, timeoutMs: requestTimeoutMs, signal };
-  return askGoogle(access, request, (response) => take(name, response));
-}
-
-async function take(name: string, response: Response): Promise<SecretText> {
+export async function readSecret(access: GoogleAccess, name: string, signal: AbortSignal): Promise<SecretText> {
   const [, project = '', secret = ''] = secretName.exec(name) ?? [];
-  if (response.status !== 200) {
-    const missing =
+  const url = new URL(`/v1/${name}/versions/latest:access`, access.endpoint ?? publicEndpoint);
+  const body = await fetchBody(access.credentials, url, {
+    about: name,
+    missing:
       `${name} does not exist or has no version; create one with scripts/cloud keys or with ` +
-      `gcloud secrets versions add ${secret} --project=${project} --data-file=FILE`;
-    const allow =
-      `gcloud secrets add-iam-policy-binding ${secret} --project=${project} --member=serviceAccount:EMAIL ` +
-      '--role=roles/secretmanager.secretAccessor';
-    throw await failureIn(response, { about: name, missing, allow });
-  }
-  const bytes = await readBytes(response.body, maxAnswerBytes);
-  const answer = bytes === null ? null : read(bytes);
-  if (answer === null) throw new GoogleFailure('lasting', `${name}: unexpected response; is this Secret Manager?`);
-  return answer;
+      `gcloud secrets versions add ${secret} --project=${project} --data-file=FILE`,
+    denied:
+      `to allow it, run: gcloud secrets add-iam-policy-binding ${secret} --project=${project} ` +
+      '--member=serviceAccount:EMAIL --role=roles/secretmanager.secretAccessor',
+    maxBytes: maxResponseBytes,
+    timeoutMs: requestTimeoutMs,
+    signal,
+  });
+  const found = body === null ? null : parseVersion(body);
+  if (found === null) throw new GoogleFailure('permanent', `${name}: unexpected response; is this Secret Manager?`);
+  return found;
 }
 
-function read(bytes: Buffer): SecretText | null {
+function parseVersion(bytes: Buffer): SecretText | null {
   try {
     const { name, payload } = JSON.parse(bytes.toString('utf8')) as {
       readonly name?: unknown;

@@ -75,7 +75,7 @@ async function fetchKeys({ access, keys }: SyncOptions, signal: AbortSignal): Pr
   const payload = parseKeyPayload(text);
   if (typeof payload === 'string') {
     throw new GoogleFailure(
-      'lasting',
+      'permanent',
       `${version} is not a set of keys: ${payload}; create one with scripts/cloud keys`,
     );
   }
@@ -94,7 +94,7 @@ async function fetchToken({ access, token }: SyncOptions, signal: AbortSignal): 
   if (token === null) return null;
   const { version, text } = await readSecret(access, token, signal);
   if (text.trim() === '')
-    throw new GoogleFailure('lasting', `${version} is empty; it must contain the token of the API`);
+    throw new GoogleFailure('permanent', `${version} is empty; it must contain the token of the API`);
   return { files: { [setFiles.token]: `${text.trim()}\n` }, line: `token: ${version}` };
 }
 
@@ -105,7 +105,7 @@ async function fetchPlanValues({ access, planValues }: SyncOptions, signal: Abor
   if (payload === null) {
     const format = '{"secrets": {NAME: TEXT}, "env": {NAME: TEXT}}';
     throw new GoogleFailure(
-      'lasting',
+      'permanent',
       `${version} does not hold values for plans; it must be JSON of the form ${format}`,
     );
   }

@@ -1,9 +1,8 @@
 import { addAbortSignal } from 'node:stream';
-import { GoogleFailure } from '../failure.ts';
-import { allowOn } from './access.ts';
-import type { StorageRequest } from './client.ts';
+import { GoogleFailure, unlessMissing } from '../failure.ts';
+import { allowOn, type StorageRequest } from './client.ts';
 import type { ObjectAddress } from './read-object.ts';
-import { type Patience, withRetries } from './read-text.ts';
+import { type Patience, retryBriefly } from './read-text.ts';
 
 type Address = Omit<ObjectAddress, 'maxBytes'>;
 
@@ -17,16 +16,12 @@ export function statObject(
   patience: Patience,
 ): Promise<{ readonly bytes: number; readonly generation: string } | null> {
   const { client, bucket, object } = address;
-  return withRetries(async (timeoutMs) => {
-    try {
-      const [{ size, generation }] = await client.request(requestFor(address, timeoutMs, patience.signal), (storage) =>
-        storage.bucket(bucket).file(object).getMetadata(),
-      );
-      return { bytes: Number(size), generation: String(generation) };
-    } catch (thrown) {
-      if (thrown instanceof GoogleFailure && thrown.kind === 'missing') return null;
-      throw thrown;
-    }
+  return retryBriefly(async (timeoutMs) => {
+    const request = requestFor(address, timeoutMs, patience.signal);
+    const found = await unlessMissing(
+      client.request(request, (storage) => storage.bucket(bucket).file(object).getMetadata()),
+    );
+    return found === null ? null : { bytes: Number(found[0].size), generation: String(found[0].generation) };
   }, patience);
 }
 
@@ -52,7 +47,7 @@ export async function downloadObject(
   } catch (thrown) {
     if (!(thrown instanceof GoogleFailure)) throw thrown;
     const stalled = `gs://${bucket}/${object}: no data for ${silenceMs / 1000} s; check the network of this node`;
-    throw (ended.signal.aborted ? new GoogleFailure('passing', stalled) : thrown).asError('GCS_FAILED');
+    throw (ended.signal.aborted ? new GoogleFailure('transient', stalled) : thrown).asError('GCS_FAILED');
   } finally {
     clearTimeout(silence);
     ended.abort();
@@ -62,5 +57,5 @@ export async function downloadObject(
 function requestFor({ bucket, object }: Address, timeoutMs: number, signal: AbortSignal): StorageRequest {
   const about = `gs://${bucket}/${object}`;
   const missing = `${about} was deleted or replaced while it was read; submit the plan again`;
-  return { about, missing, allow: allowOn(bucket, 'roles/storage.objectViewer'), timeoutMs, signal };
+  return { about, missing, denied: allowOn(bucket, 'roles/storage.objectViewer'), timeoutMs, signal };
 }

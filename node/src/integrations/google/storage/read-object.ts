@@ -1,8 +1,7 @@
 import { decodeUnicode } from '../../../lib/text/decode-unicode.ts';
 import { GoogleFailure } from '../failure.ts';
-import { readBytes } from '../request.ts';
-import { allowOn } from './access.ts';
-import type { StorageClient, StorageRequest } from './client.ts';
+import { readUpTo } from '../../../lib/read-up-to.ts';
+import { allowOn, type StorageClient, type StorageRequest } from './client.ts';
 
 /** Cloud Storage answers within a tenth of a second. After this time an attempt has failed. */
 export const readTimeoutMs = 4_000;
@@ -63,16 +62,16 @@ export async function readObjectBytes(
     signal,
     missingCode: 'SOURCE_FAILED',
     missing: `${about} does not exist; upload a plan with: gcloud storage cp config.yaml ${about}`,
-    allow: allowOn(bucket, 'roles/storage.objectViewer'),
+    denied: allowOn(bucket, 'roles/storage.objectViewer'),
     ...(known !== null && { query: { ifGenerationNotMatch: known } }),
   };
   let generation = '';
-  let bytes: Buffer | null;
+  let bytes: Buffer;
   try {
     bytes = await client.request(request, (storage) => {
       const content = storage.bucket(bucket).file(object).createReadStream({ validation: false });
       content.on('response', ({ headers }: Response) => (generation = headers.get('x-goog-generation') ?? ''));
-      return readBytes(content, maxBytes);
+      return readUpTo(content, maxBytes);
     });
   } catch (thrown) {
     if (known !== null && thrown instanceof GoogleFailure && thrown.status === 304) return null;
@@ -81,8 +80,9 @@ export async function readObjectBytes(
   // An emulator may ignore the condition.
   if (generation === known) return null;
   if (!/^\d+$/.test(generation))
-    throw new GoogleFailure('lasting', 'the response has no generation; is this Cloud Storage?', { about });
-  if (bytes === null) throw unusable(`${about} is larger than ${maxBytes} bytes, the limit for a plan`, tooLarge);
+    throw new GoogleFailure('permanent', 'the response has no generation; is this Cloud Storage?', { about });
+  if (bytes.length > maxBytes)
+    throw unusable(`${about} is larger than ${maxBytes} bytes, the limit for a plan`, tooLarge);
   return { generation, bytes };
 }
 
@@ -90,5 +90,5 @@ export async function readObjectBytes(
 export const tooLarge = new Error('the object is too large');
 
 function unusable(message: string, cause?: unknown): GoogleFailure {
-  return new GoogleFailure('lasting', message, { code: 'SOURCE_FAILED', cause });
+  return new GoogleFailure('permanent', message, { code: 'SOURCE_FAILED', cause });
 }

@@ -1,5 +1,5 @@
 import { type Backoff, backoffMs } from '../../../lib/async/backoff.ts';
-import { type Clock, waitUntil } from '../../../lib/clock.ts';
+import type { Clock } from '../../../lib/clock.ts';
 import { GoogleFailure } from '../failure.ts';
 import {
   type ObjectAddress,
@@ -9,6 +9,7 @@ import {
   type StoredText,
   tooLarge,
 } from './read-object.ts';
+import { type RetryPolicy, withRetries } from '../request.ts';
 
 /** The last attempt ends within this time, because `tutti reload` waits six seconds for an answer. */
 const patienceMs = 5_000;
@@ -16,6 +17,8 @@ const patienceMs = 5_000;
 const leastAttemptMs = 1_000;
 /** An upload that deletes the object and creates it again has finished by then. */
 const missingPatienceMs = 3_000;
+/** How long after the first attempt a retry may begin, by the kind of failure. */
+const retryForMs = { missing: missingPatienceMs, transient: patienceMs - leastAttemptMs, permanent: 0 } as const;
 /** Short, because somebody may be waiting. */
 const pauses: Backoff = { firstMs: 200, maxMs: 2_000 };
 
@@ -32,7 +35,7 @@ export interface Patience {
  * such object or it cannot be a plan.
  */
 export function readText(address: ObjectAddress, known: string | null, patience: Patience): Promise<StoredText | null> {
-  return withRetries((timeoutMs) => readObject(address, known, patience.signal, timeoutMs), patience);
+  return retryBriefly((timeoutMs) => readObject(address, known, patience.signal, timeoutMs), patience);
 }
 
 /**
@@ -43,7 +46,7 @@ export async function readFile(address: ObjectAddress, patience: Patience): Prom
   const read = (timeoutMs: number): ReturnType<typeof readObjectBytes> =>
     readObjectBytes(address, null, patience.signal, timeoutMs);
   try {
-    return (await withRetries(read, patience))!.bytes;
+    return (await retryBriefly(read, patience))!.bytes;
   } catch (error) {
     const { cause } = error as Error;
     if (cause instanceof GoogleFailure && cause.kind === 'missing') return null;
@@ -53,22 +56,16 @@ export async function readFile(address: ObjectAddress, patience: Patience): Prom
 }
 
 /** Repeats a short request for a few seconds if that may help. Rejects with GCS_FAILED, or the code of the failure. */
-export async function withRetries<Stored>(
-  read: (timeoutMs: number) => Promise<Stored>,
-  { clock, random, signal }: Patience,
-): Promise<Stored> {
+export function retryBriefly<Stored>(read: (timeoutMs: number) => Promise<Stored>, timing: Patience): Promise<Stored> {
+  const { clock, random } = timing;
   const startedMs = clock.nowMs();
-  for (let failures = 1; ; failures += 1) {
-    const leftMs = startedMs + patienceMs - clock.nowMs();
-    try {
-      return await read(Math.min(readTimeoutMs, Math.round(leftMs)));
-    } catch (thrown) {
-      if (!(thrown instanceof GoogleFailure)) throw thrown;
-      const nextMs = clock.nowMs() + backoffMs(failures, random, pauses);
-      const isOver = nextMs > startedMs + forMs[thrown.kind];
-      if (isOver || !(await waitUntil(clock, nextMs, signal))) throw thrown.asError('GCS_FAILED');
-    }
-  }
+  const send = (): Promise<Stored> => read(Math.min(readTimeoutMs, Math.round(startedMs + patienceMs - clock.nowMs())));
+  const policy: RetryPolicy = (thrown, failures) => {
+    if (!(thrown instanceof GoogleFailure)) return null;
+    const pauseMs = backoffMs(failures, random, pauses);
+    return clock.nowMs() + pauseMs > startedMs + retryForMs[thrown.kind] ? null : pauseMs;
+  };
+  return withRetries(send, policy, timing).catch((thrown: unknown) => {
+    throw thrown instanceof GoogleFailure ? thrown.asError('GCS_FAILED') : thrown;
+  });
 }
-
-const forMs = { missing: missingPatienceMs, passing: patienceMs - leastAttemptMs, lasting: 0 } as const;

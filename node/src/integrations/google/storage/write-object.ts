@@ -1,6 +1,5 @@
 import { GoogleFailure } from '../failure.ts';
-import { allowOn } from './access.ts';
-import type { StorageClient, StorageRequest } from './client.ts';
+import { allowOn, type StorageClient, type StorageRequest } from './client.ts';
 
 /** Enough for some megabytes over a slow connection. */
 const requestTimeoutMs = 30_000;
@@ -30,7 +29,7 @@ export async function writeNewObject(
     signal,
     missingCode: 'SOURCE_FAILED',
     missing: `there is no bucket gs://${bucket}; create it with: gcloud storage buckets create gs://${bucket}`,
-    allow: allowOn(bucket, replaces === undefined ? 'roles/storage.objectCreator' : 'roles/storage.objectUser'),
+    denied: allowOn(bucket, replaces === undefined ? 'roles/storage.objectCreator' : 'roles/storage.objectUser'),
   };
   const options = {
     contentType,
@@ -50,7 +49,7 @@ export async function writeNewObject(
     if (thrown instanceof GoogleFailure && isAboutExisting(thrown, replaces === undefined)) return false;
     throw thrown;
   }
-  throw new GoogleFailure('lasting', 'the response has no generation; is this Cloud Storage?', { about });
+  throw new GoogleFailure('permanent', 'the response has no generation; is this Cloud Storage?', { about });
 }
 
 /** If the caller may only create objects, Cloud Storage answers that replacing this one requires another permission. */

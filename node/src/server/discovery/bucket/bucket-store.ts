@@ -1,6 +1,5 @@
-import { GoogleFailure } from '../../../integrations/google/failure.ts';
-import { allowOn } from '../../../integrations/google/storage/access.ts';
-import type { StorageClient, StorageRequest } from '../../../integrations/google/storage/client.ts';
+import { GoogleFailure, unlessMissing } from '../../../integrations/google/failure.ts';
+import { allowOn, type StorageClient, type StorageRequest } from '../../../integrations/google/storage/client.ts';
 import { readObject } from '../../../integrations/google/storage/read-object.ts';
 import { writeNewObject } from '../../../integrations/google/storage/write-object.ts';
 import { systemClock } from '../../../lib/clock.ts';
@@ -34,24 +33,16 @@ export class BucketStore implements KeyStore {
 
   async read(object: string, timeoutMs: number): Promise<StoredKey | null> {
     const address = { client: this.#client, bucket: this.#bucket, object, maxBytes };
-    try {
-      const { generation, text } = (await readObject(address, null, AbortSignal.timeout(timeoutMs), timeoutMs))!;
-      return { version: generation, text };
-    } catch (thrown) {
-      // If the bucket is missing, the write that follows says so.
-      if (thrown instanceof GoogleFailure && thrown.kind === 'missing') return null;
-      throw failed(thrown);
-    }
+    const reading = readObject(address, null, AbortSignal.timeout(timeoutMs), timeoutMs);
+    // A missing bucket also gives null. The write that follows reports it.
+    const stored = await unlessMissing(reading).catch(rethrow);
+    return stored === null ? null : { version: stored.generation, text: stored.text };
   }
 
-  async writeIf(object: string, content: string, version: string | null, timeoutMs: number): Promise<boolean> {
+  writeIf(object: string, content: string, version: string | null, timeoutMs: number): Promise<boolean> {
     const written = { bucket: this.#bucket, object, content, contentType: 'application/json' };
-    try {
-      const condition = version !== null && { replaces: version };
-      return await writeNewObject(this.#client, { ...written, ...condition }, AbortSignal.timeout(timeoutMs));
-    } catch (thrown) {
-      throw failed(thrown);
-    }
+    const condition = version !== null && { replaces: version };
+    return writeNewObject(this.#client, { ...written, ...condition }, AbortSignal.timeout(timeoutMs)).catch(rethrow);
   }
 
   async deleteIf(object: string, version: string, timeoutMs: number): Promise<void> {
@@ -61,7 +52,7 @@ export class BucketStore implements KeyStore {
       );
     } catch (thrown) {
       const isGone = thrown instanceof GoogleFailure && (thrown.status === 404 || thrown.status === 412);
-      if (!isGone) throw failed(thrown);
+      if (!isGone) rethrow(thrown);
     }
   }
 
@@ -88,14 +79,10 @@ export class BucketStore implements KeyStore {
   }
 
   async #list(prefix: string): Promise<readonly { readonly key: string; readonly version: string }[]> {
-    try {
-      const [files] = await this.#client.request(this.#request(prefix, pollTimeoutMs), (storage) =>
-        storage.bucket(this.#bucket).getFiles({ prefix }),
-      );
-      return files.map(({ name, metadata }) => ({ key: name, version: String(metadata.generation) }));
-    } catch (thrown) {
-      throw failed(thrown);
-    }
+    const [files] = await this.#client
+      .request(this.#request(prefix, pollTimeoutMs), (storage) => storage.bucket(this.#bucket).getFiles({ prefix }))
+      .catch(rethrow);
+    return files.map(({ name, metadata }) => ({ key: name, version: String(metadata.generation) }));
   }
 
   #poll<Answer>(
@@ -116,11 +103,11 @@ export class BucketStore implements KeyStore {
       timeoutMs,
       signal: AbortSignal.timeout(timeoutMs),
       missing: `there is no bucket ${this.name}; create it with: gcloud storage buckets create ${this.name}`,
-      allow: allowOn(this.#bucket, 'roles/storage.objectUser'),
+      denied: allowOn(this.#bucket, 'roles/storage.objectUser'),
     };
   }
 }
 
-function failed(thrown: unknown): unknown {
-  return thrown instanceof GoogleFailure ? new TuttiError('GCS_FAILED', thrown.message, { cause: thrown }) : thrown;
+function rethrow(thrown: unknown): never {
+  throw thrown instanceof GoogleFailure ? new TuttiError('GCS_FAILED', thrown.message, { cause: thrown }) : thrown;
 }

@@ -56,8 +56,8 @@ describe.each([
     late.abort(new DOMException('late', 'TimeoutError'));
     const { kind, message } = await asked;
     expect([kind, message]).toEqual([
-      'passing',
-      expect.stringMatching(`^gs://.*: no answer within ${limitMs / 1000} s`),
+      'transient',
+      expect.stringMatching(`^gs://.*: no response within ${limitMs / 1000} s`),
     ]);
     expect(limitsMs).toEqual([[limitMs]]);
     await closed;
@@ -69,13 +69,13 @@ describe.each([
       setImmediate(() => request.hangUp());
     };
     const { kind, message } = await failureOf(ask());
-    expect([kind, message]).toEqual(['passing', expect.stringContaining('ECONNRESET')]);
+    expect([kind, message]).toEqual(['transient', expect.stringContaining('ECONNRESET')]);
   });
 
   it('that is another server fails with a question', async () => {
     google.onRequest = (request) => request.answer(200, '<h1>Welcome</h1>');
     const { kind, message } = await failureOf(ask());
-    expect([kind, message]).toEqual(['lasting', expect.stringContaining('is this Cloud Storage?')]);
+    expect([kind, message]).toEqual(['permanent', expect.stringContaining('is this Cloud Storage?')]);
   });
 
   it('that redirects is not followed, because the token is not for others', async () => {
@@ -97,7 +97,7 @@ it('an object that is too large is refused before its end, and its connection cl
   const request = await received;
   const closed = once(request.socket, 'close');
   request.begin('x'.repeat(google.address.maxBytes + 1));
-  expect(await asked).toMatchObject({ code: 'SOURCE_FAILED', kind: 'lasting' });
+  expect(await asked).toMatchObject({ code: 'SOURCE_FAILED', kind: 'permanent' });
   await closed;
   // The end of the time limit must not meet what is left of the request.
   late.abort(new DOMException('late', 'TimeoutError'));
@@ -111,7 +111,7 @@ it('credentials that take too long are reported with the remedy, and nothing is 
   late.abort(new DOMException('late', 'TimeoutError'));
   const { kind, message } = await asked;
   expect([kind, message]).toEqual([
-    'passing',
+    'transient',
     expect.stringMatching(/^timed out looking for Google credentials; .*gcloud/),
   ]);
   expect(google.requests).toEqual([]);

@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { gcsScopes } from '../../../../../node/src/integrations/google/storage/access.ts';
-import { loadStorageClient } from '../../../../../node/src/integrations/google/storage/client.ts';
+import { gcsScopes, loadStorageClient } from '../../../../../node/src/integrations/google/storage/client.ts';
 import { defaultCredentials } from '../../../../../node/src/integrations/google/credentials.ts';
 import { readText } from '../../../../../node/src/integrations/google/storage/read-text.ts';
 import { FakeGoogle, withoutCredentials } from './fake-google.ts';

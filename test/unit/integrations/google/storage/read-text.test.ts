@@ -94,7 +94,7 @@ describe('an object in Cloud Storage', () => {
       clock.skip(ms);
       return AbortSignal.abort(new DOMException('late', 'TimeoutError'));
     });
-    await expect(read()).rejects.toMatchObject(errorWith('GCS_FAILED', 'no answer within 4 s'));
+    await expect(read()).rejects.toMatchObject(errorWith('GCS_FAILED', 'no response within 4 s'));
     expect(limitsMs[0]).toBe(4_000);
     expect(clock.nowMs()).toBeLessThanOrEqual(5_000);
   });
