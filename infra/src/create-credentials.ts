@@ -1,10 +1,9 @@
 import type { ComponentResourceOptions, Input, Resource } from '@pulumi/pulumi';
 import type { PlanPayload } from '../../node/src/integrations/google/secrets/plan-payload.ts';
 import type { SecretNames } from './boot/credentials.ts';
-import { ApiToken } from './components/api-token.ts';
+import { ApiToken, PlanValues } from './components/secrets.ts';
 import { Authority } from './components/authority.ts';
 import { NodeKeys } from './components/node-keys.ts';
-import { PlanValues } from './components/plan-values.ts';
 import type { StackConfig } from './config/schema.ts';
 import type { ClusterPlan, PlannedNode } from './plan/cluster-plan.ts';
 import { fullSecretName, keysSecretOf, planSecretOf, tokenSecretOf } from './plan/secrets.ts';

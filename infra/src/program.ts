@@ -1,11 +1,11 @@
-import { interpolate, type Output, output } from '@pulumi/pulumi';
+import { ComponentResource, type ComponentResourceOptions, interpolate, type Output, output } from '@pulumi/pulumi';
+import { Service } from '@pulumi/gcp/projects/service.js';
 import type { PlanPayload } from '../../node/src/integrations/google/secrets/plan-payload.ts';
 import { nodeImageName } from './boot/node-image.ts';
 import type { Bundle } from './bundle/bundle.ts';
 import { ConfigBucket, planObject, ResultsBucket } from './components/buckets.ts';
 import { findExistingNetwork } from './components/cloud-run/pool-network.ts';
 import { Identities } from './components/identity.ts';
-import { ProjectApis } from './components/project-apis.ts';
 import { unsupportedOptions, StackConfigError } from './config/parse.ts';
 import type { StackConfig } from './config/schema.ts';
 import { describeStack, type NodeOutput, type Outputs } from './describe-stack.ts';
@@ -27,6 +27,19 @@ export interface StackContent {
 }
 
 const nodeRoles = ['roles/logging.logWriter', 'roles/monitoring.metricWriter'];
+
+/**
+ * Enables the APIs that a stack needs. `pulumi destroy` leaves them enabled, since other parts of the project may use
+ * them.
+ */
+class ProjectApis extends ComponentResource {
+  constructor(name: string, { apis }: { readonly apis: readonly string[] }, options?: ComponentResourceOptions) {
+    super('tutti:infra:ProjectApis', name, {}, options);
+    for (const api of apis)
+      new Service(`${name}-${api}`, { service: `${api}.googleapis.com`, disableOnDestroy: false }, { parent: this });
+    this.registerOutputs();
+  }
+}
 
 /**
  * Declares all resources of a stack, grouped into components. Rejects with StackConfigError before it declares any, for

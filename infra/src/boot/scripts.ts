@@ -28,7 +28,7 @@ chown ${imageUser} ${dataMount}
 
 /**
  * Opens the port for other nodes, since Container-Optimized OS admits only SSH. The firewall of the network limits who
- * can connect (../components/firewall.ts).
+ * can connect (../components/network.ts).
  */
 export const firewallScript = `#!/bin/sh
 set -eu

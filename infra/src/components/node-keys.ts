@@ -7,7 +7,7 @@ import { PrivateKey } from '@pulumi/tls/privateKey.js';
 import type { PlannedNode } from '../plan/cluster-plan.ts';
 import { keysSecretOf } from '../plan/secrets.ts';
 import { type Authority, keyKind } from './authority.ts';
-import { regionalSecret } from './regional-secret.ts';
+import { regionalSecret } from './secrets.ts';
 
 const dayHours = 24;
 const validHours = 365 * dayHours;
@@ -40,9 +40,7 @@ export class NodeKeys extends ComponentResource {
     this.registerOutputs();
   }
 
-  /**
-   * Returns the content of the secret, in the format that node/src/integrations/google/secrets/key-payload.ts parses.
-   */
+  /** Returns the content of the secret, as JSON that `parseKeyPayload` accepts on the node. */
   #payload(name: string, { node, ipAddresses }: NodeKeysArgs, authority: Authority): Output<string> {
     const parent = { parent: this };
     const { privateKeyPem } = new PrivateKey(name, keyKind, parent);

@@ -1,10 +1,9 @@
 import { cloudInit } from '../boot/cloud-init.ts';
 import { credentialsMount, syncSettings } from '../boot/credentials.ts';
 import { asLines, machineSettings } from '../boot/settings.ts';
-import { Firewall } from '../components/firewall.ts';
-import { Founding, foundersObject } from '../components/founding.ts';
+import { Firewall, Network } from '../components/network.ts';
+import { Founding, foundersObject } from '../components/buckets.ts';
 import { ImageReaders } from '../components/image-readers.ts';
-import { Network } from '../components/network.ts';
 import { NodeAddresses } from '../components/node-addresses.ts';
 import { NodeVm } from '../components/node-vm.ts';
 import { type GceRuntime, maxRunSecs } from '../plan/runtime.ts';

@@ -2,7 +2,7 @@ import { strict as assert } from 'node:assert';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { CloudStatus } from '../../../infra/src/cloud/status/status.ts';
+import type { CloudStatus } from '../../../infra/src/cloud/status.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';

@@ -1,6 +1,6 @@
 import { strict as assert } from 'node:assert';
 import { join } from 'node:path';
-import type { CloudStatus } from '../../../infra/src/cloud/status/status.ts';
+import type { CloudStatus } from '../../../infra/src/cloud/status.ts';
 import type { StackOutputs } from '../../../infra/src/outputs.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';

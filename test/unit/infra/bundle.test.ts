@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { closureOf } from '../../../infra/src/bundle/lock-closure.ts';
+import { closureOf } from '../../../infra/src/bundle/files.ts';
 import { tarOf } from '../../../infra/src/bundle/tar.ts';
 
 describe('closureOf', () => {

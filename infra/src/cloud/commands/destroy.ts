@@ -1,6 +1,5 @@
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import type { CloudCommand } from '../command.ts';
-import { requireConfirmation } from '../confirm.ts';
+import { type CloudCommand, requireConfirmation } from '../command.ts';
 import { describeChanges } from '../engine/events.ts';
 import { describeRemains, doomedStack, isFree, tearDown } from '../teardown.ts';
 

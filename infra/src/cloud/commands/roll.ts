@@ -1,8 +1,7 @@
 import type { ClusterHealth } from '../../../../node/src/server/api/health.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
-import { type CloudCommand, type CloudContext, numberOf } from '../command.ts';
-import { requireConfirmation } from '../confirm.ts';
+import { type CloudCommand, type CloudContext, numberOf, requireConfirmation } from '../command.ts';
 import { locationOf, deployedStack } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
 import { askCluster, isActive } from '../tunnel/cluster-report.ts';

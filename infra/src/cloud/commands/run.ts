@@ -5,8 +5,7 @@ import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { bucketOf, type StackOutputs } from '../../outputs.ts';
-import { type CloudCommand, type CloudContext, type CommandOptions, textsOf } from '../command.ts';
-import { requireConfirmation } from '../confirm.ts';
+import { type CloudCommand, type CloudContext, type CommandOptions, textsOf, requireConfirmation } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
 import { allowedMsOf, type AwaitedResult, awaitResult, teardownMsOf } from '../results.ts';

@@ -6,8 +6,7 @@ import { type Machine, mayBeRunning } from '../google/compute.ts';
 import type { Inventory } from '../google/inventory.ts';
 import { askCluster } from '../tunnel/cluster-report.ts';
 import { readResult, resultNames } from '../results.ts';
-import { joinStatus, type StatusSources } from '../status/status.ts';
-import { statusLines } from '../status/text.ts';
+import { joinStatus, type StatusSources, statusLines } from '../status.ts';
 
 /** Shows what Compute Engine, the buckets and the cluster itself report about a stack. */
 export const status: CloudCommand = {

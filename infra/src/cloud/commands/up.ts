@@ -3,8 +3,13 @@ import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
 import { planCluster } from '../../plan/cluster-plan.ts';
-import { type CloudCommand, type CloudContext, type CommandOptions, numberOf } from '../command.ts';
-import { requireConfirmation } from '../confirm.ts';
+import {
+  type CloudCommand,
+  type CloudContext,
+  type CommandOptions,
+  numberOf,
+  requireConfirmation,
+} from '../command.ts';
 import { locationOf, deployedStack, machinesOf, outputsIfReadable } from '../deployed.ts';
 import { describeChanges } from '../engine/events.ts';
 import { CloudFailure } from '../failure.ts';

@@ -5,12 +5,12 @@ import type { CloudContext } from '../command.ts';
 import type { Machine } from '../google/compute.ts';
 import type { Inventory } from '../google/inventory.ts';
 import type { Printer } from '../printer.ts';
-import { checkApis, neededApis } from './apis.ts';
 import { type Finding, missing, ok, unknown } from './finding.ts';
 import { checkPolicies, constraintNames } from './policies.ts';
 import { checkQuotas, quotaNeedsOf } from './quotas.ts';
 import { checkRoles, rolesOf } from './rights.ts';
 import { isErrorResponse } from '../google/requests.ts';
+import { apisOf, firstApis } from '../../plan/apis.ts';
 
 /** Checks the two logins on this machine: gcloud has its own, and everything else uses Application Default Credentials. */
 export async function localFindings({ facts, tunnels }: CloudContext): Promise<Record<'gcloud' | 'login', Finding>> {
@@ -50,6 +50,29 @@ export async function examineProject(
     ...checkPolicies(config, new Map(policies)),
   ];
   return { findings, areQuotasChecked: quotas.every((finding) => finding.state !== 'unknown') };
+}
+
+const full = (names: readonly string[]): readonly string[] => names.map((name) => `${name}.googleapis.com`);
+
+/** All APIs that a stack needs, including those that a user has to enable. */
+export const neededApis = (kind: StackConfig['runtime']['kind']): readonly string[] =>
+  full([...firstApis, ...apisOf(kind)]);
+
+/** Reports the APIs that the user has to enable as missing. `up` enables the others itself. Pure. */
+export function checkApis({ project, runtime }: StackConfig, enabled: readonly string[] | null): Finding {
+  const enable = (names: readonly string[]): string => `gcloud services enable ${names.join(' ')} --project=${project}`;
+  if (enabled === null) return unknown('APIs', 'cannot tell which are enabled', enable(full(firstApis)));
+  const on = new Set(enabled);
+  const first = full(firstApis).filter((name) => !on.has(name));
+  if (first.length > 0)
+    return missing(
+      'APIs',
+      `enable ${first.join(', ')} first; tutti cloud up cannot enable the others without it`,
+      enable(first),
+    );
+  const later = full(apisOf(runtime.kind)).filter((name) => !on.has(name));
+  if (later.length === 0) return ok('APIs', `all ${neededApis(runtime.kind).length} are enabled`);
+  return ok('APIs', `tutti cloud up will enable ${later.join(', ')}`);
 }
 
 const cloudRunQuotas = (project: string): Finding =>

@@ -2,7 +2,6 @@ import type { StackConfig } from '../../config/schema.ts';
 import { schedulerRegionOf } from '../../plan/regions.ts';
 import type { OrganizationPolicy } from '../google/project.ts';
 import { type Finding, missing, ok, unknown } from './finding.ts';
-import { covers, type Match } from './locations.ts';
 
 type Rules = OrganizationPolicy['rules'];
 
@@ -113,4 +112,35 @@ export function checkPolicies(
       : [missing(what, `${name}: ${why}`, `gcloud org-policies reset ${name} --project=${project}`)];
   });
   return found.length > 0 ? found : [ok(what, 'none blocks the stack')];
+}
+
+/** `perhaps`: only Google knows the members of the group. */
+type Match = boolean | 'perhaps';
+
+/** Groups that contain every location whose name begins with one of these words. */
+const continents: Readonly<Record<string, readonly string[]>> = {
+  us: ['us'],
+  northamerica: ['northamerica', 'us'],
+  southamerica: ['southamerica'],
+  europe: ['europe', 'eu'],
+  asia: ['asia'],
+  australia: ['australia'],
+};
+
+/**
+ * Whether one of the values of `gcp.resourceLocations` covers a region or a multi-region. A value is a location, or a
+ * group such as "in:europe-west1-locations" or "in:eu-locations". Pure.
+ */
+function covers(values: readonly string[], location: string): Match {
+  const matches = values.map((value) => matchOf(value.toLowerCase().replace(/^(is|in):/, ''), location.toLowerCase()));
+  return matches.includes(true) || (matches.includes('perhaps') && 'perhaps');
+}
+
+function matchOf(value: string, location: string): Match {
+  const group = /^(.+)-locations$/.exec(value)?.[1];
+  if (group === undefined || group === location || /\d$/.test(group)) return (group ?? value) === location;
+  const [continent = ''] = location.split('-');
+  // Not every region in Europe is in the European Union.
+  if (group === 'eu') return continent === 'europe' && 'perhaps';
+  return continents[group]?.includes(continent) ?? 'perhaps';
 }

@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type KeyAndCertificate, makeAuthority } from './certificates.ts';
+import { replaceFile } from '../../../../node/src/lib/files/replace-file.ts';
 
 /** The steps that replace an authority. After each one, all nodes must load their new keys before the next. */
 export const authoritySteps = ['add', 'switch', 'drop'] as const;
@@ -65,8 +66,7 @@ function problemOf(step: AuthorityStep, hasNext: boolean, hasPrevious: boolean):
 
 /** Writes key and certificate to one file, so that neither can exist without the other. */
 function save(file: string, { key, certificate }: KeyAndCertificate): void {
-  writeFileSync(`${file}.new`, key + certificate, { mode: 0o600 });
-  renameSync(`${file}.new`, file);
+  replaceFile(file, key + certificate, 0o600);
 }
 
 function read(file: string): KeyAndCertificate {

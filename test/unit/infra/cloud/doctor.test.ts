@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { doctor } from '../../../../infra/src/cloud/commands/doctor.ts';
-import { checkApis, neededApis } from '../../../../infra/src/cloud/doctor/apis.ts';
+import { checkApis, neededApis } from '../../../../infra/src/cloud/doctor/examine.ts';
 import type { Finding } from '../../../../infra/src/cloud/doctor/finding.ts';
 import { checkPolicies } from '../../../../infra/src/cloud/doctor/policies.ts';
 import { checkQuotas, quotaNeedsOf } from '../../../../infra/src/cloud/doctor/quotas.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { keys } from '../../../../infra/src/cloud/commands/keys.ts';
 import type { StackOutputs } from '../../../../infra/src/outputs.ts';
-import { parseKeyPayload } from '../../../../node/src/integrations/google/secrets/key-payload.ts';
+import { parseKeyPayload } from '../../../../node/src/integrations/google/secrets/sync.ts';
 import { fakeContext, type FakeContext } from '../../../support/cloud/fake-context.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';
 

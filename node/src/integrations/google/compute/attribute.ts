@@ -1,19 +1,22 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import { fetchProblem } from '../request.ts';
+import type { Backoff } from '../../../lib/async/backoff.ts';
+import type { Clock } from '../../../lib/clock.ts';
+import { startPolling } from '../../../lib/async/polling.ts';
 
 /** Google limits a value to 256 KiB. */
 const maxBytes = 256 * 1024;
 const flavor = 'Google';
 
 /** The value of an attribute of this machine at one moment. */
-export interface Attribute {
+interface Attribute {
   /** Null: the machine has no such attribute. */
   readonly text: string | null;
   /** Identifies this value in a request that waits for a different one. Null: waiting is not possible. */
   readonly etag: string | null;
 }
 
-export interface AttributeQuestion {
+interface AttributeQuestion {
   readonly name: string;
   /** Waits until the value has changed or `seconds` have passed. Null: answers at once. */
   readonly wait: { readonly etag: string; readonly seconds: number } | null;
@@ -26,7 +29,7 @@ export interface AttributeQuestion {
  * Reads an attribute of this machine from the metadata server of Compute Engine at `host`
  * (cloud.google.com/compute/docs/metadata/querying-metadata). Rejects with METADATA_FAILED.
  */
-export async function readAttribute(host: string, question: AttributeQuestion): Promise<Attribute> {
+async function readAttribute(host: string, question: AttributeQuestion): Promise<Attribute> {
   const { name, wait, timeoutMs } = question;
   const inTime = AbortSignal.timeout(timeoutMs);
   const signal = AbortSignal.any([inTime, question.signal]);
@@ -52,4 +55,54 @@ export async function readAttribute(host: string, question: AttributeQuestion): 
   if (response.status !== 200) return fail(`it answered ${response.status}`);
   if (text.length > maxBytes) return fail(`the value is larger than ${maxBytes} bytes`);
   return { text, etag: response.headers.get('etag') };
+}
+
+/** How long the server may hold back an answer, and so how late the client notices that the server is gone. */
+const waitSecs = 20;
+/** Time for the answer to arrive. */
+const slackMs = 5_000;
+/** The least time between the starts of two requests, whatever the server answers. */
+const minGapMs = 250;
+/** The pause while the attribute does not exist, because the server cannot wait for it to appear. */
+const missingGapMs = 2_000;
+/** Short, because the server runs on this machine and serves only this machine. */
+const backoff: Backoff = { firstMs: 500, maxMs: 5_000 };
+
+/** A value is fresh for this long. After that the server has missed two answers, and the value may have changed. */
+export const attributeLastsMs = 2 * (waitSecs * 1000 + slackMs);
+
+export interface WatchAttributeOptions {
+  readonly host: string;
+  readonly name: string;
+  /** Called after every answer, even with an unchanged value. Null: there is no such attribute. */
+  readonly onValue: (text: string | null) => void;
+  /** Called after each failure, before the retry. The last known value may still be right. */
+  readonly onFailure: (error: TuttiError) => void;
+  readonly clock: Clock;
+  /** In [0, 1). */
+  readonly random: () => number;
+}
+
+/** Reads the attribute, and then waits for one change after the other. Returns the function that stops it. */
+export function watchAttribute({ host, name, onValue, onFailure, clock, random }: WatchAttributeOptions): () => void {
+  let known: string | null = null;
+  return startPolling({
+    request: (signal) => {
+      const wait = known === null ? null : { etag: known, seconds: waitSecs };
+      return readAttribute(host, { name, wait, timeoutMs: (wait?.seconds ?? 0) * 1000 + slackMs, signal });
+    },
+    onAnswer: ({ text, etag }) => {
+      known = etag;
+      onValue(text);
+      return etag === null ? missingGapMs : minGapMs;
+    },
+    onFailure: (error) => {
+      // The next request reads the value at once instead of waiting for a change.
+      known = null;
+      onFailure(error);
+    },
+    backoff,
+    clock,
+    random,
+  });
 }

@@ -1,4 +1,4 @@
-import { attributeLastsMs, watchAttribute } from '../../../integrations/google/compute/watch.ts';
+import { attributeLastsMs, watchAttribute } from '../../../integrations/google/compute/attribute.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { ListedMember, MemberList, MemberListOptions } from './member-list.ts';

@@ -1,10 +1,13 @@
-import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
-import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
-import type { Machine } from '../google/compute.ts';
-import type { Inventory } from '../google/inventory.ts';
-import type { StoredObject } from '../google/storage.ts';
-import { isResultOf } from '../results.ts';
-import type { ClusterReport } from '../tunnel/cluster-report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
+import type { NodeOutputs, StackOutputs } from '../outputs.ts';
+import type { Machine } from './google/compute.ts';
+import type { Inventory } from './google/inventory.ts';
+import type { StoredObject } from './google/storage.ts';
+import { isResultOf } from './results.ts';
+import type { ClusterReport } from './tunnel/cluster-report.ts';
+import { describeProgress } from '../../../node/src/cli/terminal/progress-line.ts';
+import { mapTexts, visibleText } from '../../../node/src/lib/escape/terminal.ts';
+import type { Printer } from './printer.ts';
 
 /** What Compute Engine, the buckets and, if it can be reached, the cluster report about a stack. */
 export interface StatusSources {
@@ -156,4 +159,33 @@ function memberStatus({ id }: NodeOutputs, report: ClusterReport | null): Pick<N
   const member = report.health.members.find((one) => one.id === id);
   if (member === undefined) return { inCluster: 'not met', reason: null };
   return { inCluster: member.connected ? 'connected' : 'not connected', reason: member.reason };
+}
+
+/** Formats a status for people. */
+export function statusLines(given: CloudStatus, paint: Printer['paint']): readonly string[] {
+  const status = mapTexts(given, visibleText);
+  const { cluster, nodes, plan, results, run, unknown } = status;
+  const width = (of: (node: NodeStatus) => string): number => Math.max(...nodes.map((node) => of(node).length));
+  const [ids, zones, states] = [width(({ id }) => id), width(({ zone }) => zone), width(({ machine }) => machine)];
+  const row = (node: NodeStatus): string =>
+    [
+      `  ${node.id.padEnd(ids)}`,
+      node.zone.padEnd(zones),
+      paint(node.machine === 'RUNNING' ? 'green' : 'red', node.machine.padEnd(states)),
+      [node.inCluster, node.reason, node.remark].filter((text) => text !== null).join('; '),
+    ]
+      .join('  ')
+      .trimEnd();
+  const standing = cluster === null ? '' : cluster.formed ? paint('green', 'formed') : paint('yellow', 'not formed');
+  return [
+    `stack    ${status.stack} in ${status.project}`,
+    cluster === null
+      ? `cluster  ${paint('yellow', 'unknown')}: ${unknown ?? ''}`
+      : `cluster  ${standing}, leader ${cluster.leader ?? 'unknown'}, term ${cluster.term}, as reported by ${cluster.asked}`,
+    ...nodes.map(row),
+    ...(cluster?.problems ?? []).map((problem) => `  problem at ${problem}`),
+    ...(cluster === null ? [] : [`run      ${run === null ? 'none yet' : `${run.runId}: ${describeProgress(run)}`}`]),
+    `plan     ${plan === null ? 'none; to upload one: tutti cloud upload PLAN' : `${plan.submission}, uploaded ${plan.updated}, ${plan.hasResult ? 'result available' : 'no result yet'}`}`,
+    `results  ${results.count} in ${results.bucket}${results.newest === null ? '' : `; newest: ${results.newest.name} (${results.newest.verdict})`}`,
+  ];
 }
