@@ -153,7 +153,7 @@ export default defineConfig({
         'node/src/load/plan/{build,files,grpc,kinds,rules,schema,template,values,yaml}/**',
         'node/src/load/result/{build,schema}/**',
         'node/src/report/*.ts',
-        'node/src/report/{capacity,compare,content,html,markdown,metrics,tables,text}/**',
+        'node/src/report/{capacity,compare,content,html,kinds,markdown,metrics,tables,text}/**',
         'infra/src/config/**',
         'infra/src/plan/**',
         'infra/src/boot/**',

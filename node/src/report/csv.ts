@@ -2,11 +2,12 @@ import { csvLine } from '../lib/escape/csv.ts';
 import { errorCategories } from '../load/measure/measurements.ts';
 import { phases } from '../load/measure/phases.ts';
 import { requestRateOf } from '../load/result/rates.ts';
-import type { Breakdown, Features, Percentiles, RunReport, StepReport } from '../load/result/schema/report.ts';
+import type { Breakdown, Features, Percentiles, RunReport, StepReport, Period } from '../load/result/schema/report.ts';
 import { headlineOf } from '../load/judge/findings/headline.ts';
 import { stalledMs } from '../load/judge/findings/stalls.ts';
 import { groupsOf, stepsOf } from '../load/result/steps.ts';
-import { requestsOfRegion, requestsOfRun } from './tables/tables.ts';
+import { kinds } from './kinds/kinds.ts';
+import { requestsOfRegion, requestsOfRun } from './tables/requests.ts';
 
 const times = ['min', 'mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 const firstColumns = ['run_id', 'scope', 'region', 'scenario', 'step', 'from_ms', 'to_ms', 'requests', 'failed'];
@@ -14,18 +15,14 @@ const firstColumns = ['run_id', 'scope', 'region', 'scenario', 'step', 'from_ms'
 /** How every such file begins, after a byte-order mark if it has one. */
 export const csvStart = csvLine(firstColumns);
 
-interface CsvRow extends Breakdown, Features {
+interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response'>> {
   readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group';
-  readonly events?: number;
-  readonly openWebSockets?: number;
   readonly outcome?: string;
   readonly heldPerSecond?: number;
   readonly stalledMs?: number;
   readonly region?: string;
   readonly scenario?: string;
   readonly name?: string;
-  readonly fromMs?: number;
-  readonly toMs?: number;
   readonly requests: number;
   readonly failed: number;
   readonly errors: StepReport['errors'];
@@ -42,6 +39,14 @@ const timeColumns = (name: string, timesOf: (row: CsvRow) => Percentiles | undef
     `${name}_${time}_ms`,
     (row) => (timesOf(row)?.count ? rounded(timesOf(row)?.[time]) : null),
   ]);
+
+const kindColumns = kinds
+  .flatMap(({ csvColumns }) => csvColumns)
+  .flatMap((column): readonly LaterColumn[] =>
+    'times' in column ? timeColumns(column.name, column.times) : [[column.name, (row) => rounded(column.value(row))]],
+  );
+/** The kinds had this many columns when the capacity search added its column. Newer columns must follow that column. */
+const heldPosition = 16;
 
 const firstCauses = errorCategories.slice(0, errorCategories.indexOf('local_error') + 1);
 const laterCauses = errorCategories.slice(firstCauses.length);
@@ -61,19 +66,7 @@ const laterColumns: readonly LaterColumn[] = [
   ]),
   ['stalled_ms', (row, { rules }) => rules && rounded(row.stalledMs)],
   ...laterCauses.map((cause): LaterColumn => [cause, ({ errors }) => errors[cause] ?? 0]),
-  ['retries', ({ retries }) => retries?.requests],
-  ['retried_steps', ({ retries }) => retries?.steps],
-  ['http1_responses', ({ httpVersions }) => httpVersions?.['1.1']],
-  ['http2_responses', ({ httpVersions }) => httpVersions?.['2']],
-  ['events', ({ stream, events }) => stream?.events ?? events],
-  ['stream_events_per_second', ({ stream }) => rounded(stream?.eventsPerSecond ?? undefined)],
-  ...timeColumns('first_event', ({ stream }) => stream?.firstEvent),
-  ...timeColumns('event_gap', ({ stream }) => stream?.eventGap),
-  ['messages_sent', ({ webSocket }) => webSocket?.messagesSent],
-  ['messages_received', ({ webSocket }) => webSocket?.messagesReceived],
-  ['messages_dropped', ({ webSocket }) => webSocket?.messagesDropped],
-  ['open_websockets', ({ openWebSockets }) => openWebSockets],
-  ['held_iterations_per_second', ({ heldPerSecond }) => rounded(heldPerSecond)],
+  ...kindColumns.toSpliced(heldPosition, 0, ['held_iterations_per_second', (row) => rounded(row.heldPerSecond)]),
 ];
 
 /** Renders one table with a row for the run and for each step, region, period and group (docs/reference/reports.md). */
@@ -149,4 +142,4 @@ function cellsOf(row: CsvRow, run: RunReport['run']): readonly (string | number 
   ];
 }
 
-const rounded = (value: number | undefined): number | null => (value === undefined ? null : Number(value.toFixed(3)));
+const rounded = (value: number | null | undefined): number | null => (value == null ? null : Number(value.toFixed(3)));

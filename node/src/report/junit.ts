@@ -7,17 +7,17 @@ import { formatCount, formatCounted } from '../lib/text/format-number.ts';
 import { bodiesNote } from './content/examples.ts';
 import { totalFailure } from '../load/judge/findings/failed-requests.ts';
 import { assertionLines, exampleLines } from './text/failure-sections.ts';
-import { featureLines } from './content/feature-text.ts';
 import { headlineOf, headlineText } from '../load/judge/findings/headline.ts';
 import { hookFacts, teardownFailure } from '../load/judge/findings/setup-teardown.ts';
-import { phaseText } from './content/phase-text.ts';
 import { caveatOf, describeActual } from '../load/judge/findings/thresholds.ts';
 import { attemptsOf, differingOutcomes, timeNotes, timesText } from '../load/result/times.ts';
 import { verdictText } from '../load/judge/findings/verdict-text.ts';
 import { isTotalFailure } from '../load/judge/total-failure.ts';
 import { exitCodeOf } from '../load/judge/exit-code.ts';
 import { planNameOf } from './content/summary.ts';
-import { problemsOf } from './tables/tables.ts';
+import { phaseText } from './content/phases.ts';
+import { kindsIn } from './kinds/kinds.ts';
+import { problemsOf } from './tables/run.ts';
 
 /** How every such file begins. */
 export const junitStart = '<?xml version="1.0" encoding="UTF-8"?>\n<!-- tutti.report/1 -->\n';
@@ -111,7 +111,7 @@ function stepCase(step: StepReport, report: RunReport): TestCase {
         ([outcome, times]) => `${formatCount(times.count)} ${outcome}: ${timesText(times)}`,
       ),
       ...phases.flatMap((phase) => (step.phases?.[phase] ? [phaseText(phase, step.phases[phase])] : [])),
-      ...featureLines(step),
+      ...kindsIn(step).flatMap(({ lines }) => lines(step)),
       ...problemsOf(step).map(({ cause, count, meaning }) => `${formatCount(count)} ${cause}: ${meaning}`),
       ...assertionLines(step, maxAssertions),
       ...exampleLines(step),

@@ -19,20 +19,14 @@ export const colors = {
 
 export type Color = keyof typeof colors;
 
-/** A series has the same colour in every run, on the page and in the HTML report. */
+/** Colours that several kinds of chart share, so that p95, for example, looks the same everywhere. */
 export const seriesColors = {
-  requests: 'blue',
   failed: 'red',
-  iterations: 'teal',
-  dropped: 'red',
-  waiting: 'orange',
   p50: 'blue',
   p95: 'violet',
   p99: 'orange',
   max: 'grey',
   stall: 'red',
-  events: 'violet',
-  webSockets: 'sky',
   before: 'grey',
   after: 'blue',
 } as const satisfies Record<string, Color>;

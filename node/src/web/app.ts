@@ -6,7 +6,6 @@ import { follow } from './connection/follow.ts';
 import { type Draft, emptyDraft, type Handover } from './connection/handover.ts';
 import { type AskForToken, call } from './connection/requests.ts';
 import { moveTo, saveDraft, saveToken } from './connection/tab-storage.ts';
-import { TokenNeeded } from './connection/token-needed.ts';
 import type { Controls } from './controls/controls.ts';
 import { TokenDialog, type TokenQuestion } from './controls/dialogs.ts';
 import { PlanForm } from './controls/plan-form.ts';
@@ -88,7 +87,17 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
       'main',
       { class: isStale ? 'stale' : '' },
       h(Banner, { alert }),
-      lock && h(TokenNeeded, { onEnter: () => setLock({ wasRefused: false, isAsking: true }) }),
+      lock &&
+        h(
+          'p',
+          { class: 'notice' },
+          h('span', null, 'You need the API token to see the runs of this node.'),
+          h(
+            'button',
+            { class: 'primary', onClick: () => setLock({ wasRefused: false, isAsking: true }) },
+            'Enter the token',
+          ),
+        ),
       view &&
         h(Notices, {
           arrival,

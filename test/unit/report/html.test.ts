@@ -2,7 +2,8 @@ import { selectAll } from 'css-select';
 import { DomUtils, parseDocument } from 'htmlparser2';
 import { expect, it } from 'vitest';
 import { renderAs } from '../../../node/src/report/render.ts';
-import { columnsOf, perSecond } from '../../../node/src/report/html/columns.ts';
+import { columnsOf, valueOver } from '../../../node/src/report/html/columns.ts';
+import { counted } from '../../../node/src/report/series.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { eventfulReport, largestReport, reports } from './reports.ts';
 
@@ -58,8 +59,9 @@ it('draws periods of different lengths at their rates, and joins none across a g
     toMs: to * 1_000,
     requests: 10 * (to - from),
   });
+  const rate = counted('Requests', 'all', 'blue', ({ requests }: ReturnType<typeof period>) => requests);
   const columns = columnsOf([period(0, 8), period(8, 9), period(9, 10), period(11, 12)], 4_000);
-  expect(columns.map((each) => [each.fromMs, each.toMs, perSecond(each, ({ requests }) => requests)])).toEqual([
+  expect(columns.map((each) => [each.fromMs, each.toMs, valueOver(each, rate)])).toEqual([
     [0, 8_000, 10],
     [8_000, 10_000, 10],
     [11_000, 12_000, 10],

@@ -5,11 +5,11 @@ import {
   binTicks,
   clockTime,
   humpsMs,
-  perSecond,
   placeLabels,
   pointsOf,
   shortMs,
-} from '../../../node/src/web/charts/series.ts';
+} from '../../../node/src/web/charts/plot-data.ts';
+import { perSecond } from '../../../node/src/report/series.ts';
 
 const period = (fromMs: number, toMs: number): Period => ({ fromMs, toMs }) as Period;
 

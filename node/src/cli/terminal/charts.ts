@@ -1,9 +1,10 @@
 import { binStartMs, type Bins, type RunPeriod } from '../../load/result/schema/report.ts';
 import { formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import { attemptsOf, isLowerBound } from '../../load/result/times.ts';
-import { perSecond, shortTime } from './progress-text.ts';
+import { shortTime } from './progress-text.ts';
 import { type Row, span, type Span, type Style } from './rows.ts';
 import type { Size } from './screen.ts';
+import { percentileSeries, series, type Series, valueIn } from '../../report/series.ts';
 
 /** Formats a response time for a narrow column: 12.3ms. */
 export const compactMs = (ms: number): string => formatMs(ms).replace(' ', '');
@@ -13,18 +14,17 @@ const growingBlocks = ' ▏▎▍▌▋▊▉█';
 /** Fits 99,999 and 99.9ms. */
 const scaleWidth = 6;
 
-interface Series {
+interface BarChart {
   readonly title: string;
-  readonly valueOf: (period: RunPeriod) => number;
+  readonly series: Series;
   readonly format: (value: number) => string;
-  readonly isLowerBound?: (period: RunPeriod) => boolean;
   /** Returns the style of a bar at this share of its height. */
   readonly styleOf: (period: RunPeriod, share: number, isLowest: boolean) => Style;
 }
 
-const rate: Series = {
+const rate: BarChart = {
   title: 'requests ended per second',
-  valueOf: (period) => perSecond(period.requests, period),
+  series: series.requests,
   format: (value) => (value < 99_999.5 ? formatRate(value) : `${formatCount(value / 1_000)}k`),
   styleOf: (period, share, isLowest) => {
     const { failed } = period;
@@ -33,11 +33,10 @@ const rate: Series = {
   },
 };
 
-const responseTime: Series = {
+const responseTime: BarChart = {
   title: 'response time, p99',
-  valueOf: ({ response }) => response.p99,
+  series: percentileSeries('p99'),
   format: compactMs,
-  isLowerBound: ({ response }) => isLowerBound(response, 'p99'),
   styleOf: ({ response }) => (isLowerBound(response, 'p99') ? 'red' : 'cyan'),
 };
 
@@ -63,19 +62,20 @@ export function timeCharts(
   return [...barChart(rate, periods, height), ...barChart(responseTime, periods, height), [span(axis, 'dim')]];
 }
 
-function barChart(series: Series, periods: readonly (RunPeriod | undefined)[], height: number): readonly Row[] {
-  const top = Math.max(0, ...periods.map((period) => (period === undefined ? 0 : series.valueOf(period))));
-  const isOpen = periods.some((period) => period && series.valueOf(period) === top && series.isLowerBound?.(period));
-  const topLabel = `${isOpen ? '≥' : ''}${series.format(top)}`.slice(-scaleWidth);
+function barChart(chart: BarChart, periods: readonly (RunPeriod | undefined)[], height: number): readonly Row[] {
+  const valueOf = (period: RunPeriod | undefined): number => (period && valueIn(period, chart.series)) ?? 0;
+  const top = Math.max(0, ...periods.map(valueOf));
+  const isBound = periods.some((period) => period && valueOf(period) === top && chart.series.isLowerBound?.(period));
+  const topLabel = `${isBound ? '≥' : ''}${chart.format(top)}`.slice(-scaleWidth);
   const cell = (period: RunPeriod | undefined, level: number): Span => {
     if (period === undefined) return span(' ');
-    const value = series.valueOf(period);
+    const value = valueOf(period);
     // An empty column would look like a fast or idle second.
     if (value === 0) return level === 0 && period.waiting > 0 ? span('×', 'red') : span(' ');
     const eighths = Math.max(1, Math.round((value / top) * height * 8));
     const filled = Math.min(8, eighths - level * 8);
     if (filled <= 0) return span(' ');
-    return span(risingBlocks[filled]!, series.styleOf(period, (level * 8 + filled / 2) / eighths, level === 0));
+    return span(risingBlocks[filled]!, chart.styleOf(period, (level * 8 + filled / 2) / eighths, level === 0));
   };
   const rows = Array.from({ length: height }, (_, index) => {
     const level = height - 1 - index;
@@ -83,7 +83,7 @@ function barChart(series: Series, periods: readonly (RunPeriod | undefined)[], h
     const scale = span(`${label.padStart(scaleWidth)}${label === '' ? '│' : '┤'}`, 'dim');
     return [scale, ...periods.map((period) => cell(period, level))];
   });
-  return [[span(series.title, 'bold')], ...rows];
+  return [[span(chart.title, 'bold')], ...rows];
 }
 
 /** Fits "< 99.9ms". */

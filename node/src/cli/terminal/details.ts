@@ -1,24 +1,25 @@
-import { featureTables } from '../../report/tables/feature-tables.ts';
 import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
 import type { NodeReport, RunReport, UsageReport } from '../../load/result/schema/report.ts';
-import { featureFacts } from '../../report/content/feature-text.ts';
-import { formatCount, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
+import { formatCount, formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
 import { headlineOf } from '../../load/judge/findings/headline.ts';
-import { alignColumns, wrap } from '../../report/text/layout.ts';
+import { wrap, toneColors } from '../../report/text/layout.ts';
 import { errorsByCount, meaningsIn } from '../../load/judge/findings/errors.ts';
-import { toneColors } from '../../report/text/render-report.ts';
 import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import { stepsOf } from '../../load/result/steps.ts';
-import { alignTable } from '../../report/text/table-lines.ts';
-import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
-import { compactTime, failedShare, type Times } from '../../load/result/times.ts';
-import { usageColumns } from '../../report/content/usage-text.ts';
+import { caveatOf } from '../../load/judge/findings/thresholds.ts';
+import { failedShare } from '../../load/result/times.ts';
 import { isDoubtful, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { clip } from '../../report/text/width.ts';
 import { compactMs } from './charts.ts';
-import { perSecond } from './progress-text.ts';
 import { type Row, span, type Style } from './rows.ts';
 import type { Size } from './screen.ts';
+import { featureTables, kindFacts } from '../../report/kinds/kinds.ts';
+import { causeTable, compactStepTable, liveSteps } from '../../report/tables/live.ts';
+import { nodeColumns } from '../../report/tables/run.ts';
+import { figure, type Row as TableRow, type Table, tableOf, text, titleColumn } from '../../report/tables/table.ts';
+import { usageColumns } from '../../report/tables/usage.ts';
+import { alignTable, colorOf, withoutMinorColumns } from '../../report/text/table.ts';
+import { thresholdLines } from '../../report/text/threshold-section.ts';
 
 /** A part of the view below the charts. The view shows as much of it as there is room for. */
 interface Section {
@@ -75,12 +76,13 @@ function shortened(rows: readonly Row[], room: number): readonly Row[] {
 const labelWidth = 8;
 const label = (name: string): Row => [span(name.padEnd(labelWidth), 'bold')];
 
-function table(
-  cells: readonly (readonly string[])[],
+/** Draws a table with bold headings. By default, each row has the colour of its tone. */
+function rowsOf<Item>(
+  table: Table<Item>,
   width: number,
-  styleOf: (index: number) => Style | undefined,
+  styleOf: (row: TableRow<Item>) => Style | undefined = colorOf,
 ): readonly Row[] {
-  return alignColumns(cells, width).map((line, index) => [span(line, index === 0 ? 'bold' : styleOf(index - 1))]);
+  return alignTable(table, width).map((line, at) => [span(line, at === 0 ? 'bold' : styleOf(table.rows[at - 1]!))]);
 }
 
 type Errors = RunReport['totals']['errors'];
@@ -92,10 +94,9 @@ function errors({ recent, failedRequests }: RunProgress, live: LiveRun | null): 
     .map(([cause, count]) => ({ cause, now: now[cause] ?? 0, all: Math.max(count, now[cause] ?? 0) }))
     .sort((one, other) => other.now - one.now);
   if (causes.length === 0) {
-    const text = failedRequests === 0 ? span('none', 'dim') : span(`${formatCount(failedRequests)} in the whole run`);
-    return { brief: [[...label('errors'), text]], full: [] };
+    const total = failedRequests === 0 ? span('none', 'dim') : span(`${formatCount(failedRequests)} in the whole run`);
+    return { brief: [[...label('errors'), total]], full: [] };
   }
-  const styleOf = (index: number): Style | undefined => (causes[index]!.now > 0 ? 'red' : undefined);
   const listed = (counts: Errors): string =>
     errorsByCount(counts)
       .map(([cause, count]) => `${formatCount(count)} ${cause}`)
@@ -106,12 +107,14 @@ function errors({ recent, failedRequests }: RunProgress, live: LiveRun | null): 
     span(`; whole run ${live === null ? formatCount(failedRequests) : listed(live.report.totals.errors) || '-'}`),
   ];
   if (live === null) return { brief: [brief], full: [] };
-  const cells = causes.map(({ cause, now, all }) => [`  ${cause}`, formatCount(now), formatCount(all)]);
   const meanings: Readonly<Record<string, string | undefined>> = {
     ...meaningsIn(live.report),
     ...live.report.totals.errorReasons,
   };
-  const full = table([['errors', 'now', 'whole run'], ...cells], Infinity, styleOf).map((row, index) =>
+  const counts = rowsOf(causeTable('Errors', causes, 'Now'), Infinity, ({ item }) =>
+    item.now > 0 ? 'red' : undefined,
+  );
+  const full = counts.map((row, index) =>
     index === 0 ? row : [...row, span(`  ${meanings[causes[index - 1]!.cause] ?? ''}`, 'dim')],
   );
   return { brief: [brief], full };
@@ -139,43 +142,40 @@ function nodes({ state, nodes, nodesFiring }: RunProgress, live: LiveRun | null,
   const isOut = (each: NodeReport): boolean =>
     each.state === 'lost' ||
     (each.state === 'running' && (out.has(each.node) || all.findLast(({ node }) => node === each.node) !== each));
-  const cells = (each: NodeReport): readonly string[] => [
-    `  ${each.node}`,
-    clip(each.region, maxRegionWidth),
-    formatCount(each.books.fired),
-    formatCount(each.books.failed),
-    formatRunTime(each.countedMs),
-    isOut(each) ? 'NOT SENDING' : each.state,
-  ];
-  const head = ['nodes', 'region', 'started', 'failed', 'measured', 'state'];
-  return {
-    brief: [brief],
-    full: table([head, ...all.map(cells)], width, (at) => (isOut(all[at]!) ? 'red' : undefined)),
-  };
+  const table = tableOf('Nodes', all, [
+    { ...nodeColumns.node, title: 'Nodes' },
+    text('Region', ({ region }) => clip(region, maxRegionWidth)),
+    { ...nodeColumns.fired, title: 'Started' },
+    nodeColumns.failed,
+    nodeColumns.measured,
+    text('State', (each) => (isOut(each) ? 'NOT SENDING' : each.state), {
+      tone: (each) => (isOut(each) ? 'bad' : null),
+    }),
+  ]);
+  return { brief: [brief], full: rowsOf(table, width) };
 }
 
 /** Shows the last second of each node, the busiest first. */
 function usage({ nodes }: RunReport, width: number): Section {
   const busyShare = ({ cpuMs, elapsedMs }: UsageReport): number => cpuMs / Math.max(1, elapsedMs);
   const all = nodes
-    .flatMap(({ node, recentUsage }) => (recentUsage === undefined ? [] : [{ node, now: recentUsage }]))
-    .sort((one, other) => busyShare(other.now) - busyShare(one.now));
-  if (all.length === 0) return { brief: [], full: [] };
-  const cells = all.map(({ node, now }) => [
-    `  ${node}`,
-    usageColumns.Processor(now),
-    compactMs(now.loopDelay.mean),
-    compactMs(now.loopDelay.max),
-    formatCount(now.connections.mostOpen),
+    .flatMap(({ node, recentUsage }) => (recentUsage === undefined ? [] : [{ ...recentUsage, title: node }]))
+    .sort((one, other) => busyShare(other) - busyShare(one));
+  const [busiest] = all;
+  if (busiest === undefined) return { brief: [], full: [] };
+  const table = tableOf('Usage', all, [
+    titleColumn('Usage'),
+    { ...usageColumns.processor, tone: ({ saturatedMs }) => (saturatedMs > 0 ? 'warning' : null) },
+    figure('Loop delay', ({ loopDelay }) => compactMs(loopDelay.mean)),
+    figure('Max', ({ loopDelay }) => compactMs(loopDelay.max)),
+    figure('Connections', usageColumns.mostOpen.cell),
   ]);
-  const styleOf = (at: number): Style | undefined => (all[at]!.now.saturatedMs > 0 ? 'yellow' : undefined);
-  const { node, now } = all[0]!;
-  const figures = `processor ${usageColumns.Processor(now)}, loop delay ${compactMs(now.loopDelay.mean)}`;
-  const rest = all.length > 1 ? ` (busiest: ${node})` : `, ${formatCounted(now.connections.mostOpen, 'connection')}`;
-  const head = ['usage', 'processor', 'loop delay', 'max', 'connections'];
+  const figures = `processor ${usageColumns.processor.cell(busiest)}, loop delay ${compactMs(busiest.loopDelay.mean)}`;
+  const rest =
+    all.length > 1 ? ` (busiest: ${busiest.title})` : `, ${formatCounted(busiest.connections.mostOpen, 'connection')}`;
   return {
-    brief: [[...label('usage'), span(figures + rest, styleOf(0))]],
-    full: all.length > 1 ? table([head, ...cells], width, styleOf) : [],
+    brief: [[...label('usage'), span(figures + rest, colorOf(table.rows[0]!))]],
+    full: all.length > 1 ? rowsOf(table, width) : [],
   };
 }
 
@@ -190,8 +190,8 @@ function failingStep({ report, recentSteps }: LiveRun, width: number): Section {
   const { step, now } = worst;
   const count = now.failed > 0 ? `${failedShare(now)} now` : `${formatCount(step.failed)} earlier`;
   const rest = `: ${count}${others.length === 0 ? '' : `, and ${formatCounted(others.length, 'more step')}`}`;
-  const text = clip(step.title, width - labelWidth - rest.length) + rest;
-  return { brief: [[...label('failed'), span(text, now.failed > 0 ? 'red' : undefined)]], full: [] };
+  const line = clip(step.title, width - labelWidth - rest.length) + rest;
+  return { brief: [[...label('failed'), span(line, now.failed > 0 ? 'red' : undefined)]], full: [] };
 }
 
 const maxReasonsShown = 3;
@@ -202,14 +202,11 @@ function verdict(report: RunReport, width: number): Section {
   const { outcome, reason, tone } = headlineOf(report);
   const { title, reasons } = verdictText(report);
   const { thresholds = [] } = report;
-  const values = alignColumns(
-    thresholds.map((each) => [`  ${outcomeOf(each)}`, describeActual(each)]),
-    Infinity,
-  );
+  const lines = thresholdLines(thresholds);
   const judged = thresholds.map((each, at) => {
     const caveat = caveatOf(each);
     const style = each.passed === false ? 'red' : caveat === null ? undefined : 'yellow';
-    return [span(`${values[at]!}  ${each.text}${caveat === null ? '' : `, ${caveat}`}`, style)];
+    return [span(`${lines[at]!}${caveat === null ? '' : `, ${caveat}`}`, style)];
   });
   const failed = judged.filter((_, at) => thresholds[at]!.passed === false).slice(0, maxFailedThresholdsShown);
   const why = reasons.slice(0, maxReasonsShown).flatMap((each) => wrap(`  - ${each}`, width, '    '));
@@ -220,11 +217,11 @@ function verdict(report: RunReport, width: number): Section {
   return { brief: [head, ...failed, ...doubt], full: judged.length > failed.length ? [head, ...judged, ...doubt] : [] };
 }
 
-/** Groups, retries, streams and WebSockets, over the whole run. */
+/** Shows the groups, and what each kind of step has measured, over the whole run. */
 function features(report: RunReport, width: number): Section {
-  const facts = featureFacts(report).map(([name, text]) => [span(`${name} `, 'bold'), span(text)]);
+  const facts = kindFacts(report).map(([name, fact]) => [span(`${name} `, 'bold'), span(fact)]);
   const tables = featureTables(report).flatMap((each) =>
-    alignTable(each.table, width).map((line, index) => [span(line, index === 0 ? 'bold' : undefined)]),
+    rowsOf(withoutMinorColumns(each, width), width, () => undefined),
   );
   return { brief: [], full: [...facts, ...tables] };
 }
@@ -233,43 +230,11 @@ const maxEventsShown = 4;
 
 function events(report: RunReport): Section {
   const latest = eventsOf(report).slice(-maxEventsShown).reverse();
-  const rows = latest.map(({ atMs, text }) => [span(`  at ${formatRunTime(atMs)}: ${text}`)]);
+  const rows = latest.map((event) => [span(`  at ${formatRunTime(event.atMs)}: ${event.text}`)]);
   return { brief: [], full: rows.length === 0 ? [] : [[span('latest events', 'bold')], ...rows] };
 }
 
-/** Narrower tables show only the figures of now. */
-const minWidthForWholeRun = 100;
-
-function steps({ report, recentSteps }: LiveRun, width: number): Section {
-  const all = report.scenarios.flatMap((scenario, at) =>
-    scenario.steps.map((step, index) => ({
-      name: report.scenarios.length > 1 ? `${scenario.name}: ${step.name}` : step.name,
-      step,
-      now: recentSteps[at]?.[index] ?? null,
-    })),
-  );
-  if (all.length < 2) return { brief: [], full: [] };
-  const times = (response?: Times): readonly string[] => [compactTime(response, 'p50'), compactTime(response, 'p99')];
-  const isWide = width >= minWidthForWholeRun;
-  const cells = all.map(({ name, step, now }) => [
-    `  ${name}`,
-    ...(now === null
-      ? ['-', '-', '-']
-      : [`${formatRate(perSecond(now.requests, now))}/s`, formatCount(now.waiting), failedShare(now)]),
-    ...times(now?.response),
-    ...(isWide ? [formatCount(step.requests), failedShare(step), ...times(step.response)] : []),
-  ]);
-  const head = [
-    'steps',
-    'now',
-    'waiting',
-    'failed',
-    'p50',
-    'p99',
-    ...(isWide ? ['   whole run', 'failed', 'p50', 'p99'] : []),
-  ];
-  return {
-    brief: [],
-    full: table([head, ...cells], width, (at) => ((all[at]!.now?.failed ?? 0) > 0 ? 'red' : undefined)),
-  };
+function steps(live: LiveRun, width: number): Section {
+  const all = liveSteps(live);
+  return { brief: [], full: all.length < 2 ? [] : rowsOf(compactStepTable(all), width) };
 }

@@ -1,6 +1,5 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import type { LiveRun, RecentFigures, RunProgress } from '../../load/result/progress.ts';
-import type { Period } from '../../load/result/schema/report.ts';
 import { formatCount, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
@@ -8,6 +7,7 @@ import { silentSteps } from '../../report/content/silent-steps.ts';
 import { thresholdFailure } from '../../load/judge/findings/thresholds.ts';
 import { formatBound, formatTime, type TimeName } from '../../load/result/times.ts';
 import { isDoubtful, verdictText } from '../../load/judge/findings/verdict-text.ts';
+import { perSecond } from '../../report/series.ts';
 
 /** The progress of a run in words, for the plain line and for the view. */
 
@@ -38,9 +38,6 @@ export function timeText({ elapsedMs, durationMs, iterations, plannedIterations 
     return iterationsText(iterations.answered + iterations.failed, plannedIterations);
   return `${formatRunTime(Math.min(elapsedMs, durationMs))} of ${shortTime(durationMs)}`;
 }
-
-export const perSecond = (count: number, { fromMs, toMs }: Period): number =>
-  toMs > fromMs ? (count * 1_000) / (toMs - fromMs) : 0;
 
 /** Returns what the user must see at once, or null. */
 export function alarmText(progress: RunProgress): string | null {

@@ -8,9 +8,10 @@ import { attemptsOf, compactTime } from '../../load/result/times.ts';
 import { clip } from '../../report/text/width.ts';
 import { histograms, timeCharts } from './charts.ts';
 import { details, leastDetailsHeight } from './details.ts';
-import { alarmText, drainingText, hasStarted, perSecond, shortTime, timeText, wholeRunTime } from './progress-text.ts';
+import { alarmText, drainingText, hasStarted, shortTime, timeText, wholeRunTime } from './progress-text.ts';
 import { paint, type Row, rowWidth, sideBySide, span, type Span } from './rows.ts';
 import type { Size } from './screen.ts';
+import { perSecond } from '../../report/series.ts';
 
 export interface ViewInput {
   readonly progress: RunProgress;

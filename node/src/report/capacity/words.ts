@@ -1,11 +1,11 @@
 import { shortName } from '../../load/plan/values/units.ts';
-import { figures, type Table, texts } from '../tables/tables.ts';
 import { formatRunTime, formatShare } from '../../lib/text/format-number.ts';
 import type { Headline } from '../../load/judge/findings/headline.ts';
 import { ratesText, shortRate } from '../../load/judge/findings/held-text.ts';
 import { formatTime } from '../../load/result/times.ts';
 import type { Capacity, SearchRun } from '../../load/judge/capacity/capacity.ts';
 import { decisiveRuns } from '../../load/judge/capacity/search.ts';
+import { figure, type Table, tableOf, text, type Tone } from '../tables/table.ts';
 
 /** A search in the words that the terminal, HTML and Markdown share. The caller escapes them for its medium. */
 
@@ -82,26 +82,22 @@ export function resultText({ purpose, result }: SearchRun): string {
 }
 
 /** Returns a row for each rate that was tested. */
-export function rateTable({ runs }: Capacity): Table {
-  return {
-    columns: [
-      ...figures('Iterations/s', 'Requests/s', 'p50', 'p95', 'p99', 'Failed', 'Time'),
-      ...texts('Result', 'Why'),
-    ],
-    rows: decisiveRuns(runs).map((run) => ({
-      cells: [
-        shortRate(run.ratePerSecond),
-        shortRate(run.requestsPerSecond),
-        ...(['p50', 'p95', 'p99'] as const).map((name) => formatTime(run.response, name)),
-        formatShare(run.failedShare, 1),
-        formatRunTime(run.sentMs),
-        resultText(run),
-        run.reason ?? '',
-      ],
-      ...(run.result !== 'held' && { badColumn: 7, isWarning: run.result !== 'failed' }),
-      ...(run.result === 'held' && run.purpose === 'confirm' && { goodColumn: 7 }),
-    })),
-  };
+export function rateTable({ runs }: Capacity): Table<SearchRun> {
+  return tableOf('Rates', decisiveRuns(runs), [
+    figure('Iterations/s', (run) => shortRate(run.ratePerSecond)),
+    figure('Requests/s', (run) => shortRate(run.requestsPerSecond)),
+    ...(['p50', 'p95', 'p99'] as const).map((name) => figure(name, (run: SearchRun) => formatTime(run.response, name))),
+    figure('Failed', (run) => formatShare(run.failedShare, 1)),
+    figure('Time', (run) => formatRunTime(run.sentMs)),
+    text('Result', resultText, { tone: toneOf }),
+    // A terminal has no room for this column, and the progress has already said why each run failed.
+    text('Why', (run) => run.reason ?? '', { minWidth: Infinity }),
+  ]);
+}
+
+function toneOf({ result, purpose }: SearchRun): Tone {
+  if (result === 'held') return purpose === 'confirm' ? 'good' : null;
+  return result === 'failed' ? 'bad' : 'warning';
 }
 
 export function ruleNote({ thresholds }: Capacity): string {

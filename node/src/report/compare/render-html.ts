@@ -5,7 +5,6 @@ import { highest, linearScale, logScale } from '../html/scales.ts';
 import { note, table } from '../html/table.ts';
 import { seriesColors } from '../series-colors.ts';
 import { capitalized, formatMs, formatShare } from '../../lib/text/format-number.ts';
-import { headlineText } from '../../load/judge/findings/headline.ts';
 import type { ComparedStep, Comparison } from '../../load/judge/compare/comparison.ts';
 import { distributionsOf } from '../../load/judge/compare/distributions.ts';
 import { sides } from '../../load/judge/compare/obstacles.ts';
@@ -28,28 +27,25 @@ const maxSteps = 100;
 
 /** Renders a comparison as one page that needs no scripts and no other files. */
 export function renderComparisonHtml(comparison: Comparison): string {
-  const headline = headlineOfComparison(comparison);
   const steps = notableChanges(comparison, maxSteps);
   const facts = [
     ...sides.map((side) => [capitalized(side), runText(comparison[side])] as const),
     ...(comparison.after.target === undefined ? [] : [['Target', comparison.after.target] as const]),
   ];
-  const body = markup`<header>
-<p class="note">Comparison of two load tests</p>
-<h1>${titleOf(comparison)}</h1>
-<dl class="facts">${facts.map(([label, value]) => markup`<div><dt>${label}</dt><dd>${value}</dd></div>`)}</dl>
-</header>
-<main>
-<div class="verdict ${headline.tone}"><h2>${headlineText(headline)}</h2>
-${headline.notes.map((each) => markup`<p>${capitalized(each)}.</p>`)}<p class="note">${methodNote}</p></div>
-${steps.map(section)}${leftOutNote(comparison, steps.length).map(note)}</main>
-<footer>Made by tutti</footer>`;
-  return comparisonHtmlStart + documentOf(`${titleOf(comparison)} · ${headline.outcome}`, body);
+  const document = documentOf({
+    caption: 'Comparison of two load tests',
+    title: titleOf(comparison),
+    facts,
+    headline: headlineOfComparison(comparison),
+    explanation: markup`<p class="note">${methodNote}</p>`,
+    content: [steps.map(section), leftOutNote(comparison, steps.length).map(note)],
+  });
+  return comparisonHtmlStart + document;
 }
 
 function section(step: ComparedStep): Markup {
   return markup`<section><h2>${step.title}</h2>
-<div class="compared">${table(step.title, stepTable(step))}${distributionChart(step)}</div></section>\n`;
+<div class="compared">${table(stepTable(step))}${distributionChart(step)}</div></section>\n`;
 }
 
 /** Draws both distributions over each other, as shares, so that runs of different length line up. */
@@ -61,34 +57,22 @@ function distributionChart(step: ComparedStep): Markup | null {
     highest(bins.flatMap(({ before, after }) => [before, after])) * 100,
     (value) => `${Number(value.toPrecision(3))} %`,
   );
+  const shapes = sides.map((side) => {
+    const shares = bins.map((bin) => ({ ...bin, value: bin[side] * 100 }));
+    return area(shares, x, y, seriesColors[side]);
+  });
+  const marks = sides.flatMap((side) => {
+    const value = step.p95[side];
+    const tip = `p95 ${side}: ${valueText(step.p95, 'p95', side)}`;
+    return value === null ? [] : [{ value, label: 'p95', tip, color: seriesColors[side] }];
+  });
   return chart({
     title: 'Share of responses by response time',
     x,
     y,
     legend: sides.map((side) => ({ name: side, color: seriesColors[side] })),
-    shapes: sides.map((side) =>
-      area(
-        bins.map((bin) => ({ ...bin, value: bin[side] * 100 })),
-        x,
-        y,
-        seriesColors[side],
-      ),
-    ),
-    marks: sides
-      .flatMap((side) => {
-        const value = step.p95[side];
-        return value === null
-          ? []
-          : [
-              {
-                value,
-                label: 'p95',
-                tip: `p95 ${side}: ${valueText(step.p95, 'p95', side)}`,
-                color: seriesColors[side],
-              },
-            ];
-      })
-      .sort((one, other) => one.value - other.value),
+    shapes,
+    marks: marks.sort((one, other) => one.value - other.value),
     tips: bins.map(({ fromMs, toMs, before, after }) => ({
       from: fromMs,
       to: toMs,

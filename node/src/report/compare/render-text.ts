@@ -1,9 +1,20 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import { alignColumns, colorsFor, wrap } from '../text/layout.ts';
-import { type TextOptions, toneColors } from '../text/render-report.ts';
+import { colorsFor, wrap, headlineLines, joinSections } from '../text/layout.ts';
+import type { TextOptions } from '../text/render-report.ts';
 import { clip } from '../text/width.ts';
 import type { Comparison } from '../../load/judge/compare/comparison.ts';
-import { headlineOfComparison, leftOutNote, methodNote, notableChanges, runText, stepTable, titleOf } from './words.ts';
+import {
+  headlineOfComparison,
+  leftOutNote,
+  methodNote,
+  notableChanges,
+  runText,
+  titleOf,
+  figureColumns,
+  figureRows,
+} from './words.ts';
+import { tableOf, titleColumn } from '../tables/table.ts';
+import { tableLines } from '../text/table.ts';
 
 const maxSteps = 30;
 
@@ -11,32 +22,23 @@ const maxSteps = 30;
 export function renderComparisonText(given: Comparison, { color, width }: TextOptions): string {
   const comparison = mapTexts(given, visibleText);
   const colors = colorsFor(color);
-  const steps = notableChanges(comparison, maxSteps).map((step) => ({ title: step.title, ...stepTable(step) }));
-  const headings = steps[0]?.columns.map(({ title }, at) => (at === 0 ? '' : title.toLowerCase())) ?? [];
-  const cells = steps.flatMap(({ rows }) => rows.map(({ cells: [name = '', ...rest] }) => [`  ${name}`, ...rest]));
-  const [head = '', ...lines] = alignColumns([headings, ...cells], width);
-  const table = steps.flatMap(({ title, rows }) => [
-    colors.bold(clip(title, width)),
-    ...rows.map(({ badColumn, goodColumn }) => {
-      const line = lines.shift()!;
-      return badColumn ? colors.red(line) : goodColumn ? colors.green(line) : line;
-    }),
+  const steps = notableChanges(comparison, maxSteps);
+  // All steps share one table, so that their columns line up.
+  const columns = figureColumns.with(0, titleColumn(''));
+  const [head = '', ...lines] = tableLines(tableOf('Steps', steps.flatMap(figureRows), columns), colors, width);
+  const table = steps.flatMap((step) => [
+    colors.bold(clip(step.title, width)),
+    ...lines.splice(0, figureRows(step).length),
   ]);
-  const { outcome, reason, tone, notes } = headlineOfComparison(comparison);
-  const paint = colors[toneColors[tone] ?? 'bold'];
   const isJudged = comparison.outcome !== 'notComparable' && comparison.outcome !== 'notJudged';
-  const sections = [
+  return joinSections([
     [
       colors.bold(clip(titleOf(comparison), width)),
       ...wrap(`before  ${runText(comparison.before)}`, width, ' '.repeat(8)),
       ...wrap(`after   ${runText(comparison.after)}`, width, ' '.repeat(8)),
     ],
-    steps.length === 0 ? [] : [colors.bold(head), ...table, ...leftOutNote(comparison, steps.length)],
+    steps.length === 0 ? [] : [head, ...table, ...leftOutNote(comparison, steps.length)],
     isJudged ? wrap(methodNote, width, '').map(colors.dim) : [],
-    [
-      ...wrap(`${outcome.toUpperCase()}: ${reason}`, width, '  ').map((line) => colors.bold(paint(line))),
-      ...notes.flatMap((note) => wrap(note, width, '  ')),
-    ],
-  ];
-  return sections.flatMap((section) => (section.length === 0 ? [] : [section.join('\n')])).join('\n\n');
+    headlineLines(headlineOfComparison(comparison), colors, width),
+  ]);
 }

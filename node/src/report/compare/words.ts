@@ -1,5 +1,4 @@
 import { shortName } from '../../load/plan/values/units.ts';
-import { figures, type Row, type Table, texts } from '../tables/tables.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import type { Headline } from '../../load/judge/findings/headline.ts';
@@ -12,6 +11,7 @@ import {
   type ComparedStep,
   type Comparison,
 } from '../../load/judge/compare/comparison.ts';
+import { type Column, figure as figureColumn, type Table, tableOf, titleColumn, type Tone } from '../tables/table.ts';
 
 /** The words and tables of a comparison that all its formats share. The caller escapes them for its medium. */
 
@@ -126,42 +126,48 @@ function rangeText({ interval, judgement }: Change, figure: ComparedFigure): str
   return `${percent(low, '')} to ${percent(high, unitOf(figure))}`;
 }
 
-function rowOf(change: Change, figure: ComparedFigure): Row {
-  const { judgement } = change;
-  return {
-    cells: [
-      figure,
-      valueText(change, figure, 'before'),
-      valueText(change, figure, 'after'),
-      change.change === null ? '-' : percent(change.change, unitOf(figure)),
-      rangeText(change, figure),
-      judgement === null ? 'not judged' : judgementWords[judgement],
-    ],
-    ...(judgement === 'worse' && { badColumn: 5 }),
-    ...(judgement === 'better' && { goodColumn: 5 }),
-  };
+/** A figure of a step, formatted for its row. */
+interface FigureRow {
+  readonly title: string;
+  readonly before: string;
+  readonly after: string;
+  readonly change: string;
+  readonly range: string;
+  readonly judgement: string;
+  readonly tone: Tone;
 }
 
-/** Returns a row for each figure of a step. Failures are left out if neither run had any. */
-export function stepTable(step: ComparedStep): Table {
-  const { before, after } = step.requestsPerSecond;
+/** Returns a row for each figure of a step. The failures are omitted if neither run had any. */
+export function figureRows(step: ComparedStep): readonly FigureRow[] {
   const shown = comparedFigures.filter((figure) => figure !== 'failed' || step.failed.before || step.failed.after);
-  const rates = [
-    'per s',
-    formatRate(before),
-    formatRate(after),
-    before > 0 && !step.ratesNotComparable ? percent(after / before - 1) : '-',
-    '',
-    step.ratesNotComparable ? 'not compared' : '',
-  ];
-  return {
-    columns: [...texts('Figure'), ...figures('Before', 'After', 'Change', 'Range', 'Judgement')].map((column) => ({
-      ...column,
-      isKey: column.title === 'Change' || column.title === 'Judgement',
-    })),
-    rows: [...shown.map((figure) => rowOf(step[figure], figure)), { cells: rates }],
-  };
+  const rows = shown.map((figure): FigureRow => {
+    const { change, judgement } = step[figure];
+    return {
+      title: figure,
+      before: valueText(step[figure], figure, 'before'),
+      after: valueText(step[figure], figure, 'after'),
+      change: change === null ? '-' : percent(change, unitOf(figure)),
+      range: rangeText(step[figure], figure),
+      judgement: judgement === null ? 'not judged' : judgementWords[judgement],
+      tone: judgement === 'worse' ? 'bad' : judgement === 'better' ? 'good' : null,
+    };
+  });
+  const { before, after } = step.requestsPerSecond;
+  const rates = { title: 'per s', before: formatRate(before), after: formatRate(after), range: '', tone: null };
+  const change = before > 0 && !step.ratesNotComparable ? percent(after / before - 1) : '-';
+  return [...rows, { ...rates, change, judgement: step.ratesNotComparable ? 'not compared' : '' }];
 }
+
+export const figureColumns: readonly Column<FigureRow>[] = [
+  titleColumn('Figure'),
+  figureColumn('Before', (row) => row.before),
+  figureColumn('After', (row) => row.after),
+  figureColumn('Change', (row) => row.change, { isKey: true }),
+  figureColumn('Range', (row) => row.range),
+  figureColumn('Judgement', (row) => row.judgement, { isKey: true, tone: (row) => row.tone }),
+];
+
+export const stepTable = (step: ComparedStep): Table => tableOf(step.title, figureRows(step), figureColumns);
 
 /** Chooses the steps that got worse, then those that got better, then by p95. They stay in the order of the plan. */
 export function notableChanges({ steps }: Comparison, count: number): readonly ComparedStep[] {

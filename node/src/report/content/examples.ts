@@ -28,7 +28,7 @@ export const exampleTime = ({ ms, unanswered }: RequestExample): string => forma
 export function exampleResult({ grpcStatus, error, ...example }: RequestExample): string {
   const status = grpcStatus ?? example.status;
   const parts = [...(status === undefined ? [] : [`status ${status}`]), ...(error === undefined ? [] : [error])];
-  // A WebSocket message has no status.
+  // A step that receives a message on an open connection has no status.
   return parts.join(', ') || (example.unanswered ? 'unanswered' : 'answered');
 }
 

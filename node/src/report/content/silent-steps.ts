@@ -2,6 +2,7 @@ import type { LiveRun } from '../../load/result/progress.ts';
 import type { Period, StepReport } from '../../load/result/schema/report.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import { hasAnswers } from '../../load/result/times.ts';
+import { liveSteps } from '../tables/live.ts';
 
 /** A step that got no response in the last seconds, although one is overdue. */
 export interface SilentStep {
@@ -23,25 +24,19 @@ const minTimesUsual = 1.5;
  * Returns the steps that get no response, the one with the most waiting requests first. The figures of the whole run hide
  * them as long as other steps get responses. The caller escapes the names for its medium.
  */
-export function silentSteps({
-  report: { scenarios },
-  recentSteps,
-}: Pick<LiveRun, 'report' | 'recentSteps'>): readonly SilentStep[] {
-  const silent = scenarios.flatMap((scenario, at) =>
-    scenario.steps.flatMap((step, index) => {
-      const recent = recentSteps[at]?.[index] ?? null;
-      if (recent === null) return [];
-      const { fromMs, toMs, waiting } = recent;
-      if (waiting === 0 || toMs - fromMs < minPeriodMs || isAnswered(recent) || !isOverdue(recent, step)) return [];
-      const name = scenarios.length > 1 ? `${scenario.name}: ${step.name}` : step.name;
-      const text = `no response in the last ${(toMs - fromMs) / 1_000} s, ${formatCounted(waiting, 'request')} waiting`;
-      return [{ name, waiting, text }];
-    }),
-  );
+export function silentSteps(run: Pick<LiveRun, 'report' | 'recentSteps'>): readonly SilentStep[] {
+  const silent = liveSteps(run).flatMap((step) => {
+    const { title: name, recent } = step;
+    if (recent === null) return [];
+    const { fromMs, toMs, waiting } = recent;
+    if (waiting === 0 || toMs - fromMs < minPeriodMs || isAnswered(recent) || !isOverdue(recent, step)) return [];
+    const text = `no response in the last ${(toMs - fromMs) / 1_000} s, ${formatCounted(waiting, 'request')} waiting`;
+    return [{ name, waiting, text }];
+  });
   return silent.sort((one, other) => other.waiting - one.waiting);
 }
 
-/** A stream answers with its events, and a step that sends a WebSocket message succeeds without a time. */
+/** A step shows that it is alive by a response, by an event of its stream, or by a success that has no response time. */
 const isAnswered = ({ response, events = 0, requests, failed, notBuilt = 0 }: Period): boolean =>
   hasAnswers(response) || events > 0 || requests + notBuilt > failed;
 

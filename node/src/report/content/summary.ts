@@ -1,11 +1,12 @@
 import { shortName } from '../../load/plan/values/units.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { featureFacts } from './feature-text.ts';
 import { capitalized, formatCount, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import { hookFacts } from '../../load/judge/findings/setup-teardown.ts';
 import { attemptsOf, formatTime } from '../../load/result/times.ts';
-import { connectionsText } from './usage-text.ts';
 import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
+import type { Fact } from '../kinds/kind.ts';
+import { kindFacts } from '../kinds/kinds.ts';
+import { connectionsText } from '../tables/usage.ts';
 
 export const planNameOf = ({ run }: RunReport): string => shortName(run.planName) ?? 'Unnamed plan';
 
@@ -14,7 +15,7 @@ export const titleOf = (report: RunReport): string =>
   shortName(report.run.planName ?? report.run.target ?? null) ?? planNameOf(report);
 
 /** Lists what identifies the run, as labels and values. */
-export function factsOf(report: RunReport): readonly (readonly [label: string, value: string])[] {
+export function factsOf(report: RunReport): readonly Fact[] {
   const { run, nodes, totals } = report;
   const nodeCount = new Set(nodes.map(({ node }) => node)).size;
   return Object.entries({
@@ -27,7 +28,7 @@ export function factsOf(report: RunReport): readonly (readonly [label: string, v
     Nodes: nodeCount === 0 ? null : formatCount(nodeCount),
     Connections: totals.connections === undefined ? null : connectionsText(totals.connections),
     ...Object.fromEntries(
-      [...hookFacts(report), ...featureFacts(report)].map(([label, text]) => [capitalized(label), text]),
+      [...hookFacts(report), ...kindFacts(report)].map(([label, text]) => [capitalized(label), text]),
     ),
   }).filter((fact): fact is [string, string] => fact[1] !== null);
 }

@@ -1,7 +1,7 @@
 import { type Markup, markup, type MarkupPart } from '../../lib/escape/markup.ts';
 import type { Moment } from '../content/story.ts';
 import { formatRunTime } from '../../lib/text/format-number.ts';
-import type { Span } from './columns.ts';
+import type { Span } from '../series.ts';
 import type { Scale } from './scales.ts';
 import { type Color, colors, seriesColors } from '../series-colors.ts';
 
@@ -55,19 +55,8 @@ export interface Chart {
 
 const maxLabelsOnPhone = 6;
 
-export function chart({
-  title,
-  note,
-  x,
-  y,
-  shapes,
-  legend = [],
-  marks,
-  tips = [],
-  isSmall,
-  loadEndMs,
-  stalls = [],
-}: Chart): Markup {
+export function chart(given: Chart): Markup {
+  const { title, note, x, y, shapes, legend = [], marks, tips = [], isSmall, loadEndMs, stalls = [] } = given;
   const loadEnd = loadEndMs === undefined ? size : xOf(x, loadEndMs);
   const afterLoad =
     loadEnd === size ? null : markup`<rect x="${loadEnd}" width="${size - loadEnd}" height="${size}" opacity=".12"/>`;
@@ -156,8 +145,12 @@ export function line(points: readonly Point[], x: Scale, y: Scale, color: Color)
     const end = joins(point, points[index + 1]) ? '' : `H${xOf(x, point.toMs)}`;
     return `${start} ${xOf(x, (point.fromMs + point.toMs) / 2)} ${height}${end}`;
   });
-  return markup`<path ${painted(color)} d="${path.join('')}" fill="none" stroke="currentColor" stroke-width="1.6" stroke-linejoin="round" stroke-linecap="round" vector-effect="non-scaling-stroke"/>`;
+  return stroke(path.join(''), color);
 }
+
+/** Draws an SVG path whose width in pixels stays the same when the chart is stretched. */
+export const stroke = (path: string, color: Color, width = 1.6): Markup =>
+  markup`<path ${painted(color)} d="${path}" fill="none" stroke="currentColor" stroke-width="${width}" stroke-linejoin="round" stroke-linecap="round" vector-effect="non-scaling-stroke"/>`;
 
 /** Draws adjacent bins as one translucent shape with an outline, so that several can lie over each other. */
 export function area(bins: readonly (Span & { readonly value: number })[], x: Scale, y: Scale, color: Color): Markup {

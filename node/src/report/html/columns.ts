@@ -1,7 +1,5 @@
-export interface Span {
-  readonly fromMs: number;
-  readonly toMs: number;
-}
+import { perSecond, type Series, type Span } from '../series.ts';
+import { highest } from './scales.ts';
 
 /** Adjacent periods that a chart draws as one. */
 export interface Column<Part extends Span> extends Span {
@@ -24,12 +22,17 @@ export function columnsOf<Part extends Span>(periods: readonly Part[], minWidthM
   return columns;
 }
 
-/** Returns the rate of something that each period counts. */
-export function perSecond<Part extends Span>(column: Column<Part>, count: (part: Part) => number): number {
-  return (column.parts.reduce((sum, part) => sum + count(part), 0) * 1_000) / (column.toMs - column.fromMs);
-}
-
-/** Returns the average over time of a level, such as the requests that are waiting. */
-export function average<Part extends Span>(column: Column<Part>, level: (part: Part) => number): number {
-  return perSecond(column, (part) => (level(part) * (part.toMs - part.fromMs)) / 1_000);
+/** Returns the value of a series over all periods of a column, or null if none of them has a measurement. */
+export function valueOver<Part extends Span>(column: Column<Part>, { unit, measure }: Series<Part>): number | null {
+  const values = column.parts.flatMap((part) => {
+    const value = measure(part);
+    if (value === null) return [];
+    // A level is weighted by the length of its period, which gives its average over time.
+    return [unit === 'level' ? (value * (part.toMs - part.fromMs)) / 1_000 : value];
+  });
+  if (values.length === 0) return null;
+  // Percentiles cannot be averaged, so the column shows the highest.
+  if (unit === 'time') return highest(values);
+  const sum = values.reduce((all, value) => all + value, 0);
+  return perSecond(sum, column);
 }

@@ -1,23 +1,47 @@
-import { type Markup, markup } from '../../lib/escape/markup.ts';
+import { markup, type MarkupPart } from '../../lib/escape/markup.ts';
 import { style } from './style.ts';
+import { capitalized } from '../../lib/text/format-number.ts';
+import { type Headline, headlineText } from '../../load/judge/findings/headline.ts';
+import type { Fact } from '../kinds/kind.ts';
 
 /** The page needs nothing but itself, so browsers are told to load and run nothing. */
 const contentPolicy =
   "default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'";
 
-/** Returns a page with its style, without the line of the document type. */
-export function documentOf(title: string, body: Markup): string {
+export interface Page {
+  /** What the page is, such as "Load test report". */
+  readonly caption: string;
+  readonly title: string;
+  readonly facts: readonly Fact[];
+  readonly headline: Headline;
+  /** Follows the notes of the headline, in the same box. */
+  readonly explanation: MarkupPart;
+  readonly content: MarkupPart;
+  readonly footer?: string;
+}
+
+/** Returns a whole HTML document with its style sheet. The caller adds the doctype. */
+export function documentOf({ caption, title, facts, headline, explanation, content, footer = '' }: Page): string {
   return markup`<html lang="en">
 <head>
 <meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="${contentPolicy}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${title} · tutti</title>
+<title>${title} · ${headline.outcome} · tutti</title>
 <link rel="icon" href="data:,">
 <style>${style}</style>
 </head>
 <body>
-${body}
+<header>
+<p class="note">${caption}</p>
+<h1>${title}</h1>
+<dl class="facts">${facts.map(([label, value]) => markup`<div><dt>${label}</dt><dd>${value}</dd></div>`)}</dl>
+</header>
+<main>
+<div class="verdict ${headline.tone}"><h2>${headlineText(headline)}</h2>
+${headline.notes.map((note) => markup`<p>${capitalized(note)}.</p>`)}${explanation}</div>
+${content}</main>
+<footer>Made by tutti${footer}</footer>
 </body>
 </html>\n`.source;
 }

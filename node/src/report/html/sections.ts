@@ -1,46 +1,37 @@
 import { type Markup, markup, markupLines, type MarkupPart } from '../../lib/escape/markup.ts';
-import { exampleTable, phaseTable, slowestNote, slowestTable } from '../tables/detail-tables.ts';
-import { featureTables } from '../tables/feature-tables.ts';
 import type { ShownPlan } from '../formats.ts';
-import type { Moment } from '../content/story.ts';
-import {
-  accountingTable,
-  assertionTable,
-  errorTable,
-  nodeTable,
-  outcomeTable,
-  regionTable,
-  requestsOfRun,
-  requestTable,
-  scenarioTable,
-  statusTable,
-  type Table,
-  thresholdTable,
-  timeTable,
-  usageTable,
-} from '../tables/tables.ts';
-import type { Period, RunReport } from '../../load/result/schema/report.ts';
-import { bodiesNote } from '../content/examples.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatBytes, formatCount, formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
-import { type PhaseRow, phaseRows, phaseRowsOf, phasesNote } from '../content/phase-text.ts';
 import { notableSteps, stepsOf } from '../../load/result/steps.ts';
 import { firstRulesNote } from '../../load/result/times.ts';
-import { usageNote } from '../content/usage-text.ts';
 import { heatMap, histogramChart } from './distribution-charts.ts';
-import { phaseBars, phaseLegend } from './phase-bars.ts';
 import { note, table } from './table.ts';
 import {
   errorChart,
-  eventChart,
-  inFlightChart,
-  iterationChart,
+  lineChart,
   olderRateChart,
   requestChart,
   responseChart,
   responseSparkline,
   type TimeAxis,
-  webSocketChart,
 } from './time-charts.ts';
+import { phaseNames, type PhaseRow, phaseRows, phaseRowsOf, phaseSegments, phasesIn } from '../content/phases.ts';
+import { featureTables, kindsIn } from '../kinds/kinds.ts';
+import { series } from '../series.ts';
+import { phaseColors } from '../series-colors.ts';
+import { exampleTable, phaseTable } from '../tables/details.ts';
+import {
+  outcomeTable,
+  regionTable,
+  type RequestRow,
+  requestTable,
+  statusTable,
+  withTotal,
+} from '../tables/requests.ts';
+import { accountingTable, errorTable, nodeTable, scenarioTable, timeTable } from '../tables/run.ts';
+import type { Table } from '../tables/table.ts';
+import { usageTable } from '../tables/usage.ts';
+import { key, painted } from './chart.ts';
 
 /** The sections of the HTML report. Each returns null if it has nothing to show. */
 
@@ -51,13 +42,8 @@ const maxOpenDetails = 4;
 const maxDetailRows = 50;
 
 /** Returns a table under a heading of its own, or null if it has no rows. */
-function titled(title: string, content: Table): Markup | null {
-  return content.rows.length === 0
-    ? null
-    : markup`<h3>${title}</h3>${table(title, content, { maxRows: maxDetailRows })}`;
-}
-
-export const thresholds = (report: RunReport): Markup | null => table('Thresholds', thresholdTable(report));
+const titled = (content: Table): Markup | null =>
+  content.rows.length === 0 ? null : markup`<h3>${content.title}</h3>${table(content, { maxRows: maxDetailRows })}`;
 
 export function charts(report: RunReport, axis: TimeAxis): Markup | null {
   const { timeline, totals, firedPerSecond } = report;
@@ -70,45 +56,26 @@ export function charts(report: RunReport, axis: TimeAxis): Markup | null {
       : []),
     ...(axis.loadEndMs < axis.endMs ? ['In the grey time, the load had ended and the last iterations finished.'] : []),
   ];
+  const duringLoad = timeline.filter(({ fromMs }) => fromMs < axis.loadEndMs);
   const hasResponses = totals.response.count > 0;
   return markup`<div class="charts">${[
     requestChart(axis, timeline),
     hasResponses ? responseChart(axis, timeline) : null,
     totals.failedRequests > 0 ? errorChart(axis, timeline, totals.errors) : null,
     heatMap(axis, timeline),
-    iterationChart(axis, timeline),
-    inFlightChart(axis, timeline),
-    totals.stream ? eventChart(axis, timeline) : null,
-    totals.webSocket ? webSocketChart(axis, timeline) : null,
+    lineChart(axis, duringLoad, 'Iterations per second', [series.started], { optional: series.dropped }),
+    lineChart(axis, timeline, 'In flight', [series.waiting, series.inFlight]),
+    kindsIn(totals).map(({ chart }) => (chart ? lineChart(axis, timeline, chart.title, [chart.series]) : null)),
     totals.histogram === undefined ? null : histogramChart(totals.histogram, totals.response),
   ]}</div>\n${note(hints.length === 0 ? null : hints.join(' '))}`;
 }
 
-export function story(moments: readonly Moment[]): Markup | null {
-  const hasMarks = moments.some(({ mark }) => mark !== null);
-  return table('Story of the run', {
-    columns: [
-      ...(hasMarks ? [{ title: 'Mark', kind: 'figure' } as const] : []),
-      { title: 'Time', kind: 'figure' },
-      { title: 'What happened', kind: 'text' },
-    ],
-    rows: moments.map(({ mark, atMs, text }) => ({
-      cells: [...(hasMarks ? [String(mark ?? '')] : []), formatRunTime(atMs), text],
-    })),
-  });
-}
+const hasTimeline = ({ timeline = [] }: RequestRow): boolean => timeline.length > 0;
 
-interface OverTime {
-  readonly title: string;
-  readonly timeline?: readonly Period[] | undefined;
-}
+const trendsOf = (axis: TimeAxis, { rows }: Table<RequestRow>): readonly (Markup | null)[] =>
+  rows.map(({ item: { timeline } }) => (timeline === undefined ? null : responseSparkline(axis, timeline)));
 
-const hasTimeline = ({ timeline = [] }: OverTime): boolean => timeline.length > 0;
-
-const trendsOf = (axis: TimeAxis, all: readonly Pick<OverTime, 'timeline'>[]): readonly (Markup | null)[] =>
-  all.map(({ timeline }) => (timeline === undefined ? null : responseSparkline(axis, timeline)));
-
-function details(axis: TimeAxis, all: readonly OverTime[]): MarkupPart {
+function details(axis: TimeAxis, all: readonly RequestRow[]): MarkupPart {
   const small = { ...axis, isSmall: true };
   const open = all.length <= maxOpenDetails ? markup` open` : null;
   return all.map(
@@ -119,68 +86,64 @@ function details(axis: TimeAxis, all: readonly OverTime[]): MarkupPart {
 
 export function steps(report: RunReport, axis: TimeAxis): Markup {
   const all = stepsOf(report);
-  const hasTotal = all.length > 1;
-  const rows = hasTotal ? [...all, { title: 'All steps', ...requestsOfRun(report), timeline: report.timeline }] : all;
+  const requests = requestTable(report, 'Step', withTotal(report, all));
   const charted = all.filter(hasTimeline);
   const chosen = notableSteps(charted, maxDetails);
   const choice = `These ${maxDetails} steps failed most often or were the slowest. The JSON result has all of them over time.`;
   return markup`${[
-    table('Steps', requestTable(report, 'Step', rows), { maxRows: Infinity, hasTotal, trends: trendsOf(axis, rows) }),
-    featureTables(report).map((each) => markup`${titled(each.title, each.table)}${note(each.note)}`),
-    titled('Successful and failed requests', outcomeTable(report)),
+    table(requests, { maxRows: Infinity, hasTotal: all.length > 1, trends: trendsOf(axis, requests) }),
+    [...featureTables(report), outcomeTable(report)].map(titled),
     chosen.length === 0 ? null : markup`<h3>Steps over time</h3>`,
     note(chosen.length < charted.length ? choice : null),
     details(axis, chosen),
-    titled('Status codes', statusTable(report)),
-    markup`<h3>Duration of iterations</h3>`,
-    table('Scenarios', scenarioTable(report)),
-    markup`<h3>Response time and service time</h3>`,
-    table('Times of all requests', timeTable(report)),
-    note(
-      'Response time starts at the planned start of a request, so it includes any delay in sending. Service time starts when the request is sent.',
-    ),
+    titled(statusTable(report)),
+    markup`<h3>Duration of iterations</h3>${table(scenarioTable(report))}`,
+    markup`<h3>Response time and service time</h3>${table(timeTable(report))}`,
   ]}`;
 }
 
 export function regions(report: RunReport, axis: TimeAxis): Markup | null {
-  if (report.regions.length < 2) return null;
-  const all = report.regions.map(({ region, timeline }) => ({ title: region, timeline }));
-  const charted = all.filter(hasTimeline);
+  const requests = regionTable(report);
+  if (requests.rows.length === 0) return null;
+  const charted = requests.rows.map(({ item }) => item).filter(hasTimeline);
   return markup`${[
-    table('Regions', regionTable(report), { trends: trendsOf(axis, all) }),
+    table(requests, { trends: trendsOf(axis, requests) }),
     details(axis, charted.slice(0, maxDetails)),
     note(charted.length > maxDetails ? 'The JSON result has the other regions over time.' : null),
   ]}`;
 }
 
-const phaseChart = (label: string, rows: readonly PhaseRow[]): Markup | null =>
-  table(label, phaseTable(rows), { bars: phaseBars(rows) });
+/** Returns the table with a stacked bar in each row. All bars have the same scale. */
+function withBars(content: Table<PhaseRow>): Markup | null {
+  const longestMs = Math.max(...content.rows.map(({ item }) => item.totalMs));
+  const bars = content.rows.map(({ item }) => {
+    const segments = phaseSegments(item, longestMs).map(
+      ({ phase, x, width, text }) =>
+        markup`<rect ${painted(phaseColors[phase])} x="${x}" width="${width}" height="14" fill="currentColor"><title>${text}</title></rect>`,
+    );
+    return markup`<svg aria-hidden="true" width="100%" height="14">${segments}</svg>`;
+  });
+  return table({ ...content, note: null }, { bars });
+}
 
 export function phases(report: RunReport): Markup | null {
   const rows = phaseRowsOf(report, maxDetailRows);
   if (rows.length === 0) return null;
   const regions = (report.regions.length > 1 ? report.regions.slice(0, maxDetails) : []).map((each) => {
     const title = `Steps in region ${each.region}`;
-    const chart = phaseChart(title, phaseRows(notableSteps(stepsOf(each), maxDetails)));
+    const chart = withBars({ ...phaseTable(phaseRows(notableSteps(stepsOf(each), maxDetails))), title });
     return chart && markup`<details><summary>${title}</summary>${chart}</details>\n`;
   });
   const choice = stepsOf(report).length > maxDetailRows ? ` These are the ${maxDetailRows} slowest steps.` : '';
-  return markup`${phaseLegend(rows)}${phaseChart('Time by phase', rows)}${note(phasesNote + choice)}${regions}`;
-}
-
-export function slowest(report: RunReport): Markup | null {
-  const requests = table('Slowest requests', slowestTable(report));
-  return requests && markup`${requests}${note(slowestNote)}`;
+  const legend = phasesIn(rows).map((phase) => key(phaseNames[phase], phaseColors[phase]));
+  const all = phaseTable(rows);
+  return markup`<p class="legend">${legend}</p>${withBars(all)}${note(all.note! + choice)}${regions}`;
 }
 
 export function errors(report: RunReport): Markup | null {
-  const causes = table('Errors', errorTable(report));
-  return (
-    causes && markup`${causes}${titled('Examples of failed requests', exampleTable(report))}${note(bodiesNote(report))}`
-  );
+  const causes = table(errorTable(report));
+  return causes && markup`${causes}${titled(exampleTable(report))}`;
 }
-
-export const assertions = (report: RunReport): Markup | null => table('Failed assertions', assertionTable(report));
 
 export function nodes(report: RunReport): Markup | null {
   if (report.nodes.length === 0) return null;
@@ -191,8 +154,8 @@ export function nodes(report: RunReport): Markup | null {
       ),
     ),
   );
-  const usage = table('Usage', usageTable(report));
-  return markup`${table('Nodes', nodeTable(report))}${lostRows}${usage && markup`<h3>Usage</h3>${usage}${note(usageNote)}`}`;
+  const usage = table(usageTable(report));
+  return markup`${table(nodeTable(report))}${lostRows}${usage && markup`<h3>Usage</h3>${usage}`}`;
 }
 
 export function accounting(report: RunReport): Markup {
@@ -205,7 +168,7 @@ export function accounting(report: RunReport): Markup {
     ...(totals.redirects > 0 ? [`Redirects followed: ${formatCount(totals.redirects)}.`] : []),
     ...(totals.resent > 0 ? [`Requests sent again on a new connection: ${formatCount(totals.resent)}.`] : []),
   ];
-  return markup`${table('Accounting', accountingTable(report))}${note(sentences.join(' '))}${note(firstRulesNote(report))}`;
+  return markup`${table(accountingTable(report))}${note(sentences.join(' '))}${note(firstRulesNote(report))}`;
 }
 
 export function plan(shown: ShownPlan, { loadChanges }: RunReport): Markup {

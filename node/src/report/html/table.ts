@@ -1,6 +1,6 @@
 import { type Markup, markup } from '../../lib/escape/markup.ts';
-import type { Table } from '../tables/tables.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
+import type { Table, Tone } from '../tables/table.ts';
 
 export const note = (text: string | null): Markup | null =>
   text === null ? null : markup`<p class="note">${text}</p>\n`;
@@ -16,22 +16,19 @@ interface TableExtras {
 }
 
 /** Returns null if the table has no rows. */
-export function table(
-  label: string,
-  { columns, rows }: Table,
-  { maxRows = 200, hasTotal, trends = [], bars }: TableExtras = {},
-): Markup | null {
+export function table(content: Table, { maxRows = 200, hasTotal, trends = [], bars }: TableExtras = {}): Markup | null {
+  const { columns, rows } = content;
   if (rows.length === 0) return null;
   const hasTrends = trends.some((trend) => trend !== null);
   // A phone shows a copy of the key columns after the first one, and hides them in their usual place.
   const usual = [...columns.keys()].map((column) => ({ column, isCopy: false }));
   const copies = usual.filter(({ column }) => columns[column]!.isKey).map(({ column }) => ({ column, isCopy: true }));
   const places = usual.toSpliced(1, 0, ...copies);
-  const attributes = ({ column, isCopy }: (typeof places)[number], text: string, tone?: string): Markup | null => {
+  const attributes = ({ column, isCopy }: (typeof places)[number], text: string, tone?: Tone): Markup | null => {
     const { kind, isKey = false, isUnbroken = false } = columns[column]!;
     const names = [
       ...(kind === 'figure' ? ['n'] : text.length > 18 && !isUnbroken ? ['long'] : []),
-      ...(tone === undefined ? [] : [tone]),
+      ...(tone ? [tone] : []),
       ...(isKey ? [isCopy ? 'early' : 'minor'] : []),
     ];
     return names.length === 0 ? null : markup` class="${names.join(' ')}"${isCopy ? markup` hidden` : null}`;
@@ -41,14 +38,10 @@ export function table(
     return markup`<th${attributes(place, title)}>${title}</th>`;
   });
   if (bars) head.splice(1, 0, markup`<td></td>`);
-  const body = rows.slice(0, maxRows).map(({ cells, badColumn, goodColumn, isWarning }, index) => {
-    const toneOf = (column: number): string | undefined => {
-      if (column === badColumn) return isWarning ? 'warning' : 'bad';
-      return column === goodColumn ? 'good' : undefined;
-    };
+  const body = rows.slice(0, maxRows).map(({ cells, tones }, index) => {
     const data = places.map((place) => {
       const cell = cells[place.column]!;
-      return markup`<td${attributes(place, cell, toneOf(place.column))}>${cell}</td>`;
+      return markup`<td${attributes(place, cell, tones[place.column])}>${cell}</td>`;
     });
     if (bars) data.splice(1, 0, markup`<td class="bar">${bars[index]!}</td>`);
     const total = hasTotal === true && index === rows.length - 1 ? markup` class="total"` : null;
@@ -56,7 +49,7 @@ export function table(
   });
   const more = rows.length > maxRows ? `The JSON result has ${formatCount(rows.length - maxRows)} more.` : null;
   // A table that is wider than the screen scrolls, and the keyboard must be able to reach it.
-  return markup`<div class="table" tabindex="0" role="group" aria-label="${label}"><table>
+  return markup`<div class="table" tabindex="0" role="group" aria-label="${content.title}"><table>
 <thead><tr>${head}${hasTrends ? markup`<th class="n">p95 over time</th>` : null}</tr></thead>
-<tbody>${body}</tbody></table></div>\n${note(more)}`;
+<tbody>${body}</tbody></table></div>\n${note(more)}${note(content.note)}`;
 }

@@ -1,14 +1,15 @@
 import { markdownCell, markdownText } from '../../lib/escape/markdown.ts';
 import { clip } from '../../load/plan/values/units.ts';
-import { formatCount } from '../../lib/text/format-number.ts';
-import type { Table } from '../tables/tables.ts';
+import { formatCount, capitalized } from '../../lib/text/format-number.ts';
+import type { Headline } from '../../load/judge/findings/headline.ts';
+import type { Table } from '../tables/table.ts';
 
 /** GitHub accepts 65,536 characters in a comment. The rest is left for what a pipeline adds. */
 const maxBytes = 60_000;
 const maxRows = 64;
 const maxTextLength = 300;
 
-export const icons = { good: '✅', warning: '⚠️', bad: '❌', neutral: '⏳' } as const;
+const icons = { good: '✅', warning: '⚠️', bad: '❌', neutral: '⏳' } as const;
 
 /** Joins the blocks of a comment for a pull request, with as many rows in each table as let it fit into one. */
 export function commentOf(start: string, blocksOf: (rows: number) => readonly string[]): string {
@@ -20,14 +21,17 @@ export function commentOf(start: string, blocksOf: (rows: number) => readonly st
 
 export const inLine = (text: string): string => markdownText(clip(text, maxTextLength));
 
+export const headlineBlocks = (title: string, { outcome, reason, tone, notes }: Headline): readonly string[] => [
+  `## ${icons[tone]} ${outcome}: ${inLine(title)}`,
+  `**${inLine(reason)}**`,
+  ...notes.map((note) => inLine(`${capitalized(note)}.`)),
+];
+
 export const section = (title: string, blocks: readonly string[]): readonly string[] =>
   blocks.length === 0 ? [] : [`### ${title}`, ...blocks];
 
 export const folded = (title: string, blocks: readonly string[]): readonly string[] =>
   blocks.length === 0 ? [] : [`<details><summary>${title}</summary>`, ...blocks, '</details>'];
-
-export const noted = (blocks: readonly string[], note: string | null): readonly string[] =>
-  blocks.length === 0 || note === null ? blocks : [...blocks, note];
 
 const moreOf = (count: number): readonly string[] =>
   count > 0 ? [`The JSON result has ${formatCount(count)} more.`] : [];
@@ -38,15 +42,15 @@ export function listOf(items: readonly string[], most: number): readonly string[
   return [lines.join('\n'), ...moreOf(items.length - most)];
 }
 
-export function tableOf({ columns, rows }: Table, most = Infinity): readonly string[] {
+export function markdownTable({ columns, rows }: Table, most = Infinity): readonly string[] {
   if (rows.length === 0) return [];
   const lines = [
     columns.map(({ title }) => title),
     columns.map(({ kind }) => (kind === 'text' ? ':--' : '--:')),
-    ...rows.slice(0, most).map(({ cells, badColumn, goodColumn }) =>
+    ...rows.slice(0, most).map(({ cells, tones }) =>
       cells.map((cell, column) => {
         const text = columns[column]!.kind === 'text' ? markdownCell(clip(cell, maxTextLength)) : unbroken(cell);
-        return column === badColumn || column === goodColumn ? `**${text}**` : text;
+        return tones[column] === null ? text : `**${text}**`;
       }),
     ),
   ];

@@ -1,30 +1,19 @@
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { bodiesNote } from '../content/examples.ts';
-import { capitalized, formatCount, formatRunTime } from '../../lib/text/format-number.ts';
+import { formatCount, formatRunTime } from '../../lib/text/format-number.ts';
 import { headlineOf } from '../../load/judge/findings/headline.ts';
-import { phaseRowsOf, phasesNote } from '../content/phase-text.ts';
 import { notableSteps, stepsOf } from '../../load/result/steps.ts';
 import { timeNotes } from '../../load/result/times.ts';
 import { verdictText } from '../../load/judge/findings/verdict-text.ts';
-import { exampleTable, phaseTable, slowestTable } from '../tables/detail-tables.ts';
-import { featureTables } from '../tables/feature-tables.ts';
-import { commentOf, folded, icons, inLine, listOf, noted, section, tableOf } from './markdown-blocks.ts';
+import { commentOf, folded, headlineBlocks, inLine, listOf, markdownTable, section } from './markdown-blocks.ts';
 import { storyOf } from '../content/story.ts';
 import { factsOf, keyFigures, titleOf } from '../content/summary.ts';
-import {
-  accountingTable,
-  assertionTable,
-  errorTable,
-  nodeTable,
-  outcomeTable,
-  regionTable,
-  requestsOfRun,
-  requestTable,
-  statusTable,
-  type Table,
-  thresholdTable,
-  usageTable,
-} from '../tables/tables.ts';
+import { phaseRowsOf } from '../content/phases.ts';
+import { featureTables } from '../kinds/kinds.ts';
+import { assertionTable, exampleTable, phaseTable, slowestTable } from '../tables/details.ts';
+import { outcomeTable, regionTable, requestTable, statusTable, withTotal } from '../tables/requests.ts';
+import { accountingTable, errorTable, nodeTable, thresholdTable } from '../tables/run.ts';
+import { figure, type Table, tableOf } from '../tables/table.ts';
+import { usageTable } from '../tables/usage.ts';
 
 /** How every such file begins. A bot can find its earlier comment by this line. */
 export const markdownStart = '<!-- tutti.report/1 -->\n';
@@ -35,13 +24,10 @@ export function renderMarkdown(report: RunReport): string {
 }
 
 function head(report: RunReport, rows: number): readonly string[] {
-  const { outcome, reason, tone, notes } = headlineOf(report);
   const { sentence, reasons } = verdictText(report);
   const facts = factsOf(report).map(([label, value]) => `${label}: ${inLine(value)}`);
   return [
-    `## ${icons[tone]} ${outcome}: ${inLine(titleOf(report))}`,
-    `**${inLine(reason)}**`,
-    ...notes.map((note) => inLine(`${capitalized(note)}.`)),
+    ...headlineBlocks(titleOf(report), headlineOf(report)),
     `Measurement ${sentence}.`,
     ...listOf(reasons.map(inLine), rows),
     facts.join(' · '),
@@ -49,32 +35,30 @@ function head(report: RunReport, rows: number): readonly string[] {
 }
 
 function body(report: RunReport, rows: number): readonly string[] {
-  const table = (content: Table): readonly string[] => tableOf(content, rows);
-  if (report.verdict.kind === 'aborted') return folded('Accounting', tableOf(accountingTable(report)));
-  const figures = keyFigures(report);
+  const accounting = markdownTable(accountingTable(report));
+  if (report.verdict.kind === 'aborted') return folded('Accounting', accounting);
+  const blocks = (table: Table): readonly string[] =>
+    table.rows.length === 0 ? [] : [...markdownTable(table, rows), ...(table.note === null ? [] : [table.note])];
+  const open = (table: Table): readonly string[] => section(table.title, blocks(table));
+  const closed = (table: Table): readonly string[] => folded(table.title, blocks(table));
+  const figures = keyFigures(report).map(({ label, value }) => figure(label, () => value));
   const story = storyOf(report).map(({ atMs, text }) => `${formatRunTime(atMs)}: ${inLine(text)}`);
   return [
-    ...tableOf({
-      columns: figures.map(({ label }) => ({ title: label, kind: 'figure' })),
-      rows: [{ cells: figures.map(({ value }) => value) }],
-    }),
+    ...markdownTable(tableOf('Figures', [report], figures)),
     ...timeNotes(report),
-    ...section('Thresholds', table(thresholdTable(report))),
+    ...open(thresholdTable(report)),
     ...section('Steps', stepTable(report, rows)),
-    ...featureTables(report).flatMap((each) => section(each.title, noted(table(each.table), each.note))),
-    ...section('Successful and failed requests', table(outcomeTable(report))),
-    ...section('Errors', table(errorTable(report))),
-    ...section('Failed assertions', table(assertionTable(report))),
-    ...folded('Examples of failed requests', noted(table(exampleTable(report)), bodiesNote(report))),
-    ...folded('Time by phase', noted(table(phaseTable(phaseRowsOf(report, rows))), phasesNote)),
-    ...folded('Slowest requests', table(slowestTable(report))),
-    ...folded('Status codes', table(statusTable(report))),
-    ...folded('Regions', report.regions.length > 1 ? table(regionTable(report)) : []),
+    ...[...featureTables(report), outcomeTable(report), errorTable(report), assertionTable(report)].flatMap(open),
+    ...closed(exampleTable(report)),
+    ...closed(phaseTable(phaseRowsOf(report, rows))),
+    ...closed({ ...slowestTable(report), note: null }),
+    ...closed(statusTable(report)),
+    ...closed(regionTable(report)),
     ...folded('Story of the run', listOf(story, rows)),
     ...folded('Nodes and accounting', [
-      ...table(nodeTable(report)),
-      ...table(usageTable(report)),
-      ...tableOf(accountingTable(report)),
+      ...blocks(nodeTable(report)),
+      ...markdownTable(usageTable(report), rows),
+      ...accounting,
     ]),
   ];
 }
@@ -82,10 +66,7 @@ function body(report: RunReport, rows: number): readonly string[] {
 function stepTable(report: RunReport, rows: number): readonly string[] {
   const steps = stepsOf(report);
   const shown = notableSteps(steps, rows);
-  const total = steps.length > 1 ? [{ title: 'All steps', ...requestsOfRun(report) }] : [];
   const note = `Of ${formatCount(steps.length)} steps, these failed most often or were the slowest.`;
-  return [
-    ...(shown.length < steps.length ? [note] : []),
-    ...tableOf(requestTable(report, 'Step', [...shown, ...total])),
-  ];
+  const table = markdownTable(requestTable(report, 'Step', withTotal(report, shown)));
+  return shown.length < steps.length ? [note, ...table] : table;
 }

@@ -10,8 +10,10 @@ export interface Metric {
   readonly samples: Iterable<Sample>;
 }
 
+export type Labels = Readonly<Record<string, string>>;
+
 export interface Sample {
-  readonly labels: Readonly<Record<string, string>>;
+  readonly labels: Labels;
   readonly value: number;
 }
 

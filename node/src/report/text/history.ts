@@ -1,6 +1,6 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import { formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { colorsFor } from './layout.ts';
+import { colorsFor, toneColors } from './layout.ts';
 import type { TextOptions } from './render-report.ts';
 import { formatTime } from '../../load/result/times.ts';
 import { clip, paddingOf, widthOf } from './width.ts';
@@ -12,7 +12,6 @@ const firstFigure = 4;
 const minPlanWidth = 16;
 const bars = '▁▂▃▄▅▆▇█';
 const maxBars = 30;
-const toneColors = { good: 'green', warning: 'yellow', bad: 'red', neutral: 'dim' } as const;
 
 /** Renders the first `limit` runs as a table for a terminal, and below it the trends of their plans. */
 export function renderRuns(all: readonly KeptRun[], limit: number, { color, width }: TextOptions): string {
@@ -38,7 +37,7 @@ export function renderRuns(all: readonly KeptRun[], limit: number, { color, widt
       return at < firstFigure ? cell + paddingOf(cell, widths[at]!) : paddingOf(cell, widths[at]!) + cell;
     });
   const lines = rows.map((row, index) => {
-    const tint = colors[toneColors[shown[index]!.headline.tone]];
+    const tint = colors[toneColors[shown[index]!.headline.tone] ?? 'dim'];
     return aligned(row)
       .map((cell, at) => (headings[at] === 'outcome' ? tint(cell) : cell))
       .join('  ');

@@ -1,4 +1,5 @@
 import { clip, paddingOf, startOf, widthOf } from './width.ts';
+import type { Headline } from '../../load/judge/findings/headline.ts';
 
 export type TextLines = readonly string[];
 
@@ -14,17 +15,10 @@ export interface Colors {
 
 export function colorsFor(color: boolean): Colors {
   const code =
-    (on: number, off: number) =>
+    (on: number, off = 39) =>
     (text: string): string =>
       color ? `\u001b[${on}m${text}\u001b[${off}m` : text;
-  return {
-    bold: code(1, 22),
-    dim: code(2, 22),
-    red: code(31, 39),
-    green: code(32, 39),
-    yellow: code(33, 39),
-    cyan: code(36, 39),
-  };
+  return { bold: code(1, 22), dim: code(2, 22), red: code(31), green: code(32), yellow: code(33), cyan: code(36) };
 }
 
 /**
@@ -97,3 +91,25 @@ export function sparkline(series: readonly number[], width: number): string {
   const top = Math.max(1, ...columns);
   return columns.map((value) => (value === 0 ? '_' : levels[Math.ceil((value / top) * 8) - 1]!)).join('');
 }
+
+export const toneColors = {
+  good: 'green',
+  warning: 'yellow',
+  bad: 'red',
+  neutral: undefined,
+} as const satisfies Record<Headline['tone'], keyof Colors | undefined>;
+
+/** Returns the outcome and its reason in bold and in the colour of their tone, followed by the notes. */
+export function headlineLines({ outcome, reason, tone, notes }: Headline, colors: Colors, width: number): TextLines {
+  const color = toneColors[tone];
+  return [
+    ...wrap(`${outcome.toUpperCase()}: ${reason}`, width, '  ').map((line) =>
+      colors.bold(color ? colors[color](line) : line),
+    ),
+    ...notes.flatMap((note) => wrap(note, width, '  ')),
+  ];
+}
+
+/** Joins the sections that have lines, with an empty line between them. */
+export const joinSections = (sections: readonly TextLines[]): string =>
+  sections.flatMap((lines) => (lines.length === 0 ? [] : [lines.join('\n')])).join('\n\n');

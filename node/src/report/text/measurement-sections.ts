@@ -1,16 +1,17 @@
 import { failureOfStatus } from '../../load/plan/values/statuses.ts';
-import { perSecondOf } from '../../load/result/rates.ts';
 import { statusCode } from '../../load/measure/statuses.ts';
 import { formatBytes, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import type { ErrorCategory } from '../../load/measure/measurements.ts';
-import type { RunReport, StepReport } from '../../load/result/schema/report.ts';
-import { featureFacts } from '../content/feature-text.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
 import { hookFacts } from '../../load/judge/findings/setup-teardown.ts';
-import { compactTime, differingOutcomes, failedShare, timeNotes, type Times } from '../../load/result/times.ts';
-import { connectionsText } from '../content/usage-text.ts';
+import { timeNotes } from '../../load/result/times.ts';
 import { lossCounters } from '../../load/measure/step-counters.ts';
 import { errorsByCount, meaningsIn } from '../../load/judge/findings/errors.ts';
+import { kindFacts } from '../kinds/kinds.ts';
+import { summaryTable } from '../tables/summary.ts';
+import { connectionsText } from '../tables/usage.ts';
+import { tableLines } from './table.ts';
 
 /** The sections of the text report that show the measurements: totals, steps and errors. */
 
@@ -27,21 +28,10 @@ export function totals(report: RunReport, _colors: Colors, width: number): TextL
       ? [`resent      ${formatCounted(sum.resent, 'request')}, because the target had closed the kept-alive connection`]
       : []),
     ...(sum.redirects > 0 ? [`redirects   ${formatCount(sum.redirects)} followed`] : []),
-    ...[...hookFacts(report), ...featureFacts(report)].map(([label, text]) => `${label.padEnd(11)} ${text}`),
+    ...[...hookFacts(report), ...kindFacts(report)].map(([label, text]) => `${label.padEnd(11)} ${text}`),
     ...(sum.connections === undefined ? [] : [`connections ${connectionsText(sum.connections)}`]),
     `data        ${formatBytes(sum.bytesReceived)} received, ${formatBytes(sum.bytesSent)} sent`,
   ].flatMap((line) => wrap(line, width, ' '.repeat(12)));
-}
-
-/** Narrower terminals omit these columns, so that the names of the steps stay readable. */
-const minWidths: Readonly<Record<string, number>> = { p90: 90, p95: 76, 'per s': 68 };
-
-type Requests = Pick<StepReport, 'requests' | 'failed' | 'response' | 'notBuilt' | 'outcomes' | 'duringLoad'>;
-
-interface Row {
-  readonly cells: readonly string[];
-  /** Only in the main row of a step. */
-  readonly step?: Requests;
 }
 
 /** The headings, one step and the row of all steps. */
@@ -52,58 +42,19 @@ export const minTableLines = 3;
  * the steps that failed most often, or else the slowest one, and all steps.
  */
 export function steps(report: RunReport, colors: Colors, width: number, room: number): TextLines {
-  const { run } = report;
-  const shown = ['p50', 'p90', 'p95', 'p99', 'max'] as const;
-  const headings = ['response time', 'requests', 'failed', 'per s', ...shown];
-  const times = (measured: Times): readonly string[] => shown.map((each) => compactTime(measured, each));
-  const rate = (count: number): string => (run.durationMs > 0 ? formatRate(perSecondOf(count, run)) : '-');
-  const outcomeRate = ({ duringLoad }: Requests, outcome: string, { count }: Times): string => {
-    if (duringLoad === undefined) return rate(count);
-    // Rates do not tell the failed requests with a time from those without.
-    return outcome === 'succeeded' || outcome === 'failed' ? rate(duringLoad[outcome]) : '';
-  };
-  const rowsOf = (indent: string, name: string, step: Requests): readonly Row[] => [
-    {
-      cells: [
-        indent + name,
-        formatCount(step.requests),
-        failedShare(step),
-        rate(step.duringLoad?.begun ?? step.requests),
-        ...times(step.response),
-      ],
-      step,
-    },
-    ...differingOutcomes(step).map(([outcome, each]) => ({
-      cells: [`${indent}  ${outcome}`, formatCount(each.count), '', outcomeRate(step, outcome, each), ...times(each)],
-    })),
-  ];
-  const { totals: sum } = report;
-  const rows = report.scenarios.flatMap((scenario): readonly Row[] => [
-    { cells: [scenario.name] },
-    ...scenario.steps.flatMap((step) => rowsOf('  ', step.name, step)),
-  ]);
-  const table = alignColumns(
-    [
-      headings,
-      ...rows.map(({ cells }) => cells),
-      ...rowsOf('', 'all steps', { ...sum, failed: sum.failedRequests }).map(({ cells }) => cells),
-      ['  service time', '', '', '', ...times(sum.service)],
-      ['  sent late by', '', '', '', ...times(sum.lateness)],
-    ].map((cells) => cells.filter((_, column) => width >= (minWidths[headings[column]!] ?? 0))),
-    width,
-  );
-  const [head, ...body] = table;
-  const lines = body.map((line, index) => ((rows[index]?.step?.failed ?? 0) > 0 ? colors.red(line) : line));
-  if (table.length > room) {
+  const table = summaryTable(report);
+  const [head = '', ...lines] = tableLines(table, colors, width, '');
+  if (lines.length + 1 > room) {
+    const rows = table.rows.map(({ item }, index) => ({ ...item, line: lines[index]! }));
     const worst = rows
-      .flatMap(({ step }, index) => (step === undefined ? [] : [{ ...step, line: lines[index]! }]))
-      .sort((one, other) => other.failed - one.failed || other.response.p95 - one.response.p95)
-      .filter(({ failed }, rank) => rank === 0 || (failed > 0 && rank <= room - minTableLines));
-    lines.push('', colors.bold(head!), ...worst.map(({ line }) => line), lines[rows.length]!);
+      .filter(({ kind }) => kind === 'step')
+      .sort((one, other) => other.counts!.failed - one.counts!.failed || other.times!.p95 - one.times!.p95)
+      .filter(({ counts }, rank) => rank === 0 || (counts!.failed > 0 && rank <= room - minTableLines));
+    lines.push('', head, ...[...worst, ...rows.filter(({ kind }) => kind === 'total')].map(({ line }) => line));
   }
   // The notes come first, which leaves more of the last screen to the table.
   const notes = ['Response time = sent late by + service time.', ...timeNotes(report)];
-  return [...notes.flatMap((each) => wrap(each, width, '')).map(colors.dim), colors.bold(head!), ...lines];
+  return [...notes.flatMap((each) => wrap(each, width, '')).map(colors.dim), head, ...lines];
 }
 
 export function errors(report: RunReport, colors: Colors, width: number): TextLines {

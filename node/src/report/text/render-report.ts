@@ -1,17 +1,17 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import { shortName } from '../../load/plan/values/units.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { featureTables } from '../tables/feature-tables.ts';
 import { failuresByStep, slowest } from './failure-sections.ts';
-import { headlineOf, type Headline } from '../../load/judge/findings/headline.ts';
+import { headlineOf } from '../../load/judge/findings/headline.ts';
 import { errors, minTableLines, steps, totals } from './measurement-sections.ts';
 import { events, iterationCounts, majorityGaps, nodes, timeline, usage } from './run-sections.ts';
-import { phaseSection } from '../content/phase-text.ts';
-import { tableLines } from './table-lines.ts';
 import { thresholdSections } from './threshold-section.ts';
-import { colorsFor, wrap, type TextLines, type Colors } from './layout.ts';
+import { colorsFor, wrap, type TextLines, type Colors, headlineLines, joinSections } from './layout.ts';
 import { runTimeText, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { clip } from './width.ts';
+import { featureTables } from '../kinds/kinds.ts';
+import { phaseSection } from '../content/phase-text.ts';
+import { tableLines, withoutMinorColumns } from './table.ts';
 
 export interface TextOptions {
   /** Whether to use ANSI colours. The caller checks NO_COLOR and whether it writes to a terminal. */
@@ -52,15 +52,13 @@ export function renderReport(given: RunReport, options: TextOptions): string {
           phaseSection,
           failuresByStep,
           errors,
-          ...featureTables(report).map((each) => () => tableLines(each.table, colors, width)),
+          ...featureTables(report).map((each) => () => tableLines(withoutMinorColumns(each, width), colors, width)),
           totals,
           times,
           () => last,
           outcome,
         ];
-  const sections = parts.map((part) => part(report, colors, width));
-  const filled = sections.filter((section) => section.length > 0);
-  return filled.map((section) => section.join('\n')).join('\n\n');
+  return joinSections(parts.map((part) => part(report, colors, width)));
 }
 
 function title({ run }: RunReport, colors: Colors, width: number): TextLines {
@@ -73,19 +71,10 @@ function title({ run }: RunReport, colors: Colors, width: number): TextLines {
 
 /** The verdict begins its line, where scripts look for it. */
 function outcome(report: RunReport, colors: Colors, width: number): TextLines {
-  const { outcome: word, reason, tone, notes } = headlineOf(report);
   const { sentence, reasons } = verdictText(report);
-  const painted = (line: string): string => colors.bold(tone === 'neutral' ? line : colors[toneColors[tone]](line));
   return [
-    ...wrap(`${word.toUpperCase()}: ${reason}`, width, '  ').map(painted),
-    ...[...notes, sentence].flatMap((line) => wrap(line, width, '  ')),
+    ...headlineLines(headlineOf(report), colors, width),
+    ...wrap(sentence, width, '  '),
     ...reasons.flatMap((each) => wrap(`  - ${each}`, width, '    ')),
   ];
 }
-
-export const toneColors = {
-  good: 'green',
-  warning: 'yellow',
-  bad: 'red',
-  neutral: undefined,
-} as const satisfies Record<Headline['tone'], keyof Colors | undefined>;

@@ -2,8 +2,9 @@ import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/t
 import type { NodeReport, RunReport } from '../../load/result/schema/report.ts';
 import { alignColumns, sparkline, wrap, type TextLines, type Colors } from './layout.ts';
 import { eventsOf } from '../../load/judge/findings/stalls.ts';
-import { usageColumns, usageNote } from '../content/usage-text.ts';
 import { clip } from './width.ts';
+import { usageTable } from '../tables/usage.ts';
+import { tableLines } from './table.ts';
 
 /** The sections of the text report that describe the course of the run: timeline, iterations, nodes and events. */
 
@@ -134,23 +135,11 @@ export function nodes(report: RunReport, colors: Colors, width: number): TextLin
   return [colors.bold('nodes'), ...lines, ...missing];
 }
 
-/** Narrower terminals omit these columns. */
-const minUsageWidths: Readonly<Record<string, number>> = {
-  Generators: 70,
-  Saturated: 58,
-  Connections: 96,
-  'Most open': 96,
-};
-
-/** Shows whether the generators were the limit. */
+/** Shows whether the generators limited the load. */
 export function usage(report: RunReport, colors: Colors, width: number): TextLines {
-  const columns = Object.entries(usageColumns).filter(([title]) => width >= (minUsageWidths[title] ?? 0));
-  const rows = report.nodes.flatMap(({ node, usage: used }) =>
-    used === undefined ? [] : [[`  ${node}`, ...columns.map(([, cell]) => cell(used))]],
-  );
-  if (rows.length === 0) return [];
-  const [head, ...body] = alignColumns([['usage', ...columns.map(([title]) => title.toLowerCase())], ...rows], width);
-  return [colors.bold(head!), ...body, ...wrap(usageNote, width, '').map(colors.dim)];
+  const table = usageTable(report, 'Usage');
+  if (table.rows.length === 0) return [];
+  return [...tableLines(table, colors, width), ...wrap(table.note!, width, '').map(colors.dim)];
 }
 
 /** The JSON result lists them all. */

@@ -28,15 +28,18 @@ export function thresholdSections(
 
 function listed(title: string, all: readonly ThresholdReport[], colors: Colors, width: number): TextLines {
   if (all.length === 0) return [];
-  const rows = alignColumns(
-    all.map((each) => [`  ${outcomeOf(each)}`, describeActual(each)]),
-    Infinity,
-  );
+  const rows = thresholdLines(all);
   const body = all.flatMap((each, index) => {
-    const lines = [`${rows[index]!}  ${each.text}`, ...[caveatOf(each) ?? []].flat().map((caveat) => `    ${caveat}`)];
+    const lines = [rows[index]!, ...[caveatOf(each) ?? []].flat().map((caveat) => `    ${caveat}`)];
     const wrapped = lines.flatMap((line) => wrap(line, width, '    '));
     if (each.passed === false) return wrapped.map(colors.red);
     return each.withoutFailed === undefined ? wrapped : wrapped.map(colors.yellow);
   });
   return [colors.bold(title), ...body];
+}
+
+/** Returns a line for each threshold: its outcome and the measured value in aligned columns, and then its text. */
+export function thresholdLines(thresholds: readonly ThresholdReport[]): TextLines {
+  const cells = thresholds.map((each) => [`  ${outcomeOf(each)}`, describeActual(each)]);
+  return alignColumns(cells, Infinity).map((line, at) => `${line}  ${thresholds[at]!.text}`);
 }

@@ -2,79 +2,41 @@ import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import { errorCategories } from '../../load/plan/error-categories.ts';
-import { type Bins, binStartMs, type RunPeriod, type RunReport } from '../../load/result/schema/report.ts';
-import { type Color, colorOfCause, seriesColors } from '../../report/series-colors.ts';
-import { formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import { type Bins, binStartMs, type RunReport } from '../../load/result/schema/report.ts';
+import { formatCount, formatMs, formatShare } from '../../lib/text/format-number.ts';
 import { eventsOf } from '../../load/judge/findings/stalls.ts';
-import { formatTime } from '../../load/result/times.ts';
 import { Chart, type ChartOptions } from './chart.ts';
-import { axis, binAxis, color, labelled } from './drawing.ts';
-import { binRange, edgesOf, humpsMs, perSecond, shortMs } from './series.ts';
+import { axes, binAxis, color, percentAxis } from './drawing.ts';
+import { binRange, edgesOf, humpsMs, shortMs } from './plot-data.ts';
 import { type Line, type Span, TimeChart } from './time-chart.ts';
+import { kindsIn } from '../../report/kinds/kinds.ts';
+import { errorSeries, percentileSeries, series } from '../../report/series.ts';
 
-const rate = (name: string, tint: Color, count: (period: RunPeriod) => number, isFilled = false): Line => ({
-  name,
-  color: tint,
-  measure: (period) => perSecond(count(period), period),
-  format: formatRate,
-  isFilled,
-});
+const filled = (line: Line): Line => ({ ...line, isFilled: true });
 
-const percentile = (name: 'p50' | 'p95' | 'p99'): Line => ({
-  name,
-  color: seriesColors[name],
-  measure: ({ response }) => (response.count === 0 ? null : response[name]),
-  format: (_ms, { response }) => formatTime(response, name),
-});
-
-const times = (['p50', 'p95', 'p99'] as const).map(percentile);
-const inFlight: readonly Line[] = [
-  {
-    name: 'Iterations in flight',
-    color: seriesColors.iterations,
-    measure: (it) => it.inFlight,
-    format: formatCount,
-    isFilled: true,
-  },
-  { name: 'Requests waiting', color: seriesColors.waiting, measure: (it) => it.waiting, format: formatCount },
-];
-const streamEvents = [rate('Events', seriesColors.events, ({ events = 0 }) => events, true)];
-const webSockets: readonly Line[] = [
-  {
-    name: 'Open',
-    color: seriesColors.webSockets,
-    measure: (it) => it.openWebSockets ?? 0,
-    format: formatCount,
-    isFilled: true,
-  },
-];
+const times = (['p50', 'p95', 'p99'] as const).map(percentileSeries);
 const minAxisMs = 30_000;
 
 /** All charts of a run. `lastMs` limits them to its end. */
 export function Charts({ report, lastMs }: { readonly report: RunReport; readonly lastMs: number }): ComponentChild {
   const span = useMemo(() => spanOf(report, lastMs), [report, lastMs]);
-  const rates = [
-    rate('Requests', seriesColors.requests, ({ requests }) => requests, true),
-    rate('Iterations started', seriesColors.iterations, ({ started }) => started),
-    ...(report.books.dropped > 0 ? [rate('Dropped', seriesColors.dropped, ({ dropped }) => dropped)] : []),
-  ];
+  const rates = [filled(series.requests), series.started, ...(report.books.dropped > 0 ? [series.dropped] : [])];
   const errors = errorCategories
     .filter((cause) => report.totals.errors[cause])
-    .map((cause) => rate(cause, colorOfCause(cause), (period) => period.errors[cause] ?? 0, true));
-  if (errors.length === 0) errors.push(rate('Failed requests', 'grey', ({ failed }) => failed));
+    .map((cause) => filled(errorSeries(cause)));
+  if (errors.length === 0) errors.push({ ...series.failed, color: 'grey' });
+  const counts = (title: string, lines: readonly Line[]): ComponentChild =>
+    h(TimeChart, { span, title, unit: lines[0]!.unit === 'count' ? 'per second' : 'at a time', kind: 'counts', lines });
   return h(
     'div',
     { class: 'charts' },
-    h(TimeChart, { span, title: 'Rate', unit: 'per second', kind: 'counts', lines: rates }),
+    counts('Rate', rates),
     h(TimeChart, { span, title: 'Response times', unit: 'percentiles', kind: 'times', lines: times }),
-    h(TimeChart, { span, title: 'Errors', unit: 'per second', kind: 'counts', lines: errors }),
+    counts('Errors', errors),
     h(TimeChart, { span, title: 'Heat map', unit: 'response times', kind: 'heatMap', lines: [] }),
-    h(TimeChart, { span, title: 'In flight', unit: 'at a time', kind: 'counts', lines: inFlight }),
+    counts('In flight', [filled(series.inFlight), series.waiting]),
     report.totals.histogram && h(Distribution, { bins: report.totals.histogram }),
-    report.totals.stream &&
-      h(TimeChart, { span, title: 'Streams', unit: 'per second', kind: 'counts', lines: streamEvents }),
-    report.totals.webSocket &&
-      h(TimeChart, { span, title: 'WebSockets', unit: 'at a time', kind: 'counts', lines: webSockets }),
+    kindsIn(report.totals).map(({ chart }) => chart && counts(chart.liveTitle ?? chart.title, [filled(chart.series)])),
   );
 }
 
@@ -106,10 +68,7 @@ function Distribution({ bins }: { readonly bins: Bins }): ComponentChild {
       x: { time: false, range: () => binRange(edgesOf(latest.current)) },
       y: { range: (_plot, _min, max) => [0, max > 0 ? max * 1.1 : 100] },
     },
-    axes: [
-      axis({ size: 26, grid: { show: false }, ...binAxis }),
-      axis({ size: 56, space: 28, values: labelled((percent) => `${percent} %`) }),
-    ],
+    axes: axes(binAxis, percentAxis),
   };
   const count = cursor === null ? undefined : counts[cursor];
   const edges = [0, 1].map((edge) => formatMs(binStartMs(first + (cursor ?? 0) + edge))).join(' to ');

@@ -2,7 +2,7 @@ import uPlot from 'uplot';
 import { binStartMs, type RunPeriod, type Stall } from '../../load/result/schema/report.ts';
 import { seriesColors } from '../../report/series-colors.ts';
 import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
-import { binTicks, eventNames, eventTone, placeLabels, shortMs } from './series.ts';
+import { binTicks, eventNames, eventTone, placeLabels, shortMs } from './plot-data.ts';
 
 /** What the charts draw on their canvas besides lines, and their colours and axes. */
 
@@ -11,7 +11,7 @@ export const color = (name: string): string => getComputedStyle(document.body).g
 
 const font = (scale: number): string => `${11 * scale}px ${getComputedStyle(document.body).fontFamily}`;
 
-export function axis(own: uPlot.Axis): uPlot.Axis {
+function axis(own: uPlot.Axis): uPlot.Axis {
   return {
     font: font(1),
     stroke: () => color('muted'),
@@ -21,6 +21,12 @@ export function axis(own: uPlot.Axis): uPlot.Axis {
     ...own,
   };
 }
+
+/** Returns the horizontal and the vertical axis of a chart, with the sizes that all charts share. */
+export const axes = (x: uPlot.Axis, y: uPlot.Axis): uPlot.Axis[] => [
+  axis({ size: 26, grid: { show: false }, ...x }),
+  axis({ size: 56, space: 28, ...y }),
+];
 
 export const labelled =
   (format: (value: number) => string): uPlot.Axis.DynamicValues =>
@@ -32,6 +38,8 @@ export const binAxis: uPlot.Axis = {
   splits: (_plot, _axis, from, to) => binTicks(from, to, 6),
   values: labelled((bin) => shortMs(binStartMs(bin))),
 };
+
+export const percentAxis: uPlot.Axis = { values: labelled((percent) => `${percent} %`) };
 
 /** Shades the times in which the target stalled. */
 export function drawStalls(plot: uPlot, stalls: readonly Stall[]): void {

@@ -2,13 +2,13 @@ import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import type { RunPeriod, Stall } from '../../load/result/schema/report.ts';
-import type { Color } from '../../report/series-colors.ts';
-import { formatCounted } from '../../lib/text/format-number.ts';
+import { formatCounted, formatCount, formatRate } from '../../lib/text/format-number.ts';
 import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
-import { formatTime } from '../../load/result/times.ts';
+import { formatTime, formatBound } from '../../load/result/times.ts';
 import { Chart, type ChartOptions, Key } from './chart.ts';
-import { axis, binAxis, color, drawEvents, drawHeatMap, drawStalls, labelled } from './drawing.ts';
-import { binOf, binRange, clockTime, edgesOf, pointsOf, shortCount } from './series.ts';
+import { axes, binAxis, color, drawEvents, drawHeatMap, drawStalls, labelled } from './drawing.ts';
+import { binOf, binRange, clockTime, edgesOf, pointsOf, shortCount } from './plot-data.ts';
+import { type Series, valueIn } from '../../report/series.ts';
 
 /** The part of the run that the charts show. */
 export interface Span {
@@ -19,12 +19,7 @@ export interface Span {
   readonly toMs: number;
 }
 
-export interface Line {
-  readonly name: string;
-  readonly color: Color;
-  /** Returns null if nothing was measured. */
-  readonly measure: (period: RunPeriod) => number | null;
-  readonly format: (value: number, period: RunPeriod) => string;
+export interface Line extends Series {
   readonly isFilled?: boolean;
 }
 
@@ -48,14 +43,11 @@ export function TimeChart(props: TimeChartProps): ComponentChild {
   const points = useMemo(() => pointsOf(span.timeline), [span]);
   const data = useMemo((): uPlot.AlignedData => {
     const placed = (value: number | null): number | null => (kind === 'times' && value !== null ? binOf(value) : value);
-    const series = lines.map(({ measure }) => points.map(({ period }) => period && placed(measure(period))));
+    const series = lines.map((line) => points.map(({ period }) => period && placed(valueIn(period, line))));
     return [points.map(({ x }) => x), ...(kind === 'heatMap' ? [points.map(() => 0)] : series)];
   }, [points]);
   const period = points.at(cursor ?? -1)?.period ?? null;
-  const keys = lines.map(({ name, color: tint, measure, format }) => {
-    const value = period && measure(period);
-    return h(Key, { name, color: tint, value: period === null || value === null ? '-' : format(value, period) });
-  });
+  const keys = lines.map((line) => h(Key, { name: line.name, color: line.color, value: valueText(period, line) }));
   const when = period === null ? '' : ` · ${clockTime(period.fromMs)} to ${clockTime(period.toMs)}`;
   const options = optionsOf(props, () => latest.current);
   return h(
@@ -63,6 +55,13 @@ export function TimeChart(props: TimeChartProps): ComponentChild {
     { key: lines.map(({ name }) => name).join(), title, note: unit + when, options, data, onCursor },
     kind === 'heatMap' ? heatMapLegend(period?.response) : keys,
   );
+}
+
+function valueText(period: RunPeriod | null, line: Line): string {
+  const value = period && valueIn(period, line);
+  if (period === null || value === null) return '-';
+  if (line.unit === 'time') return formatBound(value, line.isLowerBound?.(period));
+  return line.unit === 'count' ? formatRate(value) : formatCount(value);
 }
 
 function heatMapLegend(response: RunPeriod['response'] | undefined): ComponentChild {
@@ -93,10 +92,10 @@ function optionsOf({ kind, lines }: TimeChartProps, span: () => Span): ChartOpti
       x: { time: false, range: () => [span().fromMs / 1_000, span().toMs / 1_000] },
       y: { range: ranges[kind] },
     },
-    axes: [
-      axis({ size: 26, space: 64, incrs: clockSteps, grid: { show: false }, values: clock }),
-      axis({ size: 56, space: 28, ...(kind === 'counts' ? { values: labelled(shortCount) } : binAxis) }),
-    ],
+    axes: axes(
+      { space: 64, incrs: clockSteps, values: clock },
+      kind === 'counts' ? { values: labelled(shortCount) } : binAxis,
+    ),
     hooks: {
       draw: [
         (plot) => {

@@ -17,14 +17,14 @@ import {
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { seriesColors } from '../../report/series-colors.ts';
 import { capitalized, formatMs, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
-import { headlineText } from '../../load/judge/findings/headline.ts';
 import { Chart, type ChartOptions, Key } from '../charts/chart.ts';
-import { axis, binAxis, color, labelled } from '../charts/drawing.ts';
-import { binOf, dateText } from '../charts/series.ts';
+import { axes, binAxis, color, percentAxis } from '../charts/drawing.ts';
+import { binOf, dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
-import { SharedTable } from '../run/table.ts';
+import { TableCard } from '../run/table.ts';
 import { goTo, Link } from './place.ts';
 import { pathOfRun, Pending, useAnswer } from './use-answer.ts';
+import { verdictCard } from '../run/summary.ts';
 
 /** Each step has a chart, and a plan may have a thousand steps. */
 const maxSteps = 30;
@@ -46,19 +46,13 @@ function Compared({ names, before, controls }: ComparedProps): ComponentChild {
   const after = useAnswer<RunReport>(pathOfRun(names.after), controls);
   const comparison = useMemo(() => after.answer && compareRuns(before, after.answer), [after.answer]);
   if (comparison === null) return h(Pending, after);
-  const headline = headlineOfComparison(comparison);
   const steps = notableChanges(comparison, maxSteps);
   const runs = sides.map((side) => {
     const { id, startedAt, durationMs, load } = comparison[side];
     const facts = [startedAt && dateText(startedAt), formatRunTime(durationMs), load].filter(Boolean).join(' · ');
     const link = h(Link, { to: { view: 'run', run: names[side] } }, id);
-    return h(
-      'p',
-      { class: 'muted' },
-      h(Key, { name: capitalized(side), color: seriesColors[side] }),
-      link,
-      ` · ${facts}`,
-    );
+    const key = h(Key, { name: capitalized(side), color: seriesColors[side] });
+    return h('p', { class: 'muted' }, key, link, ` · ${facts}`);
   });
   const swap = (): void => goTo({ view: 'compare', before: names.after, after: names.before });
   return h(
@@ -70,17 +64,7 @@ function Compared({ names, before, controls }: ComparedProps): ComponentChild {
       h('div', null, h('h1', null, titleOf(comparison)), h('span', { class: 'state' }, 'comparison'), runs),
       h('button', { onClick: swap }, 'Swap the runs'),
     ),
-    h(
-      'section',
-      { class: `card verdict ${headline.tone}`, 'aria-label': 'Verdict' },
-      h(
-        'div',
-        null,
-        h('h2', null, headlineText(headline)),
-        headline.notes.map((note) => h('p', null, `${capitalized(note)}.`)),
-        h('small', null, methodNote),
-      ),
-    ),
+    verdictCard(headlineOfComparison(comparison), h('small', null, methodNote)),
     steps.map((step) => h(Step, { step })),
     leftOutNote(comparison, steps.length, 'tutti compare --json').map((note) => h('small', null, note)),
   );
@@ -91,19 +75,18 @@ function Step({ step }: { readonly step: ComparedStep }): ComponentChild {
   return h(
     'div',
     { class: 'halves compared' },
-    h(SharedTable, { title: step.title, table: stepTable(step) }),
+    h(TableCard, { table: stepTable(step) }),
     bins.length > 0 && h(Distributions, { step, bins }),
   );
 }
 
-/** Draws both distributions over each other, as shares, so that runs of different length line up. */
-function Distributions({
-  step,
-  bins,
-}: {
+interface DistributionsProps {
   readonly step: ComparedStep;
   readonly bins: readonly SharedBin[];
-}): ComponentChild {
+}
+
+/** Draws both distributions over each other, as shares, so that runs of different length line up. */
+function Distributions({ step, bins }: DistributionsProps): ComponentChild {
   const [cursor, onCursor] = useState<number | null>(null);
   const data = useMemo((): uPlot.AlignedData => {
     const middles = bins.map(({ fromMs, toMs }) => binOf(Math.sqrt(fromMs * toMs)));
@@ -132,28 +115,14 @@ function Distributions({
       },
       y: { range: (_plot, _min, max) => uPlot.rangeNum(0, max, 0.1, true) },
     },
-    axes: [
-      axis({ size: 26, grid: { show: false }, ...binAxis }),
-      axis({ size: 56, space: 28, values: labelled((percent) => `${percent} %`) }),
-    ],
+    axes: axes(binAxis, percentAxis),
   };
   const bin = cursor === null ? undefined : bins[cursor - 1];
   const note = bin ? `${formatMs(bin.fromMs)} to ${formatMs(bin.toMs)}` : 'share of responses by response time';
-  return h(
-    Chart,
-    {
-      title: `Distribution of ${step.title === 'All steps' ? 'all steps' : step.title}`,
-      note,
-      options,
-      data,
-      onCursor,
-    },
-    sides.map((side) =>
-      h(Key, {
-        name: capitalized(side),
-        color: seriesColors[side],
-        value: bin ? formatShare(bin[side], 1) : `p95 ${valueText(step.p95, 'p95', side)}`,
-      }),
-    ),
-  );
+  const title = `Distribution of ${step.title === 'All steps' ? 'all steps' : step.title}`;
+  const keys = sides.map((side) => {
+    const value = bin ? formatShare(bin[side], 1) : `p95 ${valueText(step.p95, 'p95', side)}`;
+    return h(Key, { name: capitalized(side), color: seriesColors[side], value });
+  });
+  return h(Chart, { title, note, options, data, onCursor }, keys);
 }

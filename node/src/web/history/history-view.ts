@@ -1,14 +1,15 @@
-import { type ComponentChild, Fragment, h } from 'preact';
+import { type ComponentChild, type ComponentChildren, Fragment, h } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { type KeptRun, type RunList, trendsOf } from '../../load/result/kept-run.ts';
 import { formatCounted, formatRate, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
 import { formatTime } from '../../load/result/times.ts';
-import { dateText } from '../charts/series.ts';
+import { dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
-import { type Column, Table, useIsNarrow } from '../run/table.ts';
+import { TableCard, useIsNarrow } from '../run/table.ts';
 import { goTo, Link } from './place.ts';
 import { TrendChart } from './trend-chart.ts';
 import { Pending, useAnswer } from './use-answer.ts';
+import { badIfFailed, figure, tableOf, text } from '../../report/tables/table.ts';
 
 const refreshMs = 3_000;
 /** More would push the list off the screen. Choosing a plan shows its own. */
@@ -87,7 +88,7 @@ interface RunsProps {
 
 function Runs({ runs, chosenKeys, choose }: RunsProps): ComponentChild {
   const isNarrow = useIsNarrow();
-  const started = (run: KeptRun): ComponentChild =>
+  const started = (run: KeptRun, date: string): ComponentChild =>
     h(
       'div',
       { class: 'pick' },
@@ -100,36 +101,24 @@ function Runs({ runs, chosenKeys, choose }: RunsProps): ComponentChild {
       h(
         'div',
         null,
-        h(Link, { to: { view: 'run', run: run.key } }, dateText(run.at)),
+        h(Link, { to: { view: 'run', run: run.key } }, date),
         h('small', null, isNarrow ? run.plan : run.id),
       ),
     );
-  const outcome = ({ headline }: KeptRun): ComponentChild =>
-    h(
-      'div',
-      { class: 'name' },
-      h('span', { class: `status ${headline.tone}` }, headline.outcome),
-      !isNarrow && headline.tone !== 'good' && h('small', null, headline.reason),
-    );
-  const plan: Column<KeptRun> = {
-    name: 'Plan',
-    isText: true,
-    cell: (run) => h('div', { class: 'name' }, run.plan, h('small', null, run.load)),
-  };
-  const columns: Column<KeptRun>[] = [
-    { name: 'Started', isText: true, cell: started },
-    ...(isNarrow ? [] : [plan]),
-    { name: 'Outcome', isText: true, cell: outcome },
-    ...(isNarrow ? (['p95'] as const) : (['p50', 'p95', 'p99'] as const)).map((name) => ({
-      name,
-      cell: (run: KeptRun) => formatTime(run.response, name),
-    })),
-    {
-      name: 'Failed',
-      cell: ({ failed, attempts }) => h('span', { class: failed > 0 ? 'bad' : '' }, formatShare(failed, attempts)),
-    },
-    { name: 'Requests/s', cell: (run) => formatRate(run.requestsPerSecond) },
-    { name: 'Duration', cell: (run) => formatRunTime(run.durationMs) },
+  const outcome = ({ headline }: KeptRun): ComponentChildren => [
+    h('span', { class: `status ${headline.tone}` }, headline.outcome),
+    !isNarrow && headline.tone !== 'good' && h('small', null, headline.reason),
   ];
-  return h(Table<KeptRun>, { title: 'Runs', columns, rows: runs });
+  const times = isNarrow ? (['p95'] as const) : (['p50', 'p95', 'p99'] as const);
+  const table = tableOf('Runs', runs, [
+    text('Started', (run) => dateText(run.at), { isUnbroken: true }),
+    ...(isNarrow ? [] : [text<KeptRun>('Plan', (run) => run.plan)]),
+    text('Outcome', (run) => run.headline.outcome),
+    ...times.map((name) => figure<KeptRun>(name, (run) => formatTime(run.response, name))),
+    figure('Failed', (run) => formatShare(run.failed, run.attempts), { tone: badIfFailed }),
+    figure('Requests/s', (run) => formatRate(run.requestsPerSecond)),
+    figure('Duration', (run) => formatRunTime(run.durationMs)),
+  ]);
+  const plan = (run: KeptRun): ComponentChildren => [run.plan, h('small', null, run.load)];
+  return h(TableCard<KeptRun>, { table, draw: { Started: started, Plan: plan, Outcome: outcome } });
 }

@@ -1,7 +1,7 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatRunTime } from '../../lib/text/format-number.ts';
-import { dateText } from '../charts/series.ts';
+import { dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
 import { Downloads } from '../run/downloads.ts';
 import { Measurements } from '../run/run-view.ts';

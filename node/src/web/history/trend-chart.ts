@@ -6,10 +6,11 @@ import { seriesColors } from '../../report/series-colors.ts';
 import { formatShare } from '../../lib/text/format-number.ts';
 import { formatTime } from '../../load/result/times.ts';
 import { Chart, type ChartOptions, Key } from '../charts/chart.ts';
-import { axis, color, labelled } from '../charts/drawing.ts';
-import { dateText, shortMs } from '../charts/series.ts';
+import { axes, color, labelled } from '../charts/drawing.ts';
+import { dateText, shortMs } from '../charts/plot-data.ts';
 
 const percentiles = ['p50', 'p95', 'p99'] as const;
+const runSteps = [1, 2, 5, 10, 20, 50, 100, 200, 500];
 const dayMs = 86_400_000;
 
 /** The response times of a plan over its runs, which are evenly spaced. The legend shows the latest, or the one under the cursor. */
@@ -37,27 +38,16 @@ export function TrendChart({ trend }: { readonly trend: Trend }): ComponentChild
       x: { time: false, range: () => [-0.3, latest.current.length - 0.7] },
       y: { range: (_plot, _min, max) => [0, max > 0 ? max * 1.1 : 1] },
     },
-    axes: [
-      axis({
-        size: 26,
-        space: 70,
-        incrs: [1, 2, 5, 10, 20, 50, 100, 200, 500],
-        grid: { show: false },
-        values: labelled((at) => tickOf(latest.current, at)),
-      }),
-      axis({ size: 56, space: 28, values: labelled(shortMs) }),
-    ],
+    axes: axes(
+      { space: 70, incrs: runSteps, values: labelled((at) => tickOf(latest.current, at)) },
+      { values: labelled(shortMs) },
+    ),
   };
   const run = trend[cursor ?? -1] ?? trend.at(-1)!;
+  const note = [run.load, run.target].filter(Boolean).join(' · ');
   return h(
     Chart,
-    {
-      title: `Trend of ${run.plan}`,
-      note: [run.load, run.target].filter(Boolean).join(' · '),
-      options,
-      data,
-      onCursor,
-    },
+    { title: `Trend of ${run.plan}`, note, options, data, onCursor },
     percentiles.map((name) => h(Key, { name, color: seriesColors[name], value: formatTime(run.response, name) })),
     h('span', null, 'Failed ', h('b', null, formatShare(run.failed, run.attempts))),
     h('span', { class: 'shades' }, dateText(run.at)),

@@ -3,20 +3,19 @@ import { useEffect, useState } from 'preact/hooks';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { defaultGracefulStopMs } from '../../load/plan/graceful-stop.ts';
 import { isStoppable, type LiveRun, type LiveView, type RunProgress } from '../../load/result/progress.ts';
-import { httpVersionsText } from '../../report/content/feature-text.ts';
 import { capitalized, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { Charts } from '../charts/charts.ts';
-import { clockTime, dateText } from '../charts/series.ts';
+import { clockTime, dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
 import { LoadDialog, StopDialog } from '../controls/dialogs.ts';
 import { withFiles } from '../controls/plan-files.ts';
 import { useDroppedFiles } from '../controls/plan-form.ts';
 import { loadText, type ShownRun } from '../status.ts';
-import { FeatureTables, Outcomes, Phases, Responses } from './details.ts';
 import { Downloads } from './downloads.ts';
 import { Events, Figures, Verdict } from './summary.ts';
-import { Errors, Nodes, Regions, Steps, Usage } from './tables.ts';
+import { Nodes, Tables } from './tables.ts';
+import { httpVersionsText } from '../../report/kinds/request.ts';
 
 interface RunViewProps {
   readonly view: LiveView;
@@ -63,14 +62,7 @@ export function Measurements({ run, isStale }: { readonly run: ShownRun; readonl
     hasFigures && h(Figures, { run, isStale }),
     choices.length > 1 && h('div', { class: 'ranges', role: 'group', 'aria-label': 'Time in the charts' }, choices),
     hasFigures && h(Charts, { report, lastMs }),
-    hasFigures && h(Steps, { run }),
-    h(FeatureTables, { report }),
-    h(Outcomes, { report }),
-    h(Phases, { report }),
-    h(Errors, { run }),
-    h(Responses, { report }),
-    h(Regions, { run }),
-    h(Usage, { run }),
+    h(Tables, { run }),
   );
 }
 

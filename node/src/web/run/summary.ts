@@ -1,14 +1,15 @@
-import { type ComponentChild, h } from 'preact';
+import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import type { RecentFigures } from '../../load/result/progress.ts';
 import type { RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
 import { capitalized, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { headlineOf, headlineText } from '../../load/judge/findings/headline.ts';
+import { headlineOf, headlineText, type Headline } from '../../load/judge/findings/headline.ts';
 import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
 import { attemptsOf, failedShare, formatTime, timeNotes } from '../../load/result/times.ts';
 import { verdictText } from '../../load/judge/findings/verdict-text.ts';
-import { clockTime, eventTone, perSecond } from '../charts/series.ts';
+import { clockTime, eventTone } from '../charts/plot-data.ts';
 import type { ShownRun } from '../status.ts';
+import { perSecond } from '../../report/series.ts';
 
 /** The run in words and in a few figures. */
 
@@ -19,7 +20,6 @@ function toneOf({ passed, withoutFailed }: ThresholdReport): string {
 
 /** The headline, the verdict about the measurement, and the thresholds. */
 export function Verdict({ report }: { readonly report: RunReport }): ComponentChild {
-  const headline = headlineOf(report);
   const { sentence, reasons } = verdictText(report);
   const thresholds = (report.thresholds ?? []).map((threshold) =>
     h(
@@ -30,23 +30,26 @@ export function Verdict({ report }: { readonly report: RunReport }): ComponentCh
       h('b', null, describeActual(threshold)),
     ),
   );
+  const items = reasons.map((reason) => h('li', null, reason));
+  return verdictCard(
+    headlineOf(report),
+    [h('small', null, `Measurement ${sentence}.`), items.length > 0 && h('ul', { class: 'reasons' }, items)],
+    thresholds.length > 0 && h('ul', { class: 'thresholds', 'aria-label': 'Thresholds' }, thresholds),
+  );
+}
+
+/** Draws the headline of a run or a comparison, with an explanation below it and `aside` next to it. */
+export function verdictCard(
+  headline: Headline,
+  explanation: ComponentChildren,
+  aside?: ComponentChild,
+): ComponentChild {
+  const notes = headline.notes.map((note) => h('p', null, `${capitalized(note)}.`));
   return h(
     'section',
     { class: `card verdict ${headline.tone}`, 'aria-label': 'Verdict' },
-    h(
-      'div',
-      null,
-      h('h2', null, headlineText(headline)),
-      headline.notes.map((note) => h('p', null, `${capitalized(note)}.`)),
-      h('small', null, `Measurement ${sentence}.`),
-      reasons.length > 0 &&
-        h(
-          'ul',
-          { class: 'reasons' },
-          reasons.map((reason) => h('li', null, reason)),
-        ),
-    ),
-    thresholds.length > 0 && h('ul', { class: 'thresholds', 'aria-label': 'Thresholds' }, thresholds),
+    h('div', null, h('h2', null, headlineText(headline)), notes, explanation),
+    aside,
   );
 }
 

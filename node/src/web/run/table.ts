@@ -1,46 +1,52 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type * as Shared from '../../report/tables/tables.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
+import type { Heading, Row, Table } from '../../report/tables/table.ts';
 
 /** A plan may have a thousand steps, which would be slow to draw every second. */
 const rowsAtFirst = 30;
 
-export interface Column<Row> {
-  readonly name: string;
-  /** The heading above this column and its neighbours of the same group. */
-  readonly group?: string;
-  readonly isText?: boolean;
-  readonly cell: (row: Row) => ComponentChildren;
-}
-
-interface TableProps<Row> {
-  readonly title: string;
-  /** The first one names the row. */
-  readonly columns: readonly Column<Row>[];
-  readonly rows: readonly Row[];
+interface TableProps<Item> {
+  readonly table: Table<Item>;
+  /** Draws the cells of some columns, by their title, with more than plain text: a link or a bar, for example. */
+  readonly draw?: Readonly<Record<string, (item: Item, text: string) => ComponentChildren>>;
   readonly legend?: ComponentChildren;
-  readonly note?: string | null;
 }
 
-export function Table<Row>({ title, columns, rows, legend, note }: TableProps<Row>): ComponentChild {
+/** Draws a table in a card, or nothing if it has no rows. */
+export function TableCard<Item>({
+  table: { title, columns: given, rows, note },
+  draw,
+  legend,
+}: TableProps<Item>): ComponentChild {
   const [showsAll, setShowsAll] = useState(false);
+  const isNarrow = useIsNarrow();
+  if (rows.length === 0) return null;
+  const columns = given.map((column, index) => ({ ...column, index }));
+  // On a phone, the key columns come first, and then the rest of their group, so that they need no scrolling.
+  const keyGroup = given.find(({ isKey }) => isKey)?.group;
+  const rank = ({ index, isKey, group }: (typeof columns)[number]): number =>
+    index === 0 ? 0 : isKey ? 1 : group === keyGroup ? 2 : 3;
+  if (isNarrow) columns.sort((one, other) => rank(one) - rank(other));
   const groups = [...Map.groupBy(columns, ({ group }) => group)].map(([name, { length }]) =>
     name === undefined ? h('td', { colspan: length }) : h('th', { colspan: length, class: 'text first' }, name),
   );
   const classes = columns.map(
-    ({ isText, group }, at) => `${isText ? 'text' : ''} ${group === columns[at - 1]?.group ? '' : 'first'}`,
+    ({ kind, group }, at) => `${kind === 'text' ? 'text' : ''} ${group === columns[at - 1]?.group ? '' : 'first'}`,
   );
-  const headings = columns.map(({ name }, at) => h('th', { scope: 'col', class: classes[at] }, name));
-  const lines = (showsAll ? rows : rows.slice(0, rowsAtFirst)).map((row) =>
-    h(
-      'tr',
-      null,
-      columns.map(({ cell }, at) =>
-        at === 0 ? h('th', { scope: 'row', class: 'text' }, cell(row)) : h('td', { class: classes[at] }, cell(row)),
-      ),
-    ),
-  );
+  const headings = columns.map((column, at) => h('th', { scope: 'col', class: classes[at] }, column.title));
+  const contentOf = ({ item, cells, tones }: Row<Item>, column: Heading, index: number): ComponentChildren => {
+    const drawn = draw?.[column.title]?.(item, cells[index]!) ?? cells[index];
+    const content = tones[index] ? h('span', { class: tones[index] }, drawn) : drawn;
+    return column.kind === 'text' && !column.isUnbroken ? h('div', { class: 'name' }, content) : content;
+  };
+  const lines = (showsAll ? rows : rows.slice(0, rowsAtFirst)).map((row) => {
+    const cells = columns.map((column, at) => {
+      const content = contentOf(row, column, column.index);
+      return at === 0 ? h('th', { scope: 'row', class: 'text' }, content) : h('td', { class: classes[at] }, content);
+    });
+    return h('tr', null, cells);
+  });
   const toggle = showsAll ? `Show the first ${rowsAtFirst}` : `Show all ${formatCount(rows.length)}`;
   return h(
     'section',
@@ -76,33 +82,4 @@ export function useIsNarrow(): boolean {
     return () => query.removeEventListener('change', listener);
   }, []);
   return isNarrow;
-}
-
-interface SharedProps {
-  readonly title: string;
-  readonly table: Shared.Table;
-  readonly note?: string | null;
-}
-
-/** Draws a table that the reports have too, or nothing if it has no rows. */
-export function SharedTable({ title, table: { columns, rows }, note = null }: SharedProps): ComponentChild {
-  const isNarrow = useIsNarrow();
-  if (rows.length === 0) return null;
-  const drawn = columns.map(({ title: name, kind, isKey = false, isUnbroken }, at) => ({
-    name,
-    isText: kind === 'text',
-    isEarly: at === 0 || (isNarrow && isKey),
-    cell: (row: Shared.Row) => {
-      const tone = toneOf(row, at);
-      const text = tone === null ? row.cells[at] : h('span', { class: tone }, row.cells[at]);
-      return kind === 'text' && !isUnbroken ? h('div', { class: 'name' }, text) : text;
-    },
-  }));
-  drawn.sort((one, other) => Number(other.isEarly) - Number(one.isEarly));
-  return h(Table<Shared.Row>, { title, rows, note, columns: drawn });
-}
-
-function toneOf({ badColumn, goodColumn, isWarning }: Shared.Row, column: number): string | null {
-  if (column === badColumn) return isWarning ? 'warning' : 'bad';
-  return column === goodColumn ? 'good' : null;
 }

@@ -1,138 +1,105 @@
-import { type ComponentChild, type ComponentChildren, h } from 'preact';
-import type { ErrorCategory } from '../../load/measure/measurements.ts';
+import { type ComponentChild, type ComponentChildren, Fragment, h } from 'preact';
 import type { LiveView } from '../../load/result/progress.ts';
-import type { NodeReport, Percentiles, Period } from '../../load/result/schema/report.ts';
-import { formatCount, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
-import { meaningsIn } from '../../load/judge/findings/errors.ts';
+import type { NodeReport } from '../../load/result/schema/report.ts';
+import { formatCount, formatRunTime } from '../../lib/text/format-number.ts';
+import { errorsByCount, meaningsIn } from '../../load/judge/findings/errors.ts';
 import { silentSteps } from '../../report/content/silent-steps.ts';
-import { failedShare, formatTime } from '../../load/result/times.ts';
-import { connectionsText, usageColumns, usageNote } from '../../report/content/usage-text.ts';
-import { perSecond } from '../charts/series.ts';
 import { originOf } from '../connection/follow.ts';
 import type { ShownRun } from '../status.ts';
-import { type Column, Table, useIsNarrow } from './table.ts';
+import { phaseNames, type PhaseRow, phaseRowsOf, phaseSegments, phasesIn } from '../../report/content/phases.ts';
+import { featureTables } from '../../report/kinds/kinds.ts';
+import { phaseColors } from '../../report/series-colors.ts';
+import { assertionTable, exampleTable, phaseTable, slowestTable } from '../../report/tables/details.ts';
+import { type CauseCount, causeTable, liveRequestTable, type LiveStep, liveSteps } from '../../report/tables/live.ts';
+import { outcomeTable, statusTable } from '../../report/tables/requests.ts';
+import { figure, type Table, tableOf, text } from '../../report/tables/table.ts';
+import { connectionsText, usageTable } from '../../report/tables/usage.ts';
+import { Key } from '../charts/chart.ts';
+import { TableCard } from './table.ts';
 
-/** The requests of a step or a region. */
-interface Requests {
-  readonly name: ComponentChildren;
-  readonly requests: number;
-  readonly failed: number;
-  readonly notBuilt?: number;
-  readonly response: Percentiles;
-  readonly recent: Period | null;
-  readonly isSilent?: boolean;
-}
-
-const failures = (counts: Pick<Period, 'failed' | 'requests' | 'notBuilt'>): ComponentChildren =>
-  counts.failed === 0 ? '0' : h('span', { class: 'bad' }, `${formatCount(counts.failed)} (${failedShare(counts)})`);
-
-interface RequestsProps {
-  readonly title: string;
-  readonly name: string;
-  readonly rows: readonly Requests[];
+interface Props {
   readonly run: ShownRun;
 }
 
-function RequestsTable({ title, name, rows, run: { progress } }: RequestsProps): ComponentChild {
-  const isNarrow = useIsNarrow();
-  const now = (heading: string, cell: (recent: Period, row: Requests) => ComponentChildren): Column<Requests> => ({
-    name: heading,
-    group: 'Last seconds',
-    cell: (row) => (row.recent === null ? '-' : cell(row.recent, row)),
-  });
-  const recent = [
-    now('Requests/s', (period) => formatRate(perSecond(period.requests, period))),
-    now('Waiting', ({ waiting }, { isSilent }) =>
-      isSilent ? h('strong', { class: 'bad' }, `${formatCount(waiting)}, no response`) : formatCount(waiting),
-    ),
-    now('Failed', failures),
-    now('p99', ({ response }) => formatTime(response, 'p99')),
-  ];
-  const whole: Column<Requests>[] = [
-    { name: 'Requests', cell: ({ requests }) => formatCount(requests) },
-    { name: 'Failed', cell: failures },
-    ...(['p50', 'p95', 'p99', 'max'] as const).map((time) => ({
-      name: time,
-      cell: ({ response }: Requests) => formatTime(response, time),
-    })),
-  ];
-  // On a phone, the columns that matter most come first, where they need no scrolling.
-  const isKey = (column: Column<Requests>): number => Number(['Failed', 'p95'].includes(column.name));
-  if (isNarrow) whole.sort((one, other) => isKey(other) - isKey(one));
-  const groups = progress.recent ? [recent, whole.map((column) => ({ ...column, group: 'Whole run' }))] : [whole];
-  const figures = (isNarrow ? groups.toReversed() : groups).flat();
-  return h(Table<Requests>, {
-    title,
-    rows,
-    columns: [{ name, isText: true, cell: (row) => h('div', { class: 'name' }, row.name) }, ...figures],
-  });
+const card = (table: Table): ComponentChild => h(TableCard, { key: table.title, table });
+
+/** All tables of a run. Tables without rows are not drawn. */
+export function Tables({ run }: Props): ComponentChild {
+  const { report } = run;
+  return h(
+    Fragment,
+    null,
+    report.verdict.kind !== 'aborted' && h(Steps, { run }),
+    featureTables(report).map(card),
+    card(outcomeTable(report)),
+    h(Phases, { run }),
+    h(Errors, { run }),
+    h('div', { class: 'halves' }, card(statusTable(report)), card(assertionTable(report))),
+    card(exampleTable(report)),
+    card(slowestTable(report)),
+    h(Regions, { run }),
+    h(Usage, { run }),
+  );
 }
 
-export function Steps({ run }: { readonly run: ShownRun }): ComponentChild {
-  const { scenarios } = run.report;
+function Steps({ run }: Props): ComponentChild {
+  const hasScenarios = run.report.scenarios.length > 1;
   const silent = new Set(silentSteps(run).map(({ name }) => name));
-  const rows = scenarios.flatMap((scenario, scenarioAt) =>
-    scenario.steps.map((step, stepAt) => ({
-      ...step,
-      name: [scenarios.length > 1 && h('span', { class: 'muted' }, `${scenario.name} / `), step.name],
-      recent: run.recentSteps[scenarioAt]?.[stepAt] ?? null,
-      isSilent: silent.has(scenarios.length > 1 ? `${scenario.name}: ${step.name}` : step.name),
-    })),
-  );
-  return h(RequestsTable, { title: 'Steps', name: 'Step', rows, run });
+  return h(TableCard<LiveStep>, {
+    table: liveRequestTable('Step', liveSteps(run), run.progress.recent !== undefined),
+    draw: {
+      Step: ({ scenario, name }) => [hasScenarios && h('span', { class: 'muted' }, `${scenario} / `), name],
+      Waiting: ({ title }, count) =>
+        silent.has(title) ? h('strong', { class: 'bad' }, `${count}, no response`) : count,
+    },
+  });
 }
 
-/** Shown only if there are several regions. */
-export function Regions({ run }: { readonly run: ShownRun }): ComponentChild {
-  const rows = run.report.regions.flatMap(({ region, totals }, at) =>
-    totals ? [{ ...totals, name: region, failed: totals.failedRequests, recent: run.recentRegions[at] ?? null }] : [],
+function Regions({ run: { report, progress, recentRegions } }: Props): ComponentChild {
+  const rows = report.regions.flatMap(({ region, totals }, at) =>
+    totals ? [{ ...totals, title: region, failed: totals.failedRequests, recent: recentRegions[at] ?? null }] : [],
   );
-  return rows.length < 2 ? null : h(RequestsTable, { title: 'Regions', name: 'Region', rows, run });
+  return rows.length < 2 ? null : card(liveRequestTable('Region', rows, progress.recent !== undefined));
 }
 
-export function Errors({ run: { report, progress } }: { readonly run: ShownRun }): ComponentChild {
-  type Row = [cause: ErrorCategory, count: number];
-  const { errors, errorReasons } = report.totals;
-  const rows = (Object.entries(errors) as Row[]).sort(([, one], [, other]) => other - one);
-  if (rows.length === 0) return null;
-  const described = ([cause]: Row): ComponentChildren => {
-    const reason = errorReasons?.[cause];
-    const meaning = h('span', { class: 'muted' }, `: ${meaningsIn(report)[cause]}`);
-    return h('div', { class: 'name' }, cause, meaning, reason && h('small', null, reason));
-  };
-  const { recent } = progress;
-  const columns: Column<Row>[] = [
-    { name: 'Cause', isText: true, cell: described },
-    ...(recent ? [{ name: 'Last seconds', cell: ([cause]: Row) => formatCount(recent.errors[cause] ?? 0) }] : []),
-    { name: 'Whole run', cell: ([, count]) => formatCount(count) },
+/** A stacked bar for each step and region, all on the same scale. */
+function Phases({ run: { report } }: Props): ComponentChild {
+  const rows = phaseRowsOf(report);
+  const longestMs = Math.max(...rows.map(({ totalMs }) => totalMs));
+  const bar = (row: PhaseRow): ComponentChild =>
+    h(
+      'svg',
+      { class: 'phases', 'aria-hidden': true },
+      phaseSegments(row, longestMs).map(({ phase, x, width, text }) =>
+        h('rect', { x, width, height: '100%', fill: `var(--${phaseColors[phase]})` }, h('title', null, text)),
+      ),
+    );
+  const legend = phasesIn(rows).map((phase) => h(Key, { name: phaseNames[phase], color: phaseColors[phase] }));
+  return h(TableCard<PhaseRow>, { table: phaseTable(rows, true), draw: { Phases: bar }, legend });
+}
+
+function Errors({ run: { report, progress } }: Props): ComponentChild {
+  const { errors, errorReasons = {} } = report.totals;
+  const causes = errorsByCount(errors).map(([cause, all]) => ({
+    cause,
+    all,
+    now: progress.recent?.errors[cause] ?? 0,
+  }));
+  const described = ({ cause }: CauseCount): ComponentChildren => [
+    cause,
+    h('span', { class: 'muted' }, `: ${meaningsIn(report)[cause]}`),
+    errorReasons[cause] && h('small', null, errorReasons[cause]),
   ];
-  return h(Table<Row>, { title: 'Errors by cause', rows, columns });
+  const table = causeTable('Cause', causes, progress.recent ? 'Last seconds' : null);
+  return h(TableCard<CauseCount>, { table, draw: { Cause: described } });
 }
 
-/** Shows whether the generators were the limit. Older nodes do not report that. */
-export function Usage({ run: { report } }: { readonly run: ShownRun }): ComponentChild {
+/** Shows whether the generators limited the load. Older nodes do not report their usage. */
+function Usage({ run: { report } }: Props): ComponentChild {
   const { connections } = report.totals;
   if (connections === undefined) return null;
-  const rows = report.nodes.filter(({ usage }) => usage !== undefined);
-  const column = (name: keyof typeof usageColumns, period: 'usage' | 'recentUsage'): Column<NodeReport> => ({
-    name,
-    cell: ({ [period]: usage }) => (usage === undefined ? '-' : usageColumns[name](usage)),
-  });
-  const whole = (Object.keys(usageColumns) as (keyof typeof usageColumns)[]).map((name) => column(name, 'usage'));
-  const recent = (['Processor', 'Loop delay', 'Most open'] as const).map((name) => column(name, 'recentUsage'));
-  const figures =
-    report.run.ended === null
-      ? [
-          ...recent.map((each) => ({ ...each, group: 'Last second' })),
-          ...whole.map((each) => ({ ...each, group: 'Whole run' })),
-        ]
-      : whole;
-  return h(Table<NodeReport>, {
-    title: 'Usage',
-    rows,
-    columns: [{ name: 'Node', isText: true, cell: ({ node }) => node }, ...figures],
-    note: `Connections: ${connectionsText(connections)}. ${usageNote}`,
-  });
+  const table = usageTable(report, 'Node', report.run.ended === null);
+  return card({ ...table, note: `Connections: ${connectionsText(connections)}. ${table.note}` });
 }
 
 interface NodeRow {
@@ -156,30 +123,32 @@ export function Nodes({ view }: { readonly view: LiveView }): ComponentChild {
     const href = member?.connected && originOf(member);
     return href ? h('a', { href }, id) : [id, id === view.nodeId && h('span', { class: 'muted' }, ' (this page)')];
   };
-  const state = ({ id, member }: NodeRow): ComponentChildren => {
-    if (!member?.connected) return h('span', { class: 'status bad' }, member ? 'not connected' : 'no member');
-    return h('span', { class: 'status good' }, id === view.leaderId ? 'leader' : 'connected');
+  const stateOf = ({ id, member }: NodeRow): string => {
+    if (!member?.connected) return member ? 'not connected' : 'no member';
+    return id === view.leaderId ? 'leader' : 'connected';
   };
-  const part = ({ member, sessions }: NodeRow): ComponentChildren => [
-    // A node counts as running until the end of the run, because it may come back with its measurements.
-    sessions.at(-1)?.state === 'running' && !member?.connected ? 'missing' : (sessions.at(-1)?.state ?? '-'),
+  // A node counts as running until the end of the run, because it may come back with its measurements.
+  const partOf = ({ member, sessions }: NodeRow): string =>
+    sessions.at(-1)?.state === 'running' && !member?.connected ? 'missing' : (sessions.at(-1)?.state ?? '-');
+  const gapsOf = ({ sessions }: NodeRow): ComponentChildren =>
     sessions.map(
       ({ lost }) =>
         lost && h('small', null, `not measured from ${formatRunTime(lost.fromMs)} to ${formatRunTime(lost.toMs)}`),
-    ),
-  ];
-  const ofRun: Column<NodeRow>[] = [
-    { name: 'In the run', isText: true, cell: part },
-    {
-      name: 'Iterations',
-      cell: ({ sessions }) => formatCount(sessions.reduce((sum, { books }) => sum + books.fired, 0)),
+    );
+  const fired = ({ sessions }: NodeRow): string =>
+    formatCount(sessions.reduce((sum, { books }) => sum + books.fired, 0));
+  const columns = [
+    text<NodeRow>('Node', ({ id }) => id),
+    text<NodeRow>('Region', ({ member, sessions }) => member?.region ?? sessions[0]?.region ?? '-'),
+    text('State', stateOf),
+    ...(view.run === null ? [] : [text('In the run', partOf), figure('Iterations', fired)]),
+  ].map((column) => ({ ...column, isUnbroken: true }));
+  return h(TableCard<NodeRow>, {
+    table: tableOf('Nodes', rows, columns),
+    draw: {
+      Node: name,
+      State: ({ member }, state) => h('span', { class: member?.connected ? 'status good' : 'status bad' }, state),
+      'In the run': (row, part) => [part, gapsOf(row)],
     },
-  ];
-  const columns: Column<NodeRow>[] = [
-    { name: 'Node', isText: true, cell: name },
-    { name: 'Region', isText: true, cell: ({ member, sessions }) => member?.region ?? sessions[0]?.region ?? '-' },
-    { name: 'State', isText: true, cell: state },
-    ...(view.run === null ? [] : ofRun),
-  ];
-  return h(Table<NodeRow>, { title: 'Nodes', rows, columns });
+  });
 }

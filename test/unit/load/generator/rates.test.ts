@@ -8,7 +8,7 @@ import { stepTable } from '../../../../node/src/report/compare/words.ts';
 import { talliedIn } from '../../../../node/src/load/measure/during-load.ts';
 import { countExtra } from '../../../../node/src/load/measure/extras.ts';
 import { renderCsv } from '../../../../node/src/report/csv.ts';
-import { requestTable } from '../../../../node/src/report/tables/tables.ts';
+import { requestTable } from '../../../../node/src/report/tables/requests.ts';
 import type { Interval } from '../../../../node/src/load/measure/measurements.ts';
 import { sumOfSteps } from '../../../../node/src/load/measure/merge.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';

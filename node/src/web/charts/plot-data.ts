@@ -3,8 +3,6 @@ import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
 
 /** Turns a timeline into what the charts draw. Their x values are run times in seconds. */
 
-export const perSecond = (count: number, { fromMs, toMs }: Period): number => (count * 1_000) / (toMs - fromMs);
-
 /** Returns a point in the middle of each period, and one without a period in each gap, so that lines break there. */
 export function pointsOf<Of extends Period>(timeline: readonly Of[]): readonly { x: number; period: Of | null }[] {
   return timeline.flatMap((period, index) => {

@@ -1,0 +1,53 @@
+import type { Features, Percentiles, Period, RunReport, StepReport } from '../../load/result/schema/report.ts';
+import type { NamedStep } from '../../load/result/steps.ts';
+import type { Series } from '../series.ts';
+import type { Table } from '../tables/table.ts';
+
+/**
+ * What one kind of step adds to the reports. The live page loads the kinds too, so a kind only describes its CSV
+ * columns and metrics, and does not import the code that writes them.
+ */
+export interface KindReport {
+  /** The field in which a step, or the totals of a run, holds the measurements of this kind. */
+  readonly field: keyof Features;
+  /** Returns a table with rows for the steps of this kind. */
+  readonly table?: (steps: readonly NamedStep[]) => Table;
+  /** Summarizes the run in one line. Only called if the run's totals have the `field`. */
+  readonly fact: (report: RunReport) => Fact;
+  /** Describes one step for JUnit. Only called if the step has the `field`. */
+  readonly lines: (step: Features) => readonly string[];
+  readonly chart?: {
+    readonly title: string;
+    /** Replaces `title` on the live page, which shows the unit separately. */
+    readonly liveTitle?: string;
+    readonly series: Series<Period>;
+  };
+  readonly csvColumns: readonly CsvColumn[];
+  readonly counters: readonly StepCounter[];
+  readonly gauges?: readonly KindGauge[];
+}
+
+export type Fact = readonly [label: string, text: string];
+
+/** A row of the CSV file describes a run, a step or a period. */
+type Row = Features & Partial<Omit<Period, 'response'>>;
+
+/** `times` becomes a column each for p50, p95 and p99. */
+export type CsvColumn =
+  | { readonly name: string; readonly value: (row: Row) => number | null | undefined }
+  | { readonly name: string; readonly times: (row: Row) => Percentiles | undefined };
+
+/** A Prometheus counter with samples for each step. */
+export interface StepCounter {
+  readonly name: string;
+  readonly help: string;
+  readonly label?: string;
+  /** Returns one count, or a count for each value of `label`. */
+  readonly count: (step: StepReport) => number | Readonly<Record<string, number>> | undefined;
+}
+
+/** A Prometheus gauge with one value for the run, or with the quantiles of each step. */
+export type KindGauge = { readonly name: string; readonly help: string } & (
+  | { readonly value: (report: RunReport) => number }
+  | { readonly times: (step: Features) => Percentiles | undefined }
+);

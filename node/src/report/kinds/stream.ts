@@ -1,0 +1,77 @@
+import { formatCount, formatCounted, formatRate } from '../../lib/text/format-number.ts';
+import { perSecondOf } from '../../load/result/rates.ts';
+import type { NamedStep } from '../../load/result/steps.ts';
+import { type Times, timesText } from '../../load/result/times.ts';
+import { counted } from '../series.ts';
+import { figure, tableOf, timeColumns, titleColumn } from '../tables/table.ts';
+import type { KindReport } from './kind.ts';
+
+type StreamRow = Times & { readonly title: string; readonly events: number; readonly rate: string };
+
+/** Each stream has two rows: the time to its first event, and the gaps between its events. */
+function rowsOf({ title, stream: measured }: NamedStep): readonly StreamRow[] {
+  if (measured === undefined) return [];
+  const { events, eventsPerSecond, firstEvent, eventGap } = measured;
+  return [
+    {
+      ...firstEvent,
+      title: `${title}: first event`,
+      events: firstEvent.count - (firstEvent.unanswered ?? 0),
+      rate: '',
+    },
+    {
+      ...eventGap,
+      title: `${title}: gaps`,
+      events,
+      rate: eventsPerSecond === null ? '-' : formatRate(eventsPerSecond),
+    },
+  ];
+}
+
+export const stream: KindReport = {
+  field: 'stream',
+  table: (steps) =>
+    tableOf(
+      'Streams',
+      steps.flatMap(rowsOf),
+      [
+        titleColumn('Stream'),
+        figure('Events', ({ events }) => formatCount(events)),
+        figure('Per s', ({ rate }) => rate),
+        ...timeColumns((row: StreamRow) => row),
+      ],
+      'Per s is the rate of events within one stream, from its first event on.',
+    ),
+  fact({ totals, run }) {
+    const rate = formatRate(perSecondOf((totals.duringLoad ?? totals.stream)?.events ?? 0, run));
+    return [
+      'streams',
+      formatCounted(totals.stream!.events, 'event') + (run.durationMs > 0 ? ` (${rate} per second)` : ''),
+    ];
+  },
+  lines(step) {
+    const { events, firstEvent, eventGap } = step.stream!;
+    const gaps = eventGap.count > 0 ? [`gap between events: ${timesText(eventGap)}`] : [];
+    return [`events: ${formatCount(events)}`, `first event: ${timesText(firstEvent)}`, ...gaps];
+  },
+  chart: {
+    title: 'Events per second',
+    liveTitle: 'Streams',
+    series: counted('Events', 'all streams', 'violet', ({ events = 0 }) => events),
+  },
+  csvColumns: [
+    { name: 'events', value: (it) => it.stream?.events ?? it.events },
+    { name: 'stream_events_per_second', value: (it) => it.stream?.eventsPerSecond },
+    { name: 'first_event', times: (it) => it.stream?.firstEvent },
+    { name: 'event_gap', times: (it) => it.stream?.eventGap },
+  ],
+  counters: [{ name: 'stream_events_total', help: 'Events of streamed responses', count: (it) => it.stream?.events }],
+  gauges: [
+    {
+      name: 'first_event_seconds',
+      help: 'From the planned start to the first event of a stream',
+      times: (it) => it.stream?.firstEvent,
+    },
+    { name: 'event_gap_seconds', help: 'From one event of a stream to the next', times: (it) => it.stream?.eventGap },
+  ],
+};

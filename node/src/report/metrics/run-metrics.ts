@@ -1,0 +1,275 @@
+import { stalledMs } from '../../load/judge/findings/stalls.ts';
+import { errorCategories } from '../../load/measure/measurements.ts';
+import type { Percentiles, Rank, RunReport, StepReport, UsageReport } from '../../load/result/schema/report.ts';
+import { groupsOf } from '../../load/result/steps.ts';
+import type { KindGauge, StepCounter } from '../kinds/kind.ts';
+import { kindsIn } from '../kinds/kinds.ts';
+import type { Labels, Metric, Sample } from './metrics-page.ts';
+
+/** Plans limit the tenant and the run id to this length, but a cluster may still hold a run from before that limit. */
+const maxLabelLength = 200;
+
+/** Shortens a text from the plan, because every sample repeats it. */
+const label = (text: string): string => text.slice(0, maxLabelLength).toWellFormed();
+
+/** Returns the metrics of a run. Every name gets the prefix `tutti_`, and every sample the run id and the tenant. */
+export function runMetrics(report: RunReport): readonly Metric[] {
+  const run = { run_id: label(report.run.id), tenant: label(report.run.tenant ?? '') };
+  function* withRunLabels(samples: Iterable<Sample>): IterableIterator<Sample> {
+    for (const { labels, value } of samples) yield { labels: { ...run, ...labels }, value };
+  }
+  const kinds = kindsIn(report.totals);
+  return [
+    ...stepCounters.map((each) => stepCounter(report, each)),
+    ...iterationMetrics(report),
+    ...usageMetrics(report),
+    ...timeMetrics(report),
+    ...runInfo(report),
+    // The newer metrics come last, so that a page that is too large keeps the metrics of earlier releases.
+    ...(report.run.rules === undefined ? [] : explanations(report)),
+    ...groupMetrics(report),
+    ...kinds.flatMap(({ counters }) => counters).map((each) => stepCounter(report, each)),
+    ...kinds.flatMap(({ gauges = [] }) => gauges).map((each) => kindGauge(report, each)),
+  ].map((metric) => ({
+    ...metric,
+    name: `tutti_${metric.name}`,
+    labelNames: [...Object.keys(run), ...metric.labelNames],
+    samples: withRunLabels(metric.samples),
+  }));
+}
+
+/** The samples of a metric, or its only value. */
+type Values = { readonly labelNames: readonly string[]; readonly samples: Iterable<Sample> } | number;
+
+const metricOfType =
+  (type: Metric['type']) =>
+  (name: string, help: string, values: Values): Metric => ({
+    type,
+    name,
+    help,
+    ...(typeof values === 'number' ? { labelNames: [], samples: [{ labels: {}, value: values }] } : values),
+  });
+
+const counter = metricOfType('counter');
+const gauge = metricOfType('gauge');
+
+/** Every category starts at 0. If a counter appeared only with its first errors, rate() would miss them. */
+const errorCounts = ({ errors }: StepReport): Readonly<Record<string, number>> =>
+  Object.fromEntries(errorCategories.map((category) => [category, errors[category] ?? 0]));
+
+const stepCounters: readonly StepCounter[] = [
+  { name: 'requests_total', help: 'Requests that ended', count: (it) => it.requests },
+  { name: 'requests_failed_total', help: 'Requests that failed', count: (it) => it.failed },
+  {
+    name: 'requests_resent_total',
+    help: 'Requests sent again because the target had closed the kept-alive connection',
+    count: (it) => it.resent,
+  },
+  {
+    name: 'requests_status_codes_total',
+    help: 'Responses by status code',
+    label: 'status_code',
+    count: (it) => it.statuses,
+  },
+  { name: 'request_errors_total', help: 'Failed requests by cause', label: 'category', count: errorCounts },
+  {
+    name: 'request_errors_by_category',
+    help: 'Old name of tutti_request_errors_total',
+    label: 'category',
+    count: errorCounts,
+  },
+];
+
+function stepCounter({ regions }: RunReport, { name, help, label: labelName, count }: StepCounter): Metric {
+  function* samples(): IterableIterator<Sample> {
+    for (const { region, scenarios } of regions) {
+      for (const { name: scenario, steps } of scenarios) {
+        for (const step of steps) {
+          const labels = { region, scenario, step: step.name };
+          const counts = count(step) ?? {};
+          if (typeof counts === 'number') yield { labels, value: counts };
+          else
+            for (const [key, value] of Object.entries(counts))
+              yield { labels: { ...labels, [labelName!]: key }, value };
+        }
+      }
+    }
+  }
+  const labelNames = ['region', 'scenario', 'step', ...(labelName === undefined ? [] : [labelName])];
+  return counter(name, help, { labelNames, samples: samples() });
+}
+
+function iterationMetrics({ regions, books }: RunReport): readonly Metric[] {
+  const executions = regions.flatMap(({ region, scenarios }) =>
+    scenarios.flatMap(({ name: scenario, succeeded, failed }) => [
+      { labels: { region, scenario, status: 'success' }, value: succeeded },
+      { labels: { region, scenario, status: 'failed' }, value: failed },
+    ]),
+  );
+  const outcomes = ['fired', 'dropped', 'notFired', 'lost', 'answered', 'failed'] as const;
+  return [
+    counter('scenario_executions_total', 'Iterations that ended', {
+      labelNames: ['region', 'scenario', 'status'],
+      samples: executions,
+    }),
+    counter('iterations_total', 'Iterations by outcome', {
+      labelNames: ['outcome'],
+      samples: outcomes.map((outcome) => ({ labels: { outcome }, value: books[outcome] })),
+    }),
+    counter(
+      'users_held_seconds_total',
+      'Total time that users were held back (model concurrent)',
+      books.heldUserMs / 1_000,
+    ),
+  ];
+}
+
+function usageMetrics({ nodes }: RunReport): readonly Metric[] {
+  // A node that restarts has a second entry in the report, so the node session is a label too.
+  const byNode = (period: 'usage' | 'recentUsage', valueOf: (usage: UsageReport) => number): Values => ({
+    labelNames: ['region', 'node', 'session'],
+    samples: nodes.flatMap(({ region, node, session, [period]: usage }) =>
+      usage === undefined ? [] : [{ labels: { region, node, session }, value: valueOf(usage) }],
+    ),
+  });
+  const total = (name: string, help: string, valueOf: (usage: UsageReport) => number): Metric =>
+    counter(name, help, byNode('usage', valueOf));
+  const recent: typeof total = (name, help, valueOf) => gauge(name, help, byNode('recentUsage', valueOf));
+  return [
+    total('generator_seconds_total', 'Time that passed, added up over the generators', (it) => it.elapsedMs / 1_000),
+    total('generator_cpu_seconds_total', 'Processor time of the generators', (it) => it.cpuMs / 1_000),
+    total(
+      'generator_saturated_seconds_total',
+      'Time in which a generator had more work than it could do',
+      (it) => it.saturatedMs / 1_000,
+    ),
+    total('connections_opened_total', 'Connections that were established', (it) => it.connections.opened),
+    recent(
+      'generator_loop_delay_seconds',
+      'Mean event-loop delay in the last second',
+      (it) => it.loopDelay.mean / 1_000,
+    ),
+    recent(
+      'generator_loop_delay_max_seconds',
+      'Longest event-loop delay in the last second',
+      (it) => it.loopDelay.max / 1_000,
+    ),
+    recent(
+      'connections_open',
+      'The most connections that were open in the last second',
+      (it) => it.connections.mostOpen,
+    ),
+  ];
+}
+
+const ranks = [
+  ['0.5', 'p50'],
+  ['0.95', 'p95'],
+  ['0.99', 'p99'],
+  ['1', 'max'],
+] as const;
+
+const inSeconds = (times: Percentiles, rank: Rank): number => times[rank] / 1_000;
+
+/** Returns a sample for each quantile, or no samples if nothing was measured. */
+function quantiles(labels: Labels, times: Percentiles | undefined, valueOf = inSeconds): readonly Sample[] {
+  if (times === undefined || times.count === 0) return [];
+  return ranks.map(([quantile, rank]) => ({ labels: { ...labels, quantile }, value: valueOf(times, rank) }));
+}
+
+type TimesOf = (step: StepReport) => Percentiles | undefined;
+
+function stepQuantiles(
+  report: RunReport,
+  timesOf: TimesOf,
+  valueOf = inSeconds,
+  labels: Labels = {},
+): Exclude<Values, number> {
+  function* samples(): IterableIterator<Sample> {
+    for (const { name: scenario, steps } of report.scenarios)
+      for (const step of steps) yield* quantiles({ ...labels, scenario, step: step.name }, timesOf(step), valueOf);
+  }
+  return { labelNames: [...Object.keys(labels), 'scenario', 'step', 'quantile'], samples: samples() };
+}
+
+function timeMetrics(report: RunReport): readonly Metric[] {
+  const of = (time: 'response' | 'service' | 'lateness'): Values => stepQuantiles(report, (step) => step[time]);
+  return [
+    gauge(
+      'response_seconds',
+      'From the planned start to the last byte of the response, merged across the cluster',
+      of('response'),
+    ),
+    gauge('service_seconds', 'From sending the request to the last byte of the response', of('service')),
+    gauge('lateness_seconds', 'From the planned start to sending the request', of('lateness')),
+  ];
+}
+
+function runInfo({ run: { target } }: RunReport): readonly Metric[] {
+  if (target === undefined) return [];
+  const samples = [{ labels: { target: label(target) }, value: 1 }];
+  return [gauge('run_info', 'Always 1; the target is a label', { labelNames: ['target'], samples })];
+}
+
+/** Rounds to whole microseconds, because floating-point error in `mean * count` could make the counter decrease. */
+const phaseSeconds = ({ phases = {} }: StepReport): Readonly<Record<string, number>> =>
+  Object.fromEntries(
+    Object.entries(phases).map(([phase, { mean, count }]) => [phase, Math.round(mean * count * 1_000) / 1e6]),
+  );
+
+/** Returns the metrics that explain the response times: stalls, unanswered requests, outcomes and phases. */
+function explanations(report: RunReport): readonly Metric[] {
+  const isLowerBound = ({ atLeast = [] }: Percentiles, rank: Rank): number => Number(atLeast.includes(rank));
+  const lowerBounds = stepQuantiles(report, (it) => it.response, isLowerBound);
+  const succeeded = stepQuantiles(report, (it) => it.outcomes?.succeeded ?? it.response, inSeconds, {
+    outcome: 'succeeded',
+  });
+  function* byOutcome(): IterableIterator<Sample> {
+    yield* succeeded.samples;
+    yield* stepQuantiles(report, (it) => it.outcomes?.failed, inSeconds, { outcome: 'failed' }).samples;
+  }
+  return [
+    gauge('stalled_seconds', 'Time for which the target has stalled', stalledMs(report) / 1_000),
+    gauge(
+      'response_is_lower_bound',
+      '1 if this quantile of tutti_response_seconds falls among requests without an answer',
+      lowerBounds,
+    ),
+    gauge('response_by_outcome_seconds', 'Response times of successful and of failed requests', {
+      ...succeeded,
+      samples: byOutcome(),
+    }),
+    stepCounter(report, {
+      name: 'requests_unanswered_total',
+      help: 'Requests that timed out, or were unanswered at the end',
+      count: ({ response }) => response.unanswered ?? 0,
+    }),
+    stepCounter(report, {
+      name: 'request_phase_seconds_total',
+      help: 'Time that requests spent in each phase',
+      label: 'phase',
+      count: phaseSeconds,
+    }),
+  ];
+}
+
+function groupMetrics(report: RunReport): readonly Metric[] {
+  const groups = groupsOf(report);
+  if (groups.length === 0) return [];
+  return [
+    counter('groups_total', 'Groups and repeated steps that ended', {
+      labelNames: ['scenario', 'group', 'outcome'],
+      samples: groups.flatMap(({ scenario, name: group, succeeded, failed }) => [
+        { labels: { scenario, group, outcome: 'succeeded' }, value: succeeded },
+        { labels: { scenario, group, outcome: 'failed' }, value: failed },
+      ]),
+    }),
+    gauge('group_seconds', 'Total time of a group or a repeated step', {
+      labelNames: ['scenario', 'group', 'quantile'],
+      samples: groups.flatMap(({ scenario, name: group, duration }) => quantiles({ scenario, group }, duration)),
+    }),
+  ];
+}
+
+const kindGauge = (report: RunReport, each: KindGauge): Metric =>
+  gauge(each.name, each.help, 'times' in each ? stepQuantiles(report, each.times) : each.value(report));

@@ -1,0 +1,63 @@
+import type { ErrorCategory } from '../load/measure/measurements.ts';
+import type { Period, RunPeriod } from '../load/result/schema/report.ts';
+import { isLowerBound } from '../load/result/times.ts';
+import { type Color, colorOfCause, seriesColors } from './series-colors.ts';
+
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** A value over time. The HTML report, the live page and the terminal view all draw these series. */
+export interface Series<Part = RunPeriod> {
+  readonly name: string;
+  /** The name in the HTML report, where the title of the chart already says what is measured. */
+  readonly shortName: string;
+  readonly color: Color;
+  /** A `count` is drawn per second, a `level` as its average, and a response `time` as it is. */
+  readonly unit: 'count' | 'level' | 'time';
+  /** Returns null if the period has no measurement. */
+  readonly measure: (period: Part) => number | null;
+  readonly isLowerBound?: (period: Part) => boolean;
+}
+
+export const perSecond = (count: number, { fromMs, toMs }: Span): number =>
+  toMs > fromMs ? (count * 1_000) / (toMs - fromMs) : 0;
+
+/** Returns the value that a chart draws for one period. */
+export function valueIn<Part extends Span>(period: Part, { unit, measure }: Series<Part>): number | null {
+  const value = measure(period);
+  return unit === 'count' && value !== null ? perSecond(value, period) : value;
+}
+
+const seriesOfUnit =
+  (unit: Series['unit']) =>
+  <Part = Period>(name: string, shortName: string, color: Color, measure: Series<Part>['measure']): Series<Part> => ({
+    name,
+    shortName,
+    color,
+    unit,
+    measure,
+  });
+
+export const counted = seriesOfUnit('count');
+export const level = seriesOfUnit('level');
+
+export const series = {
+  requests: counted('Requests', 'all', 'blue', (it) => it.requests),
+  failed: counted('Failed requests', 'failed', seriesColors.failed, (it) => it.failed),
+  waiting: level('Requests waiting', 'waiting requests', 'orange', (it) => it.waiting),
+  started: counted('Iterations started', 'started', 'teal', (it: Pick<RunPeriod, 'started'>) => it.started),
+  dropped: counted('Dropped', 'dropped', 'red', (it: RunPeriod) => it.dropped),
+  inFlight: level('Iterations in flight', 'iterations', 'teal', (it: RunPeriod) => it.inFlight),
+} as const;
+
+export const percentileSeries = (name: 'p50' | 'p95' | 'p99' | 'max'): Series<Period> => ({
+  ...seriesOfUnit('time')(name, name, seriesColors[name], ({ response }) =>
+    response.count === 0 ? null : response[name],
+  ),
+  isLowerBound: ({ response }) => isLowerBound(response, name),
+});
+
+export const errorSeries = (cause: ErrorCategory): Series<Period> =>
+  counted(cause, cause, colorOfCause(cause), ({ errors }) => errors[cause] ?? 0);

@@ -1,0 +1,69 @@
+import { capitalized, formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { stepsOf } from '../../load/result/steps.ts';
+import {
+  bodiesNote,
+  exampleResult,
+  exampleTime,
+  failedExamples,
+  slowestRequests,
+  type StepExample,
+} from '../content/examples.ts';
+import { phaseNames, type PhaseRow, phasesIn } from '../content/phases.ts';
+import { figure, type Table, tableOf, text, titleColumn } from './table.ts';
+
+/** The tables that explain why a run was slow, and which responses failed. */
+
+const phasesNote =
+  'The mean service time of a request, in parts. A request is blocked while it waits for a connection. Only those that open one have lookup, connecting and TLS.';
+
+/** `hasBars` adds the empty column "Phases", in which the live page draws its bars. */
+export function phaseTable(rows: readonly PhaseRow[], hasBars = false): Table<PhaseRow> {
+  const columns = [
+    titleColumn('Step'),
+    ...(hasBars ? [text('Phases', () => '', { isUnbroken: true })] : []),
+    figure<PhaseRow>('Mean', ({ totalMs }) => formatMs(totalMs)),
+    ...phasesIn(rows).map((phase) =>
+      figure<PhaseRow>(capitalized(phaseNames[phase]), ({ phases }) =>
+        phases[phase] ? formatMs(phases[phase].perRequest) : '-',
+      ),
+    ),
+  ];
+  return tableOf('Time by phase', rows, columns, phasesNote);
+}
+
+/** Returns a row for each assertion that failed, the most frequent first. */
+export function assertionTable(report: RunReport): Table {
+  const failures = stepsOf(report)
+    .flatMap(({ title, assertions }) => (assertions.failures ?? []).map((failure) => ({ title, ...failure })))
+    .sort((a, b) => b.failed - a.failed);
+  return tableOf('Failed assertions', failures, [
+    titleColumn('Step'),
+    text('Expected', ({ expected }) => expected),
+    text('Found, for example', ({ example }) => example),
+    figure('Failed', ({ failed }) => formatCount(failed)),
+  ]);
+}
+
+/** Omits the columns of bodies and trace ids if no example has them. */
+function tableOfExamples(title: string, examples: readonly StepExample[], note: string | null): Table {
+  const has = (field: 'body' | 'traceId'): boolean => examples.some((example) => example[field] !== undefined);
+  const columns = [
+    text<StepExample>('Step', ({ step }) => step),
+    figure('Time', exampleTime),
+    text('Result', exampleResult),
+    ...(has('body') ? [text<StepExample>('Start of the body', ({ body = '' }) => body)] : []),
+    figure<StepExample>('At', ({ atMs }) => formatRunTime(atMs)),
+    text<StepExample>('Node', ({ node }) => node, { isUnbroken: true }),
+    ...(has('traceId') ? [text<StepExample>('Trace id', ({ traceId = '' }) => traceId, { isUnbroken: true })] : []),
+  ];
+  return tableOf(title, examples, columns, note);
+}
+
+export const exampleTable = (report: RunReport): Table =>
+  tableOfExamples('Examples of failed requests', failedExamples(report), bodiesNote(report));
+
+const maxSlowest = 10;
+
+export const slowestTable = (report: RunReport): Table =>
+  tableOfExamples('Slowest requests', slowestRequests(report, maxSlowest), 'Up to three of each step.');

@@ -1,0 +1,84 @@
+import { formatCount, formatRate } from '../../lib/text/format-number.ts';
+import type { ErrorCategory } from '../../load/measure/measurements.ts';
+import type { LiveRun } from '../../load/result/progress.ts';
+import type { Period } from '../../load/result/schema/report.ts';
+import type { NamedStep } from '../../load/result/steps.ts';
+import { compactTime, formatTime, type TimeName } from '../../load/result/times.ts';
+import { perSecond } from '../series.ts';
+import { type Counts, failedColumn, failedShareColumn, requestsColumn } from './requests.ts';
+import { type Column, columnsOfPart, figure, inGroup, type Table, tableOf, text, titleColumn } from './table.ts';
+
+/** The tables that put the last seconds beside the whole run, for the live page and the terminal view. */
+
+type Timed = Counts & Pick<Period, 'response'>;
+
+/** The requests of a step or a region. */
+export interface LiveRow extends Timed {
+  readonly title: string;
+  /** Null if nothing was measured in the last seconds. */
+  readonly recent: Period | null;
+}
+
+/** Lists the steps of all scenarios. A title includes the name of the scenario if the plan has several. */
+export const liveSteps = ({
+  report: { scenarios },
+  recentSteps,
+}: Pick<LiveRun, 'report' | 'recentSteps'>): readonly LiveStep[] =>
+  scenarios.flatMap(({ name: scenario, steps }, at) =>
+    steps.map((step, index) => ({
+      ...step,
+      scenario,
+      title: scenarios.length > 1 ? `${scenario}: ${step.name}` : step.name,
+      recent: recentSteps[at]?.[index] ?? null,
+    })),
+  );
+
+export type LiveStep = NamedStep & LiveRow;
+
+const rateOf = (period: Period): string => formatRate(perSecond(period.requests, period));
+const waitingColumn = figure<Period>('Waiting', ({ waiting }) => formatCount(waiting));
+
+const times = (names: readonly TimeName[], format: typeof compactTime): readonly Column<Timed>[] =>
+  names.map((name) => figure(name, ({ response }) => format(response, name), { isKey: name === 'p95' }));
+
+const recently = (columns: readonly Column<Period>[]): readonly Column<LiveRow>[] =>
+  columnsOfPart(({ recent }: LiveRow) => recent, columns);
+
+/** Returns the page's table of steps or regions. Without `isLive`, it shows only the whole run. */
+export function liveRequestTable<Item extends LiveRow>(
+  heading: string,
+  rows: readonly Item[],
+  isLive: boolean,
+): Table<Item> {
+  const recent = recently([figure('Requests/s', rateOf), waitingColumn, failedColumn, ...times(['p99'], formatTime)]);
+  const whole = [requestsColumn, { ...failedColumn, isKey: true }, ...times(['p50', 'p95', 'p99', 'max'], formatTime)];
+  const figures = isLive ? [...inGroup('Last seconds', recent), ...inGroup('Whole run', whole)] : whole;
+  return tableOf<Item>(`${heading}s`, rows, [titleColumn(heading), ...figures]);
+}
+
+/** Returns the terminal view's table of steps. A narrow terminal shows only the last seconds. */
+export function compactStepTable(steps: readonly LiveRow[]): Table<LiveRow> {
+  const percentiles = times(['p50', 'p99'], compactTime);
+  const whole = [{ ...requestsColumn, title: '   whole run' }, failedShareColumn, ...percentiles];
+  return tableOf('Steps', steps, [
+    titleColumn('Steps'),
+    ...recently([figure('Now', (period) => `${rateOf(period)}/s`), waitingColumn, failedShareColumn, ...percentiles]),
+    ...whole.map((column) => ({ ...column, tone: () => null, minWidth: 100 })),
+  ]);
+}
+
+/** How often requests failed for one cause, in the last seconds and in the whole run. */
+export interface CauseCount {
+  readonly cause: ErrorCategory;
+  readonly now: number;
+  readonly all: number;
+}
+
+/** `nowTitle` heads the column of the last seconds. Null omits that column. */
+export function causeTable(heading: string, causes: readonly CauseCount[], nowTitle: string | null): Table<CauseCount> {
+  return tableOf('Errors by cause', causes, [
+    text(heading, ({ cause }) => cause),
+    ...(nowTitle === null ? [] : [figure(nowTitle, ({ now }: CauseCount) => formatCount(now))]),
+    figure('Whole run', ({ all }) => formatCount(all)),
+  ]);
+}

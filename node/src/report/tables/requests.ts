@@ -1,0 +1,110 @@
+import { formatCount, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import { requestRateOf } from '../../load/result/rates.ts';
+import type { Breakdown, Percentiles, Period, RegionReport, RunReport } from '../../load/result/schema/report.ts';
+import { groupsOf, type NamedStep, statusesText, stepsOf } from '../../load/result/steps.ts';
+import { differingOutcomes, failedShare } from '../../load/result/times.ts';
+import { badIfFailed, type Column, figure, type Table, tableOf, text, timeColumns, titleColumn } from './table.ts';
+
+/** The tables that count requests and show their times, by step, group or region. */
+
+export interface Requests extends Breakdown {
+  readonly requests: number;
+  readonly failed: number;
+  /** Null if an older node made the report and did not compute percentiles for these requests. */
+  readonly response: Percentiles | null;
+}
+
+export type Counts = Pick<Period, 'requests' | 'failed' | 'notBuilt'>;
+
+export const requestsColumn = figure<Counts>('Requests', ({ requests }) => formatCount(requests));
+
+export const failedColumn = figure<Counts>(
+  'Failed',
+  (counts) => (counts.failed === 0 ? '0' : `${formatCount(counts.failed)} (${failedShare(counts)})`),
+  { tone: badIfFailed },
+);
+
+/** A narrower form of `failedColumn`, for terminals. */
+export const failedShareColumn: Column<Counts> = { ...failedColumn, cell: failedShare };
+
+export const requestsOfRun = ({ totals }: RunReport): RunReport['totals'] & Requests => ({
+  ...totals,
+  failed: totals.failedRequests,
+});
+
+export function requestsOfRegion(region: RegionReport): Requests {
+  const steps = stepsOf(region);
+  return {
+    ...region.totals,
+    requests: steps.reduce((sum, step) => sum + step.requests, 0),
+    failed: steps.reduce((sum, step) => sum + step.failed, 0),
+    response: region.totals?.response ?? null,
+  };
+}
+
+export interface RequestRow extends Requests {
+  readonly title: string;
+  readonly timeline?: readonly Period[] | undefined;
+}
+
+/** Adds a row for the whole run if the plan has several steps. */
+export function withTotal(report: RunReport, steps: readonly NamedStep[] = stepsOf(report)): readonly RequestRow[] {
+  const total = { title: 'All steps', ...requestsOfRun(report), timeline: report.timeline };
+  return report.scenarios.flatMap((scenario) => scenario.steps).length > 1 ? [...steps, total] : steps;
+}
+
+/** Returns a table with the count, the rate, the failures and the response times of each row. */
+export function requestTable({ run }: RunReport, heading: string, rows: readonly RequestRow[]): Table<RequestRow> {
+  return tableOf<RequestRow>(`${heading}s`, rows, [
+    titleColumn(heading),
+    requestsColumn,
+    figure('Per s', (row) => (run.durationMs > 0 ? formatRate(requestRateOf(row, run)) : '-')),
+    { ...failedColumn, isKey: true },
+    ...timeColumns(({ response }: RequestRow) => response, 'p95'),
+  ]);
+}
+
+/** Has no rows if the run has only one region. */
+export function regionTable(report: RunReport): Table<RequestRow> {
+  const rows = report.regions.map((each) => ({
+    ...requestsOfRegion(each),
+    title: each.region,
+    timeline: each.timeline,
+  }));
+  return requestTable(report, 'Region', rows.length > 1 ? rows : []);
+}
+
+/** Lists the times of successful and of failed requests for each step and for the run, but only where they differ. */
+export function outcomeTable(report: RunReport): Table {
+  const rows = withTotal(report).flatMap((row) =>
+    differingOutcomes(row).map(([outcome, times]) => ({ ...times, title: `${row.title}: ${outcome}` })),
+  );
+  return tableOf('Successful and failed requests', rows, [
+    titleColumn('Step'),
+    figure('Requests', ({ count }) => formatCount(count)),
+    ...timeColumns((times: (typeof rows)[number]) => times, 'p95'),
+  ]);
+}
+
+export function statusTable(report: RunReport): Table {
+  const steps = stepsOf(report).filter(({ statuses }) => Object.keys(statuses).length > 0);
+  return tableOf('Status codes', steps, [
+    titleColumn('Step'),
+    text('Responses by status', ({ statuses }) => statusesText(statuses)),
+  ]);
+}
+
+export function groupTable(report: RunReport): Table {
+  const groups = groupsOf(report);
+  return tableOf(
+    'Groups and repeated steps',
+    groups,
+    [
+      titleColumn('Group'),
+      figure('Count', ({ duration }) => formatCount(duration.count)),
+      figure('Failed', ({ failed, duration }) => formatShare(failed, duration.count), { tone: badIfFailed }),
+      ...timeColumns(({ duration }: (typeof groups)[number]) => duration),
+    ],
+    'The total time of each, without think times.',
+  );
+}

@@ -1,0 +1,147 @@
+import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+import { errorMeanings, errorsByCount, meaningsFor } from '../../load/judge/findings/errors.ts';
+import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
+import { lossCounters } from '../../load/measure/step-counters.ts';
+import type { NodeReport, RunReport, ScenarioReport, StepReport } from '../../load/result/schema/report.ts';
+import { stepsOf } from '../../load/result/steps.ts';
+import type { Moment } from '../content/story.ts';
+import { badIfFailed, type Column, figure, type Table, tableOf, text, timeColumns, titleColumn } from './table.ts';
+
+/** The tables about the run as a whole. The live page does not show them, and so does not load this file. */
+
+export function timeTable({ totals: { response, service, lateness } }: RunReport): Table {
+  const rows = Object.entries({ 'Response time': response, 'Service time': service, 'Sent late by': lateness });
+  return tableOf(
+    'Times of all requests',
+    rows,
+    [text('All requests', ([title]) => title), ...timeColumns(([, times]: (typeof rows)[number]) => times)],
+    'Response time starts at the planned start of a request, so it includes any delay in sending. Service time starts when the request is sent.',
+  );
+}
+
+export const scenarioTable = ({ scenarios }: RunReport): Table =>
+  tableOf('Scenarios', scenarios, [
+    text('Scenario', ({ name }) => name),
+    figure('Succeeded', ({ succeeded }) => formatCount(succeeded)),
+    figure('Failed', ({ failed }) => formatCount(failed), { tone: badIfFailed }),
+    ...timeColumns(({ duration }: ScenarioReport) => duration),
+  ]);
+
+/** Lists the failed thresholds first. */
+export function thresholdTable({ thresholds = [] }: RunReport): Table {
+  const failedFirst = thresholds.toSorted((a, b) => Number(b.passed === false) - Number(a.passed === false));
+  return tableOf('Thresholds', failedFirst, [
+    text('Outcome', (each) => outcomeOf(each) + (each.stoppedRun === true ? ', stopped the run' : ''), {
+      tone: ({ passed, withoutFailed }) => (withoutFailed !== undefined ? 'warning' : passed === false ? 'bad' : null),
+    }),
+    text('Threshold', (each) => [each.text, caveatOf(each)].filter((part) => part !== null).join(', ')),
+    figure('Measured', describeActual),
+  ]);
+}
+
+export const storyTable = (moments: readonly Moment[]): Table =>
+  tableOf('Story of the run', moments, [
+    ...(moments.some(({ mark }) => mark !== null) ? [figure<Moment>('Mark', ({ mark }) => String(mark ?? ''))] : []),
+    figure('Time', ({ atMs }) => formatRunTime(atMs)),
+    text('What happened', (moment) => moment.text),
+  ]);
+
+/** Returns a row for each step and cause, the most frequent first. */
+export function errorTable(report: RunReport): Table {
+  const problems = stepsOf(report)
+    .flatMap((step) => problemsOf(step).map((problem) => ({ title: step.title, ...problem })))
+    .sort((a, b) => b.count - a.count);
+  return tableOf('Errors', problems, [
+    text('Cause', ({ cause }) => cause),
+    titleColumn('Step'),
+    figure('Count', ({ count }) => formatCount(count)),
+    text('Meaning', ({ meaning }) => meaning),
+  ]);
+}
+
+export interface Problem {
+  readonly cause: string;
+  readonly count: number;
+  readonly meaning: string;
+}
+
+/** Lists the errors of a step, and its losses, such as a missing value, which often explain errors in later steps. */
+export function problemsOf(step: StepReport): readonly Problem[] {
+  const errors = errorsByCount(step.errors).map(([cause, count]) => {
+    // A newer node may report a cause that this version does not know.
+    const meaning = Object.hasOwn(errorMeanings, cause) ? meaningsFor(step)[cause] : '';
+    const detail = step.errorReasons?.[cause] ?? statusesOf(step, cause);
+    return { cause, count, meaning: [meaning, detail].filter((part) => part !== '').join(': ') };
+  });
+  const losses = lossCounters.map(({ name, what, meaning, brief = meaning }) => ({
+    cause: what,
+    count: step[name],
+    meaning: brief,
+  }));
+  return [...errors, ...losses].filter(({ count }) => count > 0);
+}
+
+function statusesOf({ statuses }: StepReport, cause: string): string {
+  const hundreds = { client_error: '4', server_error: '5' }[cause];
+  return Object.entries(statuses)
+    .filter(([status]) => status[0] === hundreds)
+    .map(([status, count]) => `${status} (${formatCounted(count, 'time')})`)
+    .join(', ');
+}
+
+const countColumn = (title: string, name: 'fired' | 'failed' | 'dropped' | 'notFired'): Column<NodeReport> =>
+  figure(title, ({ books }) => formatCount(books[name]));
+
+const stateOf = ({ state, lost }: NodeReport): string =>
+  lost === null ? state : `${state}: no measurements from ${formatRunTime(lost.fromMs)} to ${formatRunTime(lost.toMs)}`;
+
+export const nodeColumns = {
+  node: text('Node', ({ node }) => node),
+  region: text('Region', ({ region }) => region),
+  state: text('State', stateOf, { tone: ({ state }) => (state === 'lost' ? 'bad' : null) }),
+  measured: figure('Measured', ({ countedMs }) => formatRunTime(countedMs)),
+  late: figure('Started late', ({ startedLateMs: ms }) => (ms === null ? '-' : formatMs(Math.max(0, ms)))),
+  fired: countColumn('Fired', 'fired'),
+  failed: countColumn('Failed', 'failed'),
+  dropped: countColumn('Dropped', 'dropped'),
+  notFired: countColumn('Not fired', 'notFired'),
+} as const satisfies Record<string, Column<NodeReport>>;
+
+/** Lists the lost nodes first. */
+export function nodeTable({ nodes }: RunReport): Table {
+  const lostFirst = nodes.toSorted((a, b) => Number(b.state === 'lost') - Number(a.state === 'lost'));
+  return tableOf('Nodes', lostFirst, Object.values(nodeColumns));
+}
+
+/** Accounts for every iteration. A closed model plans no iterations, so its table starts with "Fired". */
+export function accountingTable({ books }: RunReport): Table {
+  type Count = readonly [name: string, count: number, meaning: string];
+  const planned: readonly Count[] = [
+    ['Planned', books.planned ?? 0, 'fired + dropped + not fired + lost'],
+    ['Dropped', books.dropped, 'not started, because too many were in flight or a generator could not keep up'],
+    [
+      'Not fired',
+      books.notFired,
+      'not started, for instance because a machine was paused or the cluster had no majority',
+    ],
+    ['Lost', books.lost, 'lost with a node or a generator'],
+  ];
+  const counts: Count[] = [
+    ...(books.planned === null ? [] : planned),
+    ['Fired', books.fired, 'answered + failed + unanswered'],
+    ['Answered', books.answered, 'all steps succeeded'],
+    ['Failed', books.failed, 'a step failed'],
+    ['Unanswered', books.unanswered, 'still in flight at the last measurement'],
+  ];
+  if (books.cutShort)
+    counts.push([
+      'Cut short',
+      books.cutShort,
+      'part of unanswered: not left waiting, but longer than config.gracefulStop',
+    ]);
+  return tableOf('Accounting', counts, [
+    text('Iterations', ([name]) => name),
+    figure('Count', ([, count]) => formatCount(count)),
+    text('Meaning', ([, , meaning]) => meaning),
+  ]);
+}

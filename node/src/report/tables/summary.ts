@@ -1,0 +1,67 @@
+import { formatCount, formatRate } from '../../lib/text/format-number.ts';
+import { perSecondOf } from '../../load/result/rates.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { compactTime, differingOutcomes, failedShare, type Times } from '../../load/result/times.ts';
+import { type Counts, type Requests, requestsOfRun } from './requests.ts';
+import { badIfFailed, figure, type Table, tableOf, titleColumn } from './table.ts';
+
+/** A row of the summary's table. Cells whose field is missing stay empty. */
+interface SummaryRow {
+  readonly title: string;
+  /** Set in the main row of a step, and in the main row of all steps. */
+  readonly kind?: 'step' | 'total';
+  readonly counts?: Counts;
+  readonly requests?: number;
+  /** The requests that count towards the rate. */
+  readonly duringLoad?: number | undefined;
+  readonly times?: Times;
+}
+
+/** Returns the main row, and a row each for the successful and the failed requests if their times differ. */
+function rowsOf(
+  kind: 'step' | 'total',
+  name: string,
+  counts: Requests & { readonly response: Times },
+): readonly SummaryRow[] {
+  const { requests, duringLoad, response } = counts;
+  const indent = kind === 'step' ? '  ' : '';
+  // The counts during the load do not tell the failed requests that have a time from the other failed requests.
+  const begun: Partial<Record<string, number>> = { succeeded: duringLoad?.succeeded, failed: duringLoad?.failed };
+  return [
+    { title: indent + name, kind, counts, requests, duringLoad: duringLoad?.begun ?? requests, times: response },
+    ...differingOutcomes(counts).map(([outcome, times]) => ({
+      title: `${indent}  ${outcome}`,
+      requests: times.count,
+      duringLoad: duringLoad === undefined ? times.count : begun[outcome],
+      times,
+    })),
+  ];
+}
+
+const minWidths = { p50: 0, p90: 90, p95: 76, p99: 0, max: 0 } as const;
+
+/** Returns the table of response times that ends the text report. Steps are indented below their scenario. */
+export function summaryTable(report: RunReport): Table<SummaryRow> {
+  const { run, scenarios, totals } = report;
+  const rows = [
+    ...scenarios.flatMap(({ name, steps }) => [
+      { title: name },
+      ...steps.flatMap((step) => rowsOf('step', step.name, step)),
+    ]),
+    ...rowsOf('total', 'all steps', requestsOfRun(report)),
+    { title: '  service time', times: totals.service },
+    { title: '  sent late by', times: totals.lateness },
+  ];
+  const rate = (count: number): string => (run.durationMs > 0 ? formatRate(perSecondOf(count, run)) : '-');
+  return tableOf<SummaryRow>('Summary', rows, [
+    titleColumn('Response time'),
+    figure('Requests', ({ requests }) => (requests === undefined ? '' : formatCount(requests))),
+    figure('Failed', ({ counts }) => (counts ? failedShare(counts) : ''), {
+      tone: ({ kind, counts }) => (kind === 'step' ? badIfFailed(counts!) : null),
+    }),
+    figure('Per s', ({ duringLoad }) => (duringLoad === undefined ? '' : rate(duringLoad)), { minWidth: 68 }),
+    ...(['p50', 'p90', 'p95', 'p99', 'max'] as const).map((name) =>
+      figure<SummaryRow>(name, ({ times }) => (times ? compactTime(times, name) : ''), { minWidth: minWidths[name] }),
+    ),
+  ]);
+}

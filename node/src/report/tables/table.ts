@@ -1,0 +1,97 @@
+import { capitalized } from '../../lib/text/format-number.ts';
+import { formatTime, type TimeName, type Times } from '../../load/result/times.ts';
+
+/**
+ * A table of plain text. This folder defines the tables, and each medium has one renderer for them: text/table.ts,
+ * html/table.ts, markdown/markdown-blocks.ts and web/run/table.ts.
+ */
+export interface Table<Item = unknown> {
+  readonly title: string;
+  readonly columns: readonly Heading[];
+  readonly rows: readonly Row<Item>[];
+  /** An explanation to show below the table. */
+  readonly note: string | null;
+}
+
+export interface Heading {
+  readonly title: string;
+  /** A `text` may contain what users wrote. A `figure` never does, and is aligned to the right. */
+  readonly kind: 'text' | 'figure';
+  /** The live page shows this heading above all adjacent columns that share it. */
+  readonly group?: string;
+  /** On a phone, this column follows the first column, so that it is visible without scrolling. */
+  readonly isKey?: boolean;
+  /** Prevents line breaks, for example in ids that people copy. */
+  readonly isUnbroken?: boolean;
+  /** Terminals with fewer columns than this omit the column. */
+  readonly minWidth?: number;
+}
+
+export type Tone = 'good' | 'warning' | 'bad' | null;
+
+export interface Column<Item> extends Heading {
+  readonly cell: (item: Item) => string;
+  readonly tone?: (item: Item) => Tone;
+}
+
+export interface Row<Item = unknown> {
+  readonly item: Item;
+  readonly cells: readonly string[];
+  readonly tones: readonly Tone[];
+}
+
+/** Builds a table with one row for each item. */
+export function tableOf<Item>(
+  title: string,
+  items: readonly Item[],
+  columns: readonly Column<Item>[],
+  note: string | null = null,
+): Table<Item> {
+  const rows = items.map((item) => ({
+    item,
+    cells: columns.map(({ cell }) => cell(item)),
+    tones: columns.map(({ tone }) => tone?.(item) ?? null),
+  }));
+  return { title, columns, rows, note };
+}
+
+const columnOfKind =
+  (kind: Heading['kind']) =>
+  <Item>(title: string, cell: (item: Item) => string, options: NoInfer<Partial<Column<Item>>> = {}): Column<Item> => ({
+    title,
+    kind,
+    cell,
+    ...options,
+  });
+
+export const text = columnOfKind('text');
+export const figure = columnOfKind('figure');
+
+/** Returns the first column of a table whose items have a title. */
+export const titleColumn = (heading: string): Column<{ readonly title: string }> => text(heading, ({ title }) => title);
+
+export const badIfFailed = ({ failed }: { readonly failed: number }): Tone => (failed > 0 ? 'bad' : null);
+
+/** Returns the columns Mean, p50, p90, p95, p99 and Max. */
+export function timeColumns<Item>(timesOf: (item: Item) => Times | null, key?: TimeName): readonly Column<Item>[] {
+  return (['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const).map((name) =>
+    figure(name.startsWith('p') ? name : capitalized(name), (item) => formatTime(timesOf(item), name), {
+      isKey: name === key,
+    }),
+  );
+}
+
+/** Applies columns to a part of each item. If an item lacks that part, its cells show a dash. */
+export function columnsOfPart<Item, Part>(
+  partOf: (item: Item) => Part | null | undefined,
+  columns: readonly Column<Part>[],
+): readonly Column<Item>[] {
+  return columns.map(({ cell, tone, ...heading }) => ({
+    ...heading,
+    cell: (item) => (partOf(item) == null ? '-' : cell(partOf(item)!)),
+    tone: (item) => (partOf(item) == null ? null : (tone?.(partOf(item)!) ?? null)),
+  }));
+}
+
+export const inGroup = <Item>(group: string, columns: readonly Column<Item>[]): readonly Column<Item>[] =>
+  columns.map((column) => ({ ...column, group }));

@@ -1,0 +1,38 @@
+import type { Heading, Row, Table } from '../tables/table.ts';
+import { alignColumns, type Colors, type TextLines, toneColors } from './layout.ts';
+import { widthOf } from './width.ts';
+
+/** Lays out a table for a terminal: a line of headings in lower case, and a line for each row. */
+export function alignTable({ columns, rows }: Table, width: number, indent = '  '): TextLines {
+  const cells = [
+    columns.map(({ title }) => title.replace(/^[A-Z](?=[a-z]+\b)/, (letter) => letter.toLowerCase())),
+    ...rows.map(({ cells: [name = '', ...rest] }) => [indent + name, ...rest]),
+  ];
+  const shown = cells.map((row) => row.filter((_, at) => width >= (columns[at]!.minWidth ?? 0)));
+  return alignColumns(shown, width);
+}
+
+/** Like `alignTable`, with bold headings, and each row in the colour of its tone. */
+export function tableLines(table: Table, colors: Colors, width: number, indent?: string): TextLines {
+  const [head = '', ...lines] = alignTable(table, width, indent);
+  const painted = lines.map((line, at) => {
+    const color = colorOf(table.rows[at]!);
+    return color === undefined ? line : colors[color](line);
+  });
+  return [colors.bold(head), ...painted];
+}
+
+export const colorOf = ({ tones }: Row): keyof Colors | undefined => toneColors[tones.find(Boolean) ?? 'neutral'];
+
+/** Hides the columns p90, Mean and Max, in this order, until the table fits without shortening its names. */
+export function withoutMinorColumns(table: Table, width: number): Table {
+  let narrowed = table;
+  for (const minor of ['p90', 'Mean', 'Max']) {
+    if (alignTable(narrowed, anyWidth).every((line) => widthOf(line) <= width)) break;
+    const hide = (column: Heading): Heading => (column.title === minor ? { ...column, minWidth: Infinity } : column);
+    narrowed = { ...narrowed, columns: narrowed.columns.map(hide) };
+  }
+  return narrowed;
+}
+
+const anyWidth = Number.MAX_SAFE_INTEGER;
