@@ -2,7 +2,7 @@ import { agentMethods, decodeRunTimeAnswer, encodeRunQuestion } from '../state/a
 import type { StartInstant } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext } from './context.ts';
-import { SlewedRunClock, type StartMeasurement } from './slewed-run-clock.ts';
+import { nodeSlew, SlewingClock, type StartMeasurement } from '../../load/schedule/slewing-clock.ts';
 
 /** A later answer would be too imprecise, and an unreachable node must not delay the next request. */
 const requestTimeoutMs = 1_000;
@@ -19,7 +19,7 @@ const syncIntervalMs = 5_000;
 export class RunTimeSync {
   readonly #context: AgentContext;
   readonly #runId: string;
-  #clock: SlewedRunClock | null = null;
+  #clock: SlewingClock | null = null;
   #isRequesting = false;
   #turn = 0;
   #requestedAtMs = -Infinity;
@@ -29,7 +29,7 @@ export class RunTimeSync {
     this.#runId = runId;
   }
 
-  get clock(): SlewedRunClock | null {
+  get clock(): SlewingClock | null {
     return this.#clock;
   }
 
@@ -39,7 +39,7 @@ export class RunTimeSync {
     if (this.#clock === null) {
       const converted = this.#convert(start);
       if (converted !== null) {
-        this.#clock = new SlewedRunClock(converted, clock.nowMs());
+        this.#clock = new SlewingClock(converted, clock.nowMs(), nodeSlew);
         scheduleReconcile();
         return;
       }
@@ -73,7 +73,7 @@ export class RunTimeSync {
       const measured = await this.#measure(to);
       const nowMs = clock.nowMs();
       if (this.#clock === null) {
-        this.#clock = new SlewedRunClock(measured, nowMs);
+        this.#clock = new SlewingClock(measured, nowMs, nodeSlew);
         scheduleReconcile();
       } else {
         this.#clock.observe(measured, nowMs);

@@ -5,7 +5,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext } from './context.ts';
 import type { Generators } from '../../load/run/generators/generators.ts';
 import { maxUnsentBytesAfterStop, type Outbox } from './outbox.ts';
-import type { SlewedRunClock } from './slewed-run-clock.ts';
+import type { SlewingClock } from '../../load/schedule/slewing-clock.ts';
 
 /**
  * How long a cluster may commit nothing after the end of the plan before a node gives up on it and saves its intervals.
@@ -47,7 +47,7 @@ export class UnsentIntervalSaver {
   }
 
   /** `horizonMs` is the horizon that the generators know, up to which they can account for arrivals. */
-  reconcile(run: Run, runClock: SlewedRunClock | null, generators: Generators | null, horizonMs: number): void {
+  reconcile(run: Run, runClock: SlewingClock | null, generators: Generators | null, horizonMs: number): void {
     const nowMs = this.#context.clock.nowMs();
     const { appliedIndex } = this.#context.consensus.status();
     if (appliedIndex !== this.#appliedIndex) {

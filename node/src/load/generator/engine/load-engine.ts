@@ -16,7 +16,7 @@ import { IterationSupply, type SupplyReport } from './iteration-supply.ts';
 import { IntervalRecorder } from './interval-recorder.ts';
 import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
 import { ArrivalRateLoad } from './arrival-rate-load.ts';
-import { SlewingClock } from './slewing-clock.ts';
+import { generatorSlew, SlewingClock } from '../../schedule/slewing-clock.ts';
 import type { Runner, RunnerHost } from './runner.ts';
 import type { UsageMeter } from './usage-meter.ts';
 
@@ -120,9 +120,9 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
   start(startMs: number, orderedMs = this.#options.clock.nowMs()): void {
     const nowMs = this.#options.clock.nowMs();
     if (this.#runClock === null) {
-      this.#runClock = new SlewingClock(startMs, nowMs);
+      this.#runClock = new SlewingClock({ startMs, errorMs: 0 }, nowMs, generatorSlew);
       this.#joinsLate = orderedMs > startMs;
-    } else this.#runClock.correct(startMs, nowMs);
+    } else this.#runClock.observe({ startMs, errorMs: 0 }, nowMs);
     this.#tick();
   }
 

@@ -1,17 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { maxSlewPerMs, SlewedRunClock } from '../../../../node/src/cluster/agent/slewed-run-clock.ts';
+import { generatorSlew, nodeSlew, SlewingClock } from '../../../../node/src/load/schedule/slewing-clock.ts';
 
-describe('SlewedRunClock', () => {
+describe('SlewingClock', () => {
   it('begins with the first measurement', () => {
-    const clock = new SlewedRunClock({ startMs: 1_000, errorMs: 0.5 }, 900);
+    const clock = new SlewingClock({ startMs: 1_000, errorMs: 0.5 }, 900, nodeSlew);
     expect(clock.runMs(900)).toBe(-100);
     expect(clock.runMs(3_500)).toBe(2_500);
     expect(clock.errorMs(900)).toBe(0.5);
   });
 
   it('ignores a measurement that agrees within its error', () => {
-    const clock = new SlewedRunClock({ startMs: 1_000, errorMs: 1 }, 0);
+    const clock = new SlewingClock({ startMs: 1_000, errorMs: 1 }, 0, nodeSlew);
     clock.observe({ startMs: 1_000.8, errorMs: 1 }, 500);
     expect(clock.startMs(500)).toBe(1_000);
     clock.observe({ startMs: 1_000.8, errorMs: 1 }, 5_000);
@@ -19,7 +19,7 @@ describe('SlewedRunClock', () => {
   });
 
   it('moves towards a different measurement by at most 500 ppm, until it is within the error', () => {
-    const clock = new SlewedRunClock({ startMs: 1_000, errorMs: 1 }, 0);
+    const clock = new SlewingClock({ startMs: 1_000, errorMs: 1 }, 0, nodeSlew);
     clock.observe({ startMs: 1_011, errorMs: 1 }, 10_000);
     expect(clock.startMs(10_000)).toBe(1_000);
     expect(clock.startMs(12_000)).toBeCloseTo(1_001, 9);
@@ -27,7 +27,7 @@ describe('SlewedRunClock', () => {
   });
 
   it('adopts a measurement at once before the run has begun', () => {
-    const clock = new SlewedRunClock({ startMs: 1_000, errorMs: 1 }, 0);
+    const clock = new SlewingClock({ startMs: 1_000, errorMs: 1 }, 0, nodeSlew);
     clock.observe({ startMs: 1_011, errorMs: 1 }, 500);
     expect(clock.startMs(500)).toBe(1_010);
     expect(clock.errorMs(500)).toBe(2);
@@ -44,13 +44,13 @@ describe('SlewedRunClock', () => {
     });
     fc.assert(
       fc.property(fc.array(measured, { maxLength: 20 }), (measurements) => {
-        const clock = new SlewedRunClock({ startMs: 1_000, errorMs: 1 }, 0);
+        const clock = new SlewingClock({ startMs: 1_000, errorMs: 1 }, 0, nodeSlew);
         let nowMs = 1_000;
         let runMs = clock.runMs(nowMs);
         for (const { afterMs, startMs, errorMs } of measurements) {
           nowMs += afterMs;
           const next = clock.runMs(nowMs);
-          expect(Math.abs(next - runMs - afterMs)).toBeLessThanOrEqual(afterMs * maxSlewPerMs + 1e-6);
+          expect(Math.abs(next - runMs - afterMs)).toBeLessThanOrEqual(afterMs * nodeSlew + 1e-6);
           clock.observe({ startMs, errorMs }, nowMs);
           expect(clock.runMs(nowMs)).toBe(next);
           // The reported error covers the start according to the latest measurement.
@@ -63,8 +63,14 @@ describe('SlewedRunClock', () => {
     );
   });
 
+  it('follows an exact start by 5 ms per second in a generator', () => {
+    const clock = new SlewingClock({ startMs: 1_000, errorMs: 0 }, 0, generatorSlew);
+    clock.observe({ startMs: 1_011, errorMs: 0 }, 10_000);
+    expect([10_000, 12_000, 13_000].map((nowMs) => clock.startMs(nowMs))).toEqual([1_000, 1_010, 1_011]);
+  });
+
   it('adds 50 ppm to its error while there are no measurements', () => {
-    const clock = new SlewedRunClock({ startMs: 0, errorMs: 1 }, 0);
+    const clock = new SlewingClock({ startMs: 0, errorMs: 1 }, 0, nodeSlew);
     expect(clock.errorMs(100_000)).toBeCloseTo(6, 9);
   });
 });
