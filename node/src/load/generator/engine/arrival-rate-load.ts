@@ -6,6 +6,8 @@ import { inFlightShare } from '../../schedule/users.ts';
 import type { Load, Plan } from '../../plan/plan.ts';
 import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
 import { LoadShedder } from './load-shedder.ts';
+import type { IntervalRecorder } from './interval-recorder.ts';
+import type { IterationStarter } from './iteration-starter.ts';
 
 /**
  * An open load model. It decides each of this generator's arrivals once and in order: fired, dropped (too many in
@@ -19,7 +21,8 @@ export class ArrivalRateLoad implements LoadModel {
   readonly #shedder = new LoadShedder();
   readonly #plan: Plan;
   readonly #share: GeneratorShare;
-  readonly #host: LoadModelHost;
+  readonly #starter: IterationStarter;
+  readonly #recorder: IntervalRecorder;
   #tables: readonly StripeTable[] = [];
   /** The load with the changes from the tables. */
   #load: Load;
@@ -37,7 +40,8 @@ export class ArrivalRateLoad implements LoadModel {
   constructor(plan: Plan, share: GeneratorShare, host: LoadModelHost, joinedMs: number) {
     this.#plan = plan;
     this.#share = share;
-    this.#host = host;
+    this.#starter = host.starter;
+    this.#recorder = host.recorder;
     this.#load = plan.load;
     this.#own = this.#ownArrivals();
     this.#forfeitMs = joinedMs;
@@ -62,22 +66,22 @@ export class ArrivalRateLoad implements LoadModel {
     const load = this.#load;
     const mayDecide = Math.min(limits.horizonMs, limits.endMs);
     const lagMs = this.isBehind ? runMs - this.nextDueMs(limits) : 0;
-    this.#shedder.observe(runMs, Math.max(0, lagMs) + this.#host.backlogMs);
+    this.#shedder.observe(runMs, Math.max(0, lagMs) + this.#starter.backlogMs);
     for (let isFirst = true; ; isFirst = false) {
       const index = this.#own.next(this.#index);
       const plannedMs = index === Infinity ? Infinity : arrivalTimeMs(load, index);
       this.isBehind = plannedMs <= runMs && plannedMs < mayDecide;
       if (!this.isBehind) break;
-      const { backlogMs } = this.#host;
-      if (this.#shedder.holdsBack(backlogMs) || !(isFirst || this.#host.hasTime)) return plannedMs;
-      this.#host.decidedUntil(plannedMs);
+      const { backlogMs } = this.#starter;
+      if (this.#shedder.holdsBack(backlogMs) || !(isFirst || this.#starter.hasTime)) return plannedMs;
+      this.#recorder.closeUntil(plannedMs);
       this.#index = index + 1;
       const tooLateMs = Math.min(this.#shedder.tooLateBeforeMs(runMs), mayDecide);
-      if (plannedMs <= this.#forfeitMs) this.#host.skip(1);
+      if (plannedMs <= this.#forfeitMs) this.#recorder.notFired(1);
       else if (plannedMs < tooLateMs) this.#shedUntil(index, plannedMs, tooLateMs);
-      else if (this.#host.inFlight >= this.#maxInFlightAt(plannedMs)) this.#host.drop();
-      else if (!this.#shedder.admits(backlogMs)) this.#host.shed(1);
-      else this.#host.fire({ iteration: index, user: index, plannedMs });
+      else if (this.#recorder.inFlight >= this.#maxInFlightAt(plannedMs)) this.#recorder.dropped(1);
+      else if (!this.#shedder.admits(backlogMs)) this.#recorder.shed(1);
+      else this.#starter.fire({ iteration: index, user: index, plannedMs });
     }
     if (runMs >= limits.horizonMs) this.#forfeitMs = Math.max(this.#forfeitMs, runMs);
     return Math.min(runMs, limits.horizonMs >= limits.endMs ? Infinity : limits.horizonMs);
@@ -96,9 +100,9 @@ export class ArrivalRateLoad implements LoadModel {
   settleRest(endMs: number): void {
     const end = arrivalsBefore(this.#load, endMs);
     for (let index = this.#own.next(this.#index); index < end; index = this.#own.next(this.#index)) {
-      this.#host.decidedUntil(arrivalTimeMs(this.#load, index));
+      this.#recorder.closeUntil(arrivalTimeMs(this.#load, index));
       this.#index = index + 1;
-      this.#host.skip(1);
+      this.#recorder.notFired(1);
     }
   }
 
@@ -106,7 +110,7 @@ export class ArrivalRateLoad implements LoadModel {
   #shedUntil(index: number, plannedMs: number, untilMs: number): void {
     const secondEndsMs = (Math.floor(plannedMs / 1000) + 1) * 1000;
     this.#index = arrivalsBefore(this.#load, Math.min(untilMs, secondEndsMs));
-    this.#host.shed(this.#own.count(index, this.#index));
+    this.#recorder.shed(this.#own.count(index, this.#index));
     this.#shedder.dropped();
   }
 

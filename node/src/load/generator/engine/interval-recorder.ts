@@ -1,4 +1,4 @@
-import { tally } from '../../measure/during-load.ts';
+import { tally, type Segment } from '../../measure/during-load.ts';
 import { extraCount } from '../../measure/extras.ts';
 import { clearMeasurements, createMeasurements } from '../../measure/merge.ts';
 import { zeroCounts, type IterationCounts, type Interval, type Measurements } from '../../measure/measurements.ts';
@@ -15,6 +15,8 @@ export class IntervalRecorder {
   #counts: IterationCounts = zeroCounts();
   #number = 0;
   #isLoadOver = false;
+  /** The start of the run, and each `from` and `to` of a threshold on a rate, in ascending order. */
+  readonly #segmentsMs: readonly number[];
   readonly #meter: UsageMeter | null;
   readonly #emit: (interval: Interval) => void;
   readonly #beforeClose: (endMs: number) => void;
@@ -33,6 +35,8 @@ export class IntervalRecorder {
     for (const scenario of this.measurements.scenarios)
       for (const each of [scenario, ...scenario.steps]) each.duringLoad = new Map();
     this.#emit = emit;
+    const rates = (plan.thresholds ?? []).filter(({ statistic }) => statistic === 'perSecond');
+    this.#segmentsMs = [0, ...rates.flatMap(({ fromMs = 0, toMs = 0 }) => [fromMs, toMs])].sort((a, b) => a - b);
   }
 
   /** Sets the number of the first interval. Call it before anything is recorded. */
@@ -45,6 +49,13 @@ export class IntervalRecorder {
     return (this.#number + 1) * 1000;
   }
 
+  /** Returns the segment of the load that contains a run time. */
+  segmentAt(runMs: number): Segment {
+    let at = this.#segmentsMs.length - 1;
+    while (at > 0 && this.#segmentsMs[at]! > runMs) at--;
+    return this.#segmentsMs[at]! / 1_000;
+  }
+
   fired(): void {
     this.#counts.fired++;
     this.inFlight++;
@@ -54,10 +65,17 @@ export class IntervalRecorder {
     this.#counts.dropped += count;
   }
 
+  /** Drops arrivals that the generator is too far behind to start. */
+  shed(count: number): void {
+    this.dropped(count);
+    this.#meter?.shed(count);
+  }
+
   notFired(count: number): void {
     this.#counts.notFired += count;
   }
 
+  /** Records how long a virtual user was ready but held back. */
   held(ms: number): void {
     this.#counts.heldUserMs += Math.round(ms);
   }

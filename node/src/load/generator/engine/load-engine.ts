@@ -4,9 +4,6 @@ import { defaultGracefulStopMs, timeToFinishMs } from '../../plan/graceful-stop.
 import type { Plan } from '../../plan/plan.ts';
 import type { Segment } from '../../measure/during-load.ts';
 import type { Interval, Measurements } from '../../measure/measurements.ts';
-import { sliceMs } from '../event-loop.ts';
-import { chooseScenario } from '../../schedule/choose-scenario.ts';
-import { rowChoosers, type RowChooser } from '../../schedule/data-rows.ts';
 import { durationWithChanges } from '../../schedule/load-changes.ts';
 import type { GeneratorShare, StripeTable } from '../../schedule/types.ts';
 import { TimerHeap } from './timer-heap.ts';
@@ -14,11 +11,12 @@ import { VirtualUserLoad } from './virtual-user-load.ts';
 import type { Block } from '../../schedule/fixed-iterations.ts';
 import { IterationSupply, type SupplyReport } from './iteration-supply.ts';
 import { IntervalRecorder } from './interval-recorder.ts';
-import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
+import type { TimeLimits, LoadModel } from './load-model.ts';
 import { ArrivalRateLoad } from './arrival-rate-load.ts';
 import { generatorSlew, SlewingClock } from '../../schedule/slewing-clock.ts';
 import type { Runner, RunnerHost } from './runner.ts';
 import type { UsageMeter } from './usage-meter.ts';
+import { IterationStarter, type RoundTime } from './iteration-starter.ts';
 
 export interface LoadEngineOptions {
   readonly clock: Clock;
@@ -52,18 +50,15 @@ const roundingMs = 0.001;
  * Carries out a generator's share of a run. It decides each of its arrivals exactly once, records the outcomes for each
  * second of the run, and emits them as intervals. It starts nothing at or beyond the horizon.
  */
-export class LoadEngine implements RunnerHost, LoadModelHost {
+export class LoadEngine implements RunnerHost {
   readonly #options: LoadEngineOptions;
   readonly #recorder: IntervalRecorder;
   readonly #runner: Runner;
-  /** For each scenario. Null if it has no data. */
-  readonly #rows: readonly (RowChooser | null)[];
+  readonly #starter: IterationStarter;
   /** Null unless the plan has a fixed number of iterations. */
   readonly #supply: IterationSupply | null;
   /** The users that wait out the think times of a failed iteration. */
   readonly #pausing = new TimerHeap<{ readonly user: number; readonly untilMs: number }>();
-  /** The start of the run, and each `from` and `to` of a threshold on a rate, in ascending order. */
-  readonly #segmentsMs: readonly number[];
   #runClock: SlewingClock | null = null;
   #tables: readonly StripeTable[] = [];
   #horizonMs = 0;
@@ -76,9 +71,8 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
   #joinsLate = false;
   #hasStarted = false;
   #isOver = false;
-  /** The time of the current `#pump` call, on the monotonic clock and as run time. */
-  #nowMs = 0;
-  #nowRunMs = 0;
+  /** `#pump` sets it. */
+  readonly #round: RoundTime = { nowMs: 0, runMs: 0 };
   #armedMs = Infinity;
   #disarm: () => void = () => undefined;
 
@@ -86,30 +80,12 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     this.#options = options;
     this.#durationMs = options.plan.durationMs;
     this.#recorder = new IntervalRecorder(options.plan, options.emit, options.meter ?? null, (endMs) =>
-      this.#runner.noteLongWaits?.(this.#nowMs - Math.max(0, this.#nowRunMs - endMs)),
+      this.#runner.noteLongWaits?.(this.#round.nowMs - Math.max(0, this.#round.runMs - endMs)),
     );
-    this.#rows = rowChoosers(options.plan, options.seed);
     const { plan, share, onIterations } = options;
     this.#supply = plan.load.iterations === undefined ? null : new IterationSupply(plan, share, onIterations!);
-    const rates = (plan.thresholds ?? []).filter(({ statistic }) => statistic === 'perSecond');
-    this.#segmentsMs = [0, ...rates.flatMap(({ fromMs = 0, toMs = 0 }) => [fromMs, toMs])].sort((a, b) => a - b);
     this.#runner = options.runnerFor(this, this.#recorder.measurements);
-  }
-
-  get inFlight(): number {
-    return this.#recorder.inFlight;
-  }
-
-  get hasTime(): boolean {
-    return this.#options.clock.nowMs() < this.#nowMs + sliceMs;
-  }
-
-  get backlogMs(): number {
-    return Math.max(0, this.#nowMs - this.#runner.waitingSinceMs);
-  }
-
-  get acceptsUsers(): boolean {
-    return this.#runner.acceptsUsers;
+    this.#starter = new IterationStarter(options, this.#round, this.#runner, this.#recorder);
   }
 
   /**
@@ -151,7 +127,7 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     this.#durationMs = durationWithChanges(this.#options.plan, tables);
     this.#loadModel?.setTables(tables);
     this.#supply?.setTables(tables);
-    for (const rows of this.#rows) rows?.setTables(tables);
+    this.#starter.setTables(tables);
     this.#tick();
   }
 
@@ -179,64 +155,22 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     if (this.#isPumping) return;
     // The iteration may have ended a while ago, and the horizon may have passed since.
     if (isDue) this.#pump(this.#options.clock.nowMs());
-    if ((this.#drain !== null && this.inFlight === 0) || (isDue && this.#supply?.isEmpty === true))
+    if ((this.#drain !== null && this.#recorder.inFlight === 0) || (isDue && this.#supply?.isEmpty === true))
       this.wakeSooner(nowMs);
   }
 
   /** Converts an instant on the monotonic clock to run time. Call it only after the start. */
   runMsAt(atMs: number): number {
-    return this.#nowRunMs + (atMs - this.#nowMs);
+    return this.#round.runMs + (atMs - this.#round.nowMs);
   }
 
   segmentOf(plannedMs: number, nowMs: number): Segment {
     const runMs = this.runMsAt(nowMs - plannedMs > maxPlannedLateMs ? nowMs : plannedMs) + roundingMs;
-    if (runMs >= this.#loadEndMs) return null;
-    let at = this.#segmentsMs.length - 1;
-    while (at > 0 && this.#segmentsMs[at]! > runMs) at--;
-    return this.#segmentsMs[at]! / 1_000;
+    return runMs >= this.#loadEndMs ? null : this.#recorder.segmentAt(runMs);
   }
 
   wakeSooner(atMs: number): void {
     if (atMs < this.#armedMs && !this.#isOver) this.#arm(atMs);
-  }
-
-  fire(start: { readonly iteration: number; readonly user: number; readonly plannedMs: number }): void {
-    this.#recorder.fired();
-    const { plan, seed } = this.#options;
-    const scenario = chooseScenario(plan, seed, start.iteration);
-    const rows = this.#rows[scenario] ?? null;
-    this.#runner.start({
-      scenario,
-      plannedMs: this.#nowMs - (this.#nowRunMs - start.plannedMs),
-      iteration: start.iteration,
-      user: start.user,
-      ...(rows !== null && { row: rows.choose(start, this.#nowRunMs) }),
-    });
-  }
-
-  drop(): void {
-    this.#recorder.dropped(1);
-  }
-
-  shed(count: number): void {
-    this.#recorder.dropped(count);
-    this.#options.meter?.shed(count);
-  }
-
-  userLeft(user: number): void {
-    this.#runner.userLeft(user);
-  }
-
-  skip(count: number): void {
-    this.#recorder.notFired(count);
-  }
-
-  addHeldTime(ms: number): void {
-    this.#recorder.held(ms);
-  }
-
-  decidedUntil(runMs: number): void {
-    this.#recorder.closeUntil(runMs);
   }
 
   /**
@@ -262,10 +196,11 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     const runMs = this.#runClock.runMs(nowMs);
     const joinedMs = this.#joinsLate ? runMs : -Infinity;
     this.#recorder.beginAt(firstInterval(this.#tables, share.node, runMs));
+    const host = { starter: this.#starter, recorder: this.#recorder };
     this.#loadModel =
       plan.load.model === 'rps'
-        ? new ArrivalRateLoad(plan, share, this, joinedMs)
-        : new VirtualUserLoad(plan, share, this, joinedMs, this.#supply);
+        ? new ArrivalRateLoad(plan, share, host, joinedMs)
+        : new VirtualUserLoad(plan, share, host, joinedMs, this.#supply);
     this.#loadModel.setTables(this.#tables);
   }
 
@@ -278,25 +213,25 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     for (let due = this.#pausing.takeDue(nowMs); due !== null; due = this.#pausing.takeDue(nowMs))
       this.#loadModel.iterationEnded(due.user, this.runMsAt(due.untilMs));
     this.#pump(this.#options.clock.nowMs());
-    this.#options.meter?.observe(this.#loadModel, this.backlogMs);
-    if (this.#nowRunMs >= this.#limits.endMs) this.#supply?.close(this.inFlight);
-    else this.#supply?.review(this.#nowRunMs, this.#settledMs, this.inFlight);
+    this.#options.meter?.observe(this.#loadModel, this.#starter.backlogMs);
+    if (this.#round.runMs >= this.#limits.endMs) this.#supply?.close(this.#recorder.inFlight);
+    else this.#supply?.review(this.#round.runMs, this.#settledMs, this.#recorder.inFlight);
     if (this.#isDone()) this.#finish();
     else this.#arm(this.#nextMs(nowMs));
   }
 
   #pump(nowMs: number): void {
     this.#isPumping = true;
-    this.#nowMs = nowMs;
-    this.#nowRunMs = this.#runClock!.runMs(nowMs);
-    if (this.#nowRunMs >= 0) {
+    this.#round.nowMs = nowMs;
+    this.#round.runMs = this.#runClock!.runMs(nowMs);
+    if (this.#round.runMs >= 0) {
       if (!this.#hasStarted) {
         this.#hasStarted = true;
         this.#options.meter?.begin();
-        this.#options.started(this.#nowRunMs);
+        this.#options.started(this.#round.runMs);
       }
-      if (this.#nowRunMs >= this.#loadEndMs) this.#recorder.endLoad();
-      this.#settledMs = this.#loadModel!.pump(this.#nowRunMs, this.#limits);
+      if (this.#round.runMs >= this.#loadEndMs) this.#recorder.endLoad();
+      this.#settledMs = this.#loadModel!.pump(this.#round.runMs, this.#limits);
       this.#recorder.closeUntil(this.#settledMs);
     }
     this.#isPumping = false;
@@ -305,8 +240,8 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
   /** Returns whether everything planned is decided and no iteration is in flight, or the deadline has passed. */
   #isDone(): boolean {
     const { endMs } = this.#limits;
-    if (this.#drain === null || this.#nowRunMs < endMs) return false;
-    return (this.inFlight === 0 && this.#settledMs >= endMs) || this.#nowRunMs >= this.#drain.deadlineMs;
+    if (this.#drain === null || this.#round.runMs < endMs) return false;
+    return (this.#recorder.inFlight === 0 && this.#settledMs >= endMs) || this.#round.runMs >= this.#drain.deadlineMs;
   }
 
   #finish(): void {
@@ -314,10 +249,10 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
     this.#disarm();
     // A gracefulStop below the default must not turn slow requests into failed ones.
     const shortenedMs = Math.max(0, defaultGracefulStopMs - timeToFinishMs(this.#options.plan, 'completed'));
-    this.#runner.abandon(this.#nowMs - (this.#nowRunMs - this.#limits.endMs) - shortenedMs);
+    this.#runner.abandon(this.#round.nowMs - (this.#round.runMs - this.#limits.endMs) - shortenedMs);
     this.#loadModel!.settleRest(this.#limits.endMs);
     this.#supply?.close(0);
-    this.#recorder.closeUntil(this.#nowRunMs);
+    this.#recorder.closeUntil(this.#round.runMs);
     this.#recorder.closeLast();
   }
 
@@ -330,7 +265,7 @@ export class LoadEngine implements RunnerHost, LoadModelHost {
       this.#drain?.deadlineMs ?? Infinity,
     );
     const dueMs = Math.min(
-      this.#nowMs + (run - this.#nowRunMs),
+      this.#round.nowMs + (run - this.#round.runMs),
       this.#runner.nextWakeMs,
       this.#pausing.earliestMs,
       nowMs + maxSleepMs,

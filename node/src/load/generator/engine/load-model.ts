@@ -1,4 +1,6 @@
 import type { StripeTable } from '../../schedule/types.ts';
+import type { IntervalRecorder } from './interval-recorder.ts';
+import type { IterationStarter } from './iteration-starter.ts';
 
 /** The limits of the load, in run time. */
 export interface TimeLimits {
@@ -8,30 +10,10 @@ export interface TimeLimits {
   readonly endMs: number;
 }
 
-/** Carries out and records the decisions of a load model. The engine implements this. */
+/** Carries out and records the decisions of a load model. */
 export interface LoadModelHost {
-  /**
-   * Starts an iteration that was planned for run time `plannedMs`. `iteration` is a number that no other iteration of the
-   * run has. It selects the scenario.
-   */
-  fire(start: { readonly iteration: number; readonly user: number; readonly plannedMs: number }): void;
-  /** Records an arrival that met the limit of iterations in flight. */
-  drop(): void;
-  /** Records arrivals that the generator is too far behind to start. */
-  shed(count: number): void;
-  skip(count: number): void;
-  /** Records how long a user was ready but held back. */
-  addHeldTime(ms: number): void;
-  /** Reports that everything planned before run time `runMs` is decided. */
-  decidedUntil(runMs: number): void;
-  userLeft(user: number): void;
-  readonly inFlight: number;
-  /** Whether `pump` may start another iteration before responses are read again. */
-  readonly hasTime: boolean;
-  /** How long the oldest work of iterations in flight has waited for the generator. */
-  readonly backlogMs: number;
-  /** Whether another virtual user can start without having to wait for the processor. */
-  readonly acceptsUsers: boolean;
+  readonly starter: IterationStarter;
+  readonly recorder: IntervalRecorder;
 }
 
 /** Decides when iterations start. All times are run times. */

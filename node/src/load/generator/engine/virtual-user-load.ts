@@ -8,6 +8,8 @@ import { firstCountFrom, iterationNumber } from '../../schedule/iteration-number
 import { countBelow, nextWithin, residuesOf, tableAt, type Residues } from '../../schedule/stripes.ts';
 import type { IterationSupply } from './iteration-supply.ts';
 import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
+import type { IntervalRecorder } from './interval-recorder.ts';
+import type { IterationStarter } from './iteration-starter.ts';
 
 /** Further users are only numbers until it is their turn, so that a million of them cost no time at the start. */
 const maxNewUsers = 2_000;
@@ -49,7 +51,8 @@ const isSameTable = (table: StripeTable, other: StripeTable | undefined): boolea
 export class VirtualUserLoad implements LoadModel {
   readonly #plan: Plan;
   readonly #share: GeneratorShare;
-  readonly #host: LoadModelHost;
+  readonly #starter: IterationStarter;
+  readonly #recorder: IntervalRecorder;
   readonly #joinedMs: number;
   readonly #supply: IterationSupply | null;
   #tables: readonly StripeTable[] = [];
@@ -80,7 +83,8 @@ export class VirtualUserLoad implements LoadModel {
     invariant(plan.workers !== null, 'a closed load model needs a number of users');
     this.#plan = plan;
     this.#share = share;
-    this.#host = host;
+    this.#starter = host.starter;
+    this.#recorder = host.recorder;
     this.#joinedMs = joinedMs;
     this.#supply = supply;
   }
@@ -105,7 +109,7 @@ export class VirtualUserLoad implements LoadModel {
         countBelow(residuesOf(table, this.#share, concurrencyOf(terms)), usersUnder(terms, fromMs));
       const inherited = ownUnder(tables[at]!) - ownUnder(tableAt(known, fromMs)!);
       const untilMs = Math.min(tables[at + 1]?.fromMs ?? Infinity, this.#appliedMs);
-      if (inherited > 0) this.#host.addHeldTime(inherited * (untilMs - fromMs));
+      if (inherited > 0) this.#recorder.held(inherited * (untilMs - fromMs));
     }
     this.#applyTable(this.#appliedMs);
   }
@@ -156,7 +160,7 @@ export class VirtualUserLoad implements LoadModel {
     ended.isBusy = false;
     ended.dueMs = runMs;
     if (ended.isOwn) this.#ready.push(ended);
-    else this.#host.userLeft(user);
+    else this.#starter.userLeft(user);
     return ended.isOwn;
   }
 
@@ -173,7 +177,7 @@ export class VirtualUserLoad implements LoadModel {
     for (let left = this.#ready.length; left > 0 && !this.#isOutOfStock; left--) {
       const user = this.#ready.shift()!;
       if (user.isOwn) this.#start(user, runMs);
-      if (left > 1 && !this.#host.hasTime) return;
+      if (left > 1 && !this.#starter.hasTime) return;
     }
   }
 
@@ -182,7 +186,11 @@ export class VirtualUserLoad implements LoadModel {
    * they start as fast as the generator can serve them, and their first iteration is planned for that time.
    */
   #startNew(runMs: number): void {
-    for (let hasTime = true; hasTime && this.#new.length > 0 && this.#host.acceptsUsers; hasTime = this.#host.hasTime) {
+    for (
+      let hasTime = true;
+      hasTime && this.#new.length > 0 && this.#starter.acceptsUsers;
+      hasTime = this.#starter.hasTime
+    ) {
       if (this.#isOutOfStock) return;
       const user = this.#new.shift()!;
       this.#addUsers(runMs);
@@ -203,7 +211,7 @@ export class VirtualUserLoad implements LoadModel {
     // A new user's wait for the generator shows as its saturation instead.
     const fromMs = Math.max(user.dueMs, this.#crowdedUntilMs);
     if (untilMs > fromMs && this.#supply?.wasHeldBack(untilMs - fromMs) !== false)
-      this.#host.addHeldTime(untilMs - fromMs);
+      this.#recorder.held(untilMs - fromMs);
   }
 
   #release(user: User, runMs: number): void {
@@ -216,11 +224,11 @@ export class VirtualUserLoad implements LoadModel {
     // The numbers of later milliseconds are left to a node that may take the user over then.
     if (count >= this.#firstCountFrom(user.user, Math.floor(runMs) + 1)) return this.#ready.push(user);
     const plannedMs = user.dueMs;
-    this.#host.decidedUntil(plannedMs);
+    this.#recorder.closeUntil(plannedMs);
     user.isBusy = true;
     user.iterations = count + 1;
     const iteration = this.#supply?.take() ?? iterationNumber(user.user, count, this.#plan.workers!);
-    this.#host.fire({ iteration, user: user.user, plannedMs });
+    this.#starter.fire({ iteration, user: user.user, plannedMs });
   }
 
   /**
@@ -286,7 +294,7 @@ export class VirtualUserLoad implements LoadModel {
     user.isOwn = false;
     if (user.isBusy) return;
     this.#addHeldTime(user, atMs);
-    this.#host.userLeft(number);
+    this.#starter.userLeft(number);
   }
 
   #add(number: number, atMs: number): void {
