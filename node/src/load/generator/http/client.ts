@@ -130,22 +130,11 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     await Promise.all(this.#origins.fixed.map(lookUp));
   }
 
-  /**
-   * Opens shared connections for so many requests at once, and gives up on those that are not open in time. A failure is
-   * left for a request to find. Resolves with how long the first connection took to open, or null if none did.
-   */
+  /** See pool/open-in-advance.ts. Opens nothing unless requests share connections. */
   async openInAdvance(origin: Origin, requests: number, untilMs: number): Promise<number | null> {
     if (!this.#pool.isShared || requests === 0) return null;
-    const parts = { pool: this.#pool, resolver: this.#resolver, clock: this.#loop };
-    if (this.#connector.streamLimitOf(origin) === 1)
-      return openInAdvance(parts, origin, { from: 0, to: requests }, untilMs);
-    // The first connection shows how many requests each takes.
-    const firstMs = await openInAdvance(parts, origin, { from: 0, to: 1 }, untilMs);
-    if (firstMs === null) return null;
-    const addresses = origin.resolution.addresses!.inUse;
-    const each = Math.ceil(requests / addresses / this.#connector.streamLimitOf(origin));
-    await openInAdvance(parts, origin, { from: 1, to: Math.min(requests, each * addresses) }, untilMs);
-    return firstMs;
+    const parts = { pool: this.#pool, resolver: this.#resolver, connector: this.#connector, clock: this.#loop };
+    return openInAdvance(parts, origin, requests, untilMs);
   }
 
   /** Sends the request of the exchange. Its handler is called exactly once. */

@@ -3,6 +3,7 @@ import { getPriority } from 'node:os';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Log } from '../../../lib/log.ts';
+import type { GeneratorProcess } from './generator-process.ts';
 
 /** The extension is that of this file: `.ts` in a clone, `.js` in the installed package. */
 const entryName = `main${extname(import.meta.url)}`;
@@ -63,8 +64,8 @@ export class NiceCommand {
    * Handles a process that did not start. Returns true if the `nice` command was missing, so that a retry without it
    * may succeed.
    */
-  failed(command: readonly string[], reason: string): boolean {
-    if (command[0] !== this.#niceCommand || !reason.includes('ENOENT')) return false;
+  failed({ missingProgram }: GeneratorProcess, reason: string): boolean {
+    if (missingProgram === null || missingProgram !== this.#niceCommand) return false;
     this.#missing = true;
     this.#logOnce(reason);
     return true;

@@ -4,12 +4,8 @@ import type { HookResult } from '../../generator/single-iteration.ts';
 import type { SharedValues } from '../../generator/supplies.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import type { Clock } from '../../../lib/clock.ts';
-import { TuttiError } from '../../../lib/errors.ts';
-import { invariant } from '../../../lib/invariant.ts';
 import type { EncodedInterval } from '../../measure/measurements.ts';
-import type { Plan } from '../../plan/plan.ts';
-import { secretsIn, withBaseUrl, type SecretValues } from '../../plan/secrets.ts';
-import { RunSecrets } from '../../secrets/run-secrets.ts';
+import { secretsIn } from '../../plan/secrets.ts';
 import type { ReadSecrets } from '../read-secrets.ts';
 import { IntervalMerger } from './interval-merger.ts';
 import { IterationDispenser } from './iteration-dispenser.ts';
@@ -19,8 +15,9 @@ import type { Hook } from '../../result/build/setup-teardown.ts';
 import { GeneratorLauncher, type GeneratorLauncherOptions } from './generator-launcher.ts';
 import type { GeneratorProcess } from './generator-process.ts';
 import type { CreateGenerators, Generators, GeneratorsJob, GeneratorsListener, PrepareOutcome } from './generators.ts';
-import { StallDetector, stallCheckMs } from './stall-detector.ts';
+import { StallDetector } from './stall-detector.ts';
 import { StripeAccounting } from './stripe-accounting.ts';
+import { maskMessage, resolvePlan, type ResolvedPlan } from './resolved-plan.ts';
 
 export interface GeneratorPoolOptions extends GeneratorLauncherOptions, TokenSettings {
   readonly count: number;
@@ -43,8 +40,7 @@ export function createGeneratorPool(options: GeneratorPoolOptions): CreateGenera
 }
 
 const defaultOpenWithinMs = 5_000;
-const noSecrets: SecretValues = {};
-const endedEarly = 'the run ended while it was being prepared';
+const endedEarly: PrepareOutcome = { ok: false, step: 'prepare', message: 'the run ended while it was being prepared' };
 
 class GeneratorPool implements Generators {
   readonly iterations: IterationDispenser | undefined;
@@ -67,9 +63,7 @@ class GeneratorPool implements Generators {
   #stallDetector: StallDetector | null = null;
   #cancelCheck: () => void = () => undefined;
   #closed = false;
-  /** The plan with the address of the target, and what else it reads from this machine. */
-  #plan: Plan;
-  #secrets: SecretValues = noSecrets;
+  #resolved: ResolvedPlan;
   #values: SharedValues = [];
 
   constructor(
@@ -81,7 +75,7 @@ class GeneratorPool implements Generators {
     this.#options = options;
     this.#launcher = launcher;
     this.#job = job;
-    this.#plan = job.plan;
+    this.#resolved = { plan: job.plan };
     this.#listener = listener;
     this.#accounting = new StripeAccounting({ plan: job.plan, slot: job.slot, generators: options.count });
     if (job.plan.load.iterations !== undefined) {
@@ -94,8 +88,12 @@ class GeneratorPool implements Generators {
   }
 
   async prepare(): Promise<PrepareOutcome> {
-    const problem = secretsIn(this.#job.plan).length === 0 ? null : await this.#readSecrets();
-    if (problem !== null) return problem;
+    if (secretsIn(this.#job.plan).length > 0) {
+      const resolved = await resolvePlan(this.#job.plan, this.#options.readSecrets);
+      if (typeof resolved === 'string') return { ok: false, step: 'read secrets', message: resolved };
+      this.#resolved = resolved;
+      if (this.#closed) return endedEarly;
+    }
     const { clock, count } = this.#options;
     const { prepareTimeoutMs } = this.#job;
     const outcome = await new Promise<PrepareOutcome>((resolve) => {
@@ -114,22 +112,6 @@ class GeneratorPool implements Generators {
     });
     if (!outcome.ok) await this.close();
     return outcome;
-  }
-
-  /** Returns why the run cannot be prepared, or null. */
-  async #readSecrets(): Promise<PrepareOutcome | null> {
-    const { readSecrets } = this.#options;
-    const step = 'read secrets';
-    try {
-      invariant(readSecrets !== undefined, 'the plan reads secrets, but nothing supplies them');
-      this.#secrets = await readSecrets(this.#job.plan);
-    } catch (error) {
-      return { ok: false, step, message: TuttiError.from(error).message };
-    }
-    const plan = withBaseUrl(this.#job.plan, this.#secrets);
-    if (!plan.ok) return { ok: false, step, message: plan.message };
-    this.#plan = plan.value;
-    return this.#closed ? { ok: false, step: 'prepare', message: endedEarly } : null;
   }
 
   runHook(part: Hook): Promise<HookResult> {
@@ -160,13 +142,6 @@ class GeneratorPool implements Generators {
     this.#broadcast({ kind: 'values', values });
   }
 
-  /** Masks the message of an error that a generator has thrown. */
-  #masked(message: string): string {
-    const known = new RunSecrets(this.#plan, this.#secrets);
-    known.share(this.#values);
-    return known.mask.text(message);
-  }
-
   aliveCount(): number {
     return this.#processes.filter((each) => each.isAlive).length;
   }
@@ -176,12 +151,10 @@ class GeneratorPool implements Generators {
     this.#broadcast({ kind: 'start', startMs, orderedMs: this.#options.clock.nowMs() });
     if (this.#stallDetector !== null) return;
     const { clock, count, maxSilentChecks } = this.#options;
-    this.#stallDetector = new StallDetector(
-      count,
-      Math.max(0, Math.floor((clock.nowMs() - startMs) / 1_000)),
-      maxSilentChecks,
-    );
-    this.#scheduleCheck();
+    const firstSecond = Math.max(0, Math.floor((clock.nowMs() - startMs) / 1_000));
+    const settledMs = (): number => Math.min(clock.nowMs() - this.#startMs, this.#horizonMs);
+    this.#stallDetector = new StallDetector(count, firstSecond, maxSilentChecks);
+    this.#cancelCheck = this.#stallDetector.watch(clock, settledMs, (index) => this.#killStalled(index));
   }
 
   setTables(tables: readonly StripeTable[]): void {
@@ -216,31 +189,21 @@ class GeneratorPool implements Generators {
     this.#closed = true;
     this.#tokens?.close();
     this.#cancelCheck();
-    this.#settlePrepare?.({ ok: false, step: 'prepare', message: endedEarly });
+    this.#settlePrepare?.(endedEarly);
     await Promise.all([...this.#processes.map((each) => each.close()), this.#replacement?.close()]);
   }
 
   #spawn(index: number): void {
     const child = this.#launcher.launch({
       onMessage: (message) => this.#onMessage(index, message),
-      onExit: (reason) => this.#onGone(index, child.command, reason),
+      onExit: (reason) => this.#onGone(index, reason),
     });
     this.#processes[index] = child;
     const share = { node: this.#job.slot, index, of: this.#options.count };
-    const secrets = this.#secrets === noSecrets ? {} : { secrets: this.#secrets };
     const { seed, nodes = 1, openWithinMs = defaultOpenWithinMs } = this.#job;
     const { sourceAddresses = [], allowMetadataAddresses = false } = this.#options;
-    child.send({
-      kind: 'prepare',
-      plan: this.#plan,
-      ...secrets,
-      seed,
-      share,
-      nodes,
-      sourceAddresses,
-      allowMetadataAddresses,
-      openWithinMs,
-    });
+    const network = { sourceAddresses, allowMetadataAddresses, openWithinMs };
+    child.send({ kind: 'prepare', ...this.#resolved, ...network, seed, share, nodes });
   }
 
   #onMessage(index: number, message: FromGenerator): void {
@@ -264,7 +227,11 @@ class GeneratorPool implements Generators {
         return;
       }
       case 'prepareFailed':
-        this.#settlePrepare?.({ ok: false, step: message.step, message: this.#masked(message.message) });
+        this.#settlePrepare?.({
+          ok: false,
+          step: message.step,
+          message: maskMessage(message.message, this.#resolved, this.#values),
+        });
         return;
       case 'started':
         this.#listener.onStarted(message.lateMs);
@@ -280,7 +247,7 @@ class GeneratorPool implements Generators {
         this.#once!.answered(message.result);
         return;
       case 'needToken':
-        void (this.#tokens ??= new NodeTokens(this.#plan, this.#options))
+        void (this.#tokens ??= new NodeTokens(this.#resolved.plan, this.#options))
           .get(message.request, message.refused)
           .then((result) => this.#processes[index]!.send({ kind: 'token', id: message.id, result }));
         return;
@@ -288,48 +255,40 @@ class GeneratorPool implements Generators {
         this.#confirmedBy(index);
         return;
       case 'fault':
-        this.#listener.onFault(`generator ${index + 1} of ${this.#options.count}: ${this.#masked(message.message)}`);
+        this.#listener.onFault(`${this.#nameOf(index)}: ${maskMessage(message.message, this.#resolved, this.#values)}`);
     }
   }
 
-  #onGone(index: number, command: readonly string[], reason: string): void {
+  #onGone(index: number, reason: string): void {
     this.#once?.exited(this.#processes[index]!, this.#closed ? null : reason);
     if (this.#settlePrepare === null) this.iterations?.died(index);
     if (this.#closed) return;
     if (this.#settlePrepare !== null) {
-      if (this.#launcher.priority.failed(command, reason)) this.#spawn(index);
+      if (this.#launcher.priority.failed(this.#processes[index]!, reason)) this.#spawn(index);
       else this.#settlePrepare({ ok: false, step: 'spawn generators', message: reason });
       return;
     }
     this.#confirmedBy(index);
     const intervals = this.#merger.died(index);
     if (!this.#merger.isFinished(index)) {
-      this.#listener.onFault(`generator ${index + 1} of ${this.#options.count} ended unexpectedly (${reason})`);
+      this.#listener.onFault(`${this.#nameOf(index)} ended unexpectedly (${reason})`);
     }
     this.#emit(intervals);
   }
 
-  #scheduleCheck(): void {
-    const { clock } = this.#options;
-    this.#cancelCheck = clock.at(clock.nowMs() + stallCheckMs, () => {
-      this.#killStalled(Math.min(clock.nowMs() - this.#startMs, this.#horizonMs));
-      this.#scheduleCheck();
-    });
+  /**
+   * Kills a generator that hangs: the intervals of the other generators wait for it, and nothing sends its share of the
+   * load. Once it is dead, its share counts as lost.
+   */
+  #killStalled(index: number): void {
+    const generator = this.#processes[index]!;
+    if (!generator.isAlive || this.#merger.isFinished(index)) return;
+    this.#listener.onFault(`${this.#nameOf(index)} has stopped sending measurements; killing it`);
+    generator.kill();
   }
 
-  /**
-   * Kills generators that hang: the others' intervals wait for theirs, and no other generator sends their share of the
-   * load. Once a generator is dead, its share is accounted for.
-   */
-  #killStalled(settledMs: number): void {
-    for (const index of this.#stallDetector!.check(settledMs)) {
-      const generator = this.#processes[index]!;
-      if (!generator.isAlive || this.#merger.isFinished(index)) continue;
-      this.#listener.onFault(
-        `generator ${index + 1} of ${this.#options.count} has stopped sending measurements; killing it`,
-      );
-      generator.kill();
-    }
+  #nameOf(index: number): string {
+    return `generator ${index + 1} of ${this.#options.count}`;
   }
 
   #emit(intervals: readonly EncodedInterval[]): void {

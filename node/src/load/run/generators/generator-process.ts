@@ -20,14 +20,14 @@ export interface GeneratorProcessEvents {
  * includes any `nice` prefix, and `code` is the code that the generator loads (generator/module-code.ts).
  */
 export class GeneratorProcess {
-  readonly command: readonly string[];
+  /** The program, if the process could not start because the program does not exist. */
+  missingProgram: string | null = null;
   readonly #child: ChildProcess;
   readonly #gone: Promise<void>;
   #isGone = false;
   #events: GeneratorProcessEvents | null = null;
 
   constructor(command: readonly string[], code: Buffer, log: Log) {
-    this.command = command;
     this.#child = spawn(command[0]!, command.slice(1), {
       // A generator waits for the end of a pipe, which this process cannot send while it loads its own code.
       stdio: [code.length === 0 ? 'ignore' : 'pipe', 'ignore', 'pipe', 'ipc'],
@@ -43,9 +43,11 @@ export class GeneratorProcess {
         resolve();
         this.#events?.onExit(reason);
       };
-      this.#child.once('error', (error) => {
+      this.#child.once('error', (error: NodeJS.ErrnoException) => {
         // Also emitted if a message cannot be sent. The process is then still alive, and 'exit' reports its end.
-        if (this.#child.pid === undefined) end(error.message);
+        if (this.#child.pid !== undefined) return;
+        if (error.code === 'ENOENT') this.missingProgram = command[0]!;
+        end(error.message);
       });
       this.#child.once('exit', (code, signal) => end(signal === null ? `exit code ${code ?? -1}` : `signal ${signal}`));
     });

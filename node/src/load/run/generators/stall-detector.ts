@@ -1,5 +1,7 @@
+import type { Clock } from '../../../lib/clock.ts';
+
 /** The time between two checks. Intervals are due at the same rate. */
-export const stallCheckMs = 1_000;
+const stallCheckMs = 1_000;
 /**
  * The number of checks without a due interval after which a generator counts as stalled. A generator that lacks CPU
  * time or collects garbage recovers much sooner. The intervals of the others wait no longer than this.
@@ -19,6 +21,16 @@ export class StallDetector {
   constructor(count: number, firstSecond: number, maxChecks = maxSilentChecks) {
     this.#maxChecks = maxChecks;
     this.#sources = Array.from({ length: count }, () => ({ next: firstSecond, silentChecks: 0 }));
+  }
+
+  /** Checks every second, and calls `onStalled` for each stalled generator. Returns a function that stops the checks. */
+  watch(clock: Clock, settledMs: () => number, onStalled: (index: number) => void): () => void {
+    const check = (): void => {
+      for (const index of this.check(settledMs())) onStalled(index);
+      cancel = clock.at(clock.nowMs() + stallCheckMs, check);
+    };
+    let cancel = clock.at(clock.nowMs() + stallCheckMs, check);
+    return () => cancel();
   }
 
   /** Records the arrival of an interval. */

@@ -3,16 +3,43 @@ import type { Resolver } from '../connect/resolver.ts';
 import type { Connection } from '../connection.ts';
 import type { Origin } from '../origin.ts';
 import type { ConnectionPool } from './pool.ts';
+import type { Connector } from '../connector.ts';
 
 /** Nothing is opened in advance to a target that accepts no connection within this time. */
 const unreachableAfterMs = 1_500;
 
+interface Parts {
+  readonly pool: ConnectionPool;
+  readonly resolver: Resolver;
+  readonly connector: Connector;
+  readonly clock: Clock;
+}
+
 /**
- * Opens a connection for each of the turns `from` to `to - 1` and leaves it in the pool. Gives up at `untilMs`, and at
- * the first failure. Resolves with how long the first connection took to open, or null if none did.
+ * Opens enough connections for this many concurrent requests, and leaves them in the pool. Gives up at `untilMs`, and at
+ * the first failure, which a later request reports. Resolves with how long the first connection took to open, or null
+ * if none opened.
  */
 export async function openInAdvance(
-  { pool, resolver, clock }: { readonly pool: ConnectionPool; readonly resolver: Resolver; readonly clock: Clock },
+  parts: Parts,
+  origin: Origin,
+  requests: number,
+  untilMs: number,
+): Promise<number | null> {
+  const { connector } = parts;
+  if (connector.streamLimitOf(origin) === 1) return openRange(parts, origin, { from: 0, to: requests }, untilMs);
+  // With HTTP/2, the first connection shows how many streams the server allows on each connection.
+  const firstMs = await openRange(parts, origin, { from: 0, to: 1 }, untilMs);
+  if (firstMs === null) return null;
+  const addresses = origin.resolution.addresses!.inUse;
+  const each = Math.ceil(requests / addresses / connector.streamLimitOf(origin));
+  await openRange(parts, origin, { from: 1, to: Math.min(requests, each * addresses) }, untilMs);
+  return firstMs;
+}
+
+/** Opens a connection for each `turn` (exchange.ts) from `from` to `to - 1`. */
+async function openRange(
+  { pool, resolver, clock }: Parts,
   origin: Origin,
   { from, to }: { readonly from: number; readonly to: number },
   untilMs: number,
