@@ -1,4 +1,4 @@
-import { extentOf, firstSteps, flowOf } from '../plan/flow.ts';
+import { extentOf, firstSteps, flowOf, holdsConnection } from '../plan/flow.ts';
 import type { Plan, Scenario } from '../plan/plan.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 import type { HttpClient } from './http/client.ts';
@@ -44,19 +44,20 @@ export async function openFirstConnections(
 const distantAboveMs = 50;
 
 /**
- * Returns the origins of the first steps, each with its requests per iteration. Leaves out those from variables, and
- * WebSockets, which take no shared connection.
+ * Returns the origins of the first steps, each with its requests per iteration. Leaves out origins that come from
+ * variables, and steps that hold a connection of their own.
  */
 function firstOrigins(client: HttpClient, { baseUrl, scenarios }: Plan): ReadonlyMap<Origin, number> {
   const weights = sum(scenarios, ({ weight }) => weight);
   const shares = new Map<Origin, number>();
   const firsts = scenarios.flatMap((scenario) =>
-    firstSteps(flowOf(scenario)).map((step) => ({ ...scenario.steps[step]!, weight: scenario.weight })),
+    firstSteps(flowOf(scenario)).map((step) => ({ step: scenario.steps[step]!, weight: scenario.weight })),
   );
-  for (const { kind, path, weight } of firsts) {
+  for (const { step, weight } of firsts) {
+    const { kind, path } = step;
     const text = /^https?:\/\/[^/?#]*/i.exec(path)?.[0] ?? (path.startsWith('${') ? null : baseUrl);
     const url = text === null || text.includes('${') ? null : URL.parse(text);
-    if (url === null || weight === 0 || kind === 'websocket') continue;
+    if (url === null || weight === 0 || holdsConnection(step)) continue;
     const origin = client.origin(url, false, kind === 'grpc' ? 'http2' : null);
     shares.set(origin, (shares.get(origin) ?? 0) + weight / weights);
   }
@@ -106,7 +107,7 @@ function turnoverWarning(plan: Plan, { nodes, perMachine }: ConnectionLimits): s
 }
 
 const connectsPerUser = ({ connections, scenarios }: Plan): boolean =>
-  connections === 'perUser' || scenarios.some(({ steps }) => steps.some(({ kind }) => kind === 'websocket'));
+  connections === 'perUser' || scenarios.some(({ steps }) => steps.some(holdsConnection));
 
 function peakConnections(plan: Plan): number {
   const { load, scenarios } = plan;

@@ -84,3 +84,6 @@ export function variablesUnsetAt(plan: Plan, step: Step): ReadonlySet<string> {
   for (const name of own === undefined ? [] : variablesSetIn(plan, own, step)) unset.delete(name);
   return unset;
 }
+
+/** Returns whether a step opens a connection that its user holds open, instead of borrowing one for a request. */
+export const holdsConnection = ({ kind }: Step): boolean => kind === 'websocket';

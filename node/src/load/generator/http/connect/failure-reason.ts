@@ -32,7 +32,9 @@ export const isTlsFailure = (failure: Error | null): boolean => /^ERR_(SSL|TLS)_
 
 export const onlyHttp2 = ({ host, use }: Origin): string =>
   `${host} does not accept HTTP/1.1` +
-  (use === 'upgrade' ? ', which a WebSocket needs' : "; for HTTP/2, write httpVersion: '2' in config");
+  (use === 'upgrade'
+    ? ', which this step needs to upgrade the connection'
+    : "; for HTTP/2, write httpVersion: '2' in config");
 
 export const noHttp2 = ({ host, use, secure }: Origin): string =>
   `${host} does not speak HTTP/2 on this port` +
