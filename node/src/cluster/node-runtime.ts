@@ -1,4 +1,4 @@
-import { createAgent } from './agent/agent.ts';
+import { Agent } from './agent/agent.ts';
 import type { ProvideFiles } from './agent/context.ts';
 import { StandbyLoad } from './agent/standby-load.ts';
 import type { CreateGenerators } from '../load/run/generators/generators.ts';
@@ -71,61 +71,15 @@ export interface NodeRuntimeOptions {
 
 /** Creates and connects the agent, the coordinator and the run service of a node. */
 export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
-  const {
-    checkPlan,
-    clock,
-    consensus,
-    createGenerators,
-    log,
-    newRunId,
-    onBug,
-    provideFiles,
-    rememberedFormat,
-    self,
-    settings,
-    state,
-    unixMs,
-    warmUp,
-    writeUnsent,
-  } = options;
-  const agent = createAgent({
-    consensus,
-    self,
-    state,
-    createGenerators,
-    provideFiles,
-    warmUp,
+  const { checkPlan, clock, consensus, newRunId, settings, state } = options;
+  const agent = new Agent({
+    ...options,
     prepareTimeoutMs: ownShareOfTimeout * settings.configTimeoutMs,
     prepareAttemptMs: settings.configTimeoutMs / maxPrepareAttempts,
-    clock,
-    log,
-    writeUnsent,
   });
-  const standby = new StandbyLoad({
-    consensus,
-    self,
-    state,
-    createGenerators,
-    clock,
-    log,
-    prepareTimeoutMs: settings.configTimeoutMs,
-  });
+  const standby = new StandbyLoad({ ...options, prepareTimeoutMs: settings.configTimeoutMs });
   const runMs = (runId: string): number | null => agent.runMs(runId);
-  const { configTimeoutMs, electionTimeoutMaxMs } = settings;
-  const coordinator = new Coordinator({
-    consensus,
-    self,
-    state,
-    runMs,
-    checkPlan,
-    rememberedFormat,
-    clock,
-    unixMs,
-    log,
-    configTimeoutMs,
-    electionTimeoutMaxMs,
-    onBug,
-  });
+  const coordinator = new Coordinator({ ...options, ...settings, runMs });
   const leading = (): LeaderContext | null => coordinator.leading;
   const calls = createLeaderCalls({ consensus, leading, clock });
   const runs = createRunService({

@@ -3,7 +3,7 @@ import { encodeSnapshot } from '../../../node/src/cluster/state/snapshot.ts';
 import { agentKey, type Run } from '../../../node/src/cluster/state/state.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
 import { arrivalsBefore } from '../../../node/src/load/schedule/arrivals.ts';
-import { ownerOf } from '../../../node/src/load/schedule/stripes.ts';
+import { ownerOf } from '../../support/stripes.ts';
 import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
 import type { IterationCounts } from '../../../node/src/load/measure/measurements.ts';
 import { countNames } from '../../../node/src/load/measure/merge.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { agentKey } from '../../../node/src/cluster/state/state.ts';
 import type { RunProgress } from '../../../node/src/cluster/coordinator/run-service.ts';
 import { arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
-import { ownerOf } from '../../../node/src/load/schedule/stripes.ts';
+import { ownerOf } from '../../support/stripes.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
 import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';

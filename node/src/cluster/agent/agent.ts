@@ -22,25 +22,7 @@ const reconcileIntervalMs = 250;
 const handOverTimeoutMs = 8_500;
 
 /** Carries out this node's part of a run. Every node has an agent, including the leader. */
-export interface Agent {
-  /** Returns the run time, or null while this node does not know it or takes no part in the run. */
-  runMs(runId: string): number | null;
-  /**
-   * Prepares for shutdown: gives up the agent's stripe, sends load until others take over, and reports the last
-   * measurements. Resolves when the cluster has counted them, or after a few seconds.
-   */
-  end(): Promise<void>;
-  close(): Promise<void>;
-}
-
-type AgentOptions = Omit<AgentContext, 'scheduleReconcile' | 'hasLed'>;
-
-/** Creates an agent that follows the replicated state. */
-export function createAgent(options: AgentOptions): Agent {
-  return new ReconcilingAgent(options);
-}
-
-class ReconcilingAgent implements Agent {
+export class Agent {
   readonly #context: AgentContext;
   readonly #unsubscribe: () => void;
   readonly #closing = new Set<Promise<void>>();
@@ -56,7 +38,7 @@ class ReconcilingAgent implements Agent {
   #isFatal = false;
   #cancelTimer: (() => void) | null = null;
 
-  constructor(options: AgentOptions) {
+  constructor(options: Omit<AgentContext, 'scheduleReconcile' | 'hasLed'>) {
     this.#context = {
       ...options,
       hasLed: (term) => this.#ledTerms.has(term),
@@ -72,11 +54,16 @@ class ReconcilingAgent implements Agent {
     this.#scheduleReconcile();
   }
 
+  /** Returns the run time, or null while this node does not know it or takes no part in the run. */
   runMs(runId: string): number | null {
     if (this.#local?.runId !== runId) return null;
     return this.#local.runTime.clock?.runMs(this.#context.clock.nowMs()) ?? null;
   }
 
+  /**
+   * Prepares for shutdown: gives up the agent's stripe, sends load until other nodes take over, and reports the last
+   * measurements. Resolves when the cluster has counted them, or after a few seconds.
+   */
   async end(): Promise<void> {
     this.#isEnding = true;
     if (this.#local?.end() !== true || this.#isFatal) return;

@@ -49,3 +49,9 @@ export interface AgentContext {
   /** Makes the agent compare its work with the state soon. */
   readonly scheduleReconcile: () => void;
 }
+
+/** Lists the ids of the other nodes that this node is connected to. */
+export const connectedNodes = (consensus: AgentConsensus): string[] =>
+  consensus
+    .peers()
+    .flatMap(({ identity, state }) => (state === 'connected' && identity !== null ? [identity.nodeId] : []));

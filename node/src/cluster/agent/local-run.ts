@@ -32,7 +32,7 @@ const minSlewMs = 0.1;
 export class LocalRun {
   readonly runId: string;
   readonly #context: AgentContext;
-  readonly #runTime: RunTimeSync;
+  readonly runTime: RunTimeSync;
   readonly #sender: IntervalSender;
   readonly #unsentSaver: UnsentIntervalSaver;
   readonly #preparation: RunPreparation;
@@ -56,16 +56,12 @@ export class LocalRun {
   constructor(context: AgentContext, runId: string) {
     this.runId = runId;
     this.#context = context;
-    this.#runTime = new RunTimeSync(context, runId);
+    this.runTime = new RunTimeSync(context, runId);
     this.#sender = new IntervalSender(context, runId);
     this.#unsentSaver = new UnsentIntervalSaver(context, runId, this.#sender.outbox);
     this.#preparation = new RunPreparation(context, this.#listener());
     this.#once = new HookRunner(context);
     this.#iterations = new IterationRequester(context);
-  }
-
-  get runTime(): RunTimeSync {
-    return this.#runTime;
   }
 
   get setupValues(): SharedValues | null {
@@ -76,9 +72,9 @@ export class LocalRun {
     if (this.#isClosed) return;
     const { phase } = run;
     const start = 'start' in phase ? phase.start : null;
-    if (start !== null) this.#runTime.reconcile(start);
+    if (start !== null) this.runTime.reconcile(start);
     // An agent that joins late first learns the run time from another node, then prepares.
-    if (start === null || this.#runTime.clock !== null) this.#preparation.prepare(run);
+    if (start === null || this.runTime.clock !== null) this.#preparation.prepare(run);
     const generators = this.#preparation.isReady ? this.#preparation.generators : null;
     this.#once.reconcile(run, generators);
     const values = this.#once.valuesState(run);
@@ -139,7 +135,7 @@ export class LocalRun {
    * generator never sends load according to an outdated table.
    */
   #drive(run: Run, generators: Generators): void {
-    const runClock = this.#runTime.clock;
+    const runClock = this.runTime.clock;
     if (runClock === null) return;
     if (run.tables.length > this.#tablesGiven) {
       this.#tablesGiven = run.tables.length;
@@ -195,7 +191,7 @@ export class LocalRun {
   }
 
   #runMs(): number {
-    return this.#runTime.clock!.runMs(this.#context.clock.nowMs());
+    return this.runTime.clock!.runMs(this.#context.clock.nowMs());
   }
 
   /**
@@ -249,6 +245,6 @@ export class LocalRun {
     if (isReady) this.#sender.reconcile(this.#startQuality(), generators?.aliveCount() ?? 0, isEnding);
     // The log stands still during a teardown, which must not cost the generators that run it.
     if (!this.#isFullyCounted(run))
-      this.#unsentSaver.reconcile(run, this.#runTime.clock, generators, this.#horizonGivenMs);
+      this.#unsentSaver.reconcile(run, this.runTime.clock, generators, this.#horizonGivenMs);
   }
 }

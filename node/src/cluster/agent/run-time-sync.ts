@@ -1,7 +1,7 @@
 import { agentMethods, decodeRunTimeAnswer, encodeRunQuestion } from '../state/agent-messages.ts';
 import type { StartInstant } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import type { AgentContext } from './context.ts';
+import { type AgentContext, connectedNodes } from './context.ts';
 import { nodeSlew, SlewingClock, type StartMeasurement } from '../../load/schedule/slewing-clock.ts';
 
 /** A later answer would be too imprecise, and an unreachable node must not delay the next request. */
@@ -93,12 +93,8 @@ export class RunTimeSync {
   #nextNode(): string | null {
     const { nodeId, leaderId } = this.#context.consensus.status();
     if (this.#clock !== null) return leaderId === nodeId ? null : leaderId;
-    const connected = this.#context.consensus
-      .peers()
-      .flatMap((peer) => (peer.state === 'connected' && peer.identity !== null ? [peer.identity.nodeId] : []));
-    const candidates = [...new Set([...(leaderId === null ? [] : [leaderId]), ...connected])].filter(
-      (id) => id !== nodeId,
-    );
+    const all = [...(leaderId === null ? [] : [leaderId]), ...connectedNodes(this.#context.consensus)];
+    const candidates = [...new Set(all)].filter((id) => id !== nodeId);
     return candidates.length === 0 ? null : candidates[this.#turn++ % candidates.length]!;
   }
 

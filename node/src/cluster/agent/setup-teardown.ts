@@ -4,7 +4,7 @@ import type { Generators } from '../../load/run/generators/generators.ts';
 import { hooks, type Hook } from '../../load/result/build/setup-teardown.ts';
 import { agentMethods, decodeSetupValues, encodeHookEnded, encodeRunQuestion } from '../state/agent-messages.ts';
 import { agentKey, type HookOutcome, type Run } from '../state/state.ts';
-import type { AgentContext } from './context.ts';
+import { type AgentContext, connectedNodes } from './context.ts';
 import { LeaderMessenger } from './leader-messenger.ts';
 
 const askTimeoutMs = 2_000;
@@ -81,10 +81,8 @@ export class HookRunner {
     const { clock, consensus, log, scheduleReconcile } = this.#context;
     if (this.#isAsking || clock.nowMs() < this.#lastFailedFetchAtMs + askAgainAfterMs) return;
     this.#isAsking = true;
-    const peers = consensus
-      .peers()
-      .flatMap(({ identity, state }) => (state === 'connected' && identity !== null ? [identity.nodeId] : []))
-      .sort((a, b) => Number(b === setup!.agent?.node) - Number(a === setup!.agent?.node));
+    const setupNode = setup!.agent?.node;
+    const peers = connectedNodes(consensus).sort((a, b) => Number(b === setupNode) - Number(a === setupNode));
     for (const peer of peers) {
       try {
         const question = encodeRunQuestion({ runId });

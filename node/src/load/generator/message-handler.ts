@@ -3,7 +3,7 @@ import { invariant } from '../../lib/invariant.ts';
 import type { Plan } from '../plan/plan.ts';
 import { intervalToJson } from '../measure/encoding/encoding.ts';
 import { RunSecrets } from '../secrets/run-secrets.ts';
-import { TokenChannel } from './auth/token-channel.ts';
+import type { GetToken, TokenResult } from './auth/token-cache.ts';
 import { openFirstConnections, shortageWarning } from './connection-needs.ts';
 import { createEngine } from './create-engine.ts';
 import type { HttpPlatform } from './http/client.ts';
@@ -28,7 +28,9 @@ interface Prepared extends ReturnType<typeof createEngine> {
 export class MessageHandler {
   readonly #send: (message: FromGenerator) => void;
   readonly #warm: (plan: Plan) => Promise<unknown>;
-  readonly #tokens = new TokenChannel((question) => this.#send({ kind: 'needToken', ...question }));
+  /** The token requests that the node has not answered yet, by id. */
+  readonly #tokenCallbacks = new Map<number, (result: TokenResult) => void>();
+  #lastTokenId = 0;
   #prepared: Prepared | null = null;
   #values: SharedValues = [];
   /** Identifies the newest `prepare`. Earlier ones are no longer answered. */
@@ -45,7 +47,10 @@ export class MessageHandler {
       void this.#prepare(message);
       return;
     }
-    if (message.kind === 'token') return this.#tokens.answered(message.id, message.result);
+    if (message.kind === 'token') {
+      this.#tokenCallbacks.get(message.id)?.(message.result);
+      return void this.#tokenCallbacks.delete(message.id);
+    }
     const prepared = this.#prepared;
     invariant(prepared !== null, `"${message.kind}" arrived before the plan was prepared`);
     const { engine } = prepared;
@@ -70,8 +75,15 @@ export class MessageHandler {
     }
   }
 
+  /** Asks the node for a token, so that all its generators share it. */
+  readonly #getToken: GetToken = (request, refused) =>
+    new Promise((resolve) => {
+      this.#tokenCallbacks.set(++this.#lastTokenId, resolve);
+      this.#send({ kind: 'needToken', id: this.#lastTokenId, request, refused });
+    });
+
   async #runHook(part: 'setup' | 'teardown', { order: { plan, secrets, seed }, platform }: Prepared): Promise<void> {
-    const inputs = { seed, secrets, values: this.#values, tokens: this.#tokens.get };
+    const inputs = { seed, secrets, values: this.#values, tokens: this.#getToken };
     const result = await runHook(plan, part, inputs, platform).catch((error: unknown) => {
       const known = new RunSecrets(plan, secrets);
       known.share(this.#values);
@@ -94,7 +106,7 @@ export class MessageHandler {
           seed,
           share,
           ...(secrets !== undefined && { secrets }),
-          tokens: this.#tokens.get,
+          tokens: this.#getToken,
           modules: await loadProtocols(plan),
           onIterations: (report) => this.#send({ kind: 'supply', report }),
           started: (lateMs) => this.#send({ kind: 'started', lateMs }),

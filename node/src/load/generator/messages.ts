@@ -1,8 +1,7 @@
 import type { Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
 import type { EncodedInterval } from '../measure/measurements.ts';
-import type { TokenResult } from './auth/token-cache.ts';
-import type { TokenQuestion } from './auth/token-channel.ts';
+import type { TokenRequest, TokenResult } from './auth/token-cache.ts';
 import type { HookResult } from './single-iteration.ts';
 import type { SupplyReport } from './engine/iteration-supply.ts';
 import type { SharedValues } from './supplies.ts';
@@ -79,6 +78,12 @@ export type FromGenerator =
   | { readonly kind: 'cut'; readonly cut: EncodedInterval }
   | { readonly kind: 'supply'; readonly report: SupplyReport }
   | { readonly kind: 'hookResult'; readonly result: HookResult }
-  | ({ readonly kind: 'needToken' } & TokenQuestion)
+  /** `refused` is a token that the target did not accept. */
+  | {
+      readonly kind: 'needToken';
+      readonly id: number;
+      readonly request: TokenRequest;
+      readonly refused: string | undefined;
+    }
   | { readonly kind: 'confirmed' }
   | { readonly kind: 'fault'; readonly message: string };

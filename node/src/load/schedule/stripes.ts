@@ -1,28 +1,10 @@
 import type { Load } from '../plan/plan.ts';
-import { arrivalTimeMs, arrivalsBefore } from './arrivals.ts';
+import { arrivalsBefore } from './arrivals.ts';
 import type { GeneratorShare, StripeTable } from './types.ts';
-
-/** Returns the node that fires an arrival. Null before the first table, or if the table is empty. */
-export function ownerOf(tables: readonly StripeTable[], load: Load, index: number): string | null {
-  const slots = tableAt(tables, arrivalTimeMs(load, index))?.slots ?? [];
-  return slots[index % slots.length] ?? null;
-}
 
 /** Returns the table in effect at run time `ms`: the last one that has started. */
 export function tableAt(tables: readonly StripeTable[], ms: number): StripeTable | null {
   return tables.findLast((table) => table.fromMs <= ms) ?? null;
-}
-
-/** Counts the arrivals of a node that are planned in [fromMs, toMs). */
-export function countStripe(
-  load: Load,
-  tables: readonly StripeTable[],
-  node: string,
-  fromMs: number,
-  toMs: number,
-): number {
-  const own = OwnArrivals.of({ load, tables, share: { node, index: 0, of: 1 }, concurrency: Infinity });
-  return own.count(arrivalsBefore(load, fromMs), arrivalsBefore(load, toMs));
 }
 
 /**
@@ -130,3 +112,11 @@ export function countBelow({ period, own }: Residues, end: number): number {
   const residue = end % period;
   return ((end - residue) / period) * own.length + own.filter((candidate) => candidate < residue).length;
 }
+
+/**
+ * Returns how many iterations a generator may have in flight under a table. The cluster's maximum is distributed like
+ * the users, so the shares add up to it exactly. A node's share is 0 only if there are more slots than the maximum allows
+ * iterations, and the coordinator creates no such table.
+ */
+export const inFlightShare = (concurrency: number, table: StripeTable, share: GeneratorShare): number =>
+  countBelow(residuesOf(table, share, concurrency), concurrency);

@@ -7,7 +7,8 @@ import {
   loadWithChanges,
   termsOf,
 } from '../../../../node/src/load/schedule/load-changes.ts';
-import { countStripe, OwnArrivals, ownerOf } from '../../../../node/src/load/schedule/stripes.ts';
+import { OwnArrivals } from '../../../../node/src/load/schedule/stripes.ts';
+import { countStripe, ownerOf } from '../../../support/stripes.ts';
 import type { StripeTable } from '../../../../node/src/load/schedule/types.ts';
 import type { Load } from '../../../../node/src/load/plan/plan.ts';
 import { rps } from '../generator/engine/an-engine.ts';

@@ -7,9 +7,9 @@ import {
   inFlightLimit,
 } from '../../../../node/src/load/schedule/arrivals.ts';
 import { chooseScenario } from '../../../../node/src/load/schedule/choose-scenario.ts';
-import { OwnArrivals, countStripe, ownerOf, tableAt } from '../../../../node/src/load/schedule/stripes.ts';
+import { OwnArrivals, tableAt, inFlightShare } from '../../../../node/src/load/schedule/stripes.ts';
+import { countStripe, ownerOf, usersOf, usersOfNode } from '../../../support/stripes.ts';
 import type { StripeTable } from '../../../../node/src/load/schedule/types.ts';
-import { inFlightShare, usersOf, usersOfNode } from '../../../../node/src/load/schedule/users.ts';
 
 const rps = (ratePerSecond: number) => ({ model: 'rps', ratePerSecond }) as const;
 const rates = fc.oneof(

@@ -1,8 +1,7 @@
 import { arrivalTimeMs, arrivalsBefore } from '../../schedule/arrivals.ts';
 import { concurrencyByTable, loadWithChanges } from '../../schedule/load-changes.ts';
-import { OwnArrivals } from '../../schedule/stripes.ts';
+import { OwnArrivals, inFlightShare } from '../../schedule/stripes.ts';
 import type { GeneratorShare, StripeTable } from '../../schedule/types.ts';
-import { inFlightShare } from '../../schedule/users.ts';
 import type { Load, Plan } from '../../plan/plan.ts';
 import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
 import { LoadShedder } from './load-shedder.ts';

@@ -6,9 +6,8 @@ import {
   termsAt,
   usersUnder,
 } from '../../schedule/load-changes.ts';
-import { OwnArrivals } from '../../schedule/stripes.ts';
+import { countBelow, OwnArrivals, residuesOf } from '../../schedule/stripes.ts';
 import type { GeneratorShare, StripeTable } from '../../schedule/types.ts';
-import { usersOf } from '../../schedule/users.ts';
 import type { Plan } from '../../plan/plan.ts';
 
 type Concurrency = Parameters<typeof OwnArrivals.of>[0]['concurrency'];
@@ -67,7 +66,8 @@ export class StripeAccounting {
       if (settledMs <= fromMs || position < 0) return 0;
       const terms = termsAt(this.#plan, this.#tables, position);
       const count = Math.max(usersUnder(terms, fromMs), usersUnder(terms, settledMs));
-      return usersOf(this.#tables[position]!, concurrencyOf(terms), share).filter((user) => user < count).length;
+      const most = concurrencyOf(terms);
+      return countBelow(residuesOf(this.#tables[position]!, share, most), Math.min(count, most));
     }
     return this.#count(share, fromMs, settledMs, concurrencyByTable(this.#plan, this.#tables));
   }

@@ -5,7 +5,7 @@ import type { Decision } from '../../generator/scenario/flow/observer.ts';
 import type { Variables } from '../../generator/scenario/values/variables.ts';
 import type { StepContext } from '../../generator/scenario/step-protocol.ts';
 import type { RunInputs } from '../../generator/supplies.ts';
-import type { Plan, Scenario, Step } from '../../plan/plan.ts';
+import type { Plan, Scenario, Step, Extraction } from '../../plan/plan.ts';
 import { describeAssertion } from '../../secrets/describe-assertion.ts';
 import type { ErrorCategory, StepMeasurements } from '../../measure/measurements.ts';
 import { allPhasesOf, createMeasurements } from '../../measure/merge.ts';
@@ -14,7 +14,8 @@ import { maskFailure } from '../../secrets/mask-assertion.ts';
 import { RunSecrets } from '../../secrets/run-secrets.ts';
 import { noMask } from '../../secrets/secret-mask.ts';
 import { RecordingClient, type ReceivedResponse, type SentRequest } from './recording-client.ts';
-import { type ExtractedValue, RecordingExtractor } from './recording-extractor.ts';
+import { Extractor, whyMissing } from '../../generator/scenario/response/extractor.ts';
+import type { ResponseView } from '../../generator/scenario/response/response-view.ts';
 
 /** What happened in one attempt at a step. */
 export interface TriedStep {
@@ -136,4 +137,37 @@ function outcomeOf(
       found: example,
     })),
   };
+}
+
+export interface ExtractedValue {
+  readonly name: string;
+  /** Null if the response does not have it. */
+  readonly value: string | null;
+  /** Why there is no value, if the reason is another than its absence. */
+  readonly problem?: string;
+}
+
+/** The extractor of the generators, which also reports what each extraction has found. */
+class RecordingExtractor extends Extractor {
+  readonly #single: readonly { readonly extraction: Extraction; readonly extractor: Extractor }[];
+  readonly #onValue: (found: ExtractedValue) => void;
+
+  constructor(extractions: readonly Extraction[], onValue: (found: ExtractedValue) => void) {
+    super(extractions);
+    this.#single = extractions.map((extraction) => ({ extraction, extractor: new Extractor([extraction]) }));
+    this.#onValue = onValue;
+  }
+
+  override extract(view: ResponseView, variables: Variables): number {
+    let failed = 0;
+    for (const { extraction, extractor } of this.#single) {
+      const missing = extractor.extract(view, variables);
+      failed += missing;
+      const { name } = extraction;
+      const value = missing > 0 ? null : (variables.get(name) ?? null);
+      const problem = missing > 0 ? whyMissing(extraction, view) : null;
+      this.#onValue({ name, value, ...(problem !== null && { problem }) });
+    }
+    return failed;
+  }
 }

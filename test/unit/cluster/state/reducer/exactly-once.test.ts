@@ -11,7 +11,7 @@ import {
 } from '../../../../../node/src/cluster/state/state.ts';
 import { isOver } from '../../../../../node/src/cluster/state/reducer/transitions.ts';
 import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
-import { countStripe } from '../../../../../node/src/load/schedule/stripes.ts';
+import { countStripe } from '../../../../support/stripes.ts';
 import { buildReport } from '../../../../../node/src/load/result/build/build-report.ts';
 import { a, agents, durationMs, interval, Script } from './script.ts';
 

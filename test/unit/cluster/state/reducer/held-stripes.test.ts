@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { heldStripes } from '../../../../../node/src/cluster/state/reducer/held-stripes.ts';
 import type { Run } from '../../../../../node/src/cluster/state/state.ts';
-import { countStripe } from '../../../../../node/src/load/schedule/stripes.ts';
+import { countStripe } from '../../../../support/stripes.ts';
 import { withRate } from '../../../../../node/src/load/schedule/arrivals.ts';
 import { closedPlanText, Script } from './script.ts';
 

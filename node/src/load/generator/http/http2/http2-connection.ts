@@ -1,12 +1,18 @@
 import type * as http2 from 'node:http2';
 import type { Address } from '../connect/addresses.ts';
-import { closedAfterHandshake, codeOf, isTlsFailure, noHttp2, tlsFailureReason } from '../connect/failure-reason.ts';
-import type { OpenFailure } from '../connect/failure-reason.ts';
+import {
+  closedAfterHandshake,
+  codeOf,
+  isTlsFailure,
+  noHttp2,
+  tlsFailureReason,
+  type OpenFailure,
+} from '../connect/failure-reason.ts';
 import type { Connection, ConnectionParts } from '../connection.ts';
 import type { Exchange, UserConnections } from '../exchange.ts';
 import { httpLimits } from '../limits.ts';
 import type { Origin } from '../origin.ts';
-import { toHttp2Headers } from './headers.ts';
+import { toHttp2Headers } from '../request.ts';
 import { errorName, Http2Stream, type StreamFailure, type StreamOwner } from './http2-stream.ts';
 
 /** Only plans that speak HTTP/2 pay for loading it. */
