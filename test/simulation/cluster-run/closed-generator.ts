@@ -1,5 +1,5 @@
 import { LoadEngine } from '../../../node/src/load/generator/engine/load-engine.ts';
-import type { SupplyReport } from '../../../node/src/load/generator/engine/iteration-supply.ts';
+import type { StockReport } from '../../../node/src/load/generator/engine/iteration-stock.ts';
 import type { Block } from '../../../node/src/load/schedule/fixed-iterations.ts';
 import type { IterationStart, Runner, RunnerHost } from '../../../node/src/load/generator/engine/runner.ts';
 import type { GeneratorShare, StripeTable } from '../../../node/src/load/schedule/types.ts';
@@ -73,7 +73,7 @@ export class ClosedGenerator {
     readonly share: GeneratorShare;
     readonly onCut: (cut: EncodedInterval) => void;
     readonly onStarted: (lateMs: number) => void;
-    readonly onIterations: (report: SupplyReport) => void;
+    readonly onIterations: (report: StockReport) => void;
     /** Returns how long the iteration takes. */
     readonly begin: (iteration: number) => number;
   }) {

@@ -26,10 +26,10 @@ export class IntervalSender {
   #sending = false;
   #sentTo: string | null = null;
   #sentUpTo = -1;
-  #sentDead = false;
+  #sentNoMoreLoad = false;
   #untilMs: number | null = null;
   /** The leader and term that were last told that this agent will send no more load, and until when it does. */
-  #knownDeadBy: string | null = null;
+  #notifiedLeader: string | null = null;
   #nextSendMs = -Infinity;
 
   constructor(context: AgentContext, runId: string) {
@@ -56,14 +56,14 @@ export class IntervalSender {
     const { leaderId, term } = this.#context.consensus.status();
     if (leaderId === null || this.#sending) return;
     const addressee = `${leaderId} in term ${term}, until ${this.#untilMs}`;
-    const isDead = generators === 0 || isEnding;
-    if (head === null && !(isDead && this.#knownDeadBy !== addressee)) return;
+    const sendsNoMoreLoad = generators === 0 || isEnding;
+    if (head === null && !(sendsNoMoreLoad && this.#notifiedLeader !== addressee)) return;
     const last = head?.last ?? this.#sentUpTo;
-    const isNews = last > this.#sentUpTo || addressee !== this.#sentTo || isDead !== this.#sentDead;
+    const isNews = last > this.#sentUpTo || addressee !== this.#sentTo || sendsNoMoreLoad !== this.#sentNoMoreLoad;
     if (!isNews && this.#context.clock.nowMs() < this.#nextSendMs) return;
     const promise = this.#untilMs !== null && this.#readsPromises(leaderId) && { untilMs: this.#untilMs };
     const message = { runId: this.#runId, agent: this.#context.self, start, generators, isEnding, ...promise };
-    this.#sentDead = isDead;
+    this.#sentNoMoreLoad = sendsNoMoreLoad;
     void this.#send(leaderId, addressee, encodeInterval(message, head?.texts ?? []), last);
   }
 
@@ -75,14 +75,14 @@ export class IntervalSender {
 
   async #send(leaderId: string, addressee: string, body: Uint8Array, last: number): Promise<void> {
     const { clock, consensus, log } = this.#context;
-    const isDead = this.#sentDead;
+    const sendsNoMoreLoad = this.#sentNoMoreLoad;
     this.#sending = true;
     this.#sentTo = addressee;
     this.#sentUpTo = last;
     try {
       await consensus.request(leaderId, agentMethods.interval, body, sendTimeoutMs);
       this.#nextSendMs = clock.nowMs() + resendAfterMs;
-      if (isDead) this.#knownDeadBy = addressee;
+      if (sendsNoMoreLoad) this.#notifiedLeader = addressee;
     } catch (thrown) {
       const { code, message } = TuttiError.from(thrown);
       log.debug(

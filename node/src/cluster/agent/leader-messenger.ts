@@ -2,7 +2,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext } from './context.ts';
 
 /** The leader commits a message within a round trip or two. After this time, the message counts as lost. */
-const againAfterMs = 500;
+const resendAfterMs = 500;
 const timeoutMs = 2_000;
 
 /** Sends messages that the leader proposes to the log. Repeating one must be harmless. */
@@ -10,7 +10,7 @@ export class LeaderMessenger {
   readonly #context: AgentContext;
   readonly #method: string;
   #sent = '';
-  #againAtMs = 0;
+  #resendAtMs = 0;
 
   constructor(context: AgentContext, method: string) {
     this.#context = context;
@@ -22,9 +22,9 @@ export class LeaderMessenger {
     const { clock, consensus, log } = this.#context;
     const { leaderId, term } = consensus.status();
     const sending = `${id} to ${leaderId} in term ${term}`;
-    if (leaderId === null || (sending === this.#sent && clock.nowMs() < this.#againAtMs)) return;
+    if (leaderId === null || (sending === this.#sent && clock.nowMs() < this.#resendAtMs)) return;
     this.#sent = sending;
-    this.#againAtMs = clock.nowMs() + againAfterMs;
+    this.#resendAtMs = clock.nowMs() + resendAfterMs;
     consensus.request(leaderId, this.#method, encode(), timeoutMs).catch((thrown: unknown) => {
       const { code, message: why } = TuttiError.from(thrown);
       log.debug({ method: this.#method, leader: leaderId, code, why }, 'the leader did not accept a message; retrying');

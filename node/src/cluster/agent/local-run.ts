@@ -36,7 +36,7 @@ export class LocalRun {
   readonly #sender: IntervalSender;
   readonly #unsentSaver: UnsentIntervalSaver;
   readonly #preparation: RunPreparation;
-  readonly #once: HookRunner;
+  readonly #hooks: HookRunner;
   readonly #iterations: IterationRequester;
   #startedWithMs: number | null = null;
   #clockErrorMs = 0;
@@ -60,12 +60,12 @@ export class LocalRun {
     this.#sender = new IntervalSender(context, runId);
     this.#unsentSaver = new UnsentIntervalSaver(context, runId, this.#sender.outbox);
     this.#preparation = new RunPreparation(context, this.#listener());
-    this.#once = new HookRunner(context);
+    this.#hooks = new HookRunner(context);
     this.#iterations = new IterationRequester(context);
   }
 
   get setupValues(): SharedValues | null {
-    return this.#once.values;
+    return this.#hooks.values;
   }
 
   reconcile(run: Run): void {
@@ -76,10 +76,10 @@ export class LocalRun {
     // An agent that joins late first learns the run time from another node, then prepares.
     if (start === null || this.runTime.clock !== null) this.#preparation.prepare(run);
     const generators = this.#preparation.isReady ? this.#preparation.generators : null;
-    this.#once.reconcile(run, generators);
-    const values = this.#once.valuesState(run);
+    this.#hooks.reconcile(run, generators);
+    const values = this.#hooks.valuesState(run);
     this.#preparation.acknowledge(run, values);
-    if (generators !== null && values === 'ready') this.#drive(run, generators);
+    if (generators !== null && values === 'ready') this.#updateGenerators(run, generators);
     if (generators?.iterations !== undefined && this.#startedWithMs !== null)
       this.#iterations.reconcile(run, generators.iterations);
     this.#report(run);
@@ -93,8 +93,8 @@ export class LocalRun {
     // Once all are ready, the leader may have given out stripes that this node has not heard of yet.
     const { run } = this.#context.state();
     const isAboutToStart = this.#preparation.isReady && run?.phase.name !== 'preparing';
-    const runsOnce = run !== null && this.#once.openPart(run) !== undefined;
-    if (this.#startedWithMs === null && !isAboutToStart && !runsOnce) return false;
+    const runsHook = run !== null && this.#hooks.pendingHook(run) !== undefined;
+    if (this.#startedWithMs === null && !isAboutToStart && !runsHook) return false;
     this.#lastLoadAtMs ??= this.#context.clock.nowMs() + lastLoadMs;
     return true;
   }
@@ -102,7 +102,7 @@ export class LocalRun {
   /** Returns whether the cluster has everything from this agent: its intervals, its unused iterations, its teardown. */
   isDone(run: Run): boolean {
     const holdsIterations = this.#iterations.isWaiting || this.#preparation.generators?.iterations?.isSettled === false;
-    return this.#isFullyCounted(run) && !holdsIterations && this.#once.openPart(run) === undefined;
+    return this.#isFullyCounted(run) && !holdsIterations && this.#hooks.pendingHook(run) === undefined;
   }
 
   #isFullyCounted(run: Run): boolean {
@@ -134,7 +134,7 @@ export class LocalRun {
    * Passes changes of the run to the generators: stripe tables first, then the horizon, then the start, so that a
    * generator never sends load according to an outdated table.
    */
-  #drive(run: Run, generators: Generators): void {
+  #updateGenerators(run: Run, generators: Generators): void {
     const runClock = this.runTime.clock;
     if (runClock === null) return;
     if (run.tables.length > this.#tablesGiven) {
@@ -142,7 +142,7 @@ export class LocalRun {
       generators.setTables(run.tables);
     }
     // Once the end is ordered, generators need the horizon to account for their remaining arrivals.
-    const mayExtend = run.phase.name === 'draining' || !this.#holdsBack();
+    const mayExtend = run.phase.name === 'draining' || !this.#holdsBackHorizon();
     if (run.horizonMs > this.#horizonGivenMs && mayExtend) {
       this.#horizonGivenMs = run.horizonMs;
       generators.setHorizon(run.horizonMs);
@@ -212,7 +212,7 @@ export class LocalRun {
    * Returns whether to hold back the horizon because too many intervals are uncounted. Generators then start no more
    * load and count it as `notFired`.
    */
-  #holdsBack(): boolean {
+  #holdsBackHorizon(): boolean {
     const { bytes } = this.#sender.outbox;
     if (!this.#isHeld && bytes >= maxUnsentBytes) {
       this.#isHeld = true;

@@ -45,7 +45,7 @@ export class RunPreparation {
   /** The leader's attempt to which the outcome belongs. */
   #attempt = 0;
   #failures = 0;
-  #againAtMs = 0;
+  #retryAtMs = 0;
   #isAcknowledging = false;
   #acknowledgedAtMs = -Infinity;
   #isClosed = false;
@@ -115,7 +115,7 @@ export class RunPreparation {
     if (this.#outcome.ok) return false;
     return run.phase.name === 'preparing'
       ? this.#attempt < run.attempt
-      : this.#context.clock.nowMs() >= this.#againAtMs;
+      : this.#context.clock.nowMs() >= this.#retryAtMs;
   }
 
   #settle(runId: string, outcome: PrepareOutcome): void {
@@ -125,7 +125,7 @@ export class RunPreparation {
     if (outcome.ok) {
       log.info({ run: runId, generators: outcome.generators }, 'ready for the run');
     } else {
-      this.#againAtMs = clock.nowMs() + backoffMs(++this.#failures, () => 0, sharedServiceBackoff);
+      this.#retryAtMs = clock.nowMs() + backoffMs(++this.#failures, () => 0, sharedServiceBackoff);
       const { message: why, step } = outcome;
       log.warn({ run: runId, step, why }, 'could not prepare the run; retrying until it ends');
     }

@@ -7,8 +7,8 @@ import { agentKey, type HookOutcome, type Run } from '../state/state.ts';
 import { type AgentContext, connectedNodes } from './context.ts';
 import { LeaderMessenger } from './leader-messenger.ts';
 
-const askTimeoutMs = 2_000;
-const askAgainAfterMs = 250;
+const fetchTimeoutMs = 2_000;
+const refetchAfterMs = 250;
 
 /** Whether this node has what the setup gives to the iterations, is still asking for it, or has asked all in vain. */
 export type ValuesState = 'ready' | 'awaited' | 'missing';
@@ -24,8 +24,8 @@ export class HookRunner {
   readonly #outcomes = new Map<Hook, HookOutcome | null>();
   values: SharedValues | null = null;
   /** The generators that have the values. */
-  #supplied: Generators | null = null;
-  #isAsking = false;
+  #generatorsWithValues: Generators | null = null;
+  #isFetching = false;
   #lastFailedFetchAtMs = -Infinity;
 
   constructor(context: AgentContext) {
@@ -34,59 +34,60 @@ export class HookRunner {
   }
 
   valuesState({ setup }: Run): ValuesState {
-    if (setup?.outcome?.state !== 'succeeded' || this.#supplied !== null) return 'ready';
+    if (setup?.outcome?.state !== 'succeeded' || this.#generatorsWithValues !== null) return 'ready';
     return this.values !== null || this.#lastFailedFetchAtMs === -Infinity ? 'awaited' : 'missing';
   }
 
   /** Returns the part that is this agent's, and whose outcome the state does not show yet. */
-  openPart(run: Run): Hook | undefined {
+  pendingHook(run: Run): Hook | undefined {
     const key = agentKey(this.#context.self);
-    return hooks.find((part) => {
-      const { agent, outcome } = run[part] ?? {};
+    return hooks.find((hook) => {
+      const { agent, outcome } = run[hook] ?? {};
       return agent !== undefined && agentKey(agent) === key && outcome === undefined;
     });
   }
 
   /** `generators` is null until they are prepared. */
   reconcile(run: Run, generators: Generators | null): void {
-    if (run.setup?.outcome?.state === 'succeeded' && this.values === null) void this.#ask(run);
+    if (run.setup?.outcome?.state === 'succeeded' && this.values === null) void this.#fetchValues(run);
     if (generators === null) return;
-    if (this.values !== null && this.#supplied !== generators) {
-      this.#supplied = generators;
+    if (this.values !== null && this.#generatorsWithValues !== generators) {
+      this.#generatorsWithValues = generators;
       generators.setValues(this.values);
     }
-    const part = this.openPart(run);
-    if (part === undefined) return;
-    const outcome = this.#outcomes.get(part);
-    if (outcome === undefined) void this.#run(part, generators);
-    else if (outcome !== null) this.#messenger.repeat(part, () => encodeHookEnded({ runId: run.id, part, outcome }));
+    const hook = this.pendingHook(run);
+    if (hook === undefined) return;
+    const outcome = this.#outcomes.get(hook);
+    if (outcome === undefined) void this.#run(hook, generators);
+    else if (outcome !== null)
+      this.#messenger.repeat(hook, () => encodeHookEnded({ runId: run.id, part: hook, outcome }));
   }
 
-  async #run(part: Hook, generators: Generators): Promise<void> {
+  async #run(hook: Hook, generators: Generators): Promise<void> {
     const { clock, scheduleReconcile } = this.#context;
-    this.#outcomes.set(part, null);
+    this.#outcomes.set(hook, null);
     const beganMs = clock.nowMs();
-    const result = await generators.runHook(part);
+    const result = await generators.runHook(hook);
     const durationMs = Math.round(clock.nowMs() - beganMs);
-    if (result.ok && part === 'setup') this.values = result.values;
+    if (result.ok && hook === 'setup') this.values = result.values;
     this.#outcomes.set(
-      part,
+      hook,
       result.ok ? { state: 'succeeded', durationMs } : { state: 'failed', durationMs, reason: result.message },
     );
     scheduleReconcile();
   }
 
   /** Asks the connected nodes in turn, beginning with the one that ran the setup. */
-  async #ask({ id: runId, setup }: Run): Promise<void> {
+  async #fetchValues({ id: runId, setup }: Run): Promise<void> {
     const { clock, consensus, log, scheduleReconcile } = this.#context;
-    if (this.#isAsking || clock.nowMs() < this.#lastFailedFetchAtMs + askAgainAfterMs) return;
-    this.#isAsking = true;
+    if (this.#isFetching || clock.nowMs() < this.#lastFailedFetchAtMs + refetchAfterMs) return;
+    this.#isFetching = true;
     const setupNode = setup!.agent?.node;
     const peers = connectedNodes(consensus).sort((a, b) => Number(b === setupNode) - Number(a === setupNode));
     for (const peer of peers) {
       try {
         const question = encodeRunQuestion({ runId });
-        const answer = await consensus.request(peer, agentMethods.setupValues, question, askTimeoutMs);
+        const answer = await consensus.request(peer, agentMethods.setupValues, question, fetchTimeoutMs);
         this.values = decodeSetupValues(answer) as SharedValues;
         break;
       } catch (thrown) {
@@ -96,7 +97,7 @@ export class HookRunner {
         );
       }
     }
-    this.#isAsking = false;
+    this.#isFetching = false;
     if (this.values === null) this.#lastFailedFetchAtMs = clock.nowMs();
     scheduleReconcile();
   }

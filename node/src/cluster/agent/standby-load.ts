@@ -33,7 +33,7 @@ export class StandbyLoad {
   #sending: Sending | null = null;
   #closing: Promise<void> = Promise.resolve();
   #failures = 0;
-  #againAtMs = -Infinity;
+  #retryAtMs = -Infinity;
   #cancelTimer: () => void = () => undefined;
   #isScheduled = false;
   #isClosed = false;
@@ -69,7 +69,7 @@ export class StandbyLoad {
     if (!isWanted || this.#sending?.runId !== run!.id) this.#stop();
     this.#cancelTimer();
     if (!isWanted) return;
-    if (this.#sending === null && clock.nowMs() >= this.#againAtMs) this.#start(run!.id, run!.plan, order);
+    if (this.#sending === null && clock.nowMs() >= this.#retryAtMs) this.#start(run!.id, run!.plan, order);
     this.#extendHorizon();
     this.#cancelTimer = clock.at(clock.nowMs() + extendEveryMs, () => this.#scheduleReconcile());
   }
@@ -121,7 +121,7 @@ export class StandbyLoad {
 
   #fail(sending: Sending): void {
     if (this.#sending !== sending) return;
-    this.#againAtMs = this.#context.clock.nowMs() + backoffMs(++this.#failures, () => 0, sharedServiceBackoff);
+    this.#retryAtMs = this.#context.clock.nowMs() + backoffMs(++this.#failures, () => 0, sharedServiceBackoff);
     this.#stop();
   }
 

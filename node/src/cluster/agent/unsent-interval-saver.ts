@@ -10,7 +10,7 @@ import type { SlewingClock } from '../../load/schedule/slewing-clock.ts';
 /**
  * How long a cluster may commit nothing after the end of the plan before a node gives up on it and saves its intervals.
  */
-const quorumGoneMs = 60_000;
+const quorumLostAfterMs = 60_000;
 /**
  * Generators report their last interval at once when they are told to end. A generator that hangs must not keep the
  * intervals of the others from being saved.
@@ -56,8 +56,8 @@ export class UnsentIntervalSaver {
     }
     if (runClock === null || generators === null || this.#isWritten) return;
     const planEndMs = runClock.startMs(nowMs) + run.plan.durationMs;
-    const isGone = nowMs - Math.max(planEndMs, this.#progressAtMs) > quorumGoneMs;
-    if (!isGone && this.#outbox.bytes < maxUnsentBytesAfterStop) return;
+    const isQuorumLost = nowMs - Math.max(planEndMs, this.#progressAtMs) > quorumLostAfterMs;
+    if (!isQuorumLost && this.#outbox.bytes < maxUnsentBytesAfterStop) return;
     if (this.#endedAtMs === null) {
       this.#endedAtMs = nowMs;
       generators.drain(Math.min(run.plan.durationMs, horizonMs), Math.max(horizonMs, runClock.runMs(nowMs)));

@@ -10,7 +10,7 @@ import { compileData } from './scenario/values/data-source.ts';
 import { seededRandom } from './scenario/values/random.ts';
 import { ScenarioRunner } from './scenario/runner.ts';
 import { hash } from '../schedule/choose-scenario.ts';
-import { Supplies, type RunInputs } from './supplies.ts';
+import { RunContext, type RunInputs } from './supplies.ts';
 
 /**
  * Creates an engine, by default with a real clock and real sockets. Throws PLAN_INVALID for a plan that validation would refuse.
@@ -22,7 +22,7 @@ export function createEngine(
       readonly modules?: ProtocolModules;
     },
   platform: HttpPlatform = {},
-): Pick<Supplies, 'setValues' | 'fetchTokens'> & {
+): Pick<RunContext, 'setValues' | 'fetchTokens'> & {
   readonly engine: LoadEngine;
   readonly client: HttpClient;
 } {
@@ -34,7 +34,7 @@ export function createEngine(
   const node = share.node.replace(/\/[^/]*$/, '');
   const examples = new ExampleSource(node, plan.showBodies === true, (atMs) => engine.runMsAt(atMs));
   const protocols = createProtocols({ plan, client, platform, examples }, parts.modules);
-  const sources = new Supplies(plan, parts, nowMs);
+  const sources = new RunContext(plan, parts, nowMs);
   const { authOf, runSecrets, setValues, fetchTokens } = sources;
   const scenarios = compileScenarios(plan, protocols, { authOf, runSecrets });
   const data = compileData(plan);

@@ -20,7 +20,7 @@ const maxOpeningMs = 5_000;
 type Prepare = Extract<ToGenerator, { kind: 'prepare' }>;
 
 interface Prepared extends ReturnType<typeof createEngine> {
-  readonly order: Prepare;
+  readonly job: Prepare;
   readonly platform: HttpPlatform;
 }
 
@@ -56,7 +56,7 @@ export class MessageHandler {
     const { engine } = prepared;
     switch (message.kind) {
       case 'start':
-        return engine.start(message.startMs, message.orderedMs);
+        return engine.start(message.startMs, message.sentMs);
       case 'horizon':
         return engine.extendHorizon(message.horizonMs);
       case 'tables':
@@ -66,7 +66,7 @@ export class MessageHandler {
       case 'iterations':
         return engine.receiveIterations(message.blocks, message.undealt);
       case 'runHook':
-        return void this.#runHook(message.part, prepared);
+        return void this.#runHook(message.hook, prepared);
       case 'values':
         this.#values = message.values;
         return prepared.setValues(message.values);
@@ -82,9 +82,9 @@ export class MessageHandler {
       this.#send({ kind: 'needToken', id: this.#lastTokenId, request, refused });
     });
 
-  async #runHook(part: 'setup' | 'teardown', { order: { plan, secrets, seed }, platform }: Prepared): Promise<void> {
+  async #runHook(hook: 'setup' | 'teardown', { job: { plan, secrets, seed }, platform }: Prepared): Promise<void> {
     const inputs = { seed, secrets, values: this.#values, tokens: this.#getToken };
-    const result = await runHook(plan, part, inputs, platform).catch((error: unknown) => {
+    const result = await runHook(plan, hook, inputs, platform).catch((error: unknown) => {
       const known = new RunSecrets(plan, secrets);
       known.share(this.#values);
       return { ok: false, message: known.mask.excerpt(messageOf(error)) } as const;
@@ -98,9 +98,9 @@ export class MessageHandler {
     const platform = { network, allowMetadataAddresses: message.allowMetadataAddresses ?? false };
     const preparation = ++this.#preparation;
     let step = 'compile the plan';
-    let assembled: ReturnType<typeof createEngine>;
+    let created: ReturnType<typeof createEngine>;
     try {
-      assembled = createEngine(
+      created = createEngine(
         {
           plan,
           seed,
@@ -108,7 +108,7 @@ export class MessageHandler {
           ...(secrets !== undefined && { secrets }),
           tokens: this.#getToken,
           modules: await loadProtocols(plan),
-          onIterations: (report) => this.#send({ kind: 'supply', report }),
+          onIterations: (report) => this.#send({ kind: 'stockReport', report }),
           started: (lateMs) => this.#send({ kind: 'started', lateMs }),
           emit: (interval) => this.#send({ kind: 'cut', cut: intervalToJson(interval) }),
         },
@@ -117,11 +117,11 @@ export class MessageHandler {
       step = 'check source addresses';
       await checkSourceAddresses(sourceAddresses);
       step = 'load certificates';
-      assembled.client.loadCertificates();
+      created.client.loadCertificates();
       step = 'resolve host names';
-      await assembled.client.prepare();
+      await created.client.prepare();
       step = 'get a token';
-      await assembled.fetchTokens();
+      await created.fetchTokens();
     } catch (error) {
       if (preparation === this.#preparation) this.#send({ kind: 'prepareFailed', step, message: messageOf(error) });
       return;
@@ -131,14 +131,9 @@ export class MessageHandler {
       (error: unknown) => messageOf(error),
     );
     const generators = nodes * share.of;
-    await openFirstConnections(
-      assembled.client,
-      plan,
-      generators,
-      monotonicMs() + Math.min(openWithinMs, maxOpeningMs),
-    );
-    if (preparation !== this.#preparation) return assembled.client.close();
-    this.#prepared = { ...assembled, order: message, platform };
+    await openFirstConnections(created.client, plan, generators, monotonicMs() + Math.min(openWithinMs, maxOpeningMs));
+    if (preparation !== this.#preparation) return created.client.close();
+    this.#prepared = { ...created, job: message, platform };
     const warning = shortageWarning(plan, {
       nodes,
       generators: share.of,

@@ -3,7 +3,7 @@ import type { SecretValues } from '../plan/secrets.ts';
 import type { EncodedInterval } from '../measure/measurements.ts';
 import type { TokenRequest, TokenResult } from './auth/token-cache.ts';
 import type { HookResult } from './single-iteration.ts';
-import type { SupplyReport } from './engine/iteration-supply.ts';
+import type { StockReport } from './engine/iteration-stock.ts';
 import type { SharedValues } from './supplies.ts';
 import type { Block } from '../schedule/fixed-iterations.ts';
 import type { GeneratorShare, StripeTable } from '../schedule/types.ts';
@@ -31,10 +31,10 @@ export type ToGenerator =
     }
   /**
    * Starts the run at `startMs` of the machine's monotonic clock (lib/clock.ts). If it is sent again with another
-   * value, the generator adjusts gradually, without a jump. `orderedMs` is the time of sending, because a busy machine
+   * value, the generator adjusts gradually, without a jump. `sentMs` is the time of sending, because a busy machine
    * may read the message much later.
    */
-  | { readonly kind: 'start'; readonly startMs: number; readonly orderedMs: number }
+  | { readonly kind: 'start'; readonly startMs: number; readonly sentMs: number }
   /** Iterations may start only at run times before the horizon. The horizon never moves back. */
   | { readonly kind: 'horizon'; readonly horizonMs: number }
   /** All tables. Sent whenever a table is added, and before any horizon beyond the start of the newest table. */
@@ -47,7 +47,7 @@ export type ToGenerator =
   /** Adds to the generator's stock of a fixed number of iterations, and says how many of them no node holds. */
   | { readonly kind: 'iterations'; readonly blocks: readonly Block[]; readonly undealt: number }
   /** Runs the setup or the teardown. The answer is `hookResult`. */
-  | { readonly kind: 'runHook'; readonly part: 'setup' | 'teardown' }
+  | { readonly kind: 'runHook'; readonly hook: 'setup' | 'teardown' }
   /** What the setup has set, on this node or another. Sent before the start. */
   | { readonly kind: 'values'; readonly values: SharedValues }
   /** Answers `needToken`, also while the generator prepares. */
@@ -76,7 +76,7 @@ export type FromGenerator =
    * starts.
    */
   | { readonly kind: 'cut'; readonly cut: EncodedInterval }
-  | { readonly kind: 'supply'; readonly report: SupplyReport }
+  | { readonly kind: 'stockReport'; readonly report: StockReport }
   | { readonly kind: 'hookResult'; readonly result: HookResult }
   /** `refused` is a token that the target did not accept. */
   | {

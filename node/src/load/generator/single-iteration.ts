@@ -10,7 +10,7 @@ import { compileScenarios, type CompileOptions } from './scenario/compile.ts';
 import { compileData } from './scenario/values/data-source.ts';
 import type { Failure, FlowObserver } from './scenario/flow/observer.ts';
 import { ScenarioRunner } from './scenario/runner.ts';
-import { Supplies, type RunInputs, type SharedValues } from './supplies.ts';
+import { RunContext, type RunInputs, type SharedValues } from './supplies.ts';
 
 export type HookResult =
   | { readonly ok: true; readonly values: SharedValues }
@@ -26,16 +26,16 @@ const wakeEveryMs = 10;
  */
 export async function runHook(
   plan: Plan,
-  which: 'setup' | 'teardown',
+  hook: 'setup' | 'teardown',
   inputs: RunInputs & { readonly signal?: AbortSignal | undefined },
   platform: HttpPlatform = {},
 ): Promise<HookResult> {
-  const scenario = plan[which];
+  const scenario = plan[hook];
   if (scenario === undefined) return { ok: true, values: [] };
   const measurements = createMeasurements({ ...plan, scenarios: [scenario] });
   const client = new HttpClient(plan, platform);
   // With the seed of the run, its random values would be those of the first iteration.
-  const seed = inputs.seed ^ (which === 'setup' ? 1 : 2);
+  const seed = inputs.seed ^ (hook === 'setup' ? 1 : 2);
   const ended = await iterateOnce({ ...inputs, seed, plan, scenario, client, platform, measurements });
   if (ended === null) return { ok: false, message: 'it was stopped before its end' };
   const { failure, values } = ended;
@@ -65,7 +65,7 @@ export async function iterateOnce(parts: SingleIteration): Promise<EndedIteratio
   const { plan, scenario, measurements, signal, observer = null } = parts;
   const alone = { ...plan, scenarios: [scenario] };
   const protocols = createProtocols(parts, await loadProtocols(alone));
-  const sources = new Supplies(plan, parts, monotonicMs);
+  const sources = new RunContext(plan, parts, monotonicMs);
   const { authOf, runSecrets } = sources;
   const scenarios = compileScenarios(plan, protocols, { ...parts, authOf, runSecrets, scenarios: [scenario] });
   if (signal?.aborted === true) return null;

@@ -25,8 +25,8 @@ export interface RunInputs {
 
 const noTokens: GetToken = () => Promise.resolve({ ok: false, reason: 'nothing fetches tokens for this run' });
 
-/** Supplies the iterations of a generator with their variables and credentials. */
-export class Supplies implements VariableSources {
+/** What all iterations of a generator share: variables, secrets and tokens. */
+export class RunContext implements VariableSources {
   readonly unixMs = (): number => Date.now();
   readonly uuid = (): string => randomUUID();
   readonly seed: number;

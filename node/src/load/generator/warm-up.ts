@@ -105,12 +105,12 @@ export async function warmUp(given: Plan): Promise<number> {
       load: load.model === 'rps' ? { model: 'rps', ratePerSecond } : { model: 'concurrent' },
       scenarios: [{ name, weight: 1, steps }],
     };
-    const answered = await repeatRounds((leftMs) => fire(small, leftMs), enough, monotonicMs);
-    if (answered === 0)
+    const completed = await repeatRounds((leftMs) => fire(small, leftMs), enough, monotonicMs);
+    if (completed === 0)
       throw new Error(
         `this machine is too busy: the generator got no answer from itself within ${deadlineMs / 1_000} s`,
       );
-    return answered;
+    return completed;
   } finally {
     server.close();
   }
@@ -123,13 +123,13 @@ export async function repeatRounds(
   nowMs: () => number,
 ): Promise<number> {
   const startedMs = nowMs();
-  let answered = 0;
+  let completed = 0;
   let passedMs = 0;
-  while (answered < enoughIterations && passedMs < lastRoundMs) {
-    answered += await round(deadlineMs - passedMs);
+  while (completed < enoughIterations && passedMs < lastRoundMs) {
+    completed += await round(deadlineMs - passedMs);
     passedMs = nowMs() - startedMs;
   }
-  return answered;
+  return completed;
 }
 
 /** Linux needs no file for the socket. Elsewhere, the file is removed when the server closes. */
@@ -163,7 +163,7 @@ function http2Server(): Server {
 
 function fire(plan: Plan, withinMs: number): Promise<number> {
   return new Promise((resolve) => {
-    let answered = 0;
+    let completed = 0;
     const { engine } = createEngine({
       plan,
       seed: 0,
@@ -171,8 +171,8 @@ function fire(plan: Plan, withinMs: number): Promise<number> {
       started: () => undefined,
       emit: (interval) => {
         intervalToJson(interval);
-        answered += interval.books.answered;
-        if (interval.final) resolve(answered);
+        completed += interval.books.answered;
+        if (interval.final) resolve(completed);
       },
     });
     engine.setTables([{ fromMs: 0, slots: [name] }]);

@@ -56,15 +56,15 @@ const isOpenEnded = ({ load }: Plan): boolean => load.model === 'concurrent' && 
 
 function uniqueRows(plan: Plan, seed: number, table: number): RowChooser {
   const { rowCount } = plan.tables![table]!;
-  const users = [...plan.scenarios.keys()].filter((index) => {
+  const sharing = [...plan.scenarios.keys()].filter((index) => {
     const { data } = plan.scenarios[index]!;
     return data?.strategy === 'unique' && data.table === table;
   });
   const orNone = (row: number): number | null => (row < rowCount ? row : null);
-  if (users.some((index) => keepsRows(plan, plan.scenarios[index]!))) return numbered(({ user }) => orNone(user));
-  if (isOpenEnded(plan)) return new SharedOutRows(plan, rowCount);
+  if (sharing.some((index) => keepsRows(plan, plan.scenarios[index]!))) return numbered(({ user }) => orNone(user));
+  if (isOpenEnded(plan)) return new StripedRows(plan, rowCount);
   const ranks = new ScenarioRanks(plan, seed, true);
-  return numbered(({ iteration }) => orNone(ranks.of(users, iteration, rowCount)));
+  return numbered(({ iteration }) => orNone(ranks.of(sharing, iteration, rowCount)));
 }
 
 /** Virtual users whom a step with a cache logs in only once keep the account, and so the row. */
@@ -78,7 +78,7 @@ const numbered = (choose: RowChooser['choose']): RowChooser => ({ choose, setTab
  * Counting an arrival takes some 40 ns, and a node may join after billions of them. So the count begins again after this
  * many, from the number that the weights predict.
  */
-const countedAtMost = 2 ** 20;
+const maxCounted = 2 ** 20;
 
 /** Counts the arrivals of each scenario, so that a scenario that gets one arrival in ten still uses every row. */
 class ScenarioRanks {
@@ -102,8 +102,8 @@ class ScenarioRanks {
    */
   of(scenarios: readonly number[], arrival: number, enough: number): number {
     if (this.#counts.length === scenarios.length) return arrival;
-    const from = arrival - (arrival % countedAtMost);
-    if (!this.#isExact && (this.#counted < from || this.#counted > from + countedAtMost)) this.#beginAt(from);
+    const from = arrival - (arrival % maxCounted);
+    if (!this.#isExact && (this.#counted < from || this.#counted > from + maxCounted)) this.#beginAt(from);
     while (this.#counted > arrival) this.#counts[chooseScenario(this.#plan, this.#seed, --this.#counted)]!--;
     let rank = 0;
     for (const scenario of scenarios) rank += this.#counts[scenario]!;
@@ -141,7 +141,7 @@ const availableAtOnce = 1 / 4;
  * nodes do not tell each other how many they used. So only a quarter of the rows is available at once and the others
  * become available with time, and the next table begins with the first row that was not available before.
  */
-class SharedOutRows implements RowChooser {
+class StripedRows implements RowChooser {
   readonly #plan: Plan;
   readonly #rowCount: number;
   #tables: readonly StripeTable[] = [];

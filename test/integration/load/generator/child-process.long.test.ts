@@ -64,7 +64,7 @@ class DrivenGenerator {
     const startMs = monotonicMs() + 50;
     this.send({ kind: 'tables', tables: [{ fromMs: 0, slots: ['a'] }] });
     this.send({ kind: 'horizon', horizonMs });
-    this.send({ kind: 'start', startMs, orderedMs: monotonicMs() });
+    this.send({ kind: 'start', startMs, sentMs: monotonicMs() });
     return startMs;
   }
 
@@ -231,7 +231,7 @@ describe('generator process', () => {
 
   it('reports an internal error as a fault and exits with 1', async () => {
     const generator = new DrivenGenerator();
-    generator.send({ kind: 'start', startMs: 0, orderedMs: 0 });
+    generator.send({ kind: 'start', startMs: 0, sentMs: 0 });
     await once(generator.child, 'message');
     expect(generator.messages[0]).toMatchObject({ kind: 'fault' });
     expect(await generator.exitCode()).toBe(1);

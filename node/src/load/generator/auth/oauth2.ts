@@ -8,7 +8,7 @@ import { tokenOf, type TokenRequest, type TokenResult } from './token-cache.ts';
 
 type OAuthRequest = Extract<TokenRequest, { type: 'oauth2' }>;
 /** A status with the fields of its JSON body, or why there was no response. */
-type Answer = { readonly status: number; readonly fields: Readonly<Record<string, unknown>> } | string;
+type Outcome = { readonly status: number; readonly fields: Readonly<Record<string, unknown>> } | string;
 
 const expireEveryMs = 10;
 /** What may follow `Bearer` in a header. */
@@ -28,18 +28,18 @@ export class OAuthClient {
 
   /** Never rejects. */
   async fetch(url: URL, request: OAuthRequest): Promise<TokenResult> {
-    const askedMs = monotonicMs();
+    const requestedMs = monotonicMs();
     const inForm = request.clientSecret === null || this.#wantForm.has(url.href);
-    let answer = await this.#post(url, request, inForm);
+    let outcome = await this.#post(url, request, inForm);
     // The RFC requires servers to accept the header, but some know only the form.
-    if (!inForm && refusesClient(answer)) {
+    if (!inForm && refusesClient(outcome)) {
       const second = await this.#post(url, request, true);
       if (typeof second !== 'string' && !refusesClient(second)) {
         this.#wantForm.add(url.href);
-        answer = second;
+        outcome = second;
       }
     }
-    const result = resultOf(answer, askedMs);
+    const result = resultOf(outcome, requestedMs);
     if (typeof result !== 'string') return result;
     const mask = new SecretMask();
     for (const secret of [request.clientSecret, request.password]) mask.learn(secret ?? '');
@@ -53,7 +53,7 @@ export class OAuthClient {
     this.#client.close();
   }
 
-  #post(url: URL, request: OAuthRequest, inForm: boolean): Promise<Answer> {
+  #post(url: URL, request: OAuthRequest, inForm: boolean): Promise<Outcome> {
     const { clientId, clientSecret, scope, user, password } = request;
     const fields = Object.entries({
       grant_type: user === null ? 'client_credentials' : 'password',
@@ -99,8 +99,8 @@ function basicCredentials({ clientId, clientSecret }: OAuthRequest): string {
 }
 
 /** `invalid_grant` is about the user, whose account a second attempt could lock. */
-const refusesClient = (answer: Answer): boolean =>
-  typeof answer !== 'string' && [400, 401].includes(answer.status) && answer.fields.error !== 'invalid_grant';
+const refusesClient = (outcome: Outcome): boolean =>
+  typeof outcome !== 'string' && [400, 401].includes(outcome.status) && outcome.fields.error !== 'invalid_grant';
 
 function fieldsOf(body: string): Readonly<Record<string, unknown>> {
   try {
@@ -111,12 +111,12 @@ function fieldsOf(body: string): Readonly<Record<string, unknown>> {
   }
 }
 
-function resultOf(answer: Answer, askedMs: number): TokenResult | string {
-  if (typeof answer === 'string') return answer;
-  const { status, fields } = answer;
+function resultOf(outcome: Outcome, requestedMs: number): TokenResult | string {
+  if (typeof outcome === 'string') return outcome;
+  const { status, fields } = outcome;
   const { access_token: token, expires_in: expiresIn, error, error_description: description } = fields;
   if (status < 300 && typeof token === 'string' && isSendable.test(token))
-    return tokenOf(token, askedMs, Number(expiresIn) > 0 ? Number(expiresIn) * 1_000 : Infinity);
+    return tokenOf(token, requestedMs, Number(expiresIn) > 0 ? Number(expiresIn) * 1_000 : Infinity);
   const causes = [error, description].filter((each) => typeof each === 'string');
   if (status < 300 && causes.length === 0) return `status ${status} without a usable access_token`;
   return [`status ${status}`, ...causes].join(', ');

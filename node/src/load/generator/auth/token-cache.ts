@@ -26,9 +26,14 @@ export type TokenResult = Token | { readonly ok: false; readonly reason: string 
 /** Gets a token that is not due for renewal. `refused` is one that the target did not accept. Never rejects. */
 export type GetToken = (request: TokenRequest, refused?: string) => Promise<TokenResult>;
 
-/** Returns a token that was asked for at `askedMs`. It is not used to its very end, because a request takes time. */
-export function tokenOf(value: string, askedMs: number, lifetimeMs: number): Token {
-  return { ok: true, value, renewAtMs: askedMs + lifetimeMs * 0.75, usableUntilMs: askedMs + lifetimeMs * 0.95 };
+/** Returns a token that was asked for at `requestedMs`. It is not used to its very end, because a request takes time. */
+export function tokenOf(value: string, requestedMs: number, lifetimeMs: number): Token {
+  return {
+    ok: true,
+    value,
+    renewAtMs: requestedMs + lifetimeMs * 0.75,
+    usableUntilMs: requestedMs + lifetimeMs * 0.95,
+  };
 }
 
 /** A server that refuses a token is asked again only after this long. */

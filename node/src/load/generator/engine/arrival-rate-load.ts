@@ -30,7 +30,7 @@ export class ArrivalRateLoad implements LoadModel {
   #index = 0;
   #decidedMs = 0;
   /** Undecided arrivals planned up to this time may no longer be fired. */
-  #forfeitMs: number;
+  #missedUntilMs: number;
   /** The maximum number of iterations in flight under the current table, and the time until which it applies. */
   #maxInFlight = 0;
   #maxInFlightUntilMs = -Infinity;
@@ -43,7 +43,7 @@ export class ArrivalRateLoad implements LoadModel {
     this.#recorder = host.recorder;
     this.#load = plan.load;
     this.#own = this.#ownArrivals();
-    this.#forfeitMs = joinedMs;
+    this.#missedUntilMs = joinedMs;
   }
 
   setTables(tables: readonly StripeTable[]): void {
@@ -76,13 +76,13 @@ export class ArrivalRateLoad implements LoadModel {
       this.#recorder.closeUntil(plannedMs);
       this.#index = index + 1;
       const tooLateMs = Math.min(this.#shedder.tooLateBeforeMs(runMs), mayDecide);
-      if (plannedMs <= this.#forfeitMs) this.#recorder.notFired(1);
+      if (plannedMs <= this.#missedUntilMs) this.#recorder.notFired(1);
       else if (plannedMs < tooLateMs) this.#shedUntil(index, plannedMs, tooLateMs);
       else if (this.#recorder.inFlight >= this.#maxInFlightAt(plannedMs)) this.#recorder.dropped(1);
       else if (!this.#shedder.admits(backlogMs)) this.#recorder.shed(1);
       else this.#starter.fire({ iteration: index, user: index, plannedMs });
     }
-    if (runMs >= limits.horizonMs) this.#forfeitMs = Math.max(this.#forfeitMs, runMs);
+    if (runMs >= limits.horizonMs) this.#missedUntilMs = Math.max(this.#missedUntilMs, runMs);
     return Math.min(runMs, limits.horizonMs >= limits.endMs ? Infinity : limits.horizonMs);
   }
 

@@ -9,7 +9,7 @@ import type { GeneratorShare, StripeTable } from '../../schedule/types.ts';
 import { TimerHeap } from './timer-heap.ts';
 import { VirtualUserLoad } from './virtual-user-load.ts';
 import type { Block } from '../../schedule/fixed-iterations.ts';
-import { IterationSupply, type SupplyReport } from './iteration-supply.ts';
+import { IterationStock, type StockReport } from './iteration-stock.ts';
 import { IntervalRecorder } from './interval-recorder.ts';
 import type { TimeLimits, LoadModel } from './load-model.ts';
 import { ArrivalRateLoad } from './arrival-rate-load.ts';
@@ -28,7 +28,7 @@ export interface LoadEngineOptions {
   /** Must read the interval before it returns. */
   readonly emit: (interval: Interval) => void;
   /** Needed only for a fixed number of iterations. `receiveIterations` takes the answers, but not within this call. */
-  readonly onIterations?: (report: SupplyReport) => void;
+  readonly onIterations?: (report: StockReport) => void;
   readonly runnerFor: (host: RunnerHost, measurements: Measurements) => Runner;
   /** Without it, intervals have no `usage`. */
   readonly meter?: UsageMeter;
@@ -56,7 +56,7 @@ export class LoadEngine implements RunnerHost {
   readonly #runner: Runner;
   readonly #starter: IterationStarter;
   /** Null unless the plan has a fixed number of iterations. */
-  readonly #supply: IterationSupply | null;
+  readonly #stock: IterationStock | null;
   /** The users that wait out the think times of a failed iteration. */
   readonly #pausing = new TimerHeap<{ readonly user: number; readonly untilMs: number }>();
   #runClock: SlewingClock | null = null;
@@ -83,7 +83,7 @@ export class LoadEngine implements RunnerHost {
       this.#runner.noteLongWaits?.(this.#round.nowMs - Math.max(0, this.#round.runMs - endMs)),
     );
     const { plan, share, onIterations } = options;
-    this.#supply = plan.load.iterations === undefined ? null : new IterationSupply(plan, share, onIterations!);
+    this.#stock = plan.load.iterations === undefined ? null : new IterationStock(plan, share, onIterations!);
     this.#runner = options.runnerFor(this, this.#recorder.measurements);
     this.#starter = new IterationStarter(options, this.#round, this.#runner, this.#recorder);
   }
@@ -93,11 +93,11 @@ export class LoadEngine implements RunnerHost {
    * start, the engine fires all its arrivals, however late it reads the order, as after any other pause. If the order
    * was sent after the start, the engine joins late and skips the arrivals planned before it joined.
    */
-  start(startMs: number, orderedMs = this.#options.clock.nowMs()): void {
+  start(startMs: number, sentMs = this.#options.clock.nowMs()): void {
     const nowMs = this.#options.clock.nowMs();
     if (this.#runClock === null) {
       this.#runClock = new SlewingClock({ startMs, errorMs: 0 }, nowMs, generatorSlew);
-      this.#joinsLate = orderedMs > startMs;
+      this.#joinsLate = sentMs > startMs;
     } else this.#runClock.observe({ startMs, errorMs: 0 }, nowMs);
     this.#tick();
   }
@@ -126,15 +126,15 @@ export class LoadEngine implements RunnerHost {
     this.#tables = tables;
     this.#durationMs = durationWithChanges(this.#options.plan, tables);
     this.#loadModel?.setTables(tables);
-    this.#supply?.setTables(tables);
+    this.#stock?.setTables(tables);
     this.#starter.setTables(tables);
     this.#tick();
   }
 
   /** Adds iterations to the stock. `undealt` is the number of those that no node holds. */
   receiveIterations(blocks: readonly Block[], undealt: number): void {
-    this.#supply!.receive(blocks, undealt);
-    if (this.#isOver) this.#supply!.close(0);
+    this.#stock!.receive(blocks, undealt);
+    if (this.#isOver) this.#stock!.close(0);
     else this.#tick();
   }
 
@@ -146,7 +146,7 @@ export class LoadEngine implements RunnerHost {
   iterationEnded(user: number, succeeded: boolean, nowMs: number, pauseMs = 0): void {
     if (this.#isOver) return;
     this.#recorder.ended(succeeded);
-    this.#supply?.ended(this.#runClock!.runMs(nowMs));
+    this.#stock?.ended(this.#runClock!.runMs(nowMs));
     if (pauseMs > 0) {
       this.#pausing.add(nowMs + pauseMs, { user, untilMs: nowMs + pauseMs });
       this.wakeSooner(nowMs + pauseMs);
@@ -155,7 +155,7 @@ export class LoadEngine implements RunnerHost {
     if (this.#isPumping) return;
     // The iteration may have ended a while ago, and the horizon may have passed since.
     if (isDue) this.#pump(this.#options.clock.nowMs());
-    if ((this.#drain !== null && this.#recorder.inFlight === 0) || (isDue && this.#supply?.isEmpty === true))
+    if ((this.#drain !== null && this.#recorder.inFlight === 0) || (isDue && this.#stock?.isEmpty === true))
       this.wakeSooner(nowMs);
   }
 
@@ -200,7 +200,7 @@ export class LoadEngine implements RunnerHost {
     this.#loadModel =
       plan.load.model === 'rps'
         ? new ArrivalRateLoad(plan, share, host, joinedMs)
-        : new VirtualUserLoad(plan, share, host, joinedMs, this.#supply);
+        : new VirtualUserLoad(plan, share, host, joinedMs, this.#stock);
     this.#loadModel.setTables(this.#tables);
   }
 
@@ -214,8 +214,8 @@ export class LoadEngine implements RunnerHost {
       this.#loadModel.iterationEnded(due.user, this.runMsAt(due.untilMs));
     this.#pump(this.#options.clock.nowMs());
     this.#options.meter?.observe(this.#loadModel, this.#starter.backlogMs);
-    if (this.#round.runMs >= this.#limits.endMs) this.#supply?.close(this.#recorder.inFlight);
-    else this.#supply?.review(this.#round.runMs, this.#settledMs, this.#recorder.inFlight);
+    if (this.#round.runMs >= this.#limits.endMs) this.#stock?.close(this.#recorder.inFlight);
+    else this.#stock?.review(this.#round.runMs, this.#settledMs, this.#recorder.inFlight);
     if (this.#isDone()) this.#finish();
     else this.#arm(this.#nextMs(nowMs));
   }
@@ -251,7 +251,7 @@ export class LoadEngine implements RunnerHost {
     const shortenedMs = Math.max(0, defaultGracefulStopMs - timeToFinishMs(this.#options.plan, 'completed'));
     this.#runner.abandon(this.#round.nowMs - (this.#round.runMs - this.#limits.endMs) - shortenedMs);
     this.#loadModel!.settleRest(this.#limits.endMs);
-    this.#supply?.close(0);
+    this.#stock?.close(0);
     this.#recorder.closeUntil(this.#round.runMs);
     this.#recorder.closeLast();
   }

@@ -9,7 +9,7 @@ export interface WatchedClient {
 }
 
 /** A look goes through all requests in flight. */
-const lookEveryMs = 100;
+const checkEveryMs = 100;
 /** The target has stalled if the requests that it holds are this many times as old as usual, plus `lateAboveMs`. */
 const minTimesUsual = 1.5;
 /** What is usual is the lowest of these, because the latest may already fall into the stall. */
@@ -29,7 +29,7 @@ export class StallWatch {
   #usualAgesMs: readonly number[] = [];
   #observedMs = Infinity;
   #behindSinceMs = Infinity;
-  #nextLookMs = -Infinity;
+  #nextCheckMs = -Infinity;
   /** Up to this time, a stall explains why the generator is behind. */
   #explainedUntilMs = -Infinity;
   /** Lateness is recorded when a request ends, which can be long after the stall. */
@@ -47,8 +47,8 @@ export class StallWatch {
     this.#behindSinceMs = isBehind || hasPaused ? Math.min(this.#behindSinceMs, beforeMs) : Infinity;
     if (nowMs - beforeMs > longPauseMs) this.#explainedUntilMs = -Infinity;
     // After a pause, requests seem old because their responses have not been read yet.
-    if (hasPaused) this.#nextLookMs = nowMs + lookEveryMs;
-    if (isBehind && nowMs >= this.#nextLookMs && this.#client.shortage === 'processor') this.#look(nowMs);
+    if (hasPaused) this.#nextCheckMs = nowMs + checkEveryMs;
+    if (isBehind && nowMs >= this.#nextCheckMs && this.#client.shortage === 'processor') this.#check(nowMs);
     if (nowMs > this.#explainedUntilMs && nowMs - this.#behindSinceMs > lateAboveMs) this.#explainsLateness = false;
   }
 
@@ -62,8 +62,8 @@ export class StallWatch {
     return { explainsLoad, explainsLateness };
   }
 
-  #look(nowMs: number): void {
-    this.#nextLookMs = nowMs + lookEveryMs;
+  #check(nowMs: number): void {
+    this.#nextCheckMs = nowMs + checkEveryMs;
     const sentMs = medianOf(this.#sentTimesMs()) ?? nowMs;
     const isStalled = nowMs - sentMs > Math.min(...this.#usualAgesMs) * minTimesUsual + lateAboveMs;
     // The stall came first if the generator was not late yet when it sent the requests that the target holds.

@@ -6,7 +6,7 @@ import type { GeneratorShare, StripeTable } from '../../schedule/types.ts';
 import { concurrencyOf, termsAt, usersUnder } from '../../schedule/load-changes.ts';
 import { firstCountFrom, iterationNumber } from '../../schedule/iteration-number.ts';
 import { countBelow, nextWithin, residuesOf, tableAt, type Residues } from '../../schedule/stripes.ts';
-import type { IterationSupply } from './iteration-supply.ts';
+import type { IterationStock } from './iteration-stock.ts';
 import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
 import type { IntervalRecorder } from './interval-recorder.ts';
 import type { IterationStarter } from './iteration-starter.ts';
@@ -54,7 +54,7 @@ export class VirtualUserLoad implements LoadModel {
   readonly #starter: IterationStarter;
   readonly #recorder: IntervalRecorder;
   readonly #joinedMs: number;
-  readonly #supply: IterationSupply | null;
+  readonly #stock: IterationStock | null;
   #tables: readonly StripeTable[] = [];
   /** The number of tables already in effect. */
   #tablesApplied = 0;
@@ -69,7 +69,7 @@ export class VirtualUserLoad implements LoadModel {
   readonly #ready = new Queue<User>();
   readonly #new = new Queue<User>();
   /** Up to this run time, the generator had more new users than it could start. */
-  #crowdedUntilMs = -Infinity;
+  #backloggedUntilMs = -Infinity;
   #isHeld = false;
 
   /** Users whose table took effect before `joinedMs` start at `joinedMs`. */
@@ -78,7 +78,7 @@ export class VirtualUserLoad implements LoadModel {
     share: GeneratorShare,
     host: LoadModelHost,
     joinedMs: number,
-    supply: IterationSupply | null = null,
+    stock: IterationStock | null = null,
   ) {
     invariant(plan.workers !== null, 'a closed load model needs a number of users');
     this.#plan = plan;
@@ -86,7 +86,7 @@ export class VirtualUserLoad implements LoadModel {
     this.#starter = host.starter;
     this.#recorder = host.recorder;
     this.#joinedMs = joinedMs;
-    this.#supply = supply;
+    this.#stock = stock;
   }
 
   setTables(tables: readonly StripeTable[]): void {
@@ -134,7 +134,7 @@ export class VirtualUserLoad implements LoadModel {
   }
 
   get #isOutOfStock(): boolean {
-    return this.#supply?.isEmpty === true;
+    return this.#stock?.isEmpty === true;
   }
 
   get isBehind(): boolean {
@@ -143,7 +143,7 @@ export class VirtualUserLoad implements LoadModel {
 
   get usersNotStarted(): number {
     if (this.#isOutOfStock) return 0;
-    if (this.#current === null || this.#new.length === 0 || this.#crowdedUntilMs < this.#new.first!.dueMs) return 0;
+    if (this.#current === null || this.#new.length === 0 || this.#backloggedUntilMs < this.#new.first!.dueMs) return 0;
     const { own, users, nextUser } = this.#current;
     return this.#new.length + Math.max(0, countBelow(own, users) - countBelow(own, nextUser));
   }
@@ -195,12 +195,12 @@ export class VirtualUserLoad implements LoadModel {
       const user = this.#new.shift()!;
       this.#addUsers(runMs);
       if (!user.isOwn) continue;
-      const wasCrowded = user.dueMs <= this.#crowdedUntilMs;
+      const wasBacklogged = user.dueMs <= this.#backloggedUntilMs;
       if (user.dueMs < this.#joinedMs) this.#release(user, this.#joinedMs);
-      if (wasCrowded) user.dueMs = runMs;
+      if (wasBacklogged) user.dueMs = runMs;
       this.#start(user, runMs);
     }
-    if (this.#new.length > 0) this.#crowdedUntilMs = runMs;
+    if (this.#new.length > 0) this.#backloggedUntilMs = runMs;
   }
 
   #firstCountFrom(user: number, fromMs: number): number {
@@ -209,9 +209,8 @@ export class VirtualUserLoad implements LoadModel {
 
   #addHeldTime(user: User, untilMs: number): void {
     // A new user's wait for the generator shows as its saturation instead.
-    const fromMs = Math.max(user.dueMs, this.#crowdedUntilMs);
-    if (untilMs > fromMs && this.#supply?.wasHeldBack(untilMs - fromMs) !== false)
-      this.#recorder.held(untilMs - fromMs);
+    const fromMs = Math.max(user.dueMs, this.#backloggedUntilMs);
+    if (untilMs > fromMs && this.#stock?.wasHeldBack(untilMs - fromMs) !== false) this.#recorder.held(untilMs - fromMs);
   }
 
   #release(user: User, runMs: number): void {
@@ -227,7 +226,7 @@ export class VirtualUserLoad implements LoadModel {
     this.#recorder.closeUntil(plannedMs);
     user.isBusy = true;
     user.iterations = count + 1;
-    const iteration = this.#supply?.take() ?? iterationNumber(user.user, count, this.#plan.workers!);
+    const iteration = this.#stock?.take() ?? iterationNumber(user.user, count, this.#plan.workers!);
     this.#starter.fire({ iteration, user: user.user, plannedMs });
   }
 

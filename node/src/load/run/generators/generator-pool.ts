@@ -54,7 +54,7 @@ class GeneratorPool implements Generators {
   readonly #prepared = new Set<number>();
   #settlePrepare: ((outcome: PrepareOutcome) => void) | null = null;
   #confirmation: { readonly awaited: Set<number>; readonly onConfirmed: () => void } | null = null;
-  #once: HookCall | null = null;
+  #hookCall: HookCall | null = null;
   /** Runs the teardown if none of the other generators can. */
   #replacement: GeneratorPool | null = null;
   #tokens: NodeTokens | null = null;
@@ -114,27 +114,27 @@ class GeneratorPool implements Generators {
     return outcome;
   }
 
-  runHook(part: Hook): Promise<HookResult> {
+  runHook(hook: Hook): Promise<HookResult> {
     // After the load, a generator that has not finished is stuck.
     const isIdle = (index: number): boolean => this.#stallDetector === null || this.#merger.isFinished(index);
     const generator = this.#processes.find((each, index) => each.isAlive && isIdle(index));
-    if (generator === undefined) return this.#runOnNewGenerator(part);
-    this.#once = new HookCall(generator, part, this.#options.clock);
-    return this.#once.result;
+    if (generator === undefined) return this.#runHookOnNewGenerator(hook);
+    this.#hookCall = new HookCall(generator, hook, this.#options.clock);
+    return this.#hookCall.result;
   }
 
-  async #runOnNewGenerator(part: Hook): Promise<HookResult> {
+  async #runHookOnNewGenerator(hook: Hook): Promise<HookResult> {
     if (this.#closed) return { ok: false, message: 'no generator is left to run it' };
     const listener = {
       ...this.#listener,
-      onFault: (why: string) => this.#options.log.error({ why }, `the generator of the ${part} failed`),
+      onFault: (why: string) => this.#options.log.error({ why }, `the generator of the ${hook} failed`),
     };
     const job = { ...this.#job, openWithinMs: 0 };
     const pool = (this.#replacement = new GeneratorPool({ ...this.#options, count: 1 }, this.#launcher, job, listener));
     const outcome = await pool.prepare();
     if (!outcome.ok) return { ok: false, message: `no generator could be started for it: ${outcome.message}` };
     pool.setValues(this.#values);
-    return pool.runHook(part);
+    return pool.runHook(hook);
   }
 
   setValues(values: SharedValues): void {
@@ -148,7 +148,7 @@ class GeneratorPool implements Generators {
 
   start(startMs: number): void {
     this.#startMs = startMs;
-    this.#broadcast({ kind: 'start', startMs, orderedMs: this.#options.clock.nowMs() });
+    this.#broadcast({ kind: 'start', startMs, sentMs: this.#options.clock.nowMs() });
     if (this.#stallDetector !== null) return;
     const { clock, count, maxSilentChecks } = this.#options;
     const firstSecond = Math.max(0, Math.floor((clock.nowMs() - startMs) / 1_000));
@@ -196,7 +196,7 @@ class GeneratorPool implements Generators {
   #spawn(index: number): void {
     const child = this.#launcher.launch({
       onMessage: (message) => this.#onMessage(index, message),
-      onExit: (reason) => this.#onGone(index, reason),
+      onExit: (reason) => this.#onExit(index, reason),
     });
     this.#processes[index] = child;
     const share = { node: this.#job.slot, index, of: this.#options.count };
@@ -240,11 +240,11 @@ class GeneratorPool implements Generators {
         this.#stallDetector?.received(index, message.cut.number);
         this.#emit(this.#merger.add(index, message.cut));
         return;
-      case 'supply':
+      case 'stockReport':
         this.iterations!.note(index, message.report);
         return;
       case 'hookResult':
-        this.#once!.answered(message.result);
+        this.#hookCall!.answered(message.result);
         return;
       case 'needToken':
         void (this.#tokens ??= new NodeTokens(this.#resolved.plan, this.#options))
@@ -259,8 +259,8 @@ class GeneratorPool implements Generators {
     }
   }
 
-  #onGone(index: number, reason: string): void {
-    this.#once?.exited(this.#processes[index]!, this.#closed ? null : reason);
+  #onExit(index: number, reason: string): void {
+    this.#hookCall?.exited(this.#processes[index]!, this.#closed ? null : reason);
     if (this.#settlePrepare === null) this.iterations?.died(index);
     if (this.#closed) return;
     if (this.#settlePrepare !== null) {

@@ -19,7 +19,7 @@ export interface Generators {
    * Runs the setup or the teardown on one prepared generator, or on a new one if all have died or are stuck. It fails if
    * that generator dies or is closed, and never rejects.
    */
-  runHook(part: Hook): Promise<HookResult>;
+  runHook(hook: Hook): Promise<HookResult>;
   /** Gives the values of the setup to all iterations and to the teardown. Call it before `start`. */
   setValues(values: SharedValues): void;
   /** The number of generators that can still send load. */

@@ -12,15 +12,15 @@ const maxValuesMiB = 4;
 /** Has a generator run the setup or the teardown, and waits for the result. */
 export class HookCall {
   readonly #generator: GeneratorProcess;
-  readonly #part: Hook;
+  readonly #hook: Hook;
   readonly #settled = deferred<HookResult>();
   readonly #cancelTimer: (() => void) | undefined;
 
-  constructor(generator: GeneratorProcess, part: Hook, clock: Clock) {
+  constructor(generator: GeneratorProcess, hook: Hook, clock: Clock) {
     this.#generator = generator;
-    this.#part = part;
-    generator.send({ kind: 'runHook', part });
-    if (part === 'setup') return;
+    this.#hook = hook;
+    generator.send({ kind: 'runHook', hook });
+    if (hook === 'setup') return;
     this.#cancelTimer = clock.at(clock.nowMs() + maxTeardownMinutes * 60_000, () =>
       this.#fail(`it did not end within ${maxTeardownMinutes} minutes`),
     );
@@ -33,7 +33,7 @@ export class HookCall {
   answered(result: HookResult): void {
     if (
       result.ok &&
-      this.#part === 'setup' &&
+      this.#hook === 'setup' &&
       Buffer.byteLength(JSON.stringify(result.values)) > maxValuesMiB * 2 ** 20
     )
       return this.#fail(`its variables take more than ${maxValuesMiB} MiB; extract less, or use a dataFile`);

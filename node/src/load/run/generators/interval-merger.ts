@@ -113,25 +113,25 @@ export class IntervalMerger {
   }
 
   #countsOf(parts: readonly EncodedInterval[], reachedMs: number): IterationCounts {
-    const sum = (of: (books: Readonly<IterationCounts>) => number): number =>
+    const sum = (of: (counts: Readonly<IterationCounts>) => number): number =>
       parts.reduce((total, interval) => total + of(interval.books), 0);
-    const fired = sum((books) => books.fired);
-    const dropped = sum((books) => books.dropped);
+    const fired = sum((counts) => counts.fired);
+    const dropped = sum((counts) => counts.dropped);
     this.#firedAndDropped += fired + dropped;
     const settledMs = this.#accounting.settledMs(reachedMs);
     const lost = Math.max(0, this.#countLost(settledMs) - this.#lost);
     this.#lost += lost;
-    const owed = this.#accounting.owned(settledMs) - this.#firedAndDropped - this.#lost - this.#notFired;
-    const notFired = Math.max(0, owed);
+    const unaccounted = this.#accounting.owned(settledMs) - this.#firedAndDropped - this.#lost - this.#notFired;
+    const notFired = Math.max(0, unaccounted);
     this.#notFired += notFired;
     return {
       fired,
       dropped,
       notFired,
       lost,
-      answered: sum((books) => books.answered),
-      failed: sum((books) => books.failed),
-      heldUserMs: sum((books) => books.heldUserMs),
+      answered: sum((counts) => counts.answered),
+      failed: sum((counts) => counts.failed),
+      heldUserMs: sum((counts) => counts.heldUserMs),
     };
   }
 

@@ -1,4 +1,4 @@
-import type { SupplyReport } from '../../generator/engine/iteration-supply.ts';
+import type { StockReport } from '../../generator/engine/iteration-stock.ts';
 import {
   blocksToDeal,
   countOf,
@@ -12,7 +12,7 @@ import type { Plan } from '../../plan/plan.ts';
 interface Account {
   given: number;
   returned: number;
-  report: SupplyReport | null;
+  report: StockReport | null;
   isDead: boolean;
 }
 
@@ -63,7 +63,7 @@ export class IterationDispenser {
     this.#passOn(blocks, hasChanged);
   }
 
-  note(generator: number, report: SupplyReport): void {
+  note(generator: number, report: StockReport): void {
     const account = this.#accounts[generator]!;
     // Node.js may report the exit of a process before its last message. Its iterations count as lost by then.
     if (account.isDead) return;

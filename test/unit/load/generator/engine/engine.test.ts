@@ -124,12 +124,12 @@ describe('start', () => {
   it.each([
     ['ordered in time but read late fires all arrivals, late', -100, 10, 0],
     ['ordered late omits what was planned before the order', 100, 6, 4],
-  ])('that is %s', (_what, orderedMs, fired, notFired) => {
+  ])('that is %s', (_what, sentMs, fired, notFired) => {
     const { clock, intervals, engine } = anEngine(aPlan({ load: rps(10) }));
     clock.advanceTo(350);
     engine.setTables(alone);
     engine.extendHorizon(20_000);
-    engine.start(0, orderedMs);
+    engine.start(0, sentMs);
     clock.advanceTo(1_500);
     expect(intervals[0]!.books).toMatchObject({ fired, notFired });
   });

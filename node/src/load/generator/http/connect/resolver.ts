@@ -50,7 +50,7 @@ export class Resolver {
   known(origin: Origin, turn: number, nowMs: number): Address | null {
     const { addresses, refreshMs, expiresMs } = origin.resolution;
     if (addresses === null || nowMs >= expiresMs) return null;
-    if (nowMs >= refreshMs && !this.#callbacks.has(origin)) this.#ask(origin, () => undefined);
+    if (nowMs >= refreshMs && !this.#callbacks.has(origin)) this.#query(origin, () => undefined);
     return addresses.choose(turn, nowMs);
   }
 
@@ -67,7 +67,7 @@ export class Resolver {
     };
     const { error, refreshMs } = origin.resolution;
     if (error !== null && this.#nowMs() < refreshMs) reply();
-    else this.#ask(origin, reply);
+    else this.#query(origin, reply);
   }
 
   /**
@@ -83,10 +83,10 @@ export class Resolver {
     const other = (): Address | null => origin.resolution.addresses!.chooseOther(turn, this.#nowMs());
     const known = other();
     if (known !== null || nowMs < soonestMs) callback(known);
-    else this.#ask(origin, () => callback(other()));
+    else this.#query(origin, () => callback(other()));
   }
 
-  #ask(origin: Origin, callback: () => void): void {
+  #query(origin: Origin, callback: () => void): void {
     const peer = this.#proxy ?? origin;
     const fixed = this.#fixedAddress(peer);
     const refusal = this.#refusalBehindProxy(origin) ?? (fixed && this.#refusal(peer, fixed.address));

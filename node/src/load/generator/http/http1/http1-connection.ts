@@ -37,7 +37,7 @@ export class Http1Connection implements Connection {
   /** Null unless a response is being read. The observer takes it with the response. */
   #parser: ResponseParser | null = null;
   /** Whether the reader of the body wants no more of it. */
-  #isLeft = false;
+  #isAbandoned = false;
   #cancelLinger: (() => void) | null = null;
   #pacer: ReadPacer | null = null;
   #isUploading = false;
@@ -76,7 +76,7 @@ export class Http1Connection implements Connection {
     const bytes = this.#proxy === null ? toHttp1(request) : this.#proxy.encode(request);
     this.#exchange = exchange;
     exchange.connection = this;
-    this.#isLeft = false;
+    this.#isAbandoned = false;
     this.#parser = ResponseParser.take();
     const onBody = exchange.bodyReader === null ? null : this.#readBody.bind(this);
     this.#parser.begin(request.parseOptions, onBody, this.origin.use === 'upgrade');
@@ -107,7 +107,7 @@ export class Http1Connection implements Connection {
       const stopped = parser.push(bytes, 0, length);
       if (parser.isDone && parser.status === 101) this.#upgrade(exchange, bytes.subarray(stopped, length));
       else if (parser.isDone) this.#complete(exchange, stopped === length);
-      else if (this.#isLeft) this.#leave(exchange, stopped !== -1);
+      else if (this.#isAbandoned) this.#abandon(exchange, stopped !== -1);
       else if (stopped === -1) this.#fail('protocol_error', parser.error);
       else if (exchange.phases.current !== phase.download) exchange.phases.enter(phase.download, this.#clock.nowMs());
     }
@@ -157,9 +157,9 @@ export class Http1Connection implements Connection {
   }
 
   #readBody(bytes: Buffer): void {
-    if (this.#isLeft) return;
+    if (this.#isAbandoned) return;
     const nowMs = this.#clock.nowMs();
-    this.#isLeft = !this.#exchange!.bodyReader!.onData(bytes, this.#parser!, nowMs);
+    this.#isAbandoned = !this.#exchange!.bodyReader!.onData(bytes, this.#parser!, nowMs);
     (this.#pacer ??= new ReadPacer(this.#socket, this.#clock)).charge(nowMs);
   }
 
@@ -183,7 +183,7 @@ export class Http1Connection implements Connection {
     else this.destroy();
   }
 
-  #leave(exchange: Exchange, isClean: boolean): void {
+  #abandon(exchange: Exchange, isClean: boolean): void {
     this.#detach();
     this.#observer.onCompleted(exchange, this.#parser!.head());
     // The user may be gone by the time that the response ends, and no other may get its connection.

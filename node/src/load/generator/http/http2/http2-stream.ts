@@ -176,10 +176,10 @@ export class Http2Stream {
       return response.addBody(bytes, 0, bytes.length, Math.max(0, this.#left));
     const nowMs = owner.parts.clock.nowMs();
     if (exchange.bodyReader.onData(bytes, response, nowMs)) this.#pacer!.charge(nowMs);
-    else this.#leave(exchange);
+    else this.#abandon(exchange);
   }
 
-  #leave(exchange: Exchange): void {
+  #abandon(exchange: Exchange): void {
     const { clock } = this.#owner.parts;
     this.#report(exchange);
     // The user may be gone by the time that the response ends, and no other may get its connection.

@@ -17,7 +17,7 @@ const staleAfterMs = 100;
 /**
  * Spaces new connections so that handshakes never crowd out the reading of responses. It bounds their processor time
  * instead of their number: a distant target has hundreds under way, which cost nothing while they wait. Much of a
- * handshake's work comes a round trip after its start, so all of it is booked at the start, at the cost of recent ones.
+ * handshake's work comes a round trip after its start, so all of it is reserved at the start, at the cost of recent ones.
  * That cost includes all other work of the same period, which slows the pace as requests need more of the processor.
  */
 export class ConnectPacer {
@@ -25,8 +25,8 @@ export class ConnectPacer {
   #costMs = assumedCostMs;
   /** The lowest cost so far, which is the closest to that of a handshake alone. */
   #lowestCostMs = Infinity;
-  /** The time up to which the processor is booked. */
-  #bookedMs = -Infinity;
+  /** The time up to which the processor is reserved. */
+  #reservedUntilMs = -Infinity;
   #lastStartMs = -Infinity;
   #sample = { busyMs: 0, started: 0, ended: 0, weight: 0 };
 
@@ -36,7 +36,7 @@ export class ConnectPacer {
 
   /** When the next connection may start. */
   get nextMs(): number {
-    return this.#bookedMs - burstMs;
+    return this.#reservedUntilMs - burstMs;
   }
 
   started(isSecure: boolean): void {
@@ -47,7 +47,7 @@ export class ConnectPacer {
     }
     const weight = isSecure ? 1 : plainWeight;
     this.#lastStartMs = nowMs;
-    this.#bookedMs = Math.max(this.#bookedMs, nowMs) + (this.#costMs * weight) / targetUse;
+    this.#reservedUntilMs = Math.max(this.#reservedUntilMs, nowMs) + (this.#costMs * weight) / targetUse;
     this.#count('started', weight);
   }
 

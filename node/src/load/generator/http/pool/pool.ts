@@ -127,7 +127,7 @@ export class ConnectionPool implements OpenerOwner {
     for (const demand of demands) {
       if (demand.exchange === null || !connection.hasRoom) continue;
       user = demand.exchange.userConnections;
-      this.#meet(demand, connection);
+      this.#assign(demand, connection);
     }
     if (connection.hasRoom) this.release(connection, user, this.#loop.nowMs());
   }
@@ -153,7 +153,7 @@ export class ConnectionPool implements OpenerOwner {
       const demand = this.#waiting.get(connection.address)?.first;
       if (demand == null || connection.keepAliveMs <= 0) return this.#keep(connection, null, this.#loop.nowMs());
       this.#idle.remove(connection);
-      this.#meet(demand, connection);
+      this.#assign(demand, connection);
     }
   }
 
@@ -205,7 +205,7 @@ export class ConnectionPool implements OpenerOwner {
     return null;
   }
 
-  #meet(demand: Demand, connection: Connection): void {
+  #assign(demand: Demand, connection: Connection): void {
     const exchange = demand.exchange!;
     this.opener.endTurn(demand);
     this.#withdraw(demand);

@@ -21,7 +21,7 @@ const lastStockSeconds = 0.1;
 /** Shorter waits are the round trips that a generator needs while its pace changes. */
 const minHeldMs = 1_000;
 
-export interface SupplyReport extends IterationRequest {
+export interface StockReport extends IterationRequest {
   /** How many iterations the generator has been given so far, which shows whether the report is up to date. */
   readonly received: number;
 }
@@ -31,13 +31,13 @@ export interface SupplyReport extends IterationRequest {
  * follows the pace of the users and shrinks towards the end, so that no user waits while another generator has
  * iterations to spare. In an open model the stock stays empty.
  */
-export class IterationSupply {
+export class IterationStock {
   readonly #plan: Plan;
   readonly #share: GeneratorShare;
-  readonly #report: (report: SupplyReport) => void;
+  readonly #report: (report: StockReport) => void;
   #tables: readonly StripeTable[] = [];
   #lastArrivalMs: number;
-  #stock: Block[] = [];
+  #blocks: Block[] = [];
   #size = 0;
   #received = 0;
   /** How many iterations of the whole run no node holds. */
@@ -48,9 +48,9 @@ export class IterationSupply {
   #takenThisSecond = 0;
   #takenLastSecond = 0;
   #lastEndMs = 0;
-  #reported: SupplyReport | null = null;
+  #reported: StockReport | null = null;
 
-  constructor(plan: Plan, share: GeneratorShare, report: (report: SupplyReport) => void) {
+  constructor(plan: Plan, share: GeneratorShare, report: (report: StockReport) => void) {
     this.#plan = plan;
     this.#share = share;
     this.#report = report;
@@ -75,14 +75,14 @@ export class IterationSupply {
   receive(blocks: readonly Block[], undealt: number): void {
     this.#undealt = undealt;
     this.#received += countOf(blocks);
-    this.#setStock(joinBlocks(this.#stock, blocks));
+    this.#setBlocks(joinBlocks(this.#blocks, blocks));
   }
 
   /** Returns the number of the next iteration. The stock must not be empty. */
   take(): number {
-    const [first, end] = this.#stock[0]!;
-    if (first + 1 === end) this.#stock.shift();
-    else this.#stock[0] = [first + 1, end];
+    const [first, end] = this.#blocks[0]!;
+    if (first + 1 === end) this.#blocks.shift();
+    else this.#blocks[0] = [first + 1, end];
     this.#size--;
     this.#takenThisSecond++;
     return first;
@@ -94,7 +94,8 @@ export class IterationSupply {
 
   /** Asks for iterations or gives some back, as needed. Everything planned before `settledMs` has been decided. */
   review(runMs: number, settledMs: number, inFlight: number): void {
-    if (this.#plan.load.model === 'rps') return this.#tell(0, [], inFlight === 0 && settledMs > this.#lastArrivalMs);
+    if (this.#plan.load.model === 'rps')
+      return this.#sendReport(0, [], inFlight === 0 && settledMs > this.#lastArrivalMs);
     const nowMs = Math.max(0, runMs);
     const perSecond = this.#pace(nowMs);
     const users = this.#countUsers(nowMs);
@@ -107,12 +108,12 @@ export class IterationSupply {
     const most = this.#undealt === 0 ? Math.min(ample, Math.floor(lastStockSeconds * perSecond)) : 2 * ample;
     const returned = this.#keepAtMost(waiting + most);
     const wanted = this.#size < waiting + target / 2 ? waiting + target - this.#size : 0;
-    this.#tell(wanted, returned, this.isEmpty && inFlight === 0);
+    this.#sendReport(wanted, returned, this.isEmpty && inFlight === 0);
   }
 
   /** Gives everything back, because the generator starts nothing more. */
   close(inFlight: number): void {
-    this.#tell(0, this.#keepAtMost(0), inFlight === 0);
+    this.#sendReport(0, this.#keepAtMost(0), inFlight === 0);
   }
 
   /** Returns how many iterations the users start in a second. */
@@ -138,17 +139,17 @@ export class IterationSupply {
   /** Returns the iterations that it has removed from the stock. */
   #keepAtMost(count: number): readonly Block[] {
     if (this.#size <= count) return [];
-    const { head, rest } = splitBlocks(this.#stock, count);
-    this.#setStock(head);
+    const { head, rest } = splitBlocks(this.#blocks, count);
+    this.#setBlocks(head);
     return rest;
   }
 
-  #setStock(blocks: readonly Block[]): void {
-    this.#stock = [...blocks];
+  #setBlocks(blocks: readonly Block[]): void {
+    this.#blocks = [...blocks];
     this.#size = countOf(blocks);
   }
 
-  #tell(wanted: number, returned: readonly Block[], isIdle: boolean): void {
+  #sendReport(wanted: number, returned: readonly Block[], isIdle: boolean): void {
     const received = this.#received;
     const last = this.#reported;
     if (returned.length === 0 && last?.received === received && last.wanted === wanted && last.isIdle === isIdle)
