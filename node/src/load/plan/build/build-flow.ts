@@ -1,4 +1,4 @@
-import { jsonOf } from './build-request.ts';
+import { jsonOf } from '../kinds/request/build.ts';
 import { buildStep, buildThinkTime } from './build-step.ts';
 import type { PlanData } from '../files/read-plan-data.ts';
 import type { FlowNode, Group, Scenario, Step } from '../plan.ts';

@@ -1,5 +1,5 @@
 import { asHttpUrl } from '../values/addresses.ts';
-import { buildContent, jsonOf, pairs, textOf } from './build-request.ts';
+import { buildContent, jsonOf, pairs, textOf } from '../kinds/request/build.ts';
 import type { PlanData } from '../files/read-plan-data.ts';
 import type { Assertion, Extraction, Step } from '../plan.ts';
 import type { Path } from '../problems.ts';

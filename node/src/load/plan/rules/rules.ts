@@ -7,7 +7,7 @@ import { fieldOf, type Finding, type Path } from '../problems.ts';
 import { planLimits } from '../limits.ts';
 import { allRawSteps, isRow, rawSequences, reportedNames, withInnerSteps, type RawStep } from '../raw-steps.ts';
 import { at, entriesAt, listAt } from '../raw-values.ts';
-import { headerFindings, requestFindings, textsIn, type PlacedTemplate } from './request-rules.ts';
+import { headerFindings, requestFindings, textsIn, type PlacedTemplate } from '../kinds/request/rules.ts';
 import { variableNameProblem } from '../schema/response.ts';
 import { keyFindings, mostSteps } from './step-keys.ts';
 import { variableFindings } from './step-variables.ts';

@@ -5,7 +5,7 @@ import type { DataTable } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
 import { isRow, stepsAt, withInnerSteps, type RawStep } from '../raw-steps.ts';
 import { at, entriesAt, listAt } from '../raw-values.ts';
-import { requestTemplates, textsIn, type PlacedTemplate } from './request-rules.ts';
+import { requestTemplates, textsIn, type PlacedTemplate } from '../kinds/request/rules.ts';
 import { builtinVariables } from '../template/template.ts';
 import { TemplateChecker, type Scope } from './step-templates.ts';
 

@@ -3,7 +3,7 @@ import { asHttpUrl, pathProblem } from '../values/addresses.ts';
 import { isHeaderName } from '../values/headers.ts';
 import { planLimits } from '../limits.ts';
 import { checkedText, expression, jsonValue, plainText } from './fields.ts';
-import { filePath, requestSchema } from './request.ts';
+import { filePath, requestSchema } from '../kinds/request/schema.ts';
 
 const { headers, queryParams } = requestSchema.shape;
 

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { planLimits } from '../limits.ts';
 import { checkedText, duration, expression, jsonValue, wholeNumber } from './fields.ts';
 import { grpcSchema, receiveSchema, sendSchema, streamSchema, websocketSchema } from './protocols.ts';
-import { requestSchema } from './request.ts';
+import { requestSchema } from '../kinds/request/schema.ts';
 import { assertionSchema, extractionSchema, variableNameProblem } from './response.ts';
 
 const thinkTimeBounds = { minMs: 0, maxMs: planLimits.thinkTimeMs };

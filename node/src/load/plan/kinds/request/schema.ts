@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { pathProblem } from '../values/addresses.ts';
-import { planLimits } from '../limits.ts';
-import { checkedText, jsonValue, plainText, scalarText, size, type FieldTexts } from './fields.ts';
+import { pathProblem } from '../../values/addresses.ts';
+import { planLimits } from '../../limits.ts';
+import { checkedText, jsonValue, plainText, scalarText, size, type FieldTexts } from '../../schema/fields.ts';
 
 export const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'] as const;
 

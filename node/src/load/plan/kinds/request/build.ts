@@ -1,9 +1,9 @@
-import type { PlanBodies } from '../files/read-bodies.ts';
-import type { NameValue, Step } from '../plan.ts';
-import type { Path } from '../problems.ts';
-import type { StepInput } from '../schema/step.ts';
-import { isSecretName, isVariableName } from '../template/template.ts';
-import type { PlanDocument } from '../yaml/document.ts';
+import type { PlanBodies } from '../../files/read-bodies.ts';
+import type { NameValue, Step } from '../../plan.ts';
+import type { Path } from '../../problems.ts';
+import type { StepInput } from '../../schema/step.ts';
+import { isSecretName, isVariableName } from '../../template/template.ts';
+import type { PlanDocument } from '../../yaml/document.ts';
 
 type RequestInput = NonNullable<StepInput['request']>;
 type Scalar = string | number | boolean;

@@ -1,8 +1,8 @@
-import { defaultHeaders, headerProblem } from '../values/headers.ts';
-import { planLimits } from '../limits.ts';
-import type { LenientSyntax } from '../template/literal-text.ts';
-import type { Finding, Path } from '../problems.ts';
-import { at, entriesAt, listAt } from '../raw-values.ts';
+import { defaultHeaders, headerProblem } from '../../values/headers.ts';
+import { planLimits } from '../../limits.ts';
+import type { LenientSyntax } from '../../template/literal-text.ts';
+import type { Finding, Path } from '../../problems.ts';
+import { at, entriesAt, listAt } from '../../raw-values.ts';
 
 const bodies = ['body', 'bodySize', 'bodyFile', 'json', 'form', 'multipart'];
 
