@@ -1,5 +1,6 @@
 import type { FlowNode, Plan, Step } from '../../../node/src/load/plan/plan.ts';
 import { egressUsdPerGb } from './prices.ts';
+import { bodyOf, requestOf } from '../../../node/src/load/plan/kinds/kinds.ts';
 
 /** The traffic that a plan sends to its target. Google does not charge for responses. */
 export interface Egress {
@@ -85,7 +86,9 @@ function onTheWire(bytes: number, isTls: boolean): number {
   return sent + (Math.ceil(sent / packetPayloadBytes) + answerAcks) * packetHeaderBytes;
 }
 
-function stepBytes({ method, path, queryParams, headers, body, bodyBytes }: Step): number {
+function stepBytes(step: Step): number {
+  const { method = '', path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};
+  const { body, bodyBytes } = bodyOf(step);
   const query = queryParams.reduce((sum, { name, value }) => sum + name.length + value.length + 2, 0);
   const own = headers.reduce((sum, { name, value }) => sum + headerBytes(name, value), 0);
   const content = bodyBytes ?? (body === null ? 0 : new TextEncoder().encode(body).length);

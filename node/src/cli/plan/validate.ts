@@ -12,13 +12,15 @@ import { printJson, printLine } from '../output.ts';
 import { loadPlanSilently } from './plan-file.ts';
 import type { PlanOverrides } from './plan-overrides.ts';
 import { meanThinkMs, planWarnings } from '../../load/plan/check/warnings/plan-warnings.ts';
+import { toStoredPlan } from '../../load/plan/stored-plan.ts';
+import { kindOf } from '../../load/plan/kinds/kinds.ts';
 
 const plotWidth = 60;
 
 /** Runs `tutti validate`. Other programs read its first line and its JSON. */
 export async function validate(file: string, options: PlanOverrides & { readonly json?: true }): Promise<void> {
   const { plan } = await loadPlanSilently(file, options);
-  if (options.json) return printJson(plan, true);
+  if (options.json) return printJson(toStoredPlan(plan), true);
   const steps = plan.scenarios.reduce((count, scenario) => count + scenario.steps.length, 0);
   printLine(
     `${file}: valid. ${describeLoad(plan)} for ${describeLength(plan)}, ${formatCounted(plan.scenarios.length, 'scenario')} with ${formatCounted(steps, 'step')}, against ${plan.baseUrl}`,
@@ -91,9 +93,7 @@ function describeExtras(plan: Plan): readonly Line[] {
   const steps = sequencesOf(plan).flatMap((each) => each.steps);
   const protocols = [
     httpVersion && (httpVersion === '2' ? 'HTTP/2' : 'HTTP/2 where the server offers it'),
-    steps.some(({ stream }) => stream) && 'streams',
-    steps.some(({ kind }) => kind === 'websocket') && 'WebSocket',
-    steps.some(({ kind }) => kind === 'grpc') && 'gRPC',
+    ...new Set(steps.map((step) => kindOf(step).protocolOf(step))),
   ].filter((each) => typeof each === 'string');
   const lines: readonly (Line | false | undefined)[] = [
     setup && ['setup', `${describeRequests(setup)} before the load, outside the figures`],

@@ -142,6 +142,7 @@ function standbyPlan(plan: Plan, { ratePerSecond, workers }: StandbyOrder): Plan
   // Only what the node supplies is a variable in a base URL.
   const path = plan.baseUrl.replaceAll(/\$\{(?!(?:env|secret)\.)/g, () => '$${');
   const step: Step = {
+    kind: 'request',
     name,
     method: 'GET',
     path,

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { invariant } from '../../lib/invariant.ts';
-import { loadCurve, planShape } from '../../load/plan/plan-shape.ts';
+import { loadCurve, planShape, type StoredPlan } from '../../load/plan/plan-shape.ts';
+import { fromStoredPlan, toStoredPlan } from '../../load/plan/stored-plan.ts';
 import type { Command } from './commands.ts';
 import { checkReadable, firstFormat, formatOf } from './formats.ts';
 import { packUsage, unpackUsage } from './usage-in-log.ts';
@@ -48,6 +49,9 @@ export const iterationRequest = z.strictObject({
   isIdle: z.boolean(),
   lastEndMs: runMs,
 });
+
+type Submission = Extract<Command, { kind: 'submitRun' }>;
+type StoredCommand = Exclude<Command, Submission> | (Omit<Submission, 'plan'> & { readonly plan: StoredPlan });
 
 const marked = z.object({ format: whole });
 
@@ -172,14 +176,14 @@ export const command = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('abortRun'), ...common, runId, reason: z.string() }),
   z.strictObject({ kind: z.literal('endStandby'), ...common, runId }),
   z.strictObject({ kind: z.literal('widenSteps'), ...common, runId, secondsPerStep: z.number().int().min(2) }),
-]) satisfies z.ZodType<Command>;
+]) satisfies z.ZodType<StoredCommand>;
 
 /**
  * Encodes a command for the log, as JSON with the format that a reader needs. An invalid command breaks an invariant
  * here, on the node that made it, instead of later on all nodes.
  */
 export function encodeCommand(given: Command): Buffer {
-  const packed = packUsage(given);
+  const packed = given.kind === 'submitRun' ? { ...given, plan: toStoredPlan(given.plan) } : packUsage(given);
   const read = command.safeParse(packed);
   invariant(read.success, `invalid command: ${read.success ? '' : z.prettifyError(read.error)}`);
   const format = formatOf(given);
@@ -203,7 +207,9 @@ export function decodeCommand(data: Uint8Array, index: number): Command {
     read.success,
     `the command of entry ${index} is unknown: ${read.success ? '' : z.prettifyError(read.error)}`,
   );
-  return unpackUsage(read.data);
+  return read.data.kind === 'submitRun'
+    ? { ...read.data, plan: fromStoredPlan(read.data.plan) }
+    : unpackUsage(read.data);
 }
 
 /** Reads the format alone, because this version does not know the shape of a newer command. */

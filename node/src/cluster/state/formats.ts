@@ -1,12 +1,12 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { formatOfPlan } from '../../load/plan/plan-shape.ts';
-import { hasNewerTemplates } from '../../load/plan/template/literal-text.ts';
+import { hasTemplatesInLenientFields } from '../../load/plan/template/literal-text.ts';
 import { secretsIn } from '../../load/plan/secrets.ts';
-import { hasNewerExpressions, templateExpressions, variablesIn } from '../../load/plan/template/used-variables.ts';
+import { templateExpressions, variablesIn } from '../../load/plan/template/used-variables.ts';
 import { newerFields } from '../../load/measure/encoding/newer-fields.ts';
 import type { ExtraCounter, ExtraTime } from '../../load/measure/extras.ts';
 import type { EncodedMeasurements } from '../../load/measure/measurements.ts';
 import type { CommandBody } from './commands.ts';
+import { formatOfPlan, hasNewerExpressions } from './plan-formats.ts';
 
 /** A version of what the log and snapshots may contain. */
 export interface LogFormat {
@@ -14,7 +14,7 @@ export interface LogFormat {
   /** What the format added, in words that fit after "not every member can read". */
   readonly feature: string;
   /**
-   * Returns whether a command needs this format for another reason than a key of a plan (plan/plan-shape.ts) or a field
+   * Returns whether a command needs this format for another reason than a key of a plan (plan-formats.ts) or a field
    * of the measurements (newer-fields.ts). This is called for every proposed command, so it must be quick.
    */
   readonly isUsedBy?: (command: CommandBody) => boolean;
@@ -49,7 +49,7 @@ export const laterFormats: readonly LogFormat[] = [
   {
     number: 10,
     feature: 'the requests, extractions or assertions of this plan',
-    isUsedBy: (command) => command.kind === 'submitRun' && hasNewerTemplates(command.plan),
+    isUsedBy: (command) => command.kind === 'submitRun' && hasTemplatesInLenientFields(command.plan),
   },
   {
     number: 11,

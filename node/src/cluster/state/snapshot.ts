@@ -9,11 +9,14 @@ import { checkReadable, firstFormat } from './formats.ts';
 import { jsonPieces } from './json-pieces.ts';
 import { readPlan, writePlan } from './literal-fields.ts';
 import type { ClusterState, Run } from './state.ts';
+import { fromStoredPlan, toStoredPlan } from '../../load/plan/stored-plan.ts';
+import type { StoredPlan } from '../../load/plan/plan-shape.ts';
 
-type EncodedRun = Omit<Run, 'regions' | 'secondsPerStep' | 'timeline' | 'elections'> &
+type EncodedRun = Omit<Run, 'plan' | 'regions' | 'secondsPerStep' | 'timeline' | 'elections'> &
   Partial<Pick<Run, 'timeline' | 'elections'>> & {
     /** Omitted if it is 1, as in the first release, so that all members write the same bytes. */
     readonly secondsPerStep?: number;
+    readonly plan: StoredPlan;
     readonly regions: readonly EncodedRegion[];
   };
 
@@ -55,7 +58,7 @@ export function snapshotPieces(state: ClusterState): Iterable<Uint8Array> {
 function encodeRun({ secondsPerStep, regions, timeline, elections, ...run }: Run, format: number): object {
   return {
     ...run,
-    plan: writePlan(run, format),
+    plan: toStoredPlan(writePlan(run, format)),
     ...(timeline.run.length > 0 && { timeline }),
     ...(elections.length > 0 && { elections }),
     ...(secondsPerStep === 1 ? {} : { secondsPerStep }),
@@ -96,6 +99,13 @@ export function decodeSnapshot(bytes: Uint8Array): ClusterState {
   }));
   return {
     ...common,
-    run: { secondsPerStep: 1, timeline: emptyTimeline, elections: [], ...run, ...readPlan(run.plan, format), regions },
+    run: {
+      secondsPerStep: 1,
+      timeline: emptyTimeline,
+      elections: [],
+      ...run,
+      ...readPlan(fromStoredPlan(run.plan), format),
+      regions,
+    },
   };
 }

@@ -1,4 +1,4 @@
-import { extentOf, firstSteps, flowOf, holdsConnection } from '../plan/flow.ts';
+import { extentOf, firstSteps, flowOf } from '../plan/flow.ts';
 import type { Plan, Scenario } from '../plan/plan.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 import type { HttpClient } from './http/client.ts';
@@ -6,6 +6,7 @@ import { httpLimits } from './http/limits.ts';
 import type { Origin } from './http/origin.ts';
 import { arrivalsBefore, inFlightLimit } from '../schedule/arrivals.ts';
 import { termsOf, usersUnder } from '../schedule/load-changes.ts';
+import { kindOf, requestOf } from '../plan/kinds/kinds.ts';
 
 /** A generator sends no request outside the plan, so before the start it has to assume how long the target takes. */
 const assumedResponseMs = 300;
@@ -45,20 +46,20 @@ const distantAboveMs = 50;
 
 /**
  * Returns the origins of the first steps, each with its requests per iteration. Leaves out origins that come from
- * variables, and steps that hold a connection of their own.
+ * variables, and steps that open a connection of their own.
  */
 function firstOrigins(client: HttpClient, { baseUrl, scenarios }: Plan): ReadonlyMap<Origin, number> {
   const weights = sum(scenarios, ({ weight }) => weight);
   const shares = new Map<Origin, number>();
   const firsts = scenarios.flatMap((scenario) =>
-    firstSteps(flowOf(scenario)).map((step) => ({ step: scenario.steps[step]!, weight: scenario.weight })),
+    firstSteps(flowOf(scenario)).map((at) => ({ step: scenario.steps[at]!, weight: scenario.weight })),
   );
   for (const { step, weight } of firsts) {
-    const { kind, path } = step;
+    const [{ connection }, { path }] = [kindOf(step), requestOf(step)!];
     const text = /^https?:\/\/[^/?#]*/i.exec(path)?.[0] ?? (path.startsWith('${') ? null : baseUrl);
     const url = text === null || text.includes('${') ? null : URL.parse(text);
-    if (url === null || weight === 0 || holdsConnection(step)) continue;
-    const origin = client.origin(url, false, kind === 'grpc' ? 'http2' : null);
+    if (url === null || weight === 0 || connection === 'own') continue;
+    const origin = client.origin(url, false, connection === 'http2' ? 'http2' : null);
     shares.set(origin, (shares.get(origin) ?? 0) + weight / weights);
   }
   return shares;
@@ -107,7 +108,7 @@ function turnoverWarning(plan: Plan, { nodes, perMachine }: ConnectionLimits): s
 }
 
 const connectsPerUser = ({ connections, scenarios }: Plan): boolean =>
-  connections === 'perUser' || scenarios.some(({ steps }) => steps.some(holdsConnection));
+  connections === 'perUser' || scenarios.some(({ steps }) => steps.some((step) => kindOf(step).connection === 'own'));
 
 function peakConnections(plan: Plan): number {
   const { load, scenarios } = plan;

@@ -17,3 +17,13 @@ export const errorCategories = [
   'auth_error',
 ] as const;
 export type ErrorCategory = (typeof errorCategories)[number];
+
+/** What the status codes of a protocol mean for a step. */
+export interface StatusCodes {
+  /** Returns how a status fails a step that does not expect it, or null for a success. */
+  failureOf(status: number): ErrorCategory | null;
+  /** The statuses after which a retry may succeed. */
+  readonly transient: readonly number[];
+  /** The status with which a server rejects a token. */
+  readonly unauthenticated: number;
+}

@@ -65,7 +65,7 @@ function extentOfNode(node: FlowNode, costs: Costs): Extent {
       const between = costs.pause({ minMs: node.everyMs, maxMs: node.everyMs }) * (node.max - 1);
       return { least: node.until === null ? least * node.max + between : least, most: most * node.max + between };
     }
-    case 'websocket':
+    case 'scope':
       return { least: least + costs.step(node.step), most: most + costs.step(node.step) };
     case 'group':
     case 'parallel':

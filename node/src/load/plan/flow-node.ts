@@ -1,32 +1,32 @@
 /** A part of the tree that says in which order, and how often, the steps of a scenario run. Conditions are in CEL. */
-export type FlowNode =
+export type FlowNode<ScopeType = 'scope'> =
   /** `step` is a position in `steps` of the scenario. */
   | { readonly type: 'step'; readonly step: number }
   /** Sets variables one after the other. Each value is a template of JSON, like that of a body. */
   | { readonly type: 'set'; readonly values: readonly { readonly name: string; readonly value: string }[] }
   /** A think time that belongs to no row of the report. */
   | { readonly type: 'pause'; readonly minMs: number; readonly maxMs: number }
-  | (Block<'if'> & { readonly condition: string; readonly else: readonly FlowNode[] })
+  | (Block<'if', ScopeType> & { readonly condition: string; readonly else: readonly FlowNode<ScopeType>[] })
   /** Runs for each of the first `max` elements of the list `in`. */
-  | (Block<'forEach'> & { readonly in: string; readonly as: string; readonly max: number })
+  | (Block<'forEach', ScopeType> & { readonly in: string; readonly as: string; readonly max: number })
   /**
    * Runs `max` times, or until the condition holds after a round. A repeated step has a group, and its condition sees
    * the `response`. A repeated block has neither.
    */
-  | (Block<'repeat'> & {
+  | (Block<'repeat', ScopeType> & {
       readonly group: number | null;
       readonly until: string | null;
       readonly everyMs: number;
       readonly max: number;
     })
   /** `group` is a position in `groups` of the scenario. */
-  | (Block<'group'> & { readonly group: number })
+  | (Block<'group', ScopeType> & { readonly group: number })
   /** Each of its steps is a branch. */
-  | (Block<'parallel'> & { readonly group: number })
-  /** `step` opens a socket, which stays open for the steps inside. */
-  | (Block<'websocket'> & { readonly step: number });
+  | (Block<'parallel', ScopeType> & { readonly group: number })
+  /** `step` opens something, such as a socket, that stays open for the steps inside. */
+  | (Block<ScopeType, ScopeType> & { readonly step: number });
 
-interface Block<Type> {
+interface Block<Type, ScopeType> {
   readonly type: Type;
-  readonly steps: readonly FlowNode[];
+  readonly steps: readonly FlowNode<ScopeType>[];
 }

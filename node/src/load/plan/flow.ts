@@ -24,7 +24,7 @@ export function extentOf(
 ): { readonly inARow: number; readonly atOnce: number } {
   let [inARow, atOnce] = [0, 0];
   for (const node of flow) {
-    const own = node.type === 'step' || node.type === 'websocket' ? 1 : 0;
+    const own = 'step' in node ? 1 : 0;
     const inner = extentOf(childrenOf(node), node.type === 'parallel');
     const [length, width] = [own + inner.inARow, Math.max(own, inner.atOnce)];
     inARow = isParallel ? Math.max(inARow, length) : inARow + length;
@@ -36,7 +36,7 @@ export function extentOf(
 /** Lists the positions of the steps with which a flow begins: one, or several if they are parallel. */
 export function firstSteps(flow: readonly FlowNode[]): readonly number[] {
   for (const node of flow) {
-    if (node.type === 'step' || node.type === 'websocket') return [node.step];
+    if ('step' in node) return [node.step];
     const children = childrenOf(node);
     const first = node.type === 'parallel' ? children.flatMap((each) => firstSteps([each])) : firstSteps(children);
     if (first.length > 0) return first;
@@ -57,7 +57,7 @@ export function variablesSetIn({ tables = [] }: Plan, scenario: Scenario, before
   for (const node of nodesOf(flowOf(scenario))) {
     if (node.type === 'set') names.push(...node.values.map(({ name }) => name));
     if (node.type === 'forEach') names.push(node.as);
-    if (node.type !== 'step' && node.type !== 'websocket') continue;
+    if (!('step' in node)) continue;
     const step = scenario.steps[node.step]!;
     if (step === before) break;
     names.push(...step.extract.map(({ name }) => name));
@@ -84,6 +84,3 @@ export function variablesUnsetAt(plan: Plan, step: Step): ReadonlySet<string> {
   for (const name of own === undefined ? [] : variablesSetIn(plan, own, step)) unset.delete(name);
   return unset;
 }
-
-/** Returns whether a step opens a connection that its user holds open, instead of borrowing one for a request. */
-export const holdsConnection = ({ kind }: Step): boolean => kind === 'websocket';

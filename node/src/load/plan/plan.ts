@@ -1,33 +1,41 @@
 // Only types are imported, so that generators and the live page do not load zod.
-import type * as z from 'zod';
-import type * as shapes from './plan-shape.ts';
+import type { FlowNode } from './flow-node.ts';
+import type { RequestSpec } from './kinds/kind.ts';
+import type { Step } from './kinds/kinds.ts';
+import type { StoredPlan } from './plan-shape.ts';
 import type { BaselineThreshold } from './thresholds.ts';
 
-export type { FlowNode } from './flow-node.ts';
-
-type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
-type Of<Shape> = DeepReadonly<z.output<Shape>>;
+export type { FlowNode, Step };
 
 /**
  * A parsed and validated test configuration, with defaults filled in and durations in milliseconds. It is plain data,
  * because it crosses process boundaries by structured clone. Templates such as `${name}` are still text. Its keys are
- * declared in plan-shape.ts; this file adds only what the log never contains.
+ * declared in plan-shape.ts. This type differs from the stored form in its steps, and adds what is never stored.
  */
-export interface Plan extends Of<typeof shapes.planShape> {
+export interface Plan extends Omit<StoredPlan, 'scenarios' | 'setup' | 'teardown'> {
+  readonly scenarios: readonly Scenario[];
+  readonly setup?: Scenario;
+  readonly teardown?: Scenario;
   readonly load: Load;
   readonly largeFiles?: readonly LargeFile[];
-  /** Names the texts that look like variables but are none (literal-text.ts). check/warnings has all others. */
+  /** Warns of texts that only look like variables (literal-text.ts). All other warnings come from check/warnings. */
   readonly warnings?: readonly string[];
-  /** Those that refer to an earlier run. The command turns them into `thresholds`, or they are skipped. */
+  /** The thresholds that refer to an earlier run. The command turns them into `thresholds`, or they are skipped. */
   readonly baselineThresholds?: readonly BaselineThreshold[];
 }
 
-export interface LargeFile extends Of<typeof shapes.largeFile> {
+export interface Scenario extends Omit<StoredPlan['scenarios'][number], 'steps' | 'flow'> {
+  readonly steps: readonly Step[];
+  readonly flow?: readonly FlowNode[];
+}
+
+type StoredLargeFile = NonNullable<StoredPlan['largeFiles']>[number];
+export interface LargeFile extends StoredLargeFile {
   /** Its path on this machine. Only plans that are handed to generators have it. */
   readonly location?: string;
 }
 
-type WrittenLoad = Of<typeof shapes.load>;
+type WrittenLoad = StoredPlan['load'];
 export type Load =
   | Exclude<WrittenLoad, { model: 'rps' }>
   | (Extract<WrittenLoad, { model: 'rps' }> & {
@@ -50,21 +58,18 @@ export interface RateChange {
   readonly base: number;
 }
 
-export type Step = Of<typeof shapes.step>;
-export type StepKind = NonNullable<Step['kind']> | 'request';
 export type Auth = NonNullable<Plan['auth']>;
 export type Group = NonNullable<Scenario['groups']>[number];
 export type PlanMetadata = Plan['metadata'];
 export type BodyFile = NonNullable<Plan['files']>[number];
 export type DataTable = NonNullable<Plan['tables']>[number];
 export type DataFormat = Omit<NonNullable<DataTable['large']>, 'file'>;
-export type LoadCurve = Of<typeof shapes.loadCurve>;
+export type LoadCurve = NonNullable<WrittenLoad['curve']>;
 export type CurvePoint = LoadCurve['points'][number];
-export type Scenario = Plan['scenarios'][number];
 export type DataStrategy = NonNullable<Scenario['data']>['strategy'];
-export type Method = Step['method'];
-export type NameValue = Step['headers'][number];
-export type RequestContent = NonNullable<Step['content']>;
+export type Method = RequestSpec['method'];
+export type NameValue = RequestSpec['headers'][number];
+export type RequestContent = NonNullable<RequestSpec['content']>;
 export type Part = Extract<RequestContent, { type: 'multipart' }>['parts'][number];
 export type Extraction = Step['extract'][number];
 export type Assertion = Step['assertions'][number];

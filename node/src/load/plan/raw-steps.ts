@@ -1,4 +1,5 @@
-import type { Path } from './problems.ts';
+import { stepKinds, type Step } from './kinds/kinds.ts';
+import type { Finding, Path } from './problems.ts';
 import { at, listAt } from './raw-values.ts';
 
 /** These functions read the steps of a document that may not fit the schema. */
@@ -8,10 +9,24 @@ export interface RawStep {
   readonly path: Path;
 }
 
-/** The keys of the steps that are a row of the report. A further kind of step begins here and in build-step.ts. */
-export const rowKeys = ['request', 'grpc', 'websocket', 'send', 'receive'] as const;
+/** Lists the kinds whose key a step has. A valid step has at most one. */
+export const kindsIn = (step: unknown): readonly Step['kind'][] =>
+  (Object.keys(stepKinds) as Step['kind'][]).filter((key) => at(step, key) !== undefined);
 
-export const isRow = (step: unknown): boolean => rowKeys.some((key) => at(step, key) !== undefined);
+/** Returns whether a step sends or receives something, and so has a row in the report. */
+export const isRow = (step: unknown): boolean => kindsIn(step).length > 0;
+
+export const opensScope = (step: unknown): boolean => kindsIn(step).some((kind) => stepKinds[kind].opensScope);
+
+/** Returns whether a step has a row and no inner steps. A `repeat` then sees its response and reports its total time. */
+export const isSingleRow = (step: unknown): boolean => isRow(step) && !opensScope(step);
+
+/** Returns a finding that points at a key of a step. */
+export const atKey = ({ path }: RawStep, keys: string | readonly string[], message: string): Finding => ({
+  path: [...path, keys].flat(),
+  at: 'key',
+  message,
+});
 
 export const defaultStepName = (row: number): string => `Step ${row + 1}`;
 export const defaultParallelName = (earlier: number): string => `Parallel ${earlier + 1}`;
@@ -49,7 +64,7 @@ interface ReportedName extends RawStep {
   readonly isGroup: boolean;
 }
 
-/** Lists the names that a report shows for steps: those of the rows, and those of the groups. */
+/** Lists the names that a report shows for steps: the names of rows and of groups. */
 export function reportedNames(steps: readonly RawStep[]): readonly ReportedName[] {
   let rows = 0;
   let parallels = 0;
@@ -63,7 +78,7 @@ export function reportedNames(steps: readonly RawStep[]): readonly ReportedName[
     if (!isRow(each.step)) return written === undefined ? [] : [{ ...each, name: written, isGroup: true }];
     const name = written ?? defaultStepName(rows);
     rows++;
-    const hasTotal = has('repeat') && !has('websocket') && typeof name === 'string';
+    const hasTotal = has('repeat') && !opensScope(each.step) && typeof name === 'string';
     return [
       { ...each, name, isGroup: false },
       ...(hasTotal ? [{ ...each, name: totalName(name), isGroup: true }] : []),

@@ -1,4 +1,6 @@
 import { planLimits } from './limits.ts';
+import type { Path } from './problems.ts';
+import type { LenientSyntax } from './template/literal-text.ts';
 
 /** These functions read a document that may not fit the schema. */
 
@@ -16,4 +18,27 @@ export function listAt(value: unknown, key: string): readonly unknown[] {
 export function entriesAt(value: unknown, key: string): readonly [string, unknown][] {
   const mapping = at(value, key);
   return typeof mapping === 'object' && mapping !== null && !Array.isArray(mapping) ? Object.entries(mapping) : [];
+}
+
+/** A text of the document that can contain variables. */
+export interface PlacedTemplate {
+  readonly path: Path;
+  readonly text: string;
+  /** Whether the text is a key or a value of the document. The default is a value. */
+  readonly at?: 'key' | 'value';
+  readonly isRegex?: boolean;
+  /** Present if a `${` that begins no variable is text here. */
+  readonly lenient?: LenientSyntax;
+}
+
+/** Lists the texts in a value of the document, whatever its depth. */
+export function textsIn(value: unknown, path: Path, withNames = false): readonly PlacedTemplate[] {
+  if (typeof value === 'string') return [{ path, text: value }];
+  if (typeof value !== 'object' || value === null) return [];
+  const isList = Array.isArray(value);
+  return Object.entries(value).flatMap(([key, child]) => {
+    const place = [...path, isList ? Number(key) : key];
+    const name: readonly PlacedTemplate[] = withNames && !isList ? [{ path: place, text: key, at: 'key' }] : [];
+    return [...name, ...textsIn(child, place, withNames)];
+  });
 }

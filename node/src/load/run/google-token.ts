@@ -3,6 +3,7 @@ import { monotonicMs } from '../../lib/clock.ts';
 import { tokenOf, type TokenResult } from '../generator/auth/token-cache.ts';
 import { sequencesOf } from '../plan/flow.ts';
 import type { Plan } from '../plan/plan.ts';
+import { requestOf } from '../plan/kinds/kinds.ts';
 
 /** An audience for which plans may get an identity token, and the only origin to which they may send it. */
 export interface GoogleAudience {
@@ -43,7 +44,10 @@ function refusalOf(audience: string, plan: Plan, allowed: readonly GoogleAudienc
     return `this machine does not give plans an identity token for ${audience} at ${origin}; add ${entry} to PLAN_GOOGLE_AUDIENCES`;
   }
   // One front end serves all of Cloud Run, and chooses the service by this header.
-  const headers = [...plan.headers, ...sequencesOf(plan).flatMap(({ steps }) => steps.flatMap((step) => step.headers))];
+  const headers = [
+    ...plan.headers,
+    ...sequencesOf(plan).flatMap(({ steps }) => steps.flatMap((step) => requestOf(step)?.headers ?? [])),
+  ];
   if (headers.some(({ name }) => name.toLowerCase() === 'host'))
     return 'a plan with an identity token must not set the Host header';
   const isDiverted = plan.resolve !== null || plan.proxy !== undefined;

@@ -1,7 +1,9 @@
-import type { Auth, Extraction, NameValue, Plan, Step } from '../plan/plan.ts';
+import type { Auth, Extraction, NameValue, Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
 import { scanTemplate, variablesOf } from '../plan/template/template.ts';
 import { harmlessName, isCredentialHeader, isCredentialName, SecretMask } from './secret-mask.ts';
+import { bodyOf, requestOf } from '../plan/kinds/kinds.ts';
+import type { BodySpec, RequestSpec } from '../plan/kinds/kind.ts';
 
 interface Variable {
   readonly name: string;
@@ -92,6 +94,7 @@ export class RunSecrets {
   #learnPlan(plan: Plan): void {
     const scenarios = [...plan.scenarios, plan.setup ?? [], plan.teardown ?? []].flat();
     const steps = scenarios.flatMap((scenario) => scenario.steps);
+    const requests = steps.flatMap((step) => requestOf(step) ?? []);
     const placeholders: string[] = [];
     const marked = (template: string): string =>
       scanTemplate(template.slice(0, maxHeldLength))
@@ -103,10 +106,11 @@ export class RunSecrets {
       act(mask);
       for (const value of mask.known) found.add(value);
     };
-    for (const { name, value } of [...plan.headers, ...steps.flatMap(({ headers }) => headers)])
+    for (const { name, value } of [...plan.headers, ...requests.flatMap(({ headers }) => headers)])
       probe((mask) => mask.header(`${name}: ${marked(value)}`));
-    for (const { name, value } of steps.flatMap(fieldsOf)) probe((mask) => mask.value(name, marked(value)));
-    for (const text of new Set(steps.flatMap(textsOf))) probe((mask) => mask.sent(marked(text)));
+    for (const { name, value } of requests.flatMap(fieldsOf)) probe((mask) => mask.value(name, marked(value)));
+    for (const text of new Set([...requests.map(({ path }) => path), ...steps.map(bodyOf).map(textOf)]))
+      probe((mask) => mask.sent(marked(text)));
     for (const { auth } of [plan, ...scenarios]) for (const text of credentialsOf(auth)) found.add(marked(text));
     found.add(/:([^:@/]*)@/.exec(plan.proxy ?? '')?.[1] ?? '');
     for (const value of found) {
@@ -130,15 +134,12 @@ function withinLimit(texts: readonly string[]): readonly string[] {
   return texts.map((text) => text.slice(0, Math.max(256, maxHeldLength / Math.max(1, long))));
 }
 
-const fieldsOf = ({ queryParams, content }: Step): readonly NameValue[] => [
+const fieldsOf = ({ queryParams, content }: RequestSpec): readonly NameValue[] => [
   ...queryParams,
   ...(content?.type === 'form' ? content.fields : content?.type === 'multipart' ? content.parts : []),
 ];
 
-const textsOf = ({ path, body, content }: Step): readonly string[] => [
-  path,
-  content?.type === 'json' ? content.text : (body ?? ''),
-];
+const textOf = ({ body, content }: BodySpec): string => (content?.type === 'json' ? content.text : (body ?? ''));
 
 function credentialsOf(auth: Auth | undefined): readonly string[] {
   if (auth === undefined || auth.type === 'google') return [];

@@ -7,8 +7,6 @@ import { decodeCommand, encodeCommand, initialState } from '../../../../node/src
 import { decodeSnapshot, encodeSnapshot } from '../../../../node/src/cluster/state/snapshot.ts';
 import type { ClusterState } from '../../../../node/src/cluster/state/state.ts';
 import { createReplicatedState } from '../../../../node/src/cluster/replicated-state.ts';
-import { planShape } from '../../../../node/src/load/plan/plan-shape.ts';
-import { newerFields } from '../../../../node/src/load/measure/encoding/newer-fields.ts';
 import { a, agents, planOf, planText, Script } from './reducer/script.ts';
 
 const withNewUuid = planText.replace('/items', '"/items/${newUuid}"');
@@ -50,17 +48,30 @@ describe('formats', () => {
 
   it('are added for every change to the commands: add a row to formats.ts, then update the recorded schema with `vitest --update`', async () => {
     const lines = linesOf(z.toJSONSchema(command, { unrepresentable: 'any' }), 'command');
-    const text = lines.join('\n').replace(/,"since":\d+|"since":\d+,?/g, '');
-    await expect(`${text}\n`).toMatchFileSnapshot(`commands-of-format-${newestFormat}.txt`);
+    await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(`commands-of-format-${newestFormat}.txt`);
   });
 
-  it('are named by every optional key of a plan, and each has a row and a use', () => {
-    const lines = linesOf(z.toJSONSchema(planShape), 'plan');
-    expect(lines.filter((line) => /^\S+\? /.test(line) && !line.includes('"since"'))).toEqual([]);
-    const ofKeys = lines.flatMap((line) => /"since":(\d+)/.exec(line)?.[1] ?? []).map(Number);
-    const ofCommands = laterFormats.filter(({ isUsedBy }) => isUsedBy).map(({ number }) => number);
-    const used = new Set([...ofKeys, ...newerFields.values(), ...ofCommands]);
-    expect(used).toEqual(new Set(laterFormats.map(({ number }) => number)));
+  it('store every kind of step with the keys of a request, as version 0.3.0 does', () => {
+    const steps = `{ websocket: { path: "ws://a.test/live" }, steps: [{ send: { base64: AA== } }, { receive: { until: "true" } }] }`;
+    const given = submission(planText.replace(/- .*\n? *request: .*/, () => `- ${steps}`));
+    const encoded = encodeCommand(given);
+    const request = { method: 'GET', path: 'http://a.test/live', queryParams: [], headers: [], bodyBytes: null };
+    expect(JSON.parse(textOf(encoded))).toMatchObject({
+      format: 22,
+      plan: {
+        scenarios: [
+          {
+            flow: [{ type: 'websocket', step: 0 }],
+            steps: [
+              { ...request, kind: 'websocket', body: null },
+              { ...request, kind: 'send', body: 'AA==', binary: true },
+              { ...request, kind: 'receive', body: null, until: 'true' },
+            ],
+          },
+        ],
+      },
+    });
+    expect(decodeCommand(encoded, 1)).toStrictEqual({ ...given, format: 22 });
   });
 
   it('find the variable wherever a plan may use it', () => {
@@ -205,7 +216,7 @@ describe('thresholds', () => {
 describe('a command', () => {
   it('has the same bytes as in the first release unless it uses a newer format', () => {
     const given = submission(planText);
-    expect(textOf(encodeCommand(given))).toBe(JSON.stringify(given));
+    expect(textOf(encodeCommand(given))).toBe(JSON.stringify(given).replace('"kind":"request",', ''));
   });
 
   it('names the newer format that it uses', () => {

@@ -1,8 +1,10 @@
 import type { Clock } from '../../../../node/src/lib/clock.ts';
 import { TimerHeap } from '../../../../node/src/load/generator/engine/timer-heap.ts';
-import type { Plan, Step } from '../../../../node/src/load/plan/plan.ts';
+import type { Plan } from '../../../../node/src/load/plan/plan.ts';
+import type { RequestStep } from '../../../../node/src/load/plan/kinds/request/step.ts';
 
-export const aStep = (step: Partial<Step> = {}): Step => ({
+export const aStep = (step: Partial<RequestStep> = {}): RequestStep => ({
+  kind: 'request',
   name: 'step',
   method: 'GET',
   path: '/',

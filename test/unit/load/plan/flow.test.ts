@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
 import { toLiteralFields } from '../../../../node/src/load/plan/template/literal-text.ts';
-import { formatOfPlan, planShape } from '../../../../node/src/load/plan/plan-shape.ts';
+import { planShape } from '../../../../node/src/load/plan/plan-shape.ts';
+import { formatOfPlan } from '../../../../node/src/cluster/state/plan-formats.ts';
 import { secretsIn } from '../../../../node/src/load/plan/secrets.ts';
 import { templateExpressions } from '../../../../node/src/load/plan/template/used-variables.ts';
 import { changed, minimal, planOf, problemsOf } from './a-plan.ts';
+import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/stored-plan.ts';
 
 const get = 'request: { method: GET, path: / }';
 const using = (text: string): string => `{ request: { method: GET, path: '/${text}' } }`;
@@ -53,8 +55,8 @@ describe('a plan with flow', () => {
   const [scenario] = plan.scenarios;
 
   it('has a row for each step that sends or receives, and a tree that points to them', () => {
-    expect(scenario!.steps.map(({ name, kind, timeoutMs }) => `${name} ${kind ?? '-'} ${timeoutMs!}`)).toEqual([
-      ...['poll - 5000', 'Step 2 - 5000', 'Step 3 - 5000'],
+    expect(scenario!.steps.map(({ name, kind, timeoutMs }) => `${name} ${kind} ${timeoutMs!}`)).toEqual([
+      ...['poll request 5000', 'Step 2 request 5000', 'Step 3 request 5000'],
       ...['Step 4 websocket 5000', 'Step 5 send 5000', 'Step 6 receive 5000'],
     ]);
     expect(scenario!.groups!.map(({ name }) => name)).toEqual(['poll (total)', 'both', 'Parallel 1']);
@@ -70,13 +72,13 @@ describe('a plan with flow', () => {
         ],
         else: [{ type: 'forEach', max: 100, steps: [step(2)] }],
       },
-      { type: 'websocket', step: 3, steps: [step(4), step(5)] },
+      { type: 'scope', step: 3, steps: [step(4), step(5)] },
     ]);
   });
 
   it('fits the log without its thresholds for a baseline, and names the secrets of all its expressions', () => {
     const { baselineThresholds, ...logged } = plan;
-    expect(planShape.parse(logged)).toEqual(logged);
+    expect(fromStoredPlan(planShape.parse(toStoredPlan(logged)))).toStrictEqual(logged);
     expect(baselineThresholds).toMatchObject([{ position: 0, baseline: { factor: 1.1, offset: 0 } }]);
     expect(plan).toMatchObject({ load: { iterations: 2 }, httpVersion: '2', thresholds: [{ limit: 5000 }] });
     expect(secretsIn(plan).toSorted()).toEqual(['env.A', 'env.C', 'secret.b-c']);

@@ -5,6 +5,7 @@ import { stringify } from 'yaml';
 import { planShape } from '../../../../node/src/load/plan/plan-shape.ts';
 import { jsonSchema, type JsonSchema } from '../../../../node/src/load/plan/schema/json-schema.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
+import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/stored-plan.ts';
 
 const checkout = readFileSync(new URL('../../../../examples/checkout.yaml', import.meta.url), 'utf8');
 
@@ -12,7 +13,7 @@ function checkPlaces(text: string): void {
   const result = parsePlan(text);
   // An accepted plan goes through the replicated log, so it must have the shape that every node expects there.
   if (result.ok) {
-    expect(planShape.parse(JSON.parse(JSON.stringify(result.plan)))).toEqual(result.plan);
+    expect(fromStoredPlan(planShape.parse(JSON.parse(JSON.stringify(toStoredPlan(result.plan)))))).toEqual(result.plan);
     return;
   }
   // A text without line feeds has the line ends of old spreadsheets.

@@ -23,6 +23,7 @@ describe('a valid plan', () => {
           steps: [
             {
               name: 'Step 1',
+              kind: 'request',
               method: 'GET',
               path: '/',
               queryParams: [],
@@ -139,6 +140,6 @@ scenarios:
       'path: /}',
       'path: /, headers: &h {A: b}}\n      - request: {method: GET, path: /x, headers: *h}',
     );
-    expect(planOf(text).scenarios[0]!.steps[1]!.headers).toEqual([{ name: 'A', value: 'b' }]);
+    expect(planOf(text).scenarios[0]!.steps[1]).toHaveProperty('headers', [{ name: 'A', value: 'b' }]);
   });
 });

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
-import { formatOfPlan } from '../../../../node/src/load/plan/plan-shape.ts';
+import { formatOfPlan } from '../../../../node/src/cluster/state/plan-formats.ts';
 import { describeThreshold, type Threshold } from '../../../../node/src/load/plan/thresholds.ts';
+import { aPlan } from '../generator/fixtures.ts';
 
 const planWith = (threshold: string): string => `version: "1.0"
 config: { baseUrl: http://127.0.0.1:8080, duration: 10m }
@@ -82,7 +83,7 @@ describe('a threshold', () => {
     ['{ metric: requests, outcome: succeeded, expect: share > 99% }', 18],
     ['{ metric: tls, expect: p95 < 1s }', 18],
   ])('needs the format of the nodes that can judge it: %s', (written, format) => {
-    expect(formatOfPlan({ thresholds: [thresholdOf(written)] })).toBe(format);
+    expect(formatOfPlan({ ...aPlan(), thresholds: [thresholdOf(written)] })).toBe(format);
   });
 
   it.each([

@@ -4,13 +4,13 @@ import { isSecretName, parseTemplate, variablesOf, type Template } from '../../p
 import type { Authorizer, Credentials } from '../scenario/compile.ts';
 import type { Variables } from '../scenario/values/variables.ts';
 import type { TokenCache, TokenRequest, TokenResult } from './token-cache.ts';
+import { requestOf } from '../../plan/kinds/kinds.ts';
+import { headerNamesOf } from '../protocols/request/request-headers.ts';
 
 /** Returns what gives a step its Authorization header, or null if the step gets none from `auth`. */
 export function compileAuth(plan: Plan, scenario: Scenario, step: Step, tokens: TokenCache): Authorizer | null {
   const auth = scenario.auth ?? plan.auth;
-  if (auth === undefined || step.kind === 'send' || step.kind === 'receive') return null;
-  const ownHeaders = [...step.headers.map(({ name }) => name.toLowerCase()), ...(step.withoutHeaders ?? [])];
-  if (ownHeaders.includes('authorization')) return null;
+  if (auth === undefined || requestOf(step) === null || headerNamesOf(step).has('authorization')) return null;
   const template = new AuthTemplate(auth);
   // Before the login there is no token to send.
   const unset = variablesUnsetAt(plan, step);

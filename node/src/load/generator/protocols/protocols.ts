@@ -14,8 +14,8 @@ export type ProtocolModules = ReadonlyMap<string, ProtocolModule>;
 
 const loadWebSocket = (): Promise<ProtocolModule> => import('./websocket/websocket-protocol.ts');
 
-/** Each further kind of step has a row here. Kinds with the same module share one protocol. */
-const loaders: Readonly<Record<string, () => Promise<ProtocolModule>>> = {
+/** Kinds with the same module share one protocol. */
+const loaders: Readonly<Record<Exclude<Step['kind'], 'request'>, () => Promise<ProtocolModule>>> = {
   grpc: () => import('./grpc/grpc-protocol.ts'),
   websocket: loadWebSocket,
   send: loadWebSocket,
@@ -24,7 +24,7 @@ const loaders: Readonly<Record<string, () => Promise<ProtocolModule>>> = {
 
 /** Loads the code that the steps of a plan need, and no other. */
 export async function loadProtocols({ scenarios }: Plan): Promise<ProtocolModules> {
-  const kinds = new Set<string | undefined>(scenarios.flatMap(({ steps }) => steps.map(({ kind }: Step) => kind)));
+  const kinds = new Set<string>(scenarios.flatMap(({ steps }) => steps.map(({ kind }) => kind)));
   const modules = new Map<string, ProtocolModule>();
   for (const [kind, load] of Object.entries(loaders)) if (kinds.has(kind)) modules.set(kind, await load());
   return modules;

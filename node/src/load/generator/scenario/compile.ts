@@ -16,6 +16,8 @@ import type { Protocols, StartStep } from './step-protocol.ts';
 import { ResponseChecker } from './response/response-checker.ts';
 import type { StepCache } from './user-state.ts';
 import type { Variables } from './values/variables.ts';
+import { kindOf } from '../../plan/kinds/kinds.ts';
+import type { StatusCodes } from '../../plan/error-categories.ts';
 
 /** The value of an Authorization header, or why there is none. */
 export type Credentials = string | { readonly category: ErrorCategory; readonly reason: string };
@@ -49,6 +51,7 @@ export interface CompiledStep {
   readonly start: StartStep;
   readonly checker: ResponseChecker;
   readonly extractor: Extractor;
+  readonly statuses: StatusCodes | null;
   readonly thinkTime: Step['thinkTime'];
   /** Null if the step is always sent. */
   readonly cache: StepCache | null;
@@ -149,7 +152,7 @@ class FlowCompiler {
     switch (node.type) {
       case 'step':
         return this.#step(node.step, null, null);
-      case 'websocket':
+      case 'scope':
         return this.#step(node.step, null, node.steps);
       case 'pause':
         return { type: 'pause', thinkTime: node };
@@ -191,13 +194,14 @@ class FlowCompiler {
   #step(row: number, repeat: Repeat | null, inner: readonly FlowNode[] | null): CompiledStep {
     const step = this.#scenario.steps[row]!;
     this.#nextRow = row + 1;
-    const protocol = this.#protocols[step.kind ?? 'request'];
+    const protocol = this.#protocols[step.kind];
     invariant(protocol !== undefined, `the protocol of step "${step.name}" has not been loaded`);
     const checker = new ResponseChecker(step);
     const extractor = this.#options.extractorOf?.(step) ?? new Extractor(step.extract);
     const timeoutMs = step.timeoutMs ?? this.#plan.timeoutMs;
-    // A message belongs to its socket, which a second attempt would not bring back.
-    const retry = step.kind === 'send' || step.kind === 'receive' ? undefined : this.#scenario.retry;
+    const { statuses } = kindOf(step);
+    // A message is not retried, because a second attempt would not bring its socket back.
+    const retry = statuses === null ? undefined : this.#scenario.retry;
     const readers = [checker, extractor, ...(repeat?.until ? [repeat.until] : [])];
     const needs = {
       timeoutMs,
@@ -210,6 +214,7 @@ class FlowCompiler {
       start: protocol.compile(step, checker, extractor, needs),
       checker,
       extractor,
+      statuses,
       thinkTime: step.thinkTime,
       cache: step.cacheMs === undefined ? null : { ttlMs: step.cacheMs, names: step.extract.map(({ name }) => name) },
       authorizer: this.#options.authOf?.(this.#scenario, step) ?? null,

@@ -10,7 +10,7 @@ import type { RequestChain } from './response/response-view.ts';
 import type { UserState } from './user-state.ts';
 import type { Variables } from './values/variables.ts';
 
-/** What a step keeps open for its inner steps, such as a WebSocket. */
+/** What a step keeps open for its inner steps, such as a socket. */
 export interface Scope {
   /** How it has broken, if no inner step has failed for that. The step that opened it then fails after them. */
   readonly unreportedFailure: { readonly category: ErrorCategory; readonly reason: string } | null;

@@ -2,7 +2,7 @@ import { buildLoad } from './build-load.ts';
 import type { PlanData } from '../files/read-plan-data.ts';
 import { dataOf } from '../files/read-tables.ts';
 import { buildSteps } from './build-flow.ts';
-import { jsonOf, pairs, textOf } from '../kinds/request/build.ts';
+import { jsonOf, pairs, textOf } from './values.ts';
 import { defaultGracefulStopMs } from '../graceful-stop.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import type { Path } from '../problems.ts';

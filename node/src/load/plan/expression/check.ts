@@ -5,7 +5,7 @@ import { compileRegex } from '../values/regex.ts';
 import { planLimits } from '../limits.ts';
 import { isSecretName } from '../template/template.ts';
 import { clip, clipWord } from '../values/units.ts';
-import type { Binding } from '../template/used-variables.ts';
+import type { Binding } from '../kinds/kind.ts';
 import { fakeKinds } from './fake.ts';
 import { extensions } from './functions.ts';
 import { methodNames } from './overloads.ts';

@@ -1,5 +1,5 @@
 import type { ASTNode } from '@marcbachmann/cel-js';
-import type { Binding } from '../template/used-variables.ts';
+import type { Binding } from '../kinds/kind.ts';
 import { ExpressionFailure, spend } from './budget.ts';
 import { current, loadFaker, type Surroundings } from './functions.ts';
 import { noOverload } from './operators.ts';

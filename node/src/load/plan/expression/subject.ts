@@ -1,4 +1,4 @@
-import type { Binding } from '../template/used-variables.ts';
+import type { Binding } from '../kinds/kind.ts';
 import { ExpressionFailure } from './budget.ts';
 import { double, fromJson } from './types.ts';
 

@@ -6,8 +6,8 @@ import { withoutStrayOpenings } from '../template/literal-text.ts';
 import { fieldOf, type Finding, type Path } from '../problems.ts';
 import { planLimits } from '../limits.ts';
 import { allRawSteps, isRow, rawSequences, reportedNames, withInnerSteps, type RawStep } from '../raw-steps.ts';
-import { at, entriesAt, listAt } from '../raw-values.ts';
-import { headerFindings, requestFindings, textsIn, type PlacedTemplate } from '../kinds/request/rules.ts';
+import { at, entriesAt, listAt, textsIn, type PlacedTemplate } from '../raw-values.ts';
+import { headerFindings } from '../kinds/request/rules.ts';
 import { variableNameProblem } from '../schema/response.ts';
 import { keyFindings, mostSteps } from './step-keys.ts';
 import { variableFindings } from './step-variables.ts';
@@ -24,11 +24,12 @@ export function ruleFindings(root: unknown, data: PlanTables): readonly Finding[
   const steps = allRawSteps(root);
   const generalHeaders = generalHeaderNames(config);
   const hasAuth = [config, ...scenarios].some((each) => at(each, 'auth') !== undefined);
+  const addedHeaders = hasAuth ? [...generalHeaders, 'authorization'] : generalHeaders;
   const findings = [
     ...duplicateNames(scenarios, ['scenarios']),
     ...regexFindings(steps),
-    ...rawSequences(root).flatMap(sequenceFindings),
-    ...steps.flatMap((step) => stepFindings(step, hasAuth ? [...generalHeaders, 'authorization'] : generalHeaders)),
+    ...rawSequences(root).flatMap((each) => sequenceFindings(each, addedHeaders)),
+    ...steps.flatMap(stepFindings),
     ...headerFindings(entriesAt(config, 'customHeaders'), ['config', 'customHeaders']),
     ...authFindings(config, ['config'], generalHeaders),
     ...scenarios.flatMap((scenario, index) => authFindings(scenario, ['scenarios', index], generalHeaders)),
@@ -46,10 +47,10 @@ export function ruleFindings(root: unknown, data: PlanTables): readonly Finding[
 }
 
 /** Checks the steps of a scenario, the setup or the teardown as a whole. */
-function sequenceFindings(steps: readonly RawStep[]): readonly Finding[] {
+function sequenceFindings(steps: readonly RawStep[], generalHeaders: readonly string[]): readonly Finding[] {
   const path = steps[0]?.path.slice(0, -1);
   if (path === undefined) return [];
-  const ofKeys = keyFindings(steps);
+  const ofKeys = keyFindings(steps, generalHeaders);
   const findings = [...ofKeys, ...duplicateStepNames(steps)];
   const rows = withInnerSteps(steps).filter(({ step }) => isRow(step));
   const add = (message: string): number => findings.push({ path, at: 'key', message });
@@ -70,10 +71,8 @@ function sequenceFindings(steps: readonly RawStep[]): readonly Finding[] {
   return findings;
 }
 
-function stepFindings({ step, path }: RawStep, generalHeaders: readonly string[]): readonly Finding[] {
+function stepFindings({ step, path }: RawStep): readonly Finding[] {
   return [
-    ...['request', 'websocket'].flatMap((key) => requestFindings(at(step, key), [...path, key], generalHeaders)),
-    ...headerFindings(entriesAt(at(step, 'grpc'), 'metadata'), [...path, 'grpc', 'metadata']),
     ...thinkTimeFindings(at(step, 'thinkTime'), [...path, 'thinkTime']),
     ...contradictions(step, path),
     ...duplicateNames(listAt(step, 'extract'), [...path, 'extract']),

@@ -1,18 +1,15 @@
 import { planLimits } from '../limits.ts';
 import type { Finding } from '../problems.ts';
-import { rowKeys, stepsAt, type RawStep } from '../raw-steps.ts';
+import { syntaxes } from '../kinds/syntaxes.ts';
+import type { ScopePosition } from '../kinds/syntax.ts';
+import { atKey, kindsIn, opensScope, stepsAt, type RawStep } from '../raw-steps.ts';
 import { at, entriesAt, listAt } from '../raw-values.ts';
 import { variableNameProblem } from '../schema/response.ts';
-import { isGrpcStatus, parseExpectedStatus } from '../values/statuses.ts';
+import { parseExpectedStatus } from '../values/statuses.ts';
 
-const receiving = ['extract', 'assertions', 'timeout', 'onFailure'];
-/** What a step can do, and the keys that go with it. */
+/** Each thing that a step can do, with the keys that go with it. */
 const keysOfAction: Readonly<Record<string, readonly string[]>> = {
-  request: [...receiving, 'stream', 'followRedirects', 'cache'],
-  grpc: [...receiving, 'cache'],
-  websocket: ['extract', 'assertions', 'timeout', 'steps'],
-  send: ['onFailure'],
-  receive: receiving,
+  ...Object.fromEntries(Object.entries(syntaxes).map(([kind, { otherKeys }]) => [kind, otherKeys])),
   set: [],
   parallel: [],
   steps: [],
@@ -20,38 +17,29 @@ const keysOfAction: Readonly<Record<string, readonly string[]>> = {
 const actions = Object.keys(keysOfAction);
 const dependentKeys = [...new Set(Object.values(keysOfAction).flat())].filter((key) => key !== 'steps');
 
-/** What surrounds a step. */
-interface Surroundings {
-  readonly depth: number;
-  /** `parallel` means that the steps are branches of a parallel block within the socket. */
-  readonly socket: 'none' | 'open' | 'parallel';
-}
-
-/** Finds keys of steps that do not go together or do not belong where they are, and flows beyond the limits. */
+/**
+ * Finds keys of steps that do not go together or do not belong where they are, and steps that are nested too deeply.
+ * `generalHeaders` are the names of the headers that `config` adds to each request, in lower case.
+ */
 export function keyFindings(
   steps: readonly RawStep[],
-  around: Surroundings = { depth: 1, socket: 'none' },
+  generalHeaders: readonly string[],
+  depth = 1,
+  position: ScopePosition = 'outside',
 ): readonly Finding[] {
   return steps.flatMap((raw) => {
     const { step, path } = raw;
     if (typeof step !== 'object' || step === null || Array.isArray(step)) return [];
     const inner = ['parallel', 'steps', 'else'].flatMap((key): readonly Finding[] => {
       if (at(step, key) === undefined) return [];
-      if (around.depth === planLimits.flowDepth)
-        return [
-          {
-            path: [...path, key],
-            at: 'key',
-            message: `steps are nested more than ${planLimits.flowDepth} levels deep; join conditions with &&, or split the scenario`,
-          },
-        ];
-      const opens = key === 'steps' && at(step, 'websocket') !== undefined;
-      const socket = opens ? 'open' : key === 'parallel' && around.socket === 'open' ? 'parallel' : around.socket;
-      return keyFindings(stepsAt(step, key, path), { depth: around.depth + 1, socket });
+      if (depth === planLimits.flowDepth) return [atKey(raw, key, nestedTooDeeply)];
+      const isBranch = key === 'parallel' && position === 'inside';
+      const innerPosition = key === 'steps' && opensScope(step) ? 'inside' : isBranch ? 'parallel' : position;
+      return keyFindings(stepsAt(step, key, path), generalHeaders, depth + 1, innerPosition);
     });
     return [
       ...actionFindings(raw),
-      ...socketFindings(raw, around),
+      ...kindsIn(step).flatMap((kind) => syntaxes[kind].findings(raw, position, generalHeaders)),
       ...controlFindings(raw),
       ...statusFindings(raw),
       ...inner,
@@ -59,11 +47,8 @@ export function keyFindings(
   });
 }
 
-const atKey = ({ path }: RawStep, keys: string | readonly string[], message: string): Finding => ({
-  path: [...path, keys].flat(),
-  at: 'key',
-  message,
-});
+const nestedTooDeeply = `steps are nested more than ${planLimits.flowDepth} levels deep; join conditions with &&, or split the scenario`;
+
 const missing = ({ path }: RawStep, keys: string | readonly string[], message: string): Finding => ({
   path: [...path, keys].flat(),
   at: 'parent',
@@ -89,7 +74,7 @@ function actionFindings(raw: RawStep): readonly Finding[] {
     ...dependentKeys
       .filter((key) => has(key) && !allowed.includes(key))
       .map((key) => {
-        const fitting = rowKeys.filter((each) => keysOfAction[each]!.includes(key));
+        const fitting = actions.filter((each) => keysOfAction[each]!.includes(key));
         return atKey(raw, key, `has no effect beside "${action}"; move it to a step with ${fitting.join(' or ')}`);
       }),
   ];
@@ -100,31 +85,6 @@ function actionFindings(raw: RawStep): readonly Finding[] {
     const problem = variableNameProblem(name);
     if (problem !== null) findings.push(atKey(raw, ['set', name], problem));
   }
-  return findings;
-}
-
-function socketFindings(raw: RawStep, { socket }: Surroundings): readonly Finding[] {
-  const findings: Finding[] = [];
-  if (at(raw.step, 'websocket') !== undefined && socket !== 'none')
-    findings.push(
-      atKey(
-        raw,
-        'websocket',
-        'is inside another WebSocket; open them one after the other, or in the branches of "parallel"',
-      ),
-    );
-  for (const key of ['send', 'receive']) {
-    if (at(raw.step, key) === undefined || socket === 'open') continue;
-    const message =
-      socket === 'none'
-        ? 'needs an open WebSocket; put it into the "steps" of a step with "websocket"'
-        : 'cannot run in "parallel", because the messages of a WebSocket have one order; move it out';
-    findings.push(atKey(raw, key, message));
-  }
-  const send = at(raw.step, 'send');
-  const given = ['text', 'json', 'base64', 'file'].filter((key) => at(send, key) !== undefined);
-  if (typeof send === 'object' && send !== null && given.length !== 1)
-    findings.push(atKey(raw, 'send', 'needs exactly one of text, json, base64 and file'));
   return findings;
 }
 
@@ -156,24 +116,11 @@ function controlFindings(raw: RawStep): readonly Finding[] {
 
 /** Finds expected statuses that the protocol of the step does not have. */
 function statusFindings({ step, path }: RawStep): readonly Finding[] {
-  const isGrpc = at(step, 'grpc') !== undefined;
+  const [kind = 'request'] = kindsIn(step);
   return listAt(step, 'assertions').flatMap((assertion, index): readonly Finding[] => {
-    const type = at(assertion, 'type');
-    const place = [...path, 'assertions', index];
-    if (at(step, 'receive') !== undefined && (type === 'statusCode' || type === 'headerExists'))
-      return [
-        {
-          path: place,
-          message:
-            'cannot be judged, because a message has no status and no headers; move it to the step with "websocket"',
-        },
-      ];
-    const expected = type === 'statusCode' ? parseExpectedStatus(at(assertion, 'expected')) : null;
-    if (expected?.ok !== true || isGrpcStatus(expected.value) === isGrpc) return [];
-    const message = isGrpc
-      ? 'is a status of HTTP; for gRPC, write a name such as OK or NOT_FOUND'
-      : 'is a status of gRPC; write a number such as 200';
-    return [{ path: [...place, 'expected'], message }];
+    const expected = at(assertion, 'type') === 'statusCode' ? parseExpectedStatus(at(assertion, 'expected')) : null;
+    const message = expected?.ok === true ? syntaxes[kind].statusProblem(expected.value) : null;
+    return message === null ? [] : [{ path: [...path, 'assertions', index, 'expected'], message }];
   });
 }
 

@@ -5,7 +5,7 @@ import { planLimits } from '../limits.ts';
 import { keepOnlyLikelyVariables } from '../template/literal-text.ts';
 import type { Finding, Path } from '../problems.ts';
 import { scanRegexTemplate, isExpression, isSecretName, placeholdersOf, scanTemplate } from '../template/template.ts';
-import type { PlacedTemplate } from '../kinds/request/rules.ts';
+import type { PlacedTemplate } from '../raw-values.ts';
 import { clip } from '../values/units.ts';
 
 /** The variables at some place of the plan. */

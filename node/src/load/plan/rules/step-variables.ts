@@ -3,11 +3,12 @@ import { TableRows } from '../files/table.ts';
 import type { LenientSyntax } from '../template/literal-text.ts';
 import type { DataTable } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
-import { isRow, stepsAt, withInnerSteps, type RawStep } from '../raw-steps.ts';
-import { at, entriesAt, listAt } from '../raw-values.ts';
-import { requestTemplates, textsIn, type PlacedTemplate } from '../kinds/request/rules.ts';
+import { isRow, stepsAt, withInnerSteps, type RawStep, isSingleRow, kindsIn } from '../raw-steps.ts';
+import { at, entriesAt, listAt, textsIn, type PlacedTemplate } from '../raw-values.ts';
 import { builtinVariables } from '../template/template.ts';
 import { TemplateChecker, type Scope } from './step-templates.ts';
+import { syntaxes } from '../kinds/syntaxes.ts';
+import { stepKinds } from '../kinds/kinds.ts';
 
 /** A place that gives a variable a value. */
 interface Setter {
@@ -157,12 +158,11 @@ function checkLoop(raw: RawStep, scope: Scope, checker: TemplateChecker): void {
 function checkUntil({ step, path }: RawStep, scope: Scope, checker: TemplateChecker): void {
   const until = at(at(step, 'repeat'), 'until');
   if (until === undefined) return;
-  const isRepeatedStep = isRow(step) && at(step, 'websocket') === undefined;
   const afterRound = branchOf(scope);
   for (const name of extractedBy(step)) afterRound.known.add(name);
   checkBare(until, [...path, 'repeat', 'until'], afterRound, checker, {
     result: 'bool',
-    binding: isRepeatedStep ? 'response' : undefined,
+    binding: isSingleRow(step) ? 'response' : undefined,
   });
 }
 
@@ -178,13 +178,10 @@ function checkAction(raw: RawStep, scope: Scope, checker: TemplateChecker): void
     scope.known.add(name);
   }
   for (const template of templatesOf(raw)) checker.template(template, scope);
-  for (const [key, binding] of [
-    ['stream', 'event'],
-    ['receive', 'message'],
-    ['grpc', 'message'],
-  ] as const)
+  const kinds = kindsIn(step);
+  for (const [key, binding] of kinds.flatMap((kind) => (syntaxes[kind].until ? [syntaxes[kind].until] : [])))
     checkBare(at(at(step, key), 'until'), [...path, key, 'until'], scope, checker, { result: 'bool', binding });
-  const binding = at(step, 'receive') === undefined ? 'response' : 'message';
+  const { binding } = stepKinds[kinds[0] ?? 'request'];
   listAt(step, 'assertions').forEach((each, index) =>
     checkBare(at(each, 'expect'), [...path, 'assertions', index, 'expect'], scope, checker, {
       result: 'bool',
@@ -245,14 +242,5 @@ function templatesOf({ step, path }: RawStep): readonly PlacedTemplate[] {
       ),
     ),
   );
-  const below = (key: string, fields: readonly string[]): readonly PlacedTemplate[] =>
-    fields.flatMap((field) =>
-      textsIn(at(at(step, key), field), [...path, key, field], field === 'json' || field === 'message'),
-    );
-  return [
-    ...['request', 'websocket'].flatMap((key) => requestTemplates(at(step, key), [...path, key])),
-    ...below('send', ['text', 'json', 'base64']),
-    ...below('grpc', ['url', 'message', 'metadata']),
-    ...ofResponse,
-  ];
+  return [...kindsIn(step).flatMap((kind) => syntaxes[kind].templates(at(step, kind), [...path, kind])), ...ofResponse];
 }

@@ -1,8 +1,7 @@
 import * as z from 'zod';
 import { planLimits } from '../limits.ts';
 import { checkedText, duration, expression, jsonValue, wholeNumber } from './fields.ts';
-import { grpcSchema, receiveSchema, sendSchema, streamSchema, websocketSchema } from './protocols.ts';
-import { requestSchema } from '../kinds/request/schema.ts';
+import { kindKeys } from '../kinds/syntaxes.ts';
 import { assertionSchema, extractionSchema, variableNameProblem } from './response.ts';
 
 const thinkTimeBounds = { minMs: 0, maxMs: planLimits.thinkTimeMs };
@@ -60,15 +59,7 @@ const ownKeys = z.strictObject({
       mask: 'prose',
     })
     .optional(),
-  request: requestSchema.optional(),
-  stream: streamSchema.optional(),
-  grpc: grpcSchema.optional(),
-  websocket: websocketSchema.optional(),
-  send: sendSchema.optional(),
-  receive: receiveSchema
-    .nullable()
-    .meta({ ...receiveSchema.meta() })
-    .optional(),
+  ...kindKeys,
   set: z
     .record(z.string(), jsonValue('The value.'))
     .meta({

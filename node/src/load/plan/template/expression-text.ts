@@ -9,8 +9,8 @@ export const celString =
 /** Matches the start of a loop such as `.map(item,`, and captures its variable. */
 export const celLoop = /\.\s*(?:all|exists|exists_one|filter|map)\s*\(\s*([A-Za-z_]\w*)\s*,/;
 
-/** The functions that came after version 0.3.0. They need format 23, and stay text in lenient fields (literal-text.ts). */
-export const newerFunctionNames: readonly string[] = ['base64Url'];
+/** Calls of these functions stay text in lenient fields (literal-text.ts), because version 0.3.0 sent them as text. */
+export const strictOnlyFunctions: readonly string[] = ['base64Url'];
 
 /** The functions of tutti and of CEL that are called without a receiver. */
 export const functionNames: readonly string[] = [
@@ -18,7 +18,7 @@ export const functionNames: readonly string[] = [
     ' ',
   ),
   ...'has size int uint double string bool bytes timestamp duration type dyn'.split(' '),
-  ...newerFunctionNames,
+  ...strictOnlyFunctions,
 ];
 
 const bracesAndStrings = new RegExp(`${celString.source}|[{}]`, 'g');

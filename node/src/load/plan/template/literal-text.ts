@@ -1,5 +1,5 @@
 import { editDistance } from '../../../lib/text/nearest.ts';
-import { closingBrace, functionNames, namesIn, newerFunctionNames } from './expression-text.ts';
+import { closingBrace, functionNames, namesIn, strictOnlyFunctions } from './expression-text.ts';
 import { sequencesOf, sharedVariables, variablesSetIn } from '../flow.ts';
 import { planLimits } from '../limits.ts';
 import type { Assertion, Extraction, Plan, Scenario, Step } from '../plan.ts';
@@ -23,7 +23,8 @@ interface Opening {
   readonly isCall: (isVariable: (name: string) => boolean) => boolean;
 }
 
-const isLenientFunction = (name: string): boolean => functionNames.includes(name) && !newerFunctionNames.includes(name);
+const isLenientFunction = (name: string): boolean =>
+  functionNames.includes(name) && !strictOnlyFunctions.includes(name);
 
 function openingAt(text: string, open: number, following: string, brace: string | undefined): Opening {
   const isCall: Opening['isCall'] = (isVariable) => {
@@ -101,7 +102,7 @@ export function withLiteralText(plan: Plan): Plan {
 }
 
 function literalWarning(where: string, name: string | null): string {
-  const newer = newerFunctionNames.find((each) => name?.includes(`${each}(`));
+  const newer = strictOnlyFunctions.find((each) => name?.includes(`${each}(`));
   if (newer !== undefined)
     return `${where} calls ${newer}, which is not available there, so it stays text; compute the value in a step with "set" and use its variable, or write $\${ for the text`;
   // Anything but a name may be part of a secret.
@@ -113,7 +114,7 @@ function literalWarning(where: string, name: string | null): string {
 }
 
 /** Returns whether a lenient field has a variable or an escape, which version 0.1.0 would both take literally. */
-export function hasNewerTemplates(plan: Plan): boolean {
+export function hasTemplatesInLenientFields(plan: Plan): boolean {
   return someLenientField(plan, (text, { syntax, isVariable }) => {
     const hasEscape = syntax !== 'jsonPath' && unescape(text, syntax) !== text;
     return hasEscape || hasOpening(text, syntax, ({ name }) => name !== null && isVariable(name));
@@ -121,11 +122,11 @@ export function hasNewerTemplates(plan: Plan): boolean {
 }
 
 /**
- * Converts a plan from a log entry or snapshot of a format without these templates (cluster/state/formats.ts), so that
- * its text keeps its meaning. Returns null if there is nothing to convert.
+ * Converts a plan whose lenient fields are plain text, as in version 0.1.0, so that the text keeps its meaning. Returns
+ * null if there is nothing to convert.
  */
 export function fromLiteralFields(plan: Plan): Plan | null {
-  // A plan with nothing but `$${` may be one of the second release, which did not raise the format for that.
+  // A plan with nothing but `$${` may come from version 0.2.0, where that already was an escape.
   if (!someLenientField(plan, (text, { syntax }) => hasOpening(text, syntax, () => true))) return null;
   return mapLenientFields(plan, (text, { syntax }) =>
     text.replace(syntax === 'regex' ? /\\[^]|\$\{/g : /\$\{/g, (found) => (found === '${' ? escapes[syntax] : found)),

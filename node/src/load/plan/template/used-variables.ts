@@ -1,21 +1,16 @@
-import { namesIn, newerFunctionNames, responseFieldsIn } from './expression-text.ts';
+import { namesIn, responseFieldsIn } from './expression-text.ts';
 import { isRepeatedStep, nodesOf, sequencesOf } from '../flow.ts';
 import { withLiteralText } from './literal-text.ts';
 import type { Assertion, Auth, Extraction, FlowNode, Plan, RequestContent, Step } from '../plan.ts';
 import {
-  scanRegexTemplate,
   isExpression,
   placeholdersOf,
+  scanRegexTemplate,
   scanTemplate,
   variablesOf,
   type Template,
 } from './template.ts';
-
-/** The name under which a condition sees what a step has received. */
-export type Binding = 'response' | 'event' | 'message';
-
-/** Returns the name under which the assertions of a step, and the `until` of its `repeat`, see what it has received. */
-export const bindingOf = ({ kind }: Pick<Step, 'kind'>): Binding => (kind === 'receive' ? 'message' : 'response');
+import { bodyOf, kindOf, requestOf } from '../kinds/kinds.ts';
 
 /** Lists the variables that the plan uses anywhere, each once. */
 export function variablesIn(plan: Plan): ReadonlySet<string> {
@@ -30,20 +25,17 @@ export function templateExpressions(plan: Plan): readonly string[] {
   return listed(plan).length === 0 ? [] : listed(withLiteralText(plan));
 }
 
-const firstResponseFields: readonly string[] = ['status', 'headers', 'body', 'json', 'timeMs'];
+/** Lists the functions that the expressions of a plan call. */
+export const functionsCalledIn = (plan: Plan): readonly string[] =>
+  [...bareExpressions(plan), ...templateExpressions(plan)].flatMap((text) => namesIn(text).calls);
 
-/** Returns whether an expression of the plan uses a function or a field of `response` that version 0.3.0 lacks. */
-export function hasNewerExpressions(plan: Plan): boolean {
-  const calls = [...bareExpressions(plan), ...templateExpressions(plan)].flatMap((text) => namesIn(text).calls);
-  // Anywhere else, `response` is a variable like any other.
+/** Lists the fields of `response` that the conditions of a plan read. Elsewhere, `response` is an ordinary variable. */
+export function responseFieldsReadIn(plan: Plan): readonly string[] {
   const conditions = sequencesOf(plan).flatMap(({ steps, flow = [] }) => [
-    ...steps.filter((step) => bindingOf(step) === 'response').flatMap(expectationsOf),
+    ...steps.filter((step) => kindOf(step).binding === 'response').flatMap(expectationsOf),
     ...nodesOf(flow).flatMap((node) => (node.type === 'repeat' && isRepeatedStep(node) ? (node.until ?? []) : [])),
   ]);
-  return (
-    calls.some((name) => newerFunctionNames.includes(name)) ||
-    conditions.flatMap(responseFieldsIn).some((field) => !firstResponseFields.includes(field))
-  );
+  return conditions.flatMap(responseFieldsIn);
 }
 
 const expectationsOf = ({ assertions }: Step): readonly string[] =>
@@ -52,7 +44,7 @@ const expectationsOf = ({ assertions }: Step): readonly string[] =>
 /** Lists the expressions that need no `${}`. */
 function bareExpressions(plan: Plan): readonly string[] {
   return sequencesOf(plan).flatMap(({ steps, flow = [] }) => [
-    ...steps.flatMap((step) => [step.until ?? '', ...expectationsOf(step)]),
+    ...steps.flatMap((step) => ['until' in step ? step.until : '', ...expectationsOf(step)]),
     ...nodesOf(flow).map(expressionOf),
   ]);
 }
@@ -66,7 +58,7 @@ function expressionOf(node: FlowNode): string {
 function templatesIn(plan: Plan): readonly Template[] {
   const ofSequences = sequencesOf(plan).flatMap(({ steps, flow = [], auth }) => [
     ...steps.flatMap((step) => [
-      ...requestTemplates(step),
+      ...sentTemplates(step),
       ...step.extract.flatMap((each) => [...extractionTemplates(each), ...jsonTexts(each.default ?? '').map(partsOf)]),
       ...step.assertions.flatMap(assertionTemplates),
     ]),
@@ -93,7 +85,9 @@ function jsonTexts(json: string): readonly string[] {
     .map((token) => (token.startsWith('"') ? (JSON.parse(token) as string) : token));
 }
 
-function requestTemplates({ path, queryParams, headers, body, content }: Step): readonly Template[] {
+function sentTemplates(step: Step): readonly Template[] {
+  const { path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};
+  const { body, content } = bodyOf(step);
   const values = [...queryParams, ...headers].map(({ value }) => value);
   return [path, ...values, body ?? '', ...textsOf(content)].map(partsOf);
 }

@@ -59,9 +59,6 @@ export function proxyProblem(text: string): string | null {
   return null;
 }
 
-/** Converts a ws:// or wss:// URL to the HTTP URL of its opening request. Leaves other paths unchanged. */
-export const asHttpUrl = (path: string): string => path.replace(/^ws(?=s?:\/\/)/i, 'http');
-
 /**
  * Returns why a template cannot be the path or whole URL of a request, or null. The values of its variables are not
  * known yet.

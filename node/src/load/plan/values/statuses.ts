@@ -1,6 +1,8 @@
 import type { ErrorCategory } from '../error-categories.ts';
 import { planLimits } from '../limits.ts';
 import { clip, type ParseResult } from './units.ts';
+import { grpcStatuses, grpcStatusNames } from '../kinds/grpc/statuses.ts';
+import { httpStatuses } from '../kinds/request/statuses.ts';
 
 /** Statuses from `from` to `to`, both included. */
 export interface StatusRange {
@@ -11,33 +13,18 @@ export interface StatusRange {
 /** What a `statusCode` assertion accepts: one status, or any of several ranges. */
 export type ExpectedStatus = number | readonly StatusRange[];
 
-/** In the order of their codes. These are below 100, so that no range of HTTP statuses includes one. */
-export const grpcStatusNames: readonly string[] = [
-  ...'OK CANCELLED UNKNOWN INVALID_ARGUMENT DEADLINE_EXCEEDED NOT_FOUND ALREADY_EXISTS PERMISSION_DENIED'.split(' '),
-  ...'RESOURCE_EXHAUSTED FAILED_PRECONDITION ABORTED OUT_OF_RANGE UNIMPLEMENTED INTERNAL UNAVAILABLE'.split(' '),
-  ...'DATA_LOSS UNAUTHENTICATED'.split(' '),
-];
-
-/** The statuses of gRPC that do not say that the caller is at fault. */
-const grpcServerErrors = new Set(['UNKNOWN', 'UNIMPLEMENTED', 'INTERNAL', 'UNAVAILABLE', 'DATA_LOSS']);
-
 /** Returns how a status of HTTP or gRPC fails a step that does not expect it, or null. */
-export function failureOfStatus(status: number): ErrorCategory | null {
-  if (status >= 400) return status < 500 ? 'client_error' : 'server_error';
-  if (status === 0 || status >= grpcStatusNames.length) return null;
-  const name = grpcStatusNames[status]!;
-  if (name === 'DEADLINE_EXCEEDED') return 'timeout_error';
-  return grpcServerErrors.has(name) ? 'server_error' : 'client_error';
-}
+export const failureOfStatus = (status: number): ErrorCategory | null =>
+  (status < grpcStatusNames.length ? grpcStatuses : httpStatuses).failureOf(status);
 
-/** Returns whether all that is expected are statuses of gRPC. */
+/** Returns whether every expected status is a gRPC status. */
 export const isGrpcStatus = (expected: ExpectedStatus): boolean => rangesOf(expected).every(({ from }) => from < 100);
 
 export const statusSyntax = 'a status such as 200, "2xx" or "*", or a list such as [200, 429]';
 
 /**
- * Parses a status, a class of statuses (`2xx`), a range (`200-299`), `*` for any status, the name of a status of gRPC, or a list of these. Returns a
- * single status as a number.
+ * Parses a status, a class of statuses (`2xx`), a range (`200-299`), `*` for any status, the name of a gRPC status, or a
+ * list of these. Returns a single status as a number.
  */
 export function parseExpectedStatus(written: unknown): ParseResult<ExpectedStatus> {
   const ranges: StatusRange[] = [];

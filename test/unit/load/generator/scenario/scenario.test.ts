@@ -9,11 +9,12 @@ import { TimerHeap } from '../../../../../node/src/load/generator/engine/timer-h
 import type { Plan, Step } from '../../../../../node/src/load/plan/plan.ts';
 import { aPlan, aStep } from '../fixtures.ts';
 import { someVariables } from './a-response.ts';
+import type { RequestStep } from '../../../../../node/src/load/plan/kinds/request/step.ts';
 
 const parseOptions = { isHead: false, keepBody: false, keepHeaders: HeaderSelection.none };
 
 /** Returns the request as text and its origin (`to`), or null. */
-function render(step: Partial<Step>, values: Record<string, string> = {}, plan: Partial<Plan> = {}) {
+function render(step: Partial<RequestStep>, values: Record<string, string> = {}, plan: Partial<Plan> = {}) {
   const template = new RequestTemplate(
     aPlan({ baseUrl: 'http://shop.example:8080/api/', ...plan }),
     aStep(step),
@@ -23,7 +24,7 @@ function render(step: Partial<Step>, values: Record<string, string> = {}, plan: 
   const request = template.render(someVariables(values), seededRandom(1));
   return request === null ? null : { text: toHttp1(request).toString('latin1'), to: request.origin.authority };
 }
-const requestLine = (step: Partial<Step>, values: Record<string, string> = {}) =>
+const requestLine = (step: Partial<RequestStep>, values: Record<string, string> = {}) =>
   render(step, values)?.text.split('\r\n')[0] ?? null;
 
 describe('requests', () => {

@@ -5,6 +5,7 @@ import { compileTarget } from '../../../../../node/src/load/generator/protocols/
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
 import { someVariables } from '../../generator/scenario/a-response.ts';
 import { minimal, planOf } from '../a-plan.ts';
+import { requestOf } from '../../../../../node/src/load/plan/kinds/kinds.ts';
 
 const planWith = (request: string, value: string): Plan =>
   planOf(
@@ -15,7 +16,7 @@ const planWith = (request: string, value: string): Plan =>
 
 /** Returns the value as a server reads it from the request that a generator sends. */
 function arrived({ baseUrl, scenarios }: Plan, value: string): string | null {
-  const target = compileTarget(baseUrl, scenarios[0]!.steps[0]!, () => ({}) as Origin);
+  const target = compileTarget(baseUrl, requestOf(scenarios[0]!.steps[0]!)!, () => ({}) as Origin);
   const { path } = target.render(someVariables({ v: value }))!;
   if (path.startsWith('/s?')) return new URLSearchParams(path.slice(3)).get('q');
   try {

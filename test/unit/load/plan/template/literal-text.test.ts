@@ -12,6 +12,7 @@ import { shortName } from '../../../../../node/src/load/plan/values/units.ts';
 import { agents } from '../../../cluster/state/reducer/script.ts';
 import { aResponse, someVariables } from '../../generator/scenario/a-response.ts';
 import { changed, inStep, minimal, planOf, problemsOf } from '../a-plan.ts';
+import { toStoredPlan } from '../../../../../node/src/load/plan/stored-plan.ts';
 
 const afterLogin = (assertion: string): string => `${inStep('extract: [{type: jsonPath, name: token, jsonPath: $.a}]')}\
       - request: {method: GET, path: /}
@@ -119,7 +120,10 @@ describe('a run that version 0.1.0 started', () => {
 
   it('is stored in snapshots as that version expects it, and keeps its meaning in later formats', () => {
     const snapshot = encodeSnapshot(state);
-    expect(JSON.parse(Buffer.from(snapshot).toString())).toMatchObject({ version: 6, run: { plan: written } });
+    expect(JSON.parse(Buffer.from(snapshot).toString())).toMatchObject({
+      version: 6,
+      run: { plan: toStoredPlan(written) },
+    });
     expect(decodeSnapshot(snapshot)).toEqual(state);
     expect(decodeSnapshot(encodeSnapshot({ ...state, format: 13 })).run).toEqual(state.run);
   });

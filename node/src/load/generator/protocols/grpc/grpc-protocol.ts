@@ -4,7 +4,6 @@ import { isStackOverflow, LimitExceeded } from '../../../../lib/work-limit.ts';
 import { encodeMessage } from '../../../plan/grpc/json-mapping.ts';
 import { messageFindings } from '../../../plan/grpc/message-rules.ts';
 import { methodsOf, nameOf, protoJson, unpackDefinitions } from '../../../plan/grpc/protobuf.ts';
-import type { Step } from '../../../plan/plan.ts';
 import { fieldOf } from '../../../plan/problems.ts';
 import { HeaderSelection } from '../../http/header-selection.ts';
 import type { HttpRequest } from '../../http/request.ts';
@@ -16,6 +15,7 @@ import type { Protocol, StartStep, StepNeeds } from '../../scenario/step-protoco
 import { CallReader, grpcHeaders } from './call-reader.ts';
 import { countDecoding } from './decode.ts';
 import { frameOf } from './framing.ts';
+import type { GrpcStep } from '../../../plan/kinds/grpc/step.ts';
 
 /** Carries out the steps `grpc`. A call is an HTTP/2 request, so the request protocol watches over it. */
 export function createProtocol(parts: ProtocolParts): Protocol {
@@ -23,7 +23,8 @@ export function createProtocol(parts: ProtocolParts): Protocol {
   const roots = parts.plan.protos!.map(unpackDefinitions);
   roots.forEach(countDecoding);
   return {
-    compile: (step, _checker, _extractor, needs) => compileCall(step, needs, roots[step.proto!]!, sender, parts),
+    compile: (step: GrpcStep, _checker, _extractor, needs) =>
+      compileCall(step, needs, roots[step.proto]!, sender, parts),
     expire: () => undefined,
     noteLongWaits: () => undefined,
     close: () => undefined,
@@ -36,11 +37,15 @@ export function createProtocol(parts: ProtocolParts): Protocol {
 /** The headers of an HTTP request that say nothing true about a call. */
 const httpOnly = /^(?:accept|accept-encoding|content-type|content-length|te|grpc-timeout)$/i;
 
-function compileCall(step: Step, needs: StepNeeds, root: Root, sender: RequestSender, parts: ProtocolParts): StartStep {
+function compileCall(
+  step: GrpcStep,
+  needs: StepNeeds,
+  root: Root,
+  sender: RequestSender,
+  parts: ProtocolParts,
+): StartStep {
   const { plan, client, transcript } = parts;
-  // The path of baseUrl does not apply.
-  const name = step.path.split('/').slice(-2).join('/');
-  const method = methodsOf(root).get(name)!;
+  const method = methodsOf(root).get(step.rpc)!;
   // Otherwise the first call would wait for the library to load, and to generate the code for these types.
   protoJson();
   for (const type of [method.resolvedRequestType!, method.resolvedResponseType!]) type.setup();
@@ -63,7 +68,8 @@ function compileCall(step: Step, needs: StepNeeds, root: Root, sender: RequestSe
     const body = encode(method.resolvedRequestType!, request.body as Buffer);
     if (typeof body === 'string') return body;
     const headers = [...request.headers.filter((header) => !httpOnly.test(header.name)), ...ownHeaders];
-    return { ...request, path: `/${name}`, headers, body, http1: null };
+    // The path of baseUrl does not apply.
+    return { ...request, path: `/${step.rpc}`, headers, body, http1: null };
   };
   const send = sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects: false });
   // A step without variables always renders the same request, which is then encoded only once.

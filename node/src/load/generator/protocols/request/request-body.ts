@@ -1,12 +1,13 @@
 import { unpack } from '../../../../lib/packed.ts';
 import { convertInPieces, utf8InPieces } from '../../../plan/expression/budget.ts';
-import type { NameValue, Part, Plan, Step } from '../../../plan/plan.ts';
+import type { NameValue, Part, Plan } from '../../../plan/plan.ts';
 import { parseTemplate, type Template } from '../../../plan/template/template.ts';
 import type { StreamedBody } from '../../http/request.ts';
 import { JsonTemplate } from '../../scenario/values/json-template.ts';
 import { alphanumericBytes, type Random } from '../../scenario/values/random.ts';
 import { joined, streamedFile } from './streamed-body.ts';
 import { checkLength, isStatic, maxBodyLength, type Variables } from '../../scenario/values/variables.ts';
+import type { BodySpec } from '../../../plan/kinds/kind.ts';
 
 /** The body of a step's requests, ready to be rendered. */
 export interface RequestBody {
@@ -21,7 +22,7 @@ export interface RequestBody {
 type Files = Pick<Plan, 'files' | 'largeFiles'>;
 
 /** Returns null if the step has no body. Throws if a large file that it sends cannot be opened. */
-export function compileBody({ body, bodyBytes, content }: Step, files: Files = {}): RequestBody | null {
+export function compileBody({ body, bodyBytes, content }: BodySpec, files: Files = {}): RequestBody | null {
   if (bodyBytes !== null)
     return { isFixed: false, contentType: null, render: (_variables, random) => alphanumericBytes(bodyBytes, random!) };
   if (body !== null) return textBody(parseTemplate(body));

@@ -5,6 +5,7 @@ import { parseTemplate, variablesOf, type Template } from '../../../plan/templat
 import { acceptedCodings } from '../../http/body/content-coding.ts';
 import type { HttpRequest } from '../../http/request.ts';
 import type { RequestBody } from './request-body.ts';
+import { requestOf } from '../../../plan/kinds/kinds.ts';
 
 export interface HeaderTemplate {
   readonly name: string;
@@ -16,7 +17,7 @@ export interface HeaderTemplate {
  * Accept-Encoding and the Content-Type of the body if neither sets them, and the step does not leave them out.
  */
 export function compileHeaders(plan: Plan, step: Step, body: RequestBody | null): readonly HeaderTemplate[] {
-  const names = namesOfStep(step);
+  const names = headerNamesOf(step);
   const type = body?.contentType ?? null;
   // Plans for JSON services have a general Content-Type, which would make a form unreadable.
   const isForm = type !== null && type !== 'application/json';
@@ -31,13 +32,13 @@ export function compileHeaders(plan: Plan, step: Step, body: RequestBody | null)
       : [{ name: 'Accept-Encoding', value: [acceptedCodings] }]),
     ...(type === null || names.has('content-type') ? [] : [{ name: 'Content-Type', value: [type] }]),
     ...general,
-    ...step.headers.map(({ name, value }) => ({ name, value: parseTemplate(value) })),
+    ...requestOf(step)!.headers.map(({ name, value }) => ({ name, value: parseTemplate(value) })),
   ];
 }
 
 /** Returns the headers of `customHeaders` that a step sends. */
 export function generalHeaders(plan: Plan, step: Step): readonly HeaderTemplate[] {
-  const names = namesOfStep(step);
+  const names = headerNamesOf(step);
   const unset = plan.headers.some(({ value }) => value.includes('${')) ? variablesUnsetAt(plan, step) : new Set();
   return plan.headers
     .map(({ name, value }) => ({ name, value: parseTemplate(value) }))
@@ -45,8 +46,10 @@ export function generalHeaders(plan: Plan, step: Step): readonly HeaderTemplate[
 }
 
 /** Returns the headers that the step sets or leaves out, in lower case. */
-const namesOfStep = ({ headers, withoutHeaders = [] }: Step): Set<string> =>
-  new Set([...headers.map(({ name }) => name.toLowerCase()), ...withoutHeaders]);
+export function headerNamesOf(step: Step): Set<string> {
+  const { headers = [], withoutHeaders = [] } = requestOf(step) ?? {};
+  return new Set([...headers.map(({ name }) => name.toLowerCase()), ...withoutHeaders]);
+}
 
 /** Adds cookies to a request. The request's own Cookie header takes precedence over cookies with the same names. */
 export function withCookies(request: HttpRequest, cookies: readonly Cookie[]): HttpRequest {

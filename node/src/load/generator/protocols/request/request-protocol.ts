@@ -1,4 +1,4 @@
-import type { Plan, Step } from '../../../plan/plan.ts';
+import type { Plan } from '../../../plan/plan.ts';
 import { reusableBytes } from '../../http/body/kept-body.ts';
 import type { HttpClient } from '../../http/client.ts';
 import { HeaderSelection } from '../../http/header-selection.ts';
@@ -13,6 +13,7 @@ import { redirectStatuses } from './redirect.ts';
 import { RequestSender } from './request-sender.ts';
 import { RequestTemplate } from './request-template.ts';
 import { longWaitMs } from './timed-step.ts';
+import type { RequestStep } from '../../../plan/kinds/request/step.ts';
 
 /** Carries out the steps that send an HTTP request. */
 export class RequestProtocol implements Protocol {
@@ -47,7 +48,7 @@ export class RequestProtocol implements Protocol {
     return this.#client.shortage;
   }
 
-  compile(step: Step, checker: ResponseChecker, extractor: Extractor, needs: StepNeeds): StartStep {
+  compile(step: RequestStep, checker: ResponseChecker, extractor: Extractor, needs: StepNeeds): StartStep {
     const client = this.#client;
     const keptBytes = needs.body ? keptBodyBytes : this.#showsBodies ? reusableBytes : 0;
     const readerFor = compileStream(step, keptBytes, this.#transcript);

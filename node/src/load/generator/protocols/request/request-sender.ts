@@ -6,6 +6,7 @@ import { Call, type CallOptions, type ResponseReader } from './call.ts';
 import { ExamplePicker, type ExampleSource } from './example-picker.ts';
 import { ThresholdWatch } from './threshold-watch.ts';
 import { withTraceparent } from './traceparent.ts';
+import { requestOf } from '../../../plan/kinds/kinds.ts';
 
 /** Sends the request of a step, records it, and ends the step. */
 export type SendRequest = (context: StepContext, request: HttpRequest, reader: ResponseReader | null) => void;
@@ -35,9 +36,10 @@ export class RequestSender {
       ...given,
       picker: this.#examples && new ExamplePicker(this.#examples),
       baseOrigin: new URL(this.#plan.baseUrl).origin,
-      countsVersions: this.#plan.httpVersion !== undefined && step.kind === undefined,
+      countsVersions: this.#plan.httpVersion !== undefined && step.kind === 'request',
     };
-    const isTraced = this.#plan.traceparent === true && step.withoutHeaders?.includes('traceparent') !== true;
+    const isTraced =
+      this.#plan.traceparent === true && requestOf(step)?.withoutHeaders?.includes('traceparent') !== true;
     return (context, request, reader) => {
       const call = this.#free.pop() ?? new Call(this.#client, this.#free, this.watch);
       call.start(context, isTraced ? withTraceparent(request) : request, options, reader);

@@ -5,6 +5,7 @@ import { compileBody, renderWith, type RequestBody } from './request-body.ts';
 import { compileHeaders, type HeaderTemplate } from './request-headers.ts';
 import { compileTarget, type OriginOf, type Target } from './target.ts';
 import { checkLength, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
+import { requestOf } from '../../../plan/kinds/kinds.ts';
 
 /** The request of a step. A request without variables is rendered only once, when the plan is compiled. */
 export class RequestTemplate {
@@ -18,15 +19,17 @@ export class RequestTemplate {
   readonly #parseOptions: ParseOptions;
   readonly #fixed: HttpRequest | null;
 
+  /** The step must be one that sends a request. */
   constructor(plan: Plan, step: Step, parseOptions: ParseOptions, originOf: OriginOf) {
-    this.#method = step.method;
+    const request = requestOf(step)!;
+    this.#method = request.method;
     this.#parseOptions = parseOptions;
-    this.#target = compileTarget(plan.baseUrl, step, originOf);
-    this.#body = compileBody(step, plan);
+    this.#target = compileTarget(plan.baseUrl, request, originOf);
+    this.#body = compileBody(request, plan);
     this.#headers = compileHeaders(plan, step, this.#body).map((header) => renderHeader(header, null) ?? header);
     this.#hasHost = this.#headers.some(({ name }) => name.toLowerCase() === 'host');
     // Methods that expect a body send Content-Length even if the body is empty (RFC 9110, section 8.6).
-    this.#sendsLength = this.#body !== null || ['POST', 'PUT', 'PATCH'].includes(step.method);
+    this.#sendsLength = this.#body !== null || ['POST', 'PUT', 'PATCH'].includes(request.method);
     const isFixed = this.#target.isFixed && this.#body?.isFixed !== false && this.#headers.every(isRendered);
     this.#fixed = isFixed ? this.#render(null, null) : null;
   }

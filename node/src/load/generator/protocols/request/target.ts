@@ -1,8 +1,8 @@
 import { convertInPieces, spend } from '../../../plan/expression/budget.ts';
-import type { Step } from '../../../plan/plan.ts';
 import { parseTemplate, type Template } from '../../../plan/template/template.ts';
 import type { Origin } from '../../http/origin.ts';
 import { checkLength, isStatic, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
+import type { RequestSpec } from '../../../plan/kinds/kind.ts';
 
 /** `dynamic` means that the URL comes from a variable. */
 export type OriginOf = (url: URL, dynamic: boolean) => Origin;
@@ -21,7 +21,7 @@ export interface Target {
  * Compiles the path of a step: either joined to baseUrl by exactly one slash, or a complete URL. The query parameters
  * follow, percent-encoded.
  */
-export function compileTarget(baseUrl: string, step: Step, originOf: OriginOf): Target {
+export function compileTarget(baseUrl: string, step: RequestSpec, originOf: OriginOf): Target {
   const path = parseTemplate(step.path);
   const query = step.queryParams.map(({ name, value }) => ({
     name: encodeURIComponent(name.toWellFormed()),

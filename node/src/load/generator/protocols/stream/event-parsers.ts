@@ -1,6 +1,6 @@
 import type * as eventsourceParser from 'eventsource-parser';
 import { createRequire } from 'node:module';
-import type { Step } from '../../../plan/plan.ts';
+import type { RequestStep } from '../../../plan/kinds/request/step.ts';
 
 /** Longer events fail their step, so that a line without an end cannot fill the memory. */
 export const maxEventLength = 10 * 1024 * 1024;
@@ -20,7 +20,7 @@ export interface EventParser {
 export type CreateParser = (listener: EventListener) => EventParser;
 
 /** Loads what the format needs, so call it before the run. */
-export function parserFor(format: NonNullable<Step['stream']>): CreateParser {
+export function parserFor(format: NonNullable<RequestStep['stream']>): CreateParser {
   if (format === 'lines') return lineParser;
   const library = createRequire(import.meta.url)('eventsource-parser') as typeof eventsourceParser;
   return (listener) => serverSentEventParser(library, listener);

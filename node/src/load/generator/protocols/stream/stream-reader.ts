@@ -1,5 +1,4 @@
 import { checkWork, spendWork, whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
-import type { Step } from '../../../plan/plan.ts';
 import { countExtra, recordExtra } from '../../../measure/extras.ts';
 import { KeptBody } from '../../http/body/kept-body.ts';
 import type { Reading, ResponseReader } from '../request/call.ts';
@@ -8,6 +7,7 @@ import { compileCondition, Message, type Condition } from '../../scenario/values
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { maxEventLength, parserFor, type CreateParser, type EventListener, type EventParser } from './event-parsers.ts';
 import { TextStream } from './text-stream.ts';
+import type { RequestStep } from '../../../plan/kinds/request/step.ts';
 
 /** Takes the events of a stream for `tutti try`. */
 export type StreamTranscript = (
@@ -31,7 +31,7 @@ export const streamHeaders = ['content-encoding', 'content-type'];
 
 /** Returns what creates the reader for each request of a step, or null if the step has no `stream`. */
 export function compileStream(
-  { stream, until }: Step,
+  { stream, until }: RequestStep,
   keptBytes: number,
   transcript: StreamTranscript | null,
 ): ((context: StepContext) => ResponseReader) | null {

@@ -1,5 +1,4 @@
 import { maxBlockedMs } from '../../../../lib/work-limit.ts';
-import type { Step } from '../../../plan/plan.ts';
 import { noStatus } from '../../../measure/statuses.ts';
 import { formatMs } from '../../../../lib/text/format-number.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
@@ -11,34 +10,39 @@ import { entryOf, textOf } from './message-text.ts';
 import type { OpenSocket } from './open-socket.ts';
 import type { StartOnSocket } from './send-step.ts';
 import { SocketWait, type WaitOptions } from './socket-wait.ts';
+import type { ReceiveStep } from '../../../plan/kinds/websocket/step.ts';
 
-interface ReceiveStep extends WaitOptions {
+interface CompiledReceive extends WaitOptions {
   readonly until: Condition | null;
   readonly transcript: ProtocolParts['transcript'];
 }
 
 /** Compiles a `receive` step. It takes messages in the order of their arrival, until one meets its condition. */
-export function compileReceive({ until }: Step, { transcript }: ProtocolParts, options: WaitOptions): StartOnSocket {
+export function compileReceive(
+  { until }: ReceiveStep,
+  { transcript }: ProtocolParts,
+  options: WaitOptions,
+): StartOnSocket {
   const step = { ...options, transcript, until: until === undefined ? null : compileCondition(until, 'message') };
   return (context, socket, nowMs) => new Receive(context, socket, step, nowMs).start();
 }
 
 /** A step that reads a feed in a loop is timed from the message before, since no `send` has caused the next one. */
-function causeFor(step: ReceiveStep, socket: OpenSocket, cause: Cause): Cause {
+function causeFor(step: CompiledReceive, socket: OpenSocket, cause: Cause): Cause {
   return cause.readers.includes(step)
     ? { plannedMs: socket.lastTakenMs, sentAtMs: socket.lastTakenMs, readers: [] }
     : cause;
 }
 
 class Receive extends SocketWait {
-  readonly #step: ReceiveStep;
+  readonly #step: CompiledReceive;
   #skipped = 0;
   /** Why the condition could not be evaluated for the latest message, or null. */
   #problem: string | null = null;
   /** The time that the condition has taken for the messages that became available together, at `sinceMs`. */
   #burst = { sinceMs: -Infinity, workMs: 0 };
 
-  constructor(context: StepContext, socket: OpenSocket, step: ReceiveStep, nowMs: number) {
+  constructor(context: StepContext, socket: OpenSocket, step: CompiledReceive, nowMs: number) {
     super(context, socket, causeFor(step, socket, socket.cause), step, nowMs);
     this.#step = step;
   }

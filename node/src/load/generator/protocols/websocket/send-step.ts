@@ -1,11 +1,11 @@
 import { TuttiError } from '../../../../lib/errors.ts';
-import type { Step } from '../../../plan/plan.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
 import { compileBody } from '../request/request-body.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { entryOf } from './message-text.ts';
 import type { OpenSocket } from './open-socket.ts';
 import { SocketWait, type WaitOptions } from './socket-wait.ts';
+import type { SendStep } from '../../../plan/kinds/websocket/step.ts';
 
 /** Starts a step inside a WebSocket. */
 export type StartOnSocket = (context: StepContext, socket: OpenSocket, nowMs: number) => void;
@@ -22,7 +22,7 @@ class BlockedSend extends SocketWait {
 }
 
 /** Compiles a `send` step, which counts as a request without a time. Throws PLAN_INVALID if it sends a large file. */
-export function compileSend(step: Step, { plan, transcript }: ProtocolParts, options: WaitOptions): StartOnSocket {
+export function compileSend(step: SendStep, { plan, transcript }: ProtocolParts, options: WaitOptions): StartOnSocket {
   const body = compileBody(step, plan)!;
   const isBinary = step.binary === true;
   if (body.isFixed && !Buffer.isBuffer(body.render(null, null)))

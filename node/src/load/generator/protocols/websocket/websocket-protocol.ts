@@ -1,4 +1,3 @@
-import type { Step } from '../../../plan/plan.ts';
 import { systemLoop } from '../../event-loop.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import { HeaderSelection } from '../../http/header-selection.ts';
@@ -16,6 +15,7 @@ import { OpenSocket, SocketSet } from './open-socket.ts';
 import { compileReceive } from './receive-step.ts';
 import { compileSend } from './send-step.ts';
 import { SocketWaits } from './socket-wait.ts';
+import type { ReceiveStep, SendStep, WebSocketStep } from '../../../plan/kinds/websocket/step.ts';
 
 export const createProtocol = (parts: ProtocolParts): Protocol => new WebSocketProtocol(parts);
 
@@ -43,14 +43,20 @@ class WebSocketProtocol implements Protocol {
     return this.#sockets.ready.first?.unparsedSinceMs ?? Infinity;
   }
 
-  compile(step: Step, checker: ResponseChecker, _extractor: Extractor, needs: StepNeeds): StartStep {
+  compile(
+    step: WebSocketStep | SendStep | ReceiveStep,
+    checker: ResponseChecker,
+    _extractor: Extractor,
+    needs: StepNeeds,
+  ): StartStep {
     if (step.kind === 'websocket') return this.#compileOpening(step, checker, needs);
     const { examples } = this.#parts;
     const { timeoutMs } = needs;
     const picker = examples && new ExamplePicker(examples);
     const options = { timeoutMs, picker, watch: this.#sender.watch, list: this.#waits.listFor(timeoutMs) };
     this.#hasReceiveSteps ||= step.kind === 'receive';
-    const start = (step.kind === 'send' ? compileSend : compileReceive)(step, this.#parts, options);
+    const start =
+      step.kind === 'send' ? compileSend(step, this.#parts, options) : compileReceive(step, this.#parts, options);
     return (context, nowMs) => {
       if (context.scope instanceof OpenSocket) start(context, context.scope, nowMs);
       else context.end('protocol_error', 'the target did not open the WebSocket', nowMs);
@@ -70,7 +76,7 @@ class WebSocketProtocol implements Protocol {
     for (const socket of this.#sockets.all) socket.abandon();
   }
 
-  #compileOpening(step: Step, checker: ResponseChecker, needs: StepNeeds): StartStep {
+  #compileOpening(step: WebSocketStep, checker: ResponseChecker, needs: StepNeeds): StartStep {
     const { plan, client, examples } = this.#parts;
     const parseOptions = {
       isHead: false,

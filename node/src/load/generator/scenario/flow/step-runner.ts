@@ -18,9 +18,6 @@ import type { Failure } from './observer.ts';
 /** Virtual users pause before they fail without a token or data. Otherwise they would fail thousands of times a second. */
 export const pauseBeforeGivingUpMs = 1_000;
 
-/** The status of HTTP and that of gRPC. */
-const unauthenticated: readonly number[] = [401, 16];
-
 /** Runs one step at a time: gets its credentials, sends it, and sends it again for its retries and its `repeat`. */
 export abstract class StepRunner implements StepContext {
   readonly variables: Variables;
@@ -106,13 +103,18 @@ export abstract class StepRunner implements StepContext {
   }
 
   #judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null {
-    const { authorizer, cache, checker, extractor, repeat, retry } = this.step!;
+    const { authorizer, cache, checker, extractor, repeat, retry, statuses } = this.step!;
     const byStatus = checker.failureOf(response.status, 0);
-    if (byStatus !== null && unauthenticated.includes(response.status))
+    if (byStatus !== null && response.status === statuses?.unauthenticated)
       authorizer?.refused(this.variables, this.authorization!);
-    if (byStatus !== null && retry !== null && this.#retries < retry.count) {
+    if (
+      byStatus !== null &&
+      retry !== null &&
+      this.#retries < retry.count &&
+      statuses?.transient.includes(response.status)
+    ) {
       this.#retryAfterMs = retryAfterMs(response, this.iteration.host.sources.unixMs);
-      if (this.#retryAfterMs !== null) return byStatus;
+      return byStatus;
     }
     if (checker.isEmpty && extractor.isEmpty && cache === null && repeat === null) return byStatus;
     const view = new ResponseView(response, responseMs, this.variables, chain);
@@ -280,7 +282,7 @@ export abstract class StepRunner implements StepContext {
   /** Plans another attempt if the step may have one. The wait moves the planned start, so that it is no lateness. */
   #retry({ retry }: CompiledStep, { category }: Failure): boolean {
     if (retry === null || this.#retries === retry.count) return false;
-    if (this.#retryAfterMs === null && !isPassingError(category)) return false;
+    if (this.#retryAfterMs === null && !transientErrors.includes(category)) return false;
     const waitMs = Math.max(retry.delayMs, Math.min(this.#retryAfterMs ?? 0, retry.maxWaitMs));
     this.#retries++;
     this.plannedMs += waitMs;
@@ -312,19 +314,14 @@ export function whyUnmet({ source }: Condition, rounds: number, problem: string 
   return problem === null ? `repeat: ${source} was still false ${after}` : `repeat: ${problem}, ${after}`;
 }
 
-const passingErrors: readonly ErrorCategory[] = ['timeout_error', 'connect_error', 'reset_error', 'dns_error'];
-/** The first two are RESOURCE_EXHAUSTED and UNAVAILABLE of gRPC. */
-const passingStatuses: readonly number[] = [8, 14, 429, 502, 503, 504];
-
-/** Returns whether another attempt may succeed after a failure without a response. */
-const isPassingError = (category: ErrorCategory): boolean => passingErrors.includes(category);
+/** The failures without a response after which a retry may succeed. */
+const transientErrors: readonly ErrorCategory[] = ['timeout_error', 'connect_error', 'reset_error', 'dns_error'];
 
 /**
- * Returns how long a response asks the client to wait before another attempt: 0 if it does not say, and null if its
- * status gives no hope for one. Retry-After holds seconds or a date (RFC 9110, section 10.2.3).
+ * Returns how long a response asks the client to wait before a retry, or 0 if it does not say. Retry-After holds seconds
+ * or a date (RFC 9110, section 10.2.3).
  */
-function retryAfterMs(response: Response, unixMs: () => number): number | null {
-  if (!passingStatuses.includes(response.status)) return null;
+function retryAfterMs(response: Response, unixMs: () => number): number {
   const text = response.headers('retry-after')[0]?.trim() ?? '';
   if (/^\d+(?:\.\d+)?$/.test(text)) return Number(text) * 1_000;
   // The oldest form of date names no zone, but is in GMT too.

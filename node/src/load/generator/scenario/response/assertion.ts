@@ -5,7 +5,7 @@ import type { Assertion } from '../../../plan/plan.ts';
 import { acceptsStatus, describeStatus } from '../../../plan/values/statuses.ts';
 import { parseTemplate } from '../../../plan/template/template.ts';
 import { clip } from '../../../plan/values/units.ts';
-import type { Binding } from '../../../plan/template/used-variables.ts';
+import type { Binding } from '../../../plan/kinds/kind.ts';
 import { maskFailure } from '../../../secrets/mask-assertion.ts';
 import { noMask, type SecretMask } from '../../../secrets/secret-mask.ts';
 import { keptBodyBytes } from '../../response.ts';

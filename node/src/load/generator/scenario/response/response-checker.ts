@@ -1,10 +1,11 @@
 import type { Step } from '../../../plan/plan.ts';
-import { acceptsStatus, failureOfStatus, type ExpectedStatus } from '../../../plan/values/statuses.ts';
-import { bindingOf } from '../../../plan/template/used-variables.ts';
+import { acceptsStatus, type ExpectedStatus } from '../../../plan/values/statuses.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import type { SecretMask } from '../../../secrets/secret-mask.ts';
 import { compileAssertion, type CompiledAssertion } from './assertion.ts';
 import type { ResponseView } from './response-view.ts';
+import { kindOf } from '../../../plan/kinds/kinds.ts';
+import type { StatusCodes } from '../../../plan/error-categories.ts';
 
 /** Checks the responses of a step against its assertions, and decides whether the step succeeded. */
 export class ResponseChecker {
@@ -13,9 +14,11 @@ export class ResponseChecker {
   readonly neededHeaders: readonly string[];
   readonly #assertions: readonly CompiledAssertion[];
   readonly #expectedStatuses: readonly ExpectedStatus[];
+  readonly #statuses: StatusCodes | null;
 
   constructor(step: Step) {
-    this.#assertions = step.assertions.map((each) => compileAssertion(each, bindingOf(step)));
+    this.#statuses = kindOf(step).statuses;
+    this.#assertions = step.assertions.map((each) => compileAssertion(each, kindOf(step).binding));
     this.needsBody = this.#assertions.some(({ needsBody }) => needsBody);
     this.neededHeaders = this.#assertions.flatMap(({ neededHeaders = [] }) => neededHeaders);
     this.#expectedStatuses = step.assertions.flatMap((each) =>
@@ -55,7 +58,7 @@ export class ResponseChecker {
    * it; the Rust tool cannot expect a 404. A failure status takes precedence over failed assertions.
    */
   failureOf(status: number, failedAssertions: number): ErrorCategory | null {
-    const failure = failureOfStatus(status);
+    const failure = this.#statuses?.failureOf(status) ?? null;
     if (failure !== null && !this.expects(status)) return failure;
     return failedAssertions > 0 ? 'assertion_failed' : null;
   }

@@ -10,6 +10,7 @@ import { gracefulStopFor, journeyMs, weightedMean } from '../../extent.ts';
 import { dataWarnings } from './data-warnings.ts';
 import { requestWarnings } from './request-warnings.ts';
 import { urlWarnings } from './url-warnings.ts';
+import { requestOf } from '../../kinds/kinds.ts';
 
 /** Returns the average time that an iteration of the plan spends between its requests, on the shortest way through its flow. */
 export function meanThinkMs(plan: Plan): number {
@@ -94,6 +95,6 @@ function lastThinkMs(scenario: Scenario): number {
 function typographicQuotes(plan: Plan): string[] {
   return sequencesOf(plan)
     .flatMap(({ steps }) => steps)
-    .filter(({ path }) => /^[“”„‘’‚]/.test(path))
+    .filter((step) => /^[“”„‘’‚]/.test(requestOf(step)?.path ?? ''))
     .map(({ name }) => `the path of "${name}" begins with a typographic quote, which is sent; write " or no quotes`);
 }

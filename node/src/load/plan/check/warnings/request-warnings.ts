@@ -3,6 +3,8 @@ import { sequencesOf, sharedVariables, variablesSetIn } from '../../flow.ts';
 import type { Plan, Step } from '../../plan.ts';
 import { isSecretName } from '../../template/template.ts';
 import { credentialHeader } from '../../../secrets/secret-mask.ts';
+import { bodyOf, requestOf } from '../../kinds/kinds.ts';
+import type { RequestSpec } from '../../kinds/kind.ts';
 
 /** Lists requests that are valid, but are not sent as people expect who come from other tools. */
 export function requestWarnings(plan: Plan): readonly string[] {
@@ -10,19 +12,19 @@ export function requestWarnings(plan: Plan): readonly string[] {
   return sequencesOf(plan).flatMap((sequence) =>
     sequence.steps.flatMap((step) => {
       const known = new Set([...sharedVariables(plan, sequence), ...variablesSetIn(plan, sequence, step)]);
-      // A message has no headers.
-      if (step.kind === 'send' || step.kind === 'receive') return withoutBraces({ ...step, path: '' }, known);
+      const request = requestOf(step);
+      if (request === null) return withoutBraces(step, known);
       return [
         ...withoutBraces(step, known),
-        ...(hasContentType ? [] : withoutContentType(step)),
+        ...(hasContentType ? [] : withoutContentType(step.name, request)),
         ...credentialsElsewhere(plan, step),
-        ...unencodedBasic(step),
+        ...unencodedBasic(step.name, request),
       ];
     }),
   );
 }
 
-function unencodedBasic({ name, headers }: Step): string[] {
+function unencodedBasic(name: string, { headers }: RequestSpec): string[] {
   const isPlain = headers.some((each) => /^authorization$/i.test(each.name) && /^Basic [^(]*:/i.test(each.value));
   if (!isPlain) return [];
   return [
@@ -32,7 +34,8 @@ function unencodedBasic({ name, headers }: Step): string[] {
 
 /** The Rust tool replaces `$name`, too. */
 function withoutBraces(step: Step, known: ReadonlySet<string>): string[] {
-  const { name, path, queryParams, headers, body } = step;
+  const { path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};
+  const { body } = bodyOf(step);
   // The variables of GraphQL look the same, and belong to the query.
   const texts = [
     path,
@@ -44,12 +47,14 @@ function withoutBraces(step: Step, known: ReadonlySet<string>): string[] {
   );
   return [...new Set(found)]
     .filter((variable) => known.has(variable))
-    .map((variable) => `"${name}" sends the text $${variable}; for the value of the variable, write \${${variable}}`);
+    .map(
+      (variable) => `"${step.name}" sends the text $${variable}; for the value of the variable, write \${${variable}}`,
+    );
 }
 
 /** Unlike a redirect, a step keeps all general headers on its way to another host. */
 function credentialsElsewhere(plan: Plan, step: Step): string[] {
-  const [own, base] = [originOf(step.path), originOf(plan.baseUrl)];
+  const [own, base] = [originOf(requestOf(step)!.path), originOf(plan.baseUrl)];
   if (own === null || own === base || !plan.headers.some(isCredential)) return [];
   const names = generalHeaders(plan, step)
     .filter(isCredential)
@@ -71,7 +76,7 @@ function originOf(template: string): string | null {
   return start.includes('${') ? start : (URL.parse(start)?.origin ?? start);
 }
 
-function withoutContentType({ name, body, headers, withoutHeaders = [] }: Step): string[] {
+function withoutContentType(name: string, { body, headers, withoutHeaders = [] }: RequestSpec): string[] {
   if (body === null || headers.some(isContentType) || withoutHeaders.includes('content-type')) return [];
   const [kind, key] = /^\s*[{[]/.test(body) ? ['JSON', 'json'] : /^[^\s=&<]+=\S*$/.test(body) ? ['a form', 'form'] : [];
   if (kind === undefined) return [];

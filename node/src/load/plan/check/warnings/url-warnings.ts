@@ -5,6 +5,8 @@ import type { DataTable, Plan, Step } from '../../plan.ts';
 import { scanTemplate } from '../../template/template.ts';
 import { clip } from '../../values/units.ts';
 import { formatCount } from '../../../../lib/text/format-number.ts';
+import { requestOf } from '../../kinds/kinds.ts';
+import type { RequestSpec } from '../../kinds/kind.ts';
 
 /** What the characters of a value do in a URL, if they do not arrive as they are. */
 const effects: Readonly<Record<string, string>> = {
@@ -56,13 +58,15 @@ export function urlWarnings(plan: Plan, maxRows: number): readonly string[] {
 function usesOfColumns(steps: readonly Step[], columns: readonly string[], plan: Plan): readonly Use[] {
   const fromData = new Set(columns);
   return steps.flatMap((step) => {
-    const uses = [...usesInPath(step), ...usesInBody(step, plan)].filter(({ variable }) => fromData.has(variable));
+    const request = requestOf(step);
+    const all = request === null ? [] : [...usesInPath(step.name, request), ...usesInBody(step.name, request, plan)];
+    const uses = all.filter(({ variable }) => fromData.has(variable));
     for (const { name } of step.extract) fromData.delete(name);
     return uses;
   });
 }
 
-function usesInPath({ name, path }: Step): readonly Use[] {
+function usesInPath(name: string, { path }: RequestSpec): readonly Use[] {
   const kind = /^https?:\/\//i.test(path) ? 'complete' : 'relative';
   let before = '';
   return scanTemplate(path).parts.flatMap((part, at, parts): readonly Use[] => {
@@ -78,7 +82,7 @@ function usesInPath({ name, path }: Step): readonly Use[] {
   });
 }
 
-function usesInBody({ name, body, headers, withoutHeaders = [] }: Step, plan: Plan): readonly Use[] {
+function usesInBody(name: string, { body, headers, withoutHeaders = [] }: RequestSpec, plan: Plan): readonly Use[] {
   const general = withoutHeaders.includes('content-type') ? [] : plan.headers;
   const type = [...headers, ...general].find((header) => header.name.toLowerCase() === 'content-type');
   if (body === null || !/^application\/x-www-form-urlencoded/i.test(type?.value ?? '')) return [];

@@ -1,20 +1,49 @@
-import type { PlanBodies } from '../../files/read-bodies.ts';
-import type { NameValue, Step } from '../../plan.ts';
+import type * as z from 'zod';
+import { jsonOf, pairs, textOf } from '../../build/values.ts';
+import type { NameValue } from '../../plan.ts';
 import type { Path } from '../../problems.ts';
-import type { StepInput } from '../../schema/step.ts';
-import { isSecretName, isVariableName } from '../../template/template.ts';
 import type { PlanDocument } from '../../yaml/document.ts';
+import type { BodySpec, TargetSpec } from '../kind.ts';
+import type { StepPlace } from '../syntax.ts';
+import type { requestSchema } from './schema.ts';
 
-type RequestInput = NonNullable<StepInput['request']>;
-type Scalar = string | number | boolean;
+type RequestInput = z.output<typeof requestSchema>;
+type BodyInput = Pick<RequestInput, 'body' | 'bodySize' | 'json' | 'form' | 'multipart' | 'bodyFile'>;
 
-/** Builds the body of a request if it is of another kind than `body` and `bodySize`. */
-export function buildContent(
-  { json, form, multipart, bodyFile }: RequestInput,
+export function buildTarget(
+  input: Pick<RequestInput, 'path' | 'queryParams' | 'headers'>,
   path: Path,
   document: PlanDocument,
-  { files, positions }: PlanBodies,
-): Pick<Step, 'content'> {
+): TargetSpec {
+  return {
+    path: input.path,
+    queryParams: pairs(input.queryParams, [...path, 'queryParams'], document),
+    ...buildHeaders(input.headers, [...path, 'headers'], document),
+  };
+}
+
+/** A header whose value is null is one that the step leaves out. */
+export function buildHeaders(
+  headers: RequestInput['headers'],
+  path: Path,
+  document: PlanDocument,
+): Pick<TargetSpec, 'headers' | 'withoutHeaders'> {
+  const withoutHeaders = Object.entries(headers ?? {}).flatMap(([name, value]) =>
+    value === null ? [name.toLowerCase()] : [],
+  );
+  return { headers: pairs(headers, path, document), ...(withoutHeaders.length > 0 && { withoutHeaders }) };
+}
+
+export function buildBody(input: BodyInput, path: Path, place: StepPlace): BodySpec {
+  return { body: input.body ?? null, bodyBytes: input.bodySize ?? null, ...buildContent(input, path, place) };
+}
+
+function buildContent(
+  { json, form, multipart, bodyFile }: BodyInput,
+  path: Path,
+  { document, data }: StepPlace,
+): Pick<BodySpec, 'content'> {
+  const { files, positions } = data.bodies;
   if (bodyFile !== undefined) return { content: { type: 'file', file: positions.get(bodyFile)! } };
   if (json !== undefined) return { content: { type: 'json', text: jsonOf(json, [...path, 'json'], document) } };
   if (form !== undefined) {
@@ -28,7 +57,7 @@ export function buildContent(
   if (multipart === undefined) return {};
   const parts = multipart.map(({ name, value = '', file, filename, contentType }, index) => {
     const position = file === undefined ? undefined : positions.get(file)!;
-    // A name on disk is no template.
+    // The name of a file on disk is not a template.
     const shown =
       filename ?? (position === undefined ? undefined : files[position]!.name.replaceAll('${', () => '$${'));
     return {
@@ -40,39 +69,4 @@ export function buildContent(
     };
   });
   return { content: { type: 'multipart', parts } };
-}
-
-/** Writes a value of the document as JSON. Numbers keep their spelling, and a variable without quotes gets none. */
-export function jsonOf(value: unknown, path: Path, document: PlanDocument): string {
-  if (typeof value === 'string') {
-    const [, name = ''] = /^\$\{([^}]*)\}$/.exec(value) ?? [];
-    return document.isPlain(path) && (isVariableName(name) || isSecretName(name)) ? value : JSON.stringify(value);
-  }
-  if (typeof value === 'number') {
-    const source = document.sourceOf(path) ?? '';
-    return /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/.test(source) ? source : JSON.stringify(value);
-  }
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
-  if (Array.isArray(value))
-    return `[${value.map((each, index) => jsonOf(each, [...path, index], document)).join(',')}]`;
-  const fields = Object.entries(value).map(
-    ([name, each]) => `${JSON.stringify(name)}:${jsonOf(each, [...path, name], document)}`,
-  );
-  return `{${fields.join(',')}}`;
-}
-
-/** Leaves out the names whose value is null. */
-export function pairs(
-  mapping: Readonly<Record<string, Scalar | null>> | undefined,
-  path: Path,
-  document: PlanDocument,
-): readonly NameValue[] {
-  return Object.entries(mapping ?? {}).flatMap(([name, value]) =>
-    value === null ? [] : [{ name, value: textOf(value, [...path, name], document) }],
-  );
-}
-
-/** Returns an unquoted number or boolean as the document spells it. */
-export function textOf(value: Scalar, path: Path, document: PlanDocument): string {
-  return typeof value === 'string' ? value : (document.sourceOf(path) ?? String(value));
 }

@@ -1,8 +1,7 @@
 import { defaultHeaders, headerProblem } from '../../values/headers.ts';
 import { planLimits } from '../../limits.ts';
-import type { LenientSyntax } from '../../template/literal-text.ts';
 import type { Finding, Path } from '../../problems.ts';
-import { at, entriesAt, listAt } from '../../raw-values.ts';
+import { at, entriesAt, listAt, textsIn, type PlacedTemplate } from '../../raw-values.ts';
 
 const bodies = ['body', 'bodySize', 'bodyFile', 'json', 'form', 'multipart'];
 
@@ -55,17 +54,6 @@ export function headerFindings(entries: readonly (readonly [string, unknown])[],
   });
 }
 
-/** A text of the document that can contain variables. */
-export interface PlacedTemplate {
-  readonly path: Path;
-  readonly text: string;
-  /** Whether the text is a key or a value of the document. The default is a value. */
-  readonly at?: 'key' | 'value';
-  readonly isRegex?: boolean;
-  /** Present if a `${` that begins no variable is text here. */
-  readonly lenient?: LenientSyntax;
-}
-
 /** Lists the texts of a request that can contain variables. */
 export function requestTemplates(request: unknown, path: Path): readonly PlacedTemplate[] {
   const plain = ['path', 'body', 'queryParams', 'headers'].flatMap((key) => textsIn(at(request, key), [...path, key]));
@@ -74,16 +62,4 @@ export function requestTemplates(request: unknown, path: Path): readonly PlacedT
   );
   const withNames = ['json', 'form'].flatMap((key) => textsIn(at(request, key), [...path, key], true));
   return [...plain, ...withNames, ...parts];
-}
-
-/** Lists the texts in a value of the document, whatever its depth. */
-export function textsIn(value: unknown, path: Path, withNames = false): readonly PlacedTemplate[] {
-  if (typeof value === 'string') return [{ path, text: value }];
-  if (typeof value !== 'object' || value === null) return [];
-  const isList = Array.isArray(value);
-  return Object.entries(value).flatMap(([key, child]) => {
-    const place = [...path, isList ? Number(key) : key];
-    const name: readonly PlacedTemplate[] = withNames && !isList ? [{ path: place, text: key, at: 'key' }] : [];
-    return [...name, ...textsIn(child, place, withNames)];
-  });
 }

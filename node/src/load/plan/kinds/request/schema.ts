@@ -1,7 +1,15 @@
 import * as z from 'zod';
 import { pathProblem } from '../../values/addresses.ts';
 import { planLimits } from '../../limits.ts';
-import { checkedText, jsonValue, plainText, scalarText, size, type FieldTexts } from '../../schema/fields.ts';
+import {
+  checkedText,
+  expression,
+  jsonValue,
+  plainText,
+  scalarText,
+  size,
+  type FieldTexts,
+} from '../../schema/fields.ts';
 
 export const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'] as const;
 
@@ -102,3 +110,14 @@ export const requestSchema = z
       .optional(),
   })
   .meta({ title: 'a mapping with method and path', description: 'The HTTP request of the step.' });
+
+export const streamSchema = z
+  .strictObject({
+    format: z
+      .enum(['sse', 'lines'])
+      .meta({ title: 'sse or lines', description: 'Server-sent events, or one event in each line.', mask: 'prose' }),
+    until: expression(
+      'Leaves the stream once this holds for an `event`. Without it, it is read to its end.',
+    ).optional(),
+  })
+  .meta({ title: 'a mapping with format', description: 'Reads the response to `request` as a stream of events.' });

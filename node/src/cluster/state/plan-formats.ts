@@ -1,0 +1,102 @@
+import type { StoredPlan, StoredStep } from '../../load/plan/plan-shape.ts';
+import type { Assertion, Extraction, Part, Plan, Scenario } from '../../load/plan/plan.ts';
+import { toStoredPlan } from '../../load/plan/stored-plan.ts';
+import { functionsCalledIn, responseFieldsReadIn } from '../../load/plan/template/used-variables.ts';
+import { phaseMetrics, streamMetrics, type Threshold } from '../../load/plan/thresholds.ts';
+
+/** Returns the log format that the keys of a plan need, or 0 if every version knows them all. */
+export function formatOfPlan(plan: Plan): number {
+  const stored = toStoredPlan(plan);
+  const { setup, scenarios, teardown, tables = [], files = [], thresholds = [], load } = stored;
+  const sequences = [setup ?? [], scenarios, teardown ?? []].flat();
+  return Math.max(
+    formatOfKeys(stored, planKeys),
+    formatOfKeys(load, { curve: 11, iterations: 21 }),
+    newestOf([...tables, ...files], (each) => formatOfKeys(each, { large: 17 })),
+    newestOf(thresholds, formatOfThreshold),
+    newestOf(sequences, (each) => Math.max(formatOfKeys(each, scenarioKeys), newestOf(each.steps, formatOfStep))),
+  );
+}
+
+type OptionalKey<Value> = Value extends unknown
+  ? { [Key in keyof Value]-?: undefined extends Value[Key] ? Key : never }[keyof Value]
+  : never;
+
+/** The format that introduced each optional key. A new key does not compile until it has a format here. */
+type KeyFormats<Value> = Readonly<Record<OptionalKey<Value>, number>>;
+
+const newestOf = <Item>(items: readonly Item[], formatOf: (item: Item) => number): number =>
+  items.reduce((newest, item) => Math.max(newest, formatOf(item)), 0);
+
+const formatOfKeys = <Value extends object>(value: Value, formats: NoInfer<KeyFormats<Value>>): number =>
+  newestOf(Object.keys(value), (key) => (formats as Readonly<Record<string, number>>)[key] ?? 0);
+
+const planKeys: KeyFormats<StoredPlan> = {
+  standby: 12,
+  tables: 14,
+  files: 14,
+  thresholds: 15,
+  connections: 16,
+  largeFiles: 17,
+  showBodies: 18,
+  traceparent: 18,
+  auth: 20,
+  variables: 20,
+  setup: 21,
+  teardown: 21,
+  httpVersion: 22,
+  proxy: 22,
+  protos: 22,
+  gracefulStopMs: 23,
+};
+
+const scenarioKeys: KeyFormats<Scenario> = { data: 14, flow: 20, groups: 20, retry: 20, auth: 20, cookies: 23 };
+
+const stepKeys: KeyFormats<StoredStep> = {
+  content: 10,
+  followRedirects: 10,
+  cacheMs: 10,
+  withoutHeaders: 18,
+  timeoutMs: 20,
+  onFailure: 20,
+  kind: 22,
+  stream: 22,
+  until: 22,
+  subprotocols: 22,
+  binary: 22,
+  proto: 22,
+};
+
+function formatOfStep(step: StoredStep): number {
+  const parts = step.content?.type === 'multipart' ? step.content.parts : [];
+  return Math.max(
+    formatOfKeys(step, stepKeys),
+    newestOf(parts, (part: Part) => formatOfKeys(part, { filename: 10, contentType: 10, file: 14 })),
+    newestOf(step.extract, formatOfExtraction),
+    newestOf(step.assertions, formatOfAssertion),
+  );
+}
+
+const formatOfExtraction = (extraction: Extraction): number =>
+  Math.max(extraction.type === 'jsonPath' ? 0 : 10, formatOfKeys(extraction, { default: 20, pick: 20 }));
+
+function formatOfAssertion(assertion: Assertion): number {
+  if (assertion.type === 'expression' || assertion.not) return 20;
+  if (assertion.type === 'headerExists') return formatOfKeys(assertion, { expected: 10, not: 20 });
+  return assertion.type === 'statusCode' && typeof assertion.expected !== 'number' ? 10 : 0;
+}
+
+function formatOfThreshold({ metric, status, outcome, error }: Threshold): number {
+  if (streamMetrics.some((each) => each === metric)) return 22;
+  if (error === 'auth_error') return 20;
+  // Older nodes know both `status` and the metrics of times, but would judge the times of all requests.
+  const hasTimesByStatus = status !== undefined && metric !== 'requests';
+  return hasTimesByStatus || outcome !== undefined || phaseMetrics.some((each) => each === metric) ? 18 : 15;
+}
+
+const firstResponseFields: readonly string[] = ['status', 'headers', 'body', 'json', 'timeMs'];
+
+/** Returns whether an expression of the plan uses a function or a field of `response` that version 0.3.0 lacks. */
+export const hasNewerExpressions = (plan: Plan): boolean =>
+  functionsCalledIn(plan).includes('base64Url') ||
+  responseFieldsReadIn(plan).some((field) => !firstResponseFields.includes(field));

@@ -1,0 +1,41 @@
+import { isSecretName, isVariableName } from '../template/template.ts';
+import type { NameValue } from '../plan.ts';
+import type { Path } from '../problems.ts';
+import type { PlanDocument } from '../yaml/document.ts';
+
+type Scalar = string | number | boolean;
+
+/** Writes a value of the document as JSON. Numbers keep their spelling, and a variable without quotes gets none. */
+export function jsonOf(value: unknown, path: Path, document: PlanDocument): string {
+  if (typeof value === 'string') {
+    const [, name = ''] = /^\$\{([^}]*)\}$/.exec(value) ?? [];
+    return document.isPlain(path) && (isVariableName(name) || isSecretName(name)) ? value : JSON.stringify(value);
+  }
+  if (typeof value === 'number') {
+    const source = document.sourceOf(path) ?? '';
+    return /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/.test(source) ? source : JSON.stringify(value);
+  }
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  if (Array.isArray(value))
+    return `[${value.map((each, index) => jsonOf(each, [...path, index], document)).join(',')}]`;
+  const fields = Object.entries(value).map(
+    ([name, each]) => `${JSON.stringify(name)}:${jsonOf(each, [...path, name], document)}`,
+  );
+  return `{${fields.join(',')}}`;
+}
+
+/** Leaves out the names whose value is null. */
+export function pairs(
+  mapping: Readonly<Record<string, Scalar | null>> | undefined,
+  path: Path,
+  document: PlanDocument,
+): readonly NameValue[] {
+  return Object.entries(mapping ?? {}).flatMap(([name, value]) =>
+    value === null ? [] : [{ name, value: textOf(value, [...path, name], document) }],
+  );
+}
+
+/** Returns an unquoted number or boolean as the document spells it. */
+export function textOf(value: Scalar, path: Path, document: PlanDocument): string {
+  return typeof value === 'string' ? value : (document.sourceOf(path) ?? String(value));
+}

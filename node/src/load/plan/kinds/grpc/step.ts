@@ -1,0 +1,45 @@
+import { noBody, omit, type RequestSpec, type StepBase, type StepKind, type TargetSpec } from '../kind.ts';
+import { grpcStatuses } from './statuses.ts';
+
+/** A gRPC call. Its `headers` are the metadata. */
+export interface GrpcStep extends StepBase, Pick<TargetSpec, 'headers' | 'withoutHeaders'> {
+  readonly kind: 'grpc';
+  /** A template for the URL of the server. Empty for the server of `baseUrl`. */
+  readonly url: string;
+  /** The service and its method, as in `shop.Catalog/Get`. */
+  readonly rpc: string;
+  /** A JSON template for the request message. */
+  readonly message: string;
+  /** The position of the definitions in `protos` of the plan. */
+  readonly proto: number;
+  /** The condition on a `message` that ends the server's stream. */
+  readonly until?: string;
+}
+
+/** Returns the HTTP/2 request of a call. The generator encodes its JSON body as Protocol Buffers. */
+export const callRequest = ({ url, rpc, headers, withoutHeaders, message }: GrpcStep): RequestSpec => ({
+  method: 'POST',
+  path: `${url}/${rpc}`,
+  queryParams: [],
+  headers,
+  ...(withoutHeaders && { withoutHeaders }),
+  ...noBody,
+  content: { type: 'json', text: message },
+});
+
+export const grpc: StepKind<GrpcStep> = {
+  opensScope: false,
+  binding: 'response',
+  statuses: grpcStatuses,
+  connection: 'http2',
+  protocolOf: () => 'gRPC',
+  requestOf: callRequest,
+  restore: ({ path, content, proto = 0, ...stored }) => ({
+    ...omit(stored, 'method', 'queryParams', 'body', 'bodyBytes'),
+    kind: 'grpc',
+    url: path.split('/').slice(0, -2).join('/'),
+    rpc: path.split('/').slice(-2).join('/'),
+    message: content?.type === 'json' ? content.text : '{}',
+    proto,
+  }),
+};

@@ -1,0 +1,44 @@
+import type { StatusCodes } from '../error-categories.ts';
+import type { StoredStep } from '../plan-shape.ts';
+
+/** The keys that steps of all kinds have. */
+export type StepBase = Pick<
+  StoredStep,
+  'name' | 'extract' | 'assertions' | 'thinkTime' | 'cacheMs' | 'timeoutMs' | 'onFailure'
+>;
+/** The templates for the body of a request or a message. */
+export type BodySpec = Pick<StoredStep, 'body' | 'bodyBytes' | 'content'>;
+/** The templates for the URL and the headers of an HTTP request. */
+export type TargetSpec = Pick<StoredStep, 'path' | 'queryParams' | 'headers' | 'withoutHeaders'>;
+export type RequestSpec = Pick<StoredStep, 'method'> & TargetSpec & BodySpec;
+
+export const noBody: BodySpec = { body: null, bodyBytes: null };
+
+/** The name under which a condition sees what a step has received. */
+export type Binding = 'response' | 'event' | 'message';
+
+/** What code outside a kind's own folders needs to know about its steps. */
+export interface StepKind<Step> {
+  /** Whether a step opens something that stays open for its inner `steps`. */
+  readonly opensScope: boolean;
+  /** The name under which assertions, and the `until` of a `repeat`, see what a step has received. */
+  readonly binding: Binding;
+  /** Null for a message, which has no status and is never retried. */
+  readonly statuses: StatusCodes | null;
+  /** `pooled` is a connection of the plan's HTTP version. Null if a step uses the connection of its scope. */
+  readonly connection: 'pooled' | 'http2' | 'own' | null;
+  /** Names the protocol of a step for people. Returns null for plain HTTP, and inside a scope. */
+  protocolOf(step: Step): string | null;
+  /** Returns the HTTP request that carries a step, or null if it sends none. */
+  requestOf(step: Step): RequestSpec | null;
+  /** Converts a step from its stored form (stored-plan.ts). */
+  restore(stored: StoredStep): Step;
+}
+
+/** Returns a copy of an object without some keys. */
+export function omit<Value extends object, Key extends keyof Value>(
+  value: Value,
+  ...keys: readonly Key[]
+): Omit<Value, Key> {
+  return Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key as Key))) as Omit<Value, Key>;
+}

@@ -1,0 +1,21 @@
+import { grpc, type GrpcStep } from './grpc/step.ts';
+import { noBody, type BodySpec, type RequestSpec, type StepKind } from './kind.ts';
+import { request, type RequestStep } from './request/step.ts';
+import { receive, send, websocket, type ReceiveStep, type SendStep, type WebSocketStep } from './websocket/step.ts';
+
+/** A step that sends or receives something, and so has a row in the report. */
+export type Step = RequestStep | GrpcStep | WebSocketStep | SendStep | ReceiveStep;
+
+/**
+ * Every kind of step, by its key in a plan. How a plan spells each kind is in syntaxes.ts, because generators and the
+ * live page must not load zod.
+ */
+export const stepKinds = { request, grpc, websocket, send, receive };
+
+export const kindOf = ({ kind }: Pick<Step, 'kind'>): StepKind<Step> => stepKinds[kind];
+
+/** Returns the HTTP request that carries a step, or null for a message. */
+export const requestOf = (step: Step): RequestSpec | null => kindOf(step).requestOf(step);
+
+/** Returns the body of the request or the message that a step sends. */
+export const bodyOf = (step: Step): BodySpec => ('body' in step ? step : (requestOf(step) ?? noBody));

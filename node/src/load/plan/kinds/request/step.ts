@@ -1,0 +1,21 @@
+import type { RequestSpec, StepBase, StepKind } from '../kind.ts';
+import { httpStatuses } from './statuses.ts';
+
+export interface RequestStep extends StepBase, RequestSpec {
+  readonly kind: 'request';
+  readonly followRedirects?: false;
+  /** Present if the response is read as a stream of events. */
+  readonly stream?: 'sse' | 'lines';
+  /** The condition on an `event` that ends the stream. */
+  readonly until?: string;
+}
+
+export const request: StepKind<RequestStep> = {
+  opensScope: false,
+  binding: 'response',
+  statuses: httpStatuses,
+  connection: 'pooled',
+  protocolOf: ({ stream }) => (stream === undefined ? null : 'streams'),
+  requestOf: (step) => step,
+  restore: (stored) => ({ ...stored, kind: 'request' }),
+};

@@ -1,0 +1,72 @@
+import type { FlowNode } from './flow-node.ts';
+import { noBody } from './kinds/kind.ts';
+import { requestOf, stepKinds } from './kinds/kinds.ts';
+import { step as stepShape, type StoredFlowNode, type StoredPlan, type StoredStep } from './plan-shape.ts';
+import type { Plan, Scenario, Step } from './plan.ts';
+
+type StoredScenario = StoredPlan['scenarios'][number];
+
+/** Returns a plan in the form that every release reads from the log, and that `tutti validate --json` prints. */
+export const toStoredPlan = (plan: Plan): StoredPlan => mapSequences(plan, storeScenario);
+
+/** The inverse of `toStoredPlan`. */
+export const fromStoredPlan = (plan: StoredPlan): Plan => mapSequences(plan, restoreScenario);
+
+interface Sequences<Sequence> {
+  readonly scenarios: readonly Sequence[];
+  readonly setup?: Sequence;
+  readonly teardown?: Sequence;
+}
+
+function mapSequences<From, To>(
+  plan: Omit<StoredPlan, keyof Sequences<From>> & Sequences<From>,
+  convert: (sequence: From) => To,
+): Omit<StoredPlan, keyof Sequences<To>> & Sequences<To> {
+  const { scenarios, setup, teardown } = plan;
+  return {
+    ...(plan as Omit<StoredPlan, keyof Sequences<To>>),
+    scenarios: scenarios.map(convert),
+    ...(setup && { setup: convert(setup) }),
+    ...(teardown && { teardown: convert(teardown) }),
+  };
+}
+
+function storeScenario(scenario: Scenario): StoredScenario {
+  let scopePath = '';
+  // Scopes do not nest, so a message belongs to the latest step that opened one.
+  const steps = scenario.steps.map((step) => {
+    if (stepKinds[step.kind].opensScope) scopePath = requestOf(step)!.path;
+    return storeStep(step, scopePath);
+  });
+  // A scope is stored under the kind of the step that opens it.
+  const flow = scenario.flow && withScopeType(scenario.flow, (step) => scenario.steps[step]!.kind);
+  return { ...(scenario as Omit<Scenario, 'flow'>), steps, ...(flow && { flow: flow as readonly StoredFlowNode[] }) };
+}
+
+const storedKeys = stepShape.keyof().options;
+
+/** A message is stored as if it were a GET of the path of its scope. */
+function storeStep(step: Step, scopePath: string): StoredStep {
+  const request = requestOf(step) ?? { method: 'GET', path: scopePath, queryParams: [], headers: [] };
+  const kind = step.kind === 'request' ? undefined : step.kind;
+  const values: Partial<Record<keyof StoredStep, unknown>> = { ...noBody, ...step, ...request, kind };
+  const keys = storedKeys.filter((key) => values[key] !== undefined);
+  return Object.fromEntries(keys.map((key) => [key, values[key]])) as StoredStep;
+}
+
+function restoreScenario(scenario: StoredScenario): Scenario {
+  return {
+    ...(scenario as Omit<StoredScenario, 'flow'>),
+    steps: scenario.steps.map((step) => stepKinds[step.kind ?? 'request'].restore(step)),
+    ...(scenario.flow && { flow: withScopeType(scenario.flow, () => 'scope') as readonly FlowNode[] }),
+  };
+}
+
+function withScopeType(flow: readonly object[], typeOf: (step: number) => string): readonly object[] {
+  return flow.map((node: { step?: number; steps?: readonly object[]; else?: readonly object[] }) => ({
+    ...node,
+    ...(node.steps && { steps: withScopeType(node.steps, typeOf) }),
+    ...(node.else && { else: withScopeType(node.else, typeOf) }),
+    ...(node.steps && node.step !== undefined && { type: typeOf(node.step) }),
+  }));
+}
