@@ -17,9 +17,9 @@ export interface Credentials {
 }
 
 /**
- * Creates the secrets of the nodes. Those for keys and token stay empty with `keys: external`. The one for the values
- * of plans exists even without values, so that adding the first one needs no restart. Returns null if the stack has
- * neither keys nor values.
+ * Creates the secrets of the nodes. The secrets for the keys and the token stay empty with `keys: external`. The secret
+ * for the values of plans exists even without values, so that adding the first value needs no restart. Returns null if
+ * the stack has neither keys nor values.
  */
 export function createCredentials(
   config: StackConfig,

@@ -43,8 +43,8 @@ type Mutable<Value> = Value extends readonly (infer One)[]
     : Value;
 
 /**
- * The outputs of a stack (`pulumi stack output --json`). This does not compile unless they match the schema that
- * scripts/cloud reads.
+ * The outputs of a stack (`pulumi stack output --json`). This does not compile unless they match the schema that `tutti
+ * cloud` reads.
  */
 export type Outputs = Unwrap<StackDescription> extends StackOutputs ? StackDescription : never;
 
@@ -81,8 +81,8 @@ export function describeStack(
 }
 
 /**
- * Returns the command to run after `pulumi up`: with external keys the upload of the keys, without which no node
- * starts.
+ * Returns the command to run after `pulumi up`. With external keys it is `tutti cloud keys`, because no node starts
+ * without its keys.
  */
 function nextCommand({ keys, plan, stack }: StackConfig): string {
   const withKeys = plan === undefined ? 'upload PLAN --wait' : 'result --wait';

@@ -46,7 +46,7 @@ const cloudRun = z.object({
 });
 
 /**
- * The outputs of a stack (`pulumi stack output --json`): the contract between the Pulumi program and scripts/cloud. The
+ * The outputs of a stack (`pulumi stack output --json`): the contract between the Pulumi program and `tutti cloud`. The
  * engine omits outputs that are null, hence the defaults.
  */
 export const outputsSchema = z.object({

@@ -17,7 +17,7 @@ export interface DeployedPlan {
   readonly text: string;
   readonly plan: Plan;
   readonly egress: Egress;
-  /** They must be in the bucket before the plan, which starts as soon as it is there. */
+  /** The files must be in the bucket before the plan, which starts as soon as it is there. */
   readonly files: readonly { readonly object: string; readonly location: string; readonly sha256: string }[];
 }
 
@@ -30,7 +30,7 @@ export interface PlanValueSources {
 
 /** The objects that the stack itself keeps in the config bucket. */
 const ownObjects = /^(plan\.yaml|founders\.txt|bundle-[0-9a-f]{64}\.tar\.gz)$/;
-/** The most that Secret Manager stores in one secret. */
+/** The size limit of a secret in Secret Manager. */
 const maxSecretBytes = 65_536;
 
 /** Lists the values as plans name them, such as `secret.KEY`. */
@@ -78,7 +78,9 @@ function valueProblem(name: string): string {
   return `the nodes have no value for \${${name}}; create the stack with ${remedy}`;
 }
 
-/** Loads the plan of a stack, if it has one. A path is relative to the current folder. Rejects with StackConfigError. */
+/**
+ * Loads the plan of a stack, if it has one. A path is relative to the current folder. Rejects with StackConfigError.
+ */
 export async function loadStackPlan(
   config: PlanValueSources & { readonly plan?: string | null | undefined },
 ): Promise<DeployedPlan | null> {
@@ -91,7 +93,9 @@ export async function loadStackPlan(
   }
 }
 
-/** Reads the values for plans from their files, relative to `folder`, and from the environment. Throws StackConfigError. */
+/**
+ * Reads the values for plans from their files, relative to `folder`, and from the environment. Throws StackConfigError.
+ */
 export function readPlanValues({ secrets, env }: PlanValueSources, folder = '.'): PlanPayload {
   const problems: string[] = [];
   const values = { secrets: {} as Record<string, string>, env: {} as Record<string, string> };

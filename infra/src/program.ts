@@ -42,8 +42,8 @@ class ProjectApis extends ComponentResource {
 }
 
 /**
- * Declares all resources of a stack, grouped into components. Rejects with StackConfigError before it declares any, for
- * unsupported options.
+ * Declares all resources of a stack, grouped into components. For unsupported options, rejects with StackConfigError
+ * before it declares any resource.
  */
 export async function deploy(config: StackConfig, content: StackContent): Promise<Outputs> {
   const missing = unsupportedOptions(config);

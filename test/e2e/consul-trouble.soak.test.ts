@@ -64,7 +64,11 @@ describe('DISCOVERY_MODE=consul, with a real Consul that has problems', { timeou
     await refused('d', { CONSUL_CACERT: '' }, /Consul at https:.*(unable to verify|self-signed)/);
     await refused('d', { CONSUL_TLS_SERVER_NAME: '' }, /Consul at https:.*does not match certificate/);
     await refused('d', { CONSUL_CLIENT_CERT: '', CONSUL_CLIENT_KEY: '' }, /Consul at https:.*certificate required/);
-    await refused('d', { CONSUL_HTTP_SSL: '' }, /it answered 400: Client sent an HTTP request to an HTTPS server/);
+    await refused(
+      'd',
+      { CONSUL_HTTP_SSL: '' },
+      /it responded with 400: Client sent an HTTP request to an HTTPS server/,
+    );
     cluster.start(['d'], {}, { CONSUL_CACERT: '', CONSUL_TLS_SERVER_NAME: '', CONSUL_HTTP_SSL_VERIFY: 'false' });
     expect(await cluster.formed()).toBe(id);
   });

@@ -1,6 +1,6 @@
 import { bundleLink, imageUser } from './scripts.ts';
 
-/** The folder with the keys on the machine, which is in memory, and where containers mount it. */
+/** The in-memory folder with the keys on the machine, and its mount point in containers. */
 export const credentialsFolder = '/run/tutti/credentials';
 export const credentialsMount = '/credentials';
 const environmentFile = '/run/tutti/credentials.env';

@@ -5,7 +5,7 @@ export const launcherFolder = '/tmp/tutti';
 
 /**
  * Functions for the programs that containers on Cloud Run get as an argument of `node --eval`. These programs must not
- * contain a dollar sign before a parenthesis or another one, which Cloud Run would expand.
+ * contain `$(` or `$$`, which Cloud Run would expand.
  */
 export const googleClient = `
 const { env } = process;
@@ -29,8 +29,9 @@ async function download(path, timeoutMs) {
 /**
  * The first process of a worker pool. It finds the address of the instance, fetches the bundle that TUTTI_BUNDLE names
  * (BUCKET/bundle-SHA256.tar.gz) unless the image contains the node, and runs `tutti credentials sync` and the node
- * without the rights of root. It restarts both, since a new instance would have lost the log; only exit code 104, for a
- * wrong setting, ends it. The network and new roles may take minutes to work, so it never gives up on a request.
+ * without root privileges. It restarts both when they exit, since a new instance would lose the log; only exit code
+ * 104, for a wrong setting, ends the launcher. The network and new roles may take minutes to work, so it never gives up
+ * on a request.
  */
 export const launcherProgram = `${googleClient}
 const { execFileSync, spawn } = require('node:child_process');

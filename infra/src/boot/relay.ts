@@ -3,7 +3,8 @@ import { googleClient } from './launcher.ts';
 /**
  * The program of the relay, which forwards each request to the leader named in the object TUTTI_HEALTH (BUCKET/OBJECT).
  * IAM has admitted the caller by then. Users reach the relay through a proxy on their own loopback, whose origin the
- * node cannot know, so the relay refuses pages from anywhere else and presents the others as the node's own.
+ * node cannot know, so the relay checks the origin itself: it refuses pages that are not on loopback, and rewrites a
+ * loopback origin to the node's address.
  */
 export const relayProgram = `${googleClient}
 const http = require('node:http');

@@ -3,7 +3,9 @@ import { apiPort, type PlannedNode, raftPort } from '../plan/cluster-plan.ts';
 import { credentialsMount, fileSettings, type SecretNames, syncSettings } from './credentials.ts';
 import { launcherFolder } from './launcher.ts';
 
-/** Settings by the names of their variables (docs/reference/settings.md). Anyone with access to a node can read them. */
+/**
+ * Settings by the names of their variables (docs/reference/settings.md). Anyone with access to a node can read them.
+ */
 export type NodeSettings = Readonly<Record<string, string>>;
 
 /** What the settings of a node depend on, on both runtimes. */
@@ -54,7 +56,7 @@ export function poolSettings(setup: NodeSetup, { cpu }: CloudRunRuntime, discove
     CLUSTER_DATA_DIR: `${launcherFolder}/data`,
     CLUSTER_BIND_ADDR: `0.0.0.0:${raftPort}`,
     CLUSTER_HEALTH_ADDR: `0.0.0.0:${apiPort}`,
-    // Cloud Run promises incoming connections for this port.
+    // Cloud Run guarantees incoming connections on this port.
     PORT: String(raftPort),
     // An instance that has used up its share of the processor is paused, heartbeats included.
     CLUSTER_TIMINGS: 'wan',

@@ -48,7 +48,10 @@ export interface CloudCommand {
   /** In the syntax of commander: "upload <plan>". */
   readonly usage: string;
   readonly description: string;
-  /** Flags, description and, where there is one, the default. An option whose default is a list may be repeated. */
+  /**
+   * Each option has its flags, its description and optionally a default. An option whose default is a list may be
+   * repeated.
+   */
   readonly options: readonly (readonly [flags: string, description: string, fallback?: string | readonly []])[];
   /** Whether `--project` and `--regions` are required. */
   readonly needsStackFlags?: true;

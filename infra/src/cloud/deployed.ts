@@ -15,7 +15,7 @@ export async function deployedStack({ engine }: Pick<CloudContext, 'engine'>): P
 
 /**
  * Returns the outputs of a stack; null if it is not deployed, `unread` if another version deployed it and its outputs
- * differ.
+ * have another form.
  */
 export async function outputsIfReadable({
   engine,
@@ -34,7 +34,10 @@ export const locationOf = ({ project }: StackOutputs, { zone, instance }: NodeOu
   instance,
 });
 
-/** Returns where a tunnel for a node leads: to its machine or, on Cloud Run, to the relay, which serves the leader. */
+/**
+ * Returns the destination of a tunnel for a node: its machine or, on Cloud Run, the relay, which forwards to the
+ * leader.
+ */
 export function apiOf(outputs: StackOutputs, node: NodeOutputs): ApiLocation {
   const { cloudRun, project } = outputs;
   return cloudRun === null ? locationOf(outputs, node) : { project, ...cloudRun.relay };

@@ -20,7 +20,7 @@ import { contextOf, type Interrupts } from './context.ts';
 import { CloudFailure } from './failure.ts';
 import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 
-/** In the order in which users need them. */
+/** The commands, in the order in which users need them. */
 export const commands: readonly CloudCommand[] = [
   run,
   doctor,
@@ -40,7 +40,7 @@ Exit codes:
     0  success
     1  failure; the message says why
   104  invalid input: a plan, the configuration of the stack or a flag
-  122  no cluster, or no answer from it in time
+  122  no cluster, or no response from it in time
   130  interrupted
   run, upload --wait and result use the exit codes of \`tutti submit --wait\`: see tutti --help`;
 
@@ -101,7 +101,7 @@ function add(program: Command, given: CloudCommand, interrupts: Interrupts): voi
 /** No interrupt ends the process at once, since Pulumi must record what it has created, and `run` must delete it. */
 function listenForInterrupts(): Interrupts {
   const [first, second] = [new AbortController(), new AbortController()];
-  // The same goes for a closed terminal or a broken pipe.
+  // A closed terminal or a broken pipe must not end the process either.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   onStopRequest({
     stop: () => first.abort(new Error('interrupted')),

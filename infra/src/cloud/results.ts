@@ -9,15 +9,15 @@ import type { Storage } from './google/storage.ts';
 const pollMs = 3_000;
 const reportEveryMs = 30_000;
 
-/** The limit of a teardown. A setup has none, and is given as much. */
-const onceMs = 600_000;
+/** The time limit of a teardown. A setup has no limit, so the same time is allowed for it. */
+const hookMs = 600_000;
 
 /** Returns the time that the teardown of a plan may take, also after a stop. */
-export const teardownMsOf = ({ teardown }: Plan): number => (teardown === undefined ? 0 : onceMs);
+export const teardownMsOf = ({ teardown }: Plan): number => (teardown === undefined ? 0 : hookMs);
 
-/** Returns the time to allow for a run, including its setup, a `gracefulStop` of its own and its teardown. */
+/** Returns the time to allow for a run, including its setup, its `gracefulStop` and its teardown. */
 export const allowedMsOf = (plan: Plan): number =>
-  (plan.setup === undefined ? 0 : onceMs) + plan.durationMs + (plan.gracefulStopMs ?? 0) + teardownMsOf(plan);
+  (plan.setup === undefined ? 0 : hookMs) + plan.durationMs + (plan.gracefulStopMs ?? 0) + teardownMsOf(plan);
 
 /** A result in the results bucket. */
 export interface StoredResult {
@@ -51,11 +51,14 @@ export interface AwaitedResult {
   /** The name under which the leader submits the plan: gs://bucket/object#generation. */
   readonly submission: string;
   readonly timeoutMs: number;
-  /** Whether the user sees in another way that the wait goes on. */
+  /** Omits the "still waiting" lines, for a caller that shows progress itself. */
   readonly isSilent?: true;
 }
 
-/** Whether a result belongs to an uploaded plan. The leader adds to the name of a plan that has files, after a plus. */
+/**
+ * Whether a result belongs to an uploaded plan. For a plan with files, the leader appends "+..." to the name of the
+ * submission.
+ */
 export const isResultOf = ({ run }: RunReport, submission: string): boolean =>
   run.submission?.split('+')[0] === submission;
 
@@ -65,10 +68,10 @@ export async function awaitResult(context: CloudContext, awaited: AwaitedResult)
   const { bucket, submission, timeoutMs, isSilent = false } = awaited;
   const startedMs = nowMs();
   const others = new Set<string>();
-  let saidMs = startedMs;
+  let reportedMs = startedMs;
   let lastProblem = '';
   for (;;) {
-    // A test may take hours, and the user's network need not hold for all of them.
+    // A test may take hours, and the user's network may fail in between.
     const names = await resultNames(storage, bucket).catch((thrown: unknown) => {
       if (signal.aborted || !mayRetry(thrown)) throw thrown;
       const { message } = thrown as Error;
@@ -76,7 +79,7 @@ export async function awaitResult(context: CloudContext, awaited: AwaitedResult)
       lastProblem = message;
       return [];
     });
-    // Newest first, since that is most likely the one. No result is read twice.
+    // Newest first, since that is most likely the awaited result. No result is read twice.
     for (const name of names.toReversed()) {
       if (others.has(name)) continue;
       const result = await readResult(storage, bucket, name);
@@ -89,8 +92,8 @@ export async function awaitResult(context: CloudContext, awaited: AwaitedResult)
         `no result of ${submission} within ${Math.round(passedMs / 1000)} s; to see what the cluster is doing: tutti cloud status, tutti cloud logs`,
         exitCodes.noCluster,
       );
-    if (!isSilent && nowMs() - saidMs >= reportEveryMs) {
-      saidMs = nowMs();
+    if (!isSilent && nowMs() - reportedMs >= reportEveryMs) {
+      reportedMs = nowMs();
       printer.progress(`still waiting for the result of ${submission} after ${Math.round(passedMs / 1000)} s`);
     }
     await pause(pollMs);

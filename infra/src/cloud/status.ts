@@ -129,7 +129,7 @@ function poolRemark({ failure, status }: Machine, stopsAt: string): string {
   );
 }
 
-/** Google keeps `maxRunDuration` to within half a minute, and a machine may take two minutes to stop. */
+/** Google enforces `maxRunDuration` to within half a minute, and a machine may take two minutes to stop. */
 const toleranceMs = 180_000;
 
 function stopTime({ startedAt, maxRunSecs }: Machine): string | null {
@@ -138,8 +138,8 @@ function stopTime({ startedAt, maxRunSecs }: Machine): string | null {
 }
 
 /**
- * Reaching `maxRunDuration` is not among the operations of a machine, so it is recognized by the time for which the
- * machine ran.
+ * Returns why a machine has stopped. Google lists no operation when a machine reaches `maxRunDuration`, so that case is
+ * recognized by how long the machine ran.
  */
 function stopReason({ status, startedAt, stoppedAt, maxRunSecs }: Machine, last: string | undefined): string | null {
   if (status !== 'TERMINATED' && status !== 'STOPPING' && status !== 'STOPPED') return null;

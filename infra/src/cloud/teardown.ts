@@ -6,7 +6,7 @@ import type { BilledResource } from './google/compute.ts';
 import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 
 /** What is known about a stack before it is deleted. */
-export interface DoomedStack {
+export interface StackToDelete {
   readonly project: string;
   readonly stack: string;
   /** The regions that may have worker pools. */
@@ -27,7 +27,7 @@ export interface Remains {
   readonly network?: string;
 }
 
-export async function doomedStack(context: CloudContext): Promise<DoomedStack> {
+export async function stackToDelete(context: CloudContext): Promise<StackToDelete> {
   const outputs = await outputsIfReadable(context);
   const isDeployed = outputs !== null && outputs !== 'unread';
   // The outputs name the project that was deployed to; the configuration may have changed since.
@@ -44,20 +44,21 @@ export async function doomedStack(context: CloudContext): Promise<DoomedStack> {
 }
 
 /** Runs `pulumi destroy`, deletes the network that it retains if Google allows that, and looks for what is left. */
-export async function tearDown(context: CloudContext, doomed: DoomedStack): Promise<Remains> {
+export async function tearDown(context: CloudContext, target: StackToDelete): Promise<Remains> {
   const { engine, networks, own, printer, signal } = context;
-  const { project, stack, network, results } = doomed;
+  const { project, stack, network, results } = target;
   printer.progress(`deleting stack ${stack} ...`);
   await engine
     .destroy((line) => printer.progress(line), signal)
     .catch(async (thrown: unknown) => {
-      // A machine that a killed `up` did not record holds its subnet, so trying again would never be enough.
-      const { left = [] } = (await findBilled(context, doomed).catch(() => null)) ?? {};
+      // If `up` was killed before it recorded a machine, that machine blocks the deletion of its subnet, and no retry
+      // can help. So list what is left.
+      const { left = [] } = (await findBilled(context, target).catch(() => null)) ?? {};
       for (const line of describeLeft(left, project)) printer.progress(line);
       throw thrown;
     });
   const [billed, isNetworkGone] = await Promise.all([
-    findBilled(context, doomed),
+    findBilled(context, target),
     unlessDisabled(networks.remove(project, network), true),
   ]);
   const remains: Remains = { ...billed, results, ...(!isNetworkGone && { network }) };
@@ -68,7 +69,7 @@ export async function tearDown(context: CloudContext, doomed: DoomedStack): Prom
 
 async function findBilled(
   { compute, pools }: CloudContext,
-  { project, stack, poolRegions }: DoomedStack,
+  { project, stack, poolRegions }: StackToDelete,
 ): Promise<Pick<Remains, 'left' | 'unreachable'>> {
   const [{ items, unreachable }, leftPools] = await Promise.all([
     unlessDisabled(compute.billedResources(project, stack), { items: [], unreachable: [] }),
@@ -80,7 +81,10 @@ async function findBilled(
   };
 }
 
-/** An `up` that failed early has not enabled the API, which then has no resources either. */
+/**
+ * Returns `nothing` if the API is disabled. An `up` that failed before it enabled the API has created no resources
+ * there.
+ */
 async function unlessDisabled<Value>(asked: Promise<Value>, nothing: Value): Promise<Value> {
   try {
     return await asked;
@@ -93,9 +97,9 @@ async function unlessDisabled<Value>(asked: Promise<Value>, nothing: Value): Pro
 /** Whether it is certain that nothing is left that costs money. */
 export const isFree = ({ left, unreachable }: Remains): boolean => left.length === 0 && unreachable.length === 0;
 
-export function describeRemains(remains: Remains, doomed: DoomedStack): readonly string[] {
+export function describeRemains(remains: Remains, target: StackToDelete): readonly string[] {
   const { left, network, results, unreachable } = remains;
-  const { project, stack, poolRegions } = doomed;
+  const { project, stack, poolRegions } = target;
   const again = `tutti cloud destroy --yes --stack ${stack}`;
   return [
     isFree(remains) && `all ${poolRegions.length > 0 ? 'worker pools' : 'machines, disks'} and addresses are deleted`,

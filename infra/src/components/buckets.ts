@@ -32,12 +32,12 @@ export interface BucketComponentArgs {
 
 /**
  * The bucket with the plan and the bundle of the node. Its name is predictable, so that users can upload plans to it,
- * and it keeps earlier plans as versions. Pulumi compares the plan file only with the one of the last `up`, so an
+ * and it keeps earlier plans as versions. Pulumi compares the plan file only with the file of the last `up`, so an
  * uploaded plan stays until the file changes.
  */
 export class ConfigBucket extends ComponentResource {
   readonly bucketName: Output<string>;
-  /** What a node needs before it starts: its right to read, and the bundle. */
+  /** What a node needs before it starts: its read permission, and the bundle. */
   readonly forNodes: readonly Resource[];
   readonly #name: string;
 
@@ -86,8 +86,8 @@ export class ConfigBucket extends ComponentResource {
   }
 
   /**
-   * Each build is a resource of its own, so Pulumi deletes the old bundle, which a restarting node still asks for, at
-   * the end of `up`. To replace one resource, it would delete the old object first.
+   * Each build is a separate resource, so that Pulumi deletes the old bundle only at the end of `up`; a restarting node
+   * may need it until then. If Pulumi replaced a single resource, it would delete the old object first.
    */
   #uploadBundle({ name, file }: Bundle): Resource {
     return new BucketObject(
@@ -128,7 +128,7 @@ export class Founding extends ComponentResource {
 
 /**
  * The bucket of the results, to which nodes may only add objects. With `keep` it outlives `pulumi destroy`. Pulumi
- * generates its name, since a fixed one would be taken at the next `up`.
+ * generates its name, since a fixed name would still be in use at the next `up`.
  */
 export class ResultsBucket extends ComponentResource {
   readonly bucketName: Output<string>;

@@ -2,7 +2,7 @@ import { IAMMember } from '@pulumi/gcp/projects/iammember.js';
 import { Account } from '@pulumi/gcp/serviceaccount/account.js';
 import { ComponentResource, type ComponentResourceOptions } from '@pulumi/pulumi';
 
-/** Google answers 429 if a project creates more service accounts than this in a minute. */
+/** Google responds with 429 if a project creates more service accounts than this in a minute. */
 const accountsPerMinute = 5;
 
 export interface IdentityArgs {
@@ -34,8 +34,8 @@ class Identity extends ComponentResource {
 }
 
 /**
- * Creates the service accounts of a stack: the first five at once, and each further one after the one before it. The
- * provider repeats a refused request for two minutes, which is enough for one account but not for a queue of them.
+ * Creates the service accounts of a stack: the first five at once, and the rest one after the other. The provider
+ * retries a refused request for two minutes, which is enough for one account but not for a queue of them.
  */
 export class Identities {
   /** What must exist before an account is used. */

@@ -8,8 +8,8 @@ export interface NodeAddressesArgs {
 }
 
 /**
- * Two addresses that outlive the machine: the planned internal one for the other nodes, and an external one that sends
- * the load. A target can allow the external address, and it has all ports available, unlike Cloud NAT.
+ * Two addresses that outlive the machine: the planned internal address for the other nodes, and an external address
+ * that sends the load. A target can allow the external address, and it has all ports available, unlike Cloud NAT.
  */
 export class NodeAddresses extends ComponentResource {
   readonly internal: Output<string>;

@@ -35,7 +35,7 @@ export function regionalSecret(name: string, { secretId, labels, region }: Secre
   return new Secret(name, { secretId, labels, replication }, { parent, ignoreChanges: ['replication'] });
 }
 
-/** Creates such a secret, and lets all nodes read it. */
+/** Creates a regional secret, and lets all nodes read it. */
 function sharedSecret(name: string, args: SharedSecretArgs, parent: Resource): Secret {
   const kept = regionalSecret(name, args, parent);
   for (const [node, member] of args.members) {

@@ -47,12 +47,12 @@ const cloudRun = z.strictObject({
   cpu: z.literal([1, 2, 4, 6, 8], { error: 'must be 1, 2, 4, 6 or 8' }).default(2),
   /** Includes the files of a node. */
   memoryGib: wholeNumber(2, 32).default(4),
-  /** Another number replaces all nodes by a new cluster. */
+  /** Changing this number replaces all nodes with a new cluster. */
   generation: wholeNumber(1, 1_000_000).default(1),
   ...timeLimit,
 });
 
-/** Each name becomes that of a file on the nodes. */
+/** Each name becomes a file name on the nodes. */
 const valueName = z.string().regex(/^[\w-]{1,255}$/, 'must have only letters, digits, underscores and hyphens');
 
 const image = z
@@ -92,13 +92,13 @@ export const stackSchema = z.strictObject({
   /** How many of the regions, from the first one on, have voters. All nodes of the others only generate load. */
   votingRegions: wholeNumber(1, 7).optional(),
   runtime: z.discriminatedUnion('kind', [gce, cloudRun], { error: kinds('gce', 'cloudrun') }).prefault({ kind: 'gce' }),
-  /** What plans read as ${secret.NAME}: the file with each value, so that the configuration holds none. */
+  /** Maps the NAME of each ${secret.NAME} to the file with its value, so that the configuration holds no secret. */
   secrets: z
     .record(valueName, z.string({ error: 'must be the path of a file' }).min(1, 'must be the path of a file'), {
       error: 'must map names with only letters, digits, underscores and hyphens to files',
     })
     .default({}),
-  /** What plans read as ${env.NAME}: the names of variables in the environment of `pulumi up`. */
+  /** The variables in the environment of `pulumi up` that plans may read as ${env.NAME}. */
   env: z.array(valueName, { error: 'must be a list of names of environment variables' }).default([]),
   deploy: z
     .discriminatedUnion(
@@ -112,7 +112,9 @@ export const stackSchema = z.strictObject({
    * state. `external`: `tutti cloud keys`. `none`: nothing, so that only the firewall protects the nodes.
    */
   keys: z.enum(['state', 'external', 'none'], { error: 'must be state, external or none' }).default('state'),
-  /** Independent of the regions, since those may change and a bucket cannot move. */
+  /**
+   * The location of the buckets. It is independent of the regions, since regions may change and a bucket cannot move.
+   */
   bucketLocation: z
     .string()
     .refine((name) => ['US', 'EU', 'ASIA'].includes(name) || names.has(name), 'must be US, EU, ASIA or a region')

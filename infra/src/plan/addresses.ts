@@ -22,8 +22,8 @@ export function subnetOf(region: string): string {
 }
 
 /**
- * Returns the subnet of the relay on Cloud Run, which follows that of the nodes. It has room for many runs in a row,
- * since each relay takes 16 addresses, and Google holds them for up to two hours.
+ * Returns the subnet of the relay on Cloud Run, which follows the subnet of the nodes. It has room for many runs in a
+ * row, since each relay takes 16 addresses, and Google holds them for up to two hours.
  */
 export function relaySubnetOf(region: string): string {
   return `10.${64 + rangeIndexOf(region)}.16.0/22`;

@@ -63,8 +63,9 @@ export function votingRegionsOf({ regions, votingRegions = maxVotingRegions }: C
 }
 
 /**
- * Plans the names, zones and addresses of all nodes. Those of a node depend only on its region and its number there, so
- * adding or removing a region changes nothing for the others except the list of nodes and the preferred leaders.
+ * Plans the names, zones and addresses of all nodes. A node's name, zone and address depend only on its region and its
+ * number there, so adding or removing a region changes nothing for the others except the list of nodes and the
+ * preferred leaders.
  */
 export function planCluster(wanted: ClusterPlanInput): ClusterPlan {
   const prefix = `tutti-${wanted.stack}`;

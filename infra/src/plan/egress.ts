@@ -22,7 +22,7 @@ const fixedBytes = ' HTTP/1.1\r\n'.length + 'Host: \r\n\r\n'.length + 'content-l
 const packetHeaderBytes = 52;
 const packetPayloadBytes = 1448;
 /** Packets that acknowledge a typical response of a few packets. */
-const answerAcks = 2;
+const responseAcks = 2;
 /** Header, content type and tag of a TLS 1.3 record. */
 const tlsBytes = 22;
 
@@ -83,7 +83,7 @@ function roundsIn(flow: readonly FlowNode[], rounds: number): readonly (readonly
 
 function onTheWire(bytes: number, isTls: boolean): number {
   const sent = bytes + (isTls ? tlsBytes : 0);
-  return sent + (Math.ceil(sent / packetPayloadBytes) + answerAcks) * packetHeaderBytes;
+  return sent + (Math.ceil(sent / packetPayloadBytes) + responseAcks) * packetHeaderBytes;
 }
 
 function stepBytes(step: Step): number {

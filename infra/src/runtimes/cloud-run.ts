@@ -17,7 +17,10 @@ import type { Foundation, RunningNodes } from './runtime.ts';
 
 const minuteMs = 60_000;
 
-/** Declares the network, a worker pool of Cloud Run for each node, the bucket in which they meet, and the relay. */
+/**
+ * Declares the network, a worker pool of Cloud Run for each node, the bucket through which they find each other, and
+ * the relay.
+ */
 export function runOnPools(foundation: Foundation, runtime: CloudRunRuntime, existing: ExistingNetwork): RunningNodes {
   const { config, cluster, afterApis, identities, accounts, image, bundle, needed, setupOf } = foundation;
   const { project } = config;
@@ -47,7 +50,8 @@ export function runOnPools(foundation: Foundation, runtime: CloudRunRuntime, exi
   const dependsOn = [network, discovery, ...needed];
   const health = interpolate`${bucketName}/${clusterId.apply(healthObject)}`;
   const ofRelay = { region: relay.region, network: network.id, subnet: network.relaySubnet, labels, health };
-  // A component has its URN once all that it depends on exists, and the pools depend on the same.
+  // A component gets its URN once all its dependencies exist. The pools have the same dependencies as the relay, so
+  // `ready` resolves when they can be created.
   const { urn: ready } = new Relay(relay.service, { ...ofRelay, serviceAccount: relayAccount.email }, { dependsOn });
   const { stop, rights } = planStop(foundation, runtime, ready);
   const pools = nodes.map((node, index) => {
@@ -59,7 +63,8 @@ export function runOnPools(foundation: Foundation, runtime: CloudRunRuntime, exi
     const args = { project, node, runtime, account: accounts.get(node.id)!, container, ...place, stop };
     return new NodePool(node.name, args, { dependsOn: [...dependsOn, ...rights] });
   });
-  // The cluster that these pools replace would start a new plan, and lose its run.
+  // Upload the plan after the pools. Otherwise the old cluster would start it, and the run would be lost with that
+  // cluster.
   foundation.uploadPlan(pools);
 
   return {
@@ -80,8 +85,9 @@ export function runOnPools(foundation: Foundation, runtime: CloudRunRuntime, exi
 }
 
 /**
- * Creates the account that stops the pools. The time counts from when it exists and the stack is `ready` for the pools,
- * which may take longer than the limit. A job that is created after its time would wait for a year.
+ * Creates the account that stops the pools. The time limit starts only once the account exists and the stack is `ready`
+ * for the pools, because getting there may take longer than the limit. A job that is created after its scheduled time
+ * would wait for a year.
  */
 function planStop(
   { config, cluster, identities, image }: Foundation,
@@ -89,10 +95,12 @@ function planStop(
   ready: Output<string>,
 ): { readonly stop: PoolStop; readonly rights: readonly Resource[] } {
   const accountId = `${cluster.prefix}-stop`;
-  // A role on a pool could only follow the pool, and an `up` that fails in between would leave it running for good.
+  // The role is granted on the project. A role on a pool could only be granted after the pool exists, and an `up` that
+  // fails in between would leave the pool running forever.
   const roles = ['roles/run.developer'];
   const account = identities.create(accountId, { accountId, displayName: 'stops the pools of tutti', roles });
-  // Changing a pool takes the right to read its image. The pools themselves pull it through Google's service agent.
+  // Changing a pool requires the permission to read its image. The pools themselves pull it through Google's service
+  // agent.
   const registry = registryOf(image);
   const members = new Map([['stop', account.member]]);
   const readers = registry === null ? [] : [new ImageReaders(`${cluster.prefix}-image`, { registry, members })];

@@ -22,7 +22,7 @@ export interface Foundation {
   /** BUCKET/OBJECT; null if the image contains the node. */
   readonly bundle: string | null;
   readonly hasSecrets: boolean;
-  /** What must exist before a node starts, since it would fail without its rights. */
+  /** What must exist before a node starts, since it would fail without its permissions. */
   readonly needed: readonly Resource[];
   readonly setupOf: (node: PlannedNode) => Output<NodeSetup>;
   /** Uploads the plan and its files once these resources exist, if the stack has a plan. Call it once. */

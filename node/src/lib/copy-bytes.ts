@@ -10,8 +10,8 @@ let pooledBytes = 0;
 
 /**
  * Copies bytes that are kept for hours, such as an entry of the log. Such copies share memory only with each other: a
- * piece of Buffer's own pool would keep short-lived neighbours in memory as well. The copy is always a Buffer, so that
- * users' code that relies on Buffer's methods works the same on every member.
+ * slice of Buffer's own pool would also keep the short-lived buffers in that pool in memory. The copy is always a
+ * Buffer, so that users' code that relies on Buffer's methods works the same on every member.
  */
 export function copyBytes(bytes: Uint8Array): Buffer {
   const { length } = bytes;

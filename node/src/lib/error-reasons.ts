@@ -1,15 +1,15 @@
 /**
- * The conditions that consensus services tell apart, under the names that they share (`ErrNotLeader` is `notLeader`).
- * An error code says what its caller can do; the reason says what was wrong. docs/reference/errors.md is generated from
- * this table.
+ * The error conditions that consensus services commonly distinguish, under their usual names (`ErrNotLeader` is
+ * `notLeader`). An error code says what the caller can do; the reason says what was wrong. docs/reference/errors.md is
+ * generated from this table.
  */
 export const errorReasons = {
   notLeader: { meaning: 'another member leads', isPermanent: false },
   noLeader: { meaning: 'no leader is known', isPermanent: false },
-  notStarted: { meaning: 'the member has ended, or does not belong to a cluster yet', isPermanent: false },
+  notStarted: { meaning: 'the member has shut down, or does not belong to a cluster yet', isPermanent: false },
   alreadyStarted: { meaning: 'another process uses the data directory or the port', isPermanent: false },
   noQuorum: { meaning: 'too few voters can be reached, or can write, for a majority', isPermanent: false },
-  electionTimeout: { meaning: 'the member that was to lead did not win an election in time', isPermanent: false },
+  electionTimeout: { meaning: 'the intended leader did not win an election in time', isPermanent: false },
   snapshotFailed: { meaning: 'no snapshot could be taken, or the stored one is damaged', isPermanent: false },
   logInconsistent: { meaning: 'the log on disk is damaged, or older than what was acknowledged', isPermanent: false },
   staleTerm: { meaning: 'the request belongs to a term that has ended', isPermanent: false },
@@ -21,7 +21,7 @@ export const errorReasons = {
   string,
   {
     readonly meaning: string;
-    /** Whether the same request fails until somebody changes the members, whatever its error code says. */
+    /** Whether a retry fails until the membership changes, even if the error code is retryable. */
     readonly isPermanent: boolean;
   }
 >;

@@ -9,7 +9,7 @@ export class TuttiError extends Error {
   readonly code: ErrorCode;
   readonly #reason: ErrorReason | null;
 
-  /** Without `reason`, the error has the usual one of its code. */
+  /** Without `reason`, the error gets the usual reason for its code. */
   constructor(code: ErrorCode, message: string, options?: ErrorOptions & { readonly reason?: ErrorReason | null }) {
     super(message, options);
     this.name = 'TuttiError';
@@ -17,7 +17,7 @@ export class TuttiError extends Error {
     this.#reason = options?.reason ?? usualReasons[code] ?? null;
   }
 
-  /** Which condition of a consensus this is, or null if it is none of them. */
+  /** The consensus condition behind this error, or null if it has another cause. */
   get reason(): ErrorReason | null {
     return this.#reason;
   }
@@ -59,7 +59,8 @@ export const errorCodes = {
     fatal: false,
   },
   NO_LEADER: {
-    meaning: 'no leader is known, or none answered in time: an election is in progress, or a majority is missing',
+    meaning:
+      'no leader is known, or the leader did not respond in time: an election is in progress, or a majority is missing',
     retryable: true,
     fatal: false,
   },
@@ -70,12 +71,12 @@ export const errorCodes = {
   },
   SESSION_EXPIRED: {
     meaning:
-      'the session was dropped because too many others were used after it; the command was not applied: open another session',
+      'the client session was dropped because too many other sessions were used after it; the command was not applied: open another session',
     retryable: false,
     fatal: false,
   },
   TRANSFER_FAILED: {
-    meaning: 'leadership was not transferred: this node still leads, or nobody does yet; the message says why',
+    meaning: 'leadership was not transferred: this node still leads, or there is no leader yet; the message says why',
     retryable: true,
     fatal: false,
   },
@@ -85,7 +86,7 @@ export const errorCodes = {
     fatal: false,
   },
   NOT_CAUGHT_UP: {
-    meaning: 'the learner does not answer, or it is still receiving too much of the log; nothing happened',
+    meaning: 'the learner does not respond, or it is still too far behind in the log; nothing happened',
     retryable: true,
     fatal: false,
   },
@@ -135,18 +136,19 @@ export const errorCodes = {
     fatal: false,
   },
   TIMEOUT: {
-    meaning: 'no answer arrived in time; the message says from whom and to what request',
+    meaning: 'no response arrived in time; the message names the peer and the request',
     retryable: true,
     fatal: false,
   },
   PEER_UNREACHABLE: { meaning: 'there is no connection to that node; nothing was sent', retryable: true, fatal: false },
   PEER_LOST: {
-    meaning: 'the connection to that node closed before it answered; it may have carried out the request',
+    meaning:
+      'the connection to that node closed before the response arrived; the node may have carried out the request',
     retryable: true,
     fatal: false,
   },
   PEER_FAILED: {
-    meaning: 'a peer answered with an error of its own; even if that is fatal there, it is not fatal here',
+    meaning: 'a peer responded with an error; an error that is fatal for the peer is not fatal for this node',
     retryable: false,
     fatal: false,
   },
@@ -156,28 +158,28 @@ export const errorCodes = {
     fatal: false,
   },
   CONSUL_FAILED: {
-    meaning: 'Consul did not answer, or its response was unexpected; the message names the request and the reason',
+    meaning: 'Consul did not respond, or its response was unexpected; the message names the request and the reason',
     retryable: true,
     fatal: false,
   },
   DNS_FAILED: {
-    meaning: 'the name of a DNS discovery could not be looked up; the message says why',
+    meaning: 'the DNS name for discovery could not be resolved; the message says why',
     retryable: true,
     fatal: false,
   },
   API_SERVER_FAILED: {
-    meaning: 'the api-server did not answer, or not as expected; the message says why',
+    meaning: 'the api-server did not respond, or its response was unexpected; the message says why',
     retryable: true,
     fatal: false,
   },
   GCS_FAILED: {
     meaning:
-      'Cloud Storage, or the service that issues credentials for it, refused or did not answer; the message gives the reason and the remedy',
+      'Cloud Storage, or the service that issues credentials for it, refused the request or did not respond; the message gives the reason and the remedy',
     retryable: true,
     fatal: false,
   },
   METADATA_FAILED: {
-    meaning: 'the metadata server of this machine (Compute Engine) did not answer, or its response was unexpected',
+    meaning: 'the metadata server of this machine (Compute Engine) did not respond, or its response was unexpected',
     retryable: true,
     fatal: false,
   },
@@ -257,7 +259,7 @@ export const errorCodes = {
   INTERNAL: { meaning: 'a bug in tutti; please report it', retryable: false, fatal: true },
 } as const satisfies Record<string, { meaning: string; retryable: boolean; fatal: boolean }>;
 
-/** The reason of each code that nearly always has the same one. */
+/** The default reason of the codes that nearly always have the same reason. */
 const usualReasons: Partial<Record<ErrorCode, ErrorReason>> = {
   NOT_LEADER: 'notLeader',
   NO_LEADER: 'noLeader',

@@ -23,7 +23,7 @@ export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
 /** For `--help` and docs/reference/errors.md. */
 export const exitCodeMeanings: Readonly<Record<ExitCode, string>> = {
-  0: 'the run is valid: the load was sent as planned, and no threshold failed, though requests may have',
+  0: 'the run is valid: the load was sent as planned, and no threshold failed; requests may still have failed',
   1: 'tutti could not do what you asked, or a step failed in `tutti try` or `tutti import --replay`; the message says why',
   99: 'a threshold of the plan failed, or fewer than 1 % of the iterations succeeded',
   104: 'the plan or a setting is invalid, or a port or folder that it names cannot be used; no load was sent',
@@ -33,6 +33,6 @@ export const exitCodeMeanings: Readonly<Record<ExitCode, string>> = {
   122: 'no cluster could be reached, or it had no leader in time',
   123: 'the run was aborted; the report says why',
   130: 'the command was interrupted while it waited for a run on a cluster; the run continues',
-  134: 'a node stopped in order because SIGABRT or SIGUSR2 told it to restart; its supervisor has to start it again',
+  134: 'a node shut down gracefully because SIGABRT or SIGUSR2 told it to restart; its supervisor has to start it again',
   137: 'a node ended itself with SIGKILL because its disk hung (139 if it was the first process of a container); everything it had acknowledged is stored',
 };

@@ -8,21 +8,24 @@ export interface Place {
 
 const minLength = 4;
 const blockLength = 8;
-/** Tokens of one kind have blocks in common. */
-const maxSequels = 8;
+/** The most continuations kept for one block. Tokens of one kind often share blocks, such as a JWT header. */
+const maxContinuations = 8;
 /** A shorter part of a secret may be an ordinary word, such as the start of `password123`. */
 const minPartLength = 12;
 const base64Run = /[\w+/-]{8,}={0,2}/g;
 
 /**
- * Finds values in texts: whole or in part, in any case, in the spellings of URLs, forms, JSON and HTML, and in base64. The time of a
- * search grows with the text, and not with the number of values.
+ * Finds values in texts: whole or in part, in any case, in the spellings of URLs, forms, JSON and HTML, and in base64.
+ * The time of a search grows with the length of the text, not with the number of values.
  */
 export class KnownValues {
-  /** The values below `minPartLength`, and their lengths. */
+  /** The values shorter than `minPartLength`, and their lengths. */
   readonly #short = new Set<string>();
   readonly #shortLengths = new Set<number>();
-  /** The values in blocks, each with the characters up to the next block, so that a value is found up to where it was cut. */
+  /**
+   * Maps each block of eight characters of a value to the characters that follow it, so that a truncated value is found
+   * up to the cut.
+   */
   readonly #blocks = new Map<string, string[]>();
   /** The first characters of the values, for a text that was cut before the end of the first block. */
   readonly #starts = new Set<string>();
@@ -45,7 +48,7 @@ export class KnownValues {
     }
   }
 
-  /** The places may overlap. */
+  /** Returns where the known values occur in the text. The places may overlap. */
   placesIn(text: string): readonly Place[] {
     if (this.#short.size + this.#blocks.size === 0) return [];
     const plain = decoded(text);
@@ -56,27 +59,28 @@ export class KnownValues {
       return text[from] === ' ' || text.startsWith('%20', from) ? ' ' : '+';
     });
     const inBase64 = [...withPlus.matchAll(base64Run)]
-      // An ordinary word has no capital within.
+      // Skip ordinary words, which have no capital letter after the first character.
       .filter(([run]) => /.[A-Z]/.test(run))
       .filter(([run]) => [0, 1, 2, 3].some((skip) => this.#find(fromBase64(run.slice(skip))).length > 0))
       .map(({ 0: run, index }) => original({ from: index, to: index + run.length }));
     return [...this.#find(text), ...(plain.text === text ? [] : this.#find(plain.text).map(original)), ...inBase64];
   }
 
-  #addBlock(block: string, sequel: string): void {
-    const sequels = this.#blocks.get(block);
-    if (sequels === undefined) this.#blocks.set(block, [sequel]);
-    else if (sequels.length < maxSequels && !sequels.includes(sequel)) sequels.push(sequel);
+  #addBlock(block: string, continuation: string): void {
+    const continuations = this.#blocks.get(block);
+    if (continuations === undefined) this.#blocks.set(block, [continuation]);
+    else if (continuations.length < maxContinuations && !continuations.includes(continuation))
+      continuations.push(continuation);
   }
 
   #find(written: string): readonly Place[] {
     const text = inLowerCase(written);
     const parts: { readonly from: number; to: number }[] = [];
     for (let from = 0; this.#blocks.size > 0 && from + blockLength <= text.length; from++) {
-      const sequels = this.#blocks.get(text.slice(from, from + blockLength));
-      if (sequels === undefined) continue;
+      const continuations = this.#blocks.get(text.slice(from, from + blockLength));
+      if (continuations === undefined) continue;
       const end = from + blockLength;
-      const to = end + Math.max(...sequels.map((sequel) => commonLength(sequel, text, end)));
+      const to = end + Math.max(...continuations.map((continuation) => commonLength(continuation, text, end)));
       const previous = parts.at(-1);
       if (previous !== undefined && from <= previous.to) previous.to = Math.max(previous.to, to);
       else parts.push({ from, to });
@@ -115,7 +119,7 @@ export function hidePlaces(text: string, places: readonly Place[]): string {
   return shown + text.slice(Math.max(0, end));
 }
 
-/** Returns the text that base64 or base64url stands for, or an empty one. */
+/** Returns the text that base64 or base64url stands for, or an empty string if it is not base64. */
 export function fromBase64(encoded: string): string {
   const digits = encoded.replace(/=+$/, '').replaceAll('-', '+').replaceAll('_', '/');
   if (!/^[a-z\d+/]*$/i.test(digits)) return '';
@@ -139,7 +143,7 @@ const equivalents: Readonly<Record<string, string>> = { '\\': '', '+': ' ', '\n'
 
 interface Decoded {
   readonly text: string;
-  /** Leads from a position in `text` back to one in the original. */
+  /** Maps a position in `text` to the position in the original. */
   readonly positionOf: (at: number) => number;
 }
 

@@ -1,11 +1,15 @@
 /**
  * Limits the work of evaluations whose input comes from the target, such as a regular expression on a body. A generator
- * that is silent for ten seconds is killed (load/run/generators/stall-detector.ts), so an evaluation must give up before that.
+ * that is silent for ten seconds is killed (load/run/generators/stall-detector.ts), so an evaluation must give up
+ * before that.
  */
 
 /** A unit is about one step of a regular expression, or 10 to 20 ns. */
 export const maxWorkUnits = 300_000_000;
-/** One evaluation reaches this before it has counted all units only on a slow or busy machine, but many in a row do. */
+/**
+ * How long evaluations may block the event loop. Many evaluations in a row can reach this limit; a single one does so
+ * only on a slow or busy machine.
+ */
 export const maxBlockedMs = 8_000;
 const shortTurnMs = 1_000;
 const unitsBetweenChecks = 1_000_000;
@@ -13,14 +17,18 @@ const unitsBetweenChecks = 1_000_000;
 /** An evaluation has reached a limit on its work, its depth or its result. The message names the limit. */
 export class LimitExceeded extends Error {}
 
-/** One for the process: evaluations are synchronous, and libraries cannot pass a budget on to their callbacks. */
+/**
+ * The process has one budget, because evaluations are synchronous, and libraries cannot pass a budget on to their
+ * callbacks.
+ */
 const budget = { untilCheck: unitsBetweenChecks, reserve: Infinity, isOpen: false };
 /** When the event loop last had a short turn. Infinity unless `limitBlocking` is in force. */
 let shortTurnAtMs = Infinity;
 
 /**
  * Also ends large evaluations once the event loop has had no short turn for `maxBlockedMs`. Long turns in a row count
- * together, because a generator must read the new horizon before it can report. Returns what lifts the limit.
+ * together, because a generator must read the new horizon before it can report. Returns a function that lifts the
+ * limit.
  */
 export function limitBlocking(): () => void {
   let lastMs = (shortTurnAtMs = performance.now());
@@ -36,8 +44,8 @@ export function limitBlocking(): () => void {
 }
 
 /**
- * Runs `evaluate` with a budget for `spendWork`. A call inside another shares the budget of the outer one, so that many
- * evaluations cannot add up to more than one.
+ * Runs `evaluate` with a budget for `spendWork`. A call inside another shares the budget of the outer one, so that
+ * nested evaluations together stay within one budget.
  */
 export function withWorkLimit<Result>(evaluate: () => Result, units = maxWorkUnits): Result {
   if (budget.isOpen) return evaluate();
@@ -52,16 +60,16 @@ export function withWorkLimit<Result>(evaluate: () => Result, units = maxWorkUni
 }
 
 /**
- * Counts work of `subject`, such as "a JSONPath". Throws LimitExceeded once the budget is spent, and at each later call.
- * Does nothing outside `withWorkLimit`.
+ * Counts work of `subject`, such as "a JSONPath". Throws LimitExceeded once the budget is spent, and at each later
+ * call. Does nothing outside `withWorkLimit`.
  */
 export function spendWork(units: number, subject: string): void {
   if ((budget.untilCheck -= units) < 0) checkWork(subject);
 }
 
 /**
- * Throws LimitExceeded if the budget is spent, or the event loop has been blocked for too long. Call it between pieces of
- * work that are not counted.
+ * Throws LimitExceeded if the budget is spent, or the event loop has been blocked for too long. Call it between pieces
+ * of work that are not counted.
  */
 export function checkWork(subject: string): void {
   if (budget.isOpen) {
@@ -75,7 +83,9 @@ export function checkWork(subject: string): void {
   budget.reserve -= budget.untilCheck;
 }
 
-/** Says why an evaluation has thrown. The messages of other errors may quote a secret, so only their names are given. */
+/**
+ * Says why an evaluation has thrown. The messages of other errors may quote a secret, so only their names are given.
+ */
 export function whyEvaluationFailed(thrown: unknown): string {
   if (thrown instanceof LimitExceeded) return thrown.message;
   if (isStackOverflow(thrown)) return 'a value is nested too deeply';

@@ -1,7 +1,7 @@
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { type CloudCommand, requireConfirmation } from '../command.ts';
 import { describeChanges } from '../engine/events.ts';
-import { describeRemains, doomedStack, isFree, tearDown } from '../teardown.ts';
+import { describeRemains, stackToDelete, isFree, tearDown } from '../teardown.ts';
 
 /** Runs `pulumi destroy`, then checks that nothing is left that costs money. */
 export const destroy: CloudCommand = {
@@ -13,13 +13,13 @@ export const destroy: CloudCommand = {
   async run(context, _args, options) {
     const { engine, own, printer, signal } = context;
     own?.claim();
-    const doomed = await doomedStack(context);
+    const target = await stackToDelete(context);
     if (options.yes !== true) {
       printer.progress(describeChanges(await engine.previewDestroy((line) => printer.progress(line), signal)));
-      await requireConfirmation(context, options, `Delete stack ${doomed.stack} in project ${doomed.project}?`);
+      await requireConfirmation(context, options, `Delete stack ${target.stack} in project ${target.project}?`);
     }
-    const remains = await tearDown(context, doomed);
-    printer.result(remains, () => describeRemains(remains, doomed));
+    const remains = await tearDown(context, target);
+    printer.result(remains, () => describeRemains(remains, target));
     return isFree(remains) ? exitCodes.ok : exitCodes.unexpected;
   },
 };

@@ -32,24 +32,24 @@ export const logs: CloudCommand = {
     const idOf = new Map(items.map((machine) => [machine.name, machine.id]));
     const nodes = new Map(wanted.flatMap(({ id, instance }) => [[idOf.get(instance) ?? '', id] as const]));
     nodes.delete('');
-    const unasked = wanted.filter(({ instance }) => !idOf.has(instance)).map(({ id }) => id);
-    if (unasked.length > 0) {
+    const withoutMachine = wanted.filter(({ instance }) => !idOf.has(instance)).map(({ id }) => id);
+    if (withoutMachine.length > 0) {
       const why =
         unreachable.length > 0
           ? `Compute Engine could not reach ${unreachable.join(', ')}`
           : `Google has no such ${isCloudRun ? 'worker pool' : 'machine'}`;
-      context.printer.progress(`no logs of ${unasked.join(', ')}: ${why}`);
+      context.printer.progress(`no logs of ${withoutMachine.join(', ')}: ${why}`);
     }
     const seen = new Set<string>();
     const show = async (from: number, isFirst: boolean): Promise<void> => {
-      const question = {
+      const query = {
         project: outputs.project,
         isCloudRun,
         ids: [...nodes.keys()],
         since: new Date(from).toISOString(),
         limit,
       };
-      const entries = (await context.logging.entries(question)).filter(({ insertId }) => !seen.has(insertId));
+      const entries = (await context.logging.entries(query)).filter(({ insertId }) => !seen.has(insertId));
       for (const entry of entries) seen.add(entry.insertId);
       const lines = (): readonly string[] => entries.map((entry) => lineOf(entry, nodes));
       const isNothing = entries.length === 0;

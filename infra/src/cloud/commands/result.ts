@@ -7,7 +7,7 @@ import { deployedStack } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
 import { awaitResult, readResult, resultNames, type StoredResult } from '../results.ts';
 
-/** Prints the newest result, the result of a given run, or the one of the current plan once it is there. */
+/** Prints the newest result, the result of a given run, or the result of the current plan once it exists. */
 export const result: CloudCommand = {
   usage: 'result',
   description: 'Print the newest result in the results bucket, as `tutti result` does.',

@@ -30,7 +30,7 @@ export const roll: CloudCommand = {
       );
     const reason = await context.tunnels.unavailableReason();
     if (reason !== null) throw new CloudFailure(reason);
-    // `--no-up` of commander is `up: false`.
+    // Commander turns `--no-up` into `up: false`.
     if (options.up !== false) await bringUp(context, options);
     else await requireConfirmation(context, options, 'Restart all machines of the stack, one at a time?');
     const outputs = await deployedStack(context);

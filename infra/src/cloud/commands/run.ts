@@ -19,7 +19,7 @@ import {
   startingMinutes,
 } from '../run/prepare.ts';
 import { stackFlags } from '../stacks/flags.ts';
-import { describeRemains, doomedStack, isFree, tearDown } from '../teardown.ts';
+import { describeRemains, stackToDelete, isFree, tearDown } from '../teardown.ts';
 import { waitForCluster, waitUntilFormed } from '../tunnel/wait-for-cluster.ts';
 import { uploadPlan } from '../upload-plan.ts';
 
@@ -62,7 +62,7 @@ export const run: CloudCommand = {
     const before = own.record;
     own.save(prepared.definition, isKept ? 'kept' : 'temporary');
     await engine.stack().catch((thrown: unknown) => {
-      // Without a Pulumi that works, nothing was created, and nothing could be deleted.
+      // Pulumi does not work, so nothing was created and there is nothing to delete.
       if (before === null) own.forget();
       else own.mark(before.state);
       throw thrown;
@@ -73,13 +73,13 @@ export const run: CloudCommand = {
       exitCode = await createAndRun(context, prepared, options);
     } catch (thrown) {
       failure = thrown;
-      // The deletion takes minutes, and the user should not have to wait for the reason. After an interrupt, only a
-      // report that could not be written is news.
+      // Print the reason now, because the deletion takes minutes. After an interrupt, print only a TuttiError, such as
+      // a report that could not be written.
       if (context.signal.aborted ? thrown instanceof TuttiError : !isKept)
         printer.progress(`failed: ${(thrown as Error).message}`);
     }
     const hasFiles = filesOf(textsOf(options, 'out')).length > 0;
-    // A write fails a moment after it returns, so this is asked only once the stack is deleted.
+    // A write to stdout reports its failure a moment later, so this is checked only after the stack is deleted.
     const isResultDelivered = (): boolean => exitCode !== null && (hasFiles || !printer.hasLostOutput());
     if (isKept) printer.progress(`stack ${own.name} stays up; to delete it: tutti cloud destroy --stack ${own.name}`);
     else if (!(await cleanUp(context, isResultDelivered))) return exitCodes.unexpected;
@@ -88,12 +88,15 @@ export const run: CloudCommand = {
   },
 };
 
-/** The plan comes last, since a cluster that has it would start without the nodes that are still booting. */
+/**
+ * Uploads the plan only after the cluster has formed. Otherwise the run would start without the nodes that are still
+ * booting.
+ */
 async function createAndRun(context: CloudContext, prepared: PreparedRun, options: CommandOptions): Promise<ExitCode> {
   const { engine, printer, signal } = context;
   const { definition, deployed } = prepared;
   printer.progress(`creating stack ${definition.config.stack} ...`);
-  // The notes are about a stack without a plan.
+  // Hide the program's notes, which assume a stack without a plan.
   await engine.up((line, isNote = false) => isNote || printer.progress(line), signal);
   const outputs = await deployedStack(context);
   await waitUntilFormed(context, outputs, formingMinutes * 60_000);
@@ -120,7 +123,9 @@ async function createAndRun(context: CloudContext, prepared: PreparedRun, option
   return exitCodeOf(report);
 }
 
-/** Stops the run after an interrupt, and returns its result. Returns null if there is none, or at a second interrupt. */
+/**
+ * Stops the run after an interrupt, and returns its result. Returns null if there is none, or at a second interrupt.
+ */
 async function stopForResult(
   interrupted: CloudContext,
   outputs: StackOutputs,
@@ -139,18 +144,18 @@ async function stopForResult(
 }
 
 /**
- * Deletes the stack, which no interrupt cancels. The results bucket stays only if it has something that the user has not
- * got. Never rejects; resolves with false if something may be left that costs money.
+ * Deletes the stack; an interrupt does not cancel this. Keeps the results bucket only if it holds a result that the
+ * user has not received. Never rejects; resolves with false if something may be left that costs money.
  */
 async function cleanUp(interruptible: CloudContext, isResultDelivered: () => boolean): Promise<boolean> {
   const context = interruptible.boundTo(new AbortController().signal);
   const { own, printer, storage } = context;
   try {
-    const doomed = await doomedStack(context);
+    const target = await stackToDelete(context);
     // Google often refuses to delete what was in use a moment ago.
-    const remains = await tearDown(context, doomed).catch((thrown: unknown) => {
+    const remains = await tearDown(context, target).catch((thrown: unknown) => {
       printer.progress(`${(thrown as Error).message}\ntrying again`);
-      return tearDown(context, doomed);
+      return tearDown(context, target);
     });
     const removeResults = async (bucket: string): Promise<boolean> => {
       if (!isResultDelivered() && (await storage.list(bucket)).length > 0) return false;
@@ -161,7 +166,7 @@ async function cleanUp(interruptible: CloudContext, isResultDelivered: () => boo
     // If this fails, the lines below say where the bucket is.
     const areResultsGone =
       remains.results === null || (await removeResults(bucketOf(remains.results)).catch(() => false));
-    for (const line of describeRemains({ ...remains, ...(areResultsGone && { results: null }) }, doomed))
+    for (const line of describeRemains({ ...remains, ...(areResultsGone && { results: null }) }, target))
       printer.progress(line);
     return isFree(remains);
   } catch (thrown) {

@@ -27,7 +27,7 @@ export const status: CloudCommand = {
     ]);
     const joined = joinStatus({ outputs, machines, lastOperations, cluster, ...stored });
     context.printer.result(joined, () => statusLines(joined, context.printer.paint));
-    // On Cloud Run, only a cluster without a leader has no report.
+    // On Cloud Run, a missing report means that the cluster has no leader.
     const isDown =
       joined.cluster === null
         ? joined.nodes.some(({ machine }) => machine !== 'RUNNING') ||

@@ -12,7 +12,7 @@ export const tunnel: CloudCommand = {
   options: [['--port <port>', 'local port; 0 chooses a free one', '8080']],
   examples: ['tutti cloud tunnel', 'tutti cloud tunnel europe-west1-1 --port 0'],
   notes:
-    'Any node will do, since each one answers for the whole cluster; on Cloud Run, it is the leader. Then, in another terminal:\n' +
+    'Any node will do, since each node responds for the whole cluster; on Cloud Run, it is the leader. Then, in another terminal:\n' +
     '  tutti status --node http://127.0.0.1:8080',
   async run(context, [name], options) {
     const port = numberOf(options, 'port', 0, 65_535);

@@ -91,8 +91,8 @@ export async function bringUp(context: CloudContext, options: CommandOptions): P
 }
 
 /**
- * Rejects with a CloudFailure during a run, which a change would end. Asks for a new cluster if half of the voters have
- * stopped, since their disks went with them.
+ * Rejects with a CloudFailure during a run, which a change would end. Configures a new cluster if at least half of the
+ * voters have stopped, since they have lost their disks.
  */
 async function preparePools(
   context: CloudContext,
@@ -108,7 +108,8 @@ async function preparePools(
   if (stopped.length * 2 >= voters.length) {
     if (runtime.kind !== 'cloudrun') return;
     context.printer.progress('the nodes have stopped and lost their disks, so they will form a new cluster');
-    // Flags replace the configuration, so counting up could repeat the number of the stopped cluster.
+    // The generation is random: flags reset the configuration, so a counter could repeat the generation of the stopped
+    // cluster.
     return context.engine.configure('tutti:runtime.generation', String(randomInt(2, 1_000_000)));
   }
   // A cluster without a report has no leader, and so no run that a change could end.

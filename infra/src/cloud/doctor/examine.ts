@@ -12,7 +12,9 @@ import { checkRoles, rolesOf } from './rights.ts';
 import { isErrorResponse } from '../google/requests.ts';
 import { apisOf, firstApis } from '../../plan/apis.ts';
 
-/** Checks the two logins on this machine: gcloud has its own, and everything else uses Application Default Credentials. */
+/**
+ * Checks the two logins on this machine: gcloud has its own, and everything else uses Application Default Credentials.
+ */
 export async function localFindings({ facts, tunnels }: CloudContext): Promise<Record<'gcloud' | 'login', Finding>> {
   const [gcloud, login] = await Promise.all([tunnels.unavailableReason(), facts.loginProblem()]);
   return {
@@ -54,7 +56,7 @@ export async function examineProject(
 
 const full = (names: readonly string[]): readonly string[] => names.map((name) => `${name}.googleapis.com`);
 
-/** All APIs that a stack needs, including those that a user has to enable. */
+/** All APIs that a stack needs, including the APIs that the user has to enable. */
 export const neededApis = (kind: StackConfig['runtime']['kind']): readonly string[] =>
   full([...firstApis, ...apisOf(kind)]);
 
@@ -103,7 +105,7 @@ async function projectFindings({ facts }: CloudContext, { project }: StackConfig
   ];
 }
 
-/** Before the first `up`, the API may not be enabled yet. */
+/** Returns null after an error response. Before the first `up`, the API may not be enabled yet. */
 async function unlessRefused<Value>(asked: Promise<Value>): Promise<Value | null> {
   try {
     return await asked;
@@ -113,7 +115,7 @@ async function unlessRefused<Value>(asked: Promise<Value>): Promise<Value | null
   }
 }
 
-/** Checks only the quotas for nodes that do not exist yet: Google counts the others as used. */
+/** Checks the quotas only for nodes that do not exist yet, because Google already counts existing nodes as usage. */
 async function quotaFindings({ compute, pools }: CloudContext, config: StackConfig): Promise<readonly Finding[]> {
   const { project, regions, runtime, stack } = config;
   const listed: Promise<Inventory<Machine>> =

@@ -11,7 +11,7 @@ const isEnforced = (rules: Rules): boolean => rules.some(({ enforce }) => enforc
 const deniesAll = (rules: Rules): boolean => rules.some(({ denyAll }) => denyAll === true);
 const isLimited = (rules: Rules): boolean => deniesAll(rules) || allowed(rules).length > 0;
 
-/** Whether the rules of a list forbid a value. `isIn` tells whether it is among some values. */
+/** Whether the rules of a list constraint forbid a value. `isIn` tells whether a list of values covers that value. */
 function forbids(rules: Rules, isIn: (values: readonly string[]) => Match): Match {
   const isDenied = deniesAll(rules) || isIn(denied(rules));
   const isAllowed = allowed(rules).length === 0 || isIn(allowed(rules));
@@ -105,16 +105,16 @@ export function checkPolicies(
       ),
     ];
   const found = constraintsOf(config).flatMap(({ name, blocks, why }): readonly Finding[] => {
-    const answer = blocks(policies.get(name)?.rules ?? []);
-    if (answer === false) return [];
-    return answer === 'perhaps'
+    const match = blocks(policies.get(name)?.rules ?? []);
+    if (match === false) return [];
+    return match === 'perhaps'
       ? [unknown(what, `${name}: ${why}`, `gcloud org-policies describe ${name} --effective --project=${project}`)]
       : [missing(what, `${name}: ${why}`, `gcloud org-policies reset ${name} --project=${project}`)];
   });
   return found.length > 0 ? found : [ok(what, 'none blocks the stack')];
 }
 
-/** `perhaps`: only Google knows the members of the group. */
+/** `perhaps` means that tutti cannot tell, for example because only Google knows the locations in a group. */
 type Match = boolean | 'perhaps';
 
 /** Groups that contain every location whose name begins with one of these words. */

@@ -4,7 +4,7 @@ import { type Finding, missing, ok, unknown } from './finding.ts';
 
 export interface Role {
   readonly role: string;
-  /** These show whether a user has the role. */
+  /** A user who has these permissions counts as having the role. */
   readonly permissions: readonly string[];
   readonly why: string;
   /** Absent if every stack needs it. */

@@ -19,22 +19,25 @@ interface State {
   readonly resources?: readonly { readonly type: string; readonly id?: string; readonly retainOnDelete?: boolean }[];
 }
 
-/** Runs Pulumi on the local program. The stack is opened on first use; `onInstall` hears if Pulumi is installed for it. */
+/**
+ * Runs Pulumi on the local program. The stack is opened on first use; `onInstall` is told if Pulumi has to be installed
+ * first.
+ */
 export function automationEngine(chosen: OwnStack | PulumiStack, onInstall: ProgressListener): Engine {
   let opened: Promise<Stack> | null = null;
   const open = (): Promise<Stack> => (opened ??= openStack(chosen, onInstall).catch(rethrow));
-  const watched = async (
+  const withProgress = async (
     isPreview: boolean,
-    tell: ProgressListener,
+    onProgress: ProgressListener,
     signal: AbortSignal,
     operation: (stack: Stack, onEvent: (event: EngineEvent) => void) => Promise<OpMap | undefined>,
   ): Promise<ChangeCounts> => {
     const lines = new EventFormatter(isPreview);
     const onEvent = (event: EngineEvent): void => {
       const line = lines.format(event);
-      if (line !== null) tell(line, event.diagnosticEvent?.severity === 'info');
+      if (line !== null) onProgress(line, event.diagnosticEvent?.severity === 'info');
     };
-    const onAbort = (): void => tell('interrupted; waiting for Pulumi to finish what it has begun ...');
+    const onAbort = (): void => onProgress('interrupted; waiting for Pulumi to finish what it has begun ...');
     signal.addEventListener('abort', onAbort);
     try {
       return (await operation(await open(), onEvent).catch(rethrow)) ?? {};
@@ -70,26 +73,31 @@ export function automationEngine(chosen: OwnStack | PulumiStack, onInstall: Prog
       const kept = state?.resources?.find(({ type, retainOnDelete }) => type === bucketType && retainOnDelete === true);
       return kept?.id ?? null;
     },
-    preview: (tell, signal) =>
-      watched(true, tell, signal, async (stack, onEvent) => (await stack.preview({ onEvent, signal })).changeSummary),
-    up: (tell, signal) =>
-      watched(
+    preview: (onProgress, signal) =>
+      withProgress(
+        true,
+        onProgress,
+        signal,
+        async (stack, onEvent) => (await stack.preview({ onEvent, signal })).changeSummary,
+      ),
+    up: (onProgress, signal) =>
+      withProgress(
         false,
-        tell,
+        onProgress,
         signal,
         async (stack, onEvent) => (await stack.up({ onEvent, signal })).summary.resourceChanges,
       ),
-    previewDestroy: (tell, signal) =>
-      watched(
+    previewDestroy: (onProgress, signal) =>
+      withProgress(
         true,
-        tell,
+        onProgress,
         signal,
         async (stack, onEvent) => (await stack.previewDestroy({ onEvent, signal })).changeSummary,
       ),
-    destroy: (tell, signal) =>
-      watched(
+    destroy: (onProgress, signal) =>
+      withProgress(
         false,
-        tell,
+        onProgress,
         signal,
         async (stack, onEvent) => (await stack.destroy({ onEvent, signal })).summary.resourceChanges,
       ),
@@ -143,7 +151,7 @@ async function openStack(chosen: OwnStack | PulumiStack, onInstall: ProgressList
   }
 }
 
-/** Throws a CloudFailure with the last lines of an error of Pulumi. The full text repeats all progress. */
+/** Throws a CloudFailure with the last lines of a Pulumi error. The full text repeats all progress. */
 function rethrow(cause: unknown): never {
   if (cause instanceof CloudFailure) throw cause;
   const text = withoutColors((cause as Error).message);

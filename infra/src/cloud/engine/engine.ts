@@ -2,8 +2,8 @@ import type { StackConfig } from '../../config/schema.ts';
 import type { StackOutputs } from '../../outputs.ts';
 
 /**
- * The number of resources that an operation creates, updates, replaces or deletes. `same` counts those that do not
- * change.
+ * The number of resources that an operation creates, updates, replaces or deletes. `same` counts the unchanged
+ * resources.
  */
 export type ChangeCounts = Readonly<Record<string, number>>;
 
@@ -22,15 +22,20 @@ export interface Engine {
   configure(path: string, value: string): Promise<void>;
   /** Returns the outputs of the stack; null if it is not deployed. */
   outputs(): Promise<StackOutputs | null>;
-  /** Returns the bucket that `destroy` would keep, or null. It works without outputs, which an unfinished `up` lacks. */
+  /**
+   * Returns the bucket that `destroy` would keep, or null. It works without outputs, which an unfinished `up` lacks.
+   */
   retainedBucket(): Promise<string | null>;
-  preview(tell: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
-  up(tell: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
-  previewDestroy(tell: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
-  destroy(tell: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
+  preview(onProgress: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
+  up(onProgress: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
+  previewDestroy(onProgress: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
+  destroy(onProgress: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
 }
 
-/** Receives progress, one line at a time. A note is what the program says about costs and the next command. */
+/**
+ * Receives progress, one line at a time. `isNote` marks the Pulumi program's own messages about costs and the next
+ * command.
+ */
 export type ProgressListener = (line: string, isNote?: boolean) => void;
 
 /**

@@ -79,7 +79,7 @@ function describeDiagnostic({
 /** Removes the color codes of the engine, such as "<{%fg 1%}>". */
 export const withoutColors = (text: string): string => text.replace(/<\{%[^%]*%\}>/g, '');
 
-/** Whether it exists at a provider, unlike the components of this program and the stack itself. */
+/** Whether a resource of this type exists in the cloud, unlike the components of this program and the stack itself. */
 const isProviderResource = (type: string): boolean => !type.startsWith('tutti:') && !type.startsWith('pulumi:');
 
 /** "Instance tutti-dev-us-east1-1" */

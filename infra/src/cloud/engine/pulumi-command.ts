@@ -10,12 +10,12 @@ import type { ProgressListener } from './engine.ts';
 const minVersion = '3.250.0';
 const howToInstall = 'to install it: https://www.pulumi.com/docs/install/';
 
-/** A command of Pulumi has failed. The message is its error output. */
+/** A Pulumi command has failed. The message is its error output. */
 export class PulumiError extends Error {}
 
 /**
- * Returns the `pulumi` on the PATH. With `onInstall`, one is installed into tutti's cache if that is missing or too old.
- * Rejects with a CloudFailure.
+ * Returns the `pulumi` on the PATH. If it is missing or too old and `onInstall` is given, installs Pulumi into tutti's
+ * cache. Rejects with a CloudFailure.
  */
 export async function findPulumi(onInstall: ProgressListener | null): Promise<PulumiCommand> {
   const { PulumiCommand } = await import('@pulumi/pulumi/automation/index.js');
@@ -37,9 +37,9 @@ export async function findPulumi(onInstall: ProgressListener | null): Promise<Pu
 }
 
 /**
- * Runs Pulumi in a session of its own, which the Automation API has no option for. Otherwise the terminal would send it
- * every Ctrl-C, and at the second one it would quit without recording the resources that it is creating. So it gets only
- * one SIGINT, when the signal of its operation is aborted.
+ * Runs Pulumi in its own process session, which the Automation API has no option for. Otherwise the terminal would send
+ * it every Ctrl-C, and at the second one it would quit without recording the resources that it is creating. So it gets
+ * only one SIGINT, when the signal of its operation is aborted.
  */
 export function shielded({ command, version }: Pick<PulumiCommand, 'command' | 'version'>): PulumiCommand {
   const run = async (

@@ -101,10 +101,10 @@ export function computeOf(send: ComputeRequests): Compute {
     async lastOperation({ project, zone }, id) {
       const request = { project, zone, filter: `targetId = "${id}"`, maxResults: 100 };
       const pages = allPages(async (next) => {
-        const answer = await send('zoneOperations', 'retry', (client, options) =>
+        const response = await send('zoneOperations', 'retry', (client, options) =>
           client.list({ ...request, ...next }, options),
         );
-        return answer[2];
+        return response[2];
       });
       const own: Operation[] = [];
       for await (const { items } of pages) own.push(...(items ?? []).filter(({ targetId }) => targetId === id));
@@ -145,22 +145,22 @@ async function change(
     // The library declares it as an operation of another API.
     return named(latestResponse as Operation);
   });
-  // Google answers each wait within two minutes, even if the operation is not done.
+  // Google responds to each wait within two minutes, even if the operation is not done.
   while (operation.status !== 'DONE') {
     const request = { project, zone, operation: operation.name };
     operation = await send('zoneOperations', 'once', async (client, options) => {
-      const [answer] = await client.wait(request, options);
-      return named(answer);
+      const [response] = await client.wait(request, options);
+      return named(response);
     });
   }
   const errors = operation.error?.errors?.map(({ message }) => message ?? 'unknown reason') ?? [];
   if (errors.length > 0) throw new CloudFailure(`could not ${verb} ${instance}: ${errors.join('; ')}`);
 }
 
-/** Every field of an answer is optional. Without a name, nobody could wait for the operation. */
+/** Throws if the operation has no name, which is needed to wait for it. Every field of a response is optional. */
 function named(operation: Operation): Operation & { readonly name: string } {
   const { name } = operation;
-  if (typeof name !== 'string') throw new Error('it names no operation');
+  if (typeof name !== 'string') throw new Error('the response names no operation');
   return { ...operation, name };
 }
 

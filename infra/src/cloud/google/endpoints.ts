@@ -2,7 +2,7 @@ import { CloudFailure } from '../failure.ts';
 
 /**
  * The APIs of Google Cloud that tutti cloud uses. An environment variable can replace the URL of each, up to and
- * including the version, by a private endpoint or a fake. Google's provider for Terraform and Pulumi reads the same
+ * including the version, with a private endpoint or a fake. Google's provider for Terraform and Pulumi reads the same
  * variables.
  */
 const table = {

@@ -31,8 +31,8 @@ interface Aggregated<Of extends Kind> {
 export const lastPart = (url: string): string => url.split('/').at(-1) ?? '';
 
 /**
- * Lists all resources of one kind that carry the labels of a stack, sorted by name. The labels are checked here as well,
- * since fakes of the API may ignore the filter.
+ * Lists all resources of one kind that carry the labels of a stack, sorted by name. The labels are checked here as
+ * well, since fakes of the API may ignore the filter.
  */
 export async function itemsOfStack<Of extends Kind>(
   send: ComputeRequests,
@@ -70,7 +70,7 @@ type AggregatedList<Of extends Kind> = (
 ) => Promise<readonly [resources: unknown, nextRequest: unknown, page: Aggregated<Of>]>;
 
 /**
- * Requests one page. The client's iterator does not serve here: it leaves out the list of unreachable zones, and ends
+ * Requests one page. The client's iterator is not usable here: it leaves out the list of unreachable zones, and ends
  * after eleven empty pages even if there are more.
  */
 async function pageOf<Of extends Kind>(client: Client, request: object, options: CallOptions): Promise<Aggregated<Of>> {
@@ -79,7 +79,7 @@ async function pageOf<Of extends Kind>(client: Client, request: object, options:
   return page;
 }
 
-/** An empty zone also has a warning, which does not count. */
+/** Whether a warning means that resources are missing from the list. The warning for an empty zone does not. */
 const isIncomplete = (warning: Warning | undefined): boolean =>
   (warning ?? null) !== null && warning?.code !== 'NO_RESULTS_ON_PAGE';
 

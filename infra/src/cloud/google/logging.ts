@@ -11,7 +11,7 @@ export interface LogEntry {
   readonly text: string;
 }
 
-export interface LogQuestion {
+export interface LogQuery {
   readonly project: string;
   readonly isCloudRun?: boolean;
   /** Numeric ids of machines, or names of worker pools. */
@@ -24,7 +24,7 @@ export interface LogQuestion {
 /** Reads the logs of the machines from Cloud Logging. */
 export interface Logging {
   /** Returns the newest entries, oldest first. */
-  entries(question: LogQuestion): Promise<readonly LogEntry[]>;
+  entries(query: LogQuery): Promise<readonly LogEntry[]>;
 }
 
 interface Resource {

@@ -1,6 +1,6 @@
 import { type GoogleRest, isErrorResponse, mayRetry, type RestRequest } from './requests.ts';
 
-/** Null if the user may not see it, or if the API that knows it is not enabled. */
+/** A value, or null if the user may not see it or its API is not enabled. */
 export type Known<Value> = Value | null;
 
 /** What `doctor` asks Google about a project. */
@@ -29,9 +29,9 @@ export interface OrganizationPolicy {
 }
 
 export function projectFactsOf(rest: GoogleRest, login: () => Promise<unknown>): ProjectFacts {
-  const known = async <Answer>(request: RestRequest): Promise<Known<Answer>> => {
+  const known = async <Result>(request: RestRequest): Promise<Known<Result>> => {
     try {
-      return await rest<Answer>(request);
+      return await rest<Result>(request);
     } catch (thrown) {
       if (isErrorResponse(thrown) && !mayRetry(thrown) && (thrown.status === 403 || thrown.status === 404)) return null;
       throw thrown;
@@ -44,39 +44,42 @@ export function projectFactsOf(rest: GoogleRest, login: () => Promise<unknown>):
         (thrown: unknown) => (thrown as Error).message,
       ),
     async state(project) {
-      const answer = await known<{ lifecycleState?: string }>({ api: 'resourceManager', path: `projects/${project}` });
-      return answer?.lifecycleState ?? null;
+      const response = await known<{ lifecycleState?: string }>({
+        api: 'resourceManager',
+        path: `projects/${project}`,
+      });
+      return response?.lifecycleState ?? null;
     },
     async billingEnabled(project) {
       const path = `projects/${project}/billingInfo`;
-      const answer = await known<{ billingEnabled?: boolean }>({ api: 'billing', path });
-      return answer === null ? null : (answer.billingEnabled ?? false);
+      const response = await known<{ billingEnabled?: boolean }>({ api: 'billing', path });
+      return response === null ? null : (response.billingEnabled ?? false);
     },
     async enabledServices(project, services) {
       // `names` occurs several times, which `query` cannot express.
       const names = services.map((name) => `names=${encodeURIComponent(`projects/${project}/services/${name}`)}`);
       const path = `projects/${project}/services:batchGet?${names.join('&')}`;
-      const answer = await known<{ services?: { name: string; state?: string }[] }>({ api: 'serviceUsage', path });
-      if (answer === null) return null;
-      const on = (answer.services ?? []).filter(({ state }) => state === 'ENABLED');
+      const response = await known<{ services?: { name: string; state?: string }[] }>({ api: 'serviceUsage', path });
+      if (response === null) return null;
+      const on = (response.services ?? []).filter(({ state }) => state === 'ENABLED');
       return on.map(({ name }) => name.split('/').at(-1) ?? '');
     },
     async grantedPermissions(project, permissions) {
       const path = `projects/${project}:testIamPermissions`;
       const body = { permissions };
-      const answer = await known<{ permissions?: string[] }>({
+      const response = await known<{ permissions?: string[] }>({
         api: 'resourceManager',
         method: 'POST',
         changesNothing: true,
         path,
         body,
       });
-      return answer === null ? null : (answer.permissions ?? []);
+      return response === null ? null : (response.permissions ?? []);
     },
     async policy(project, constraint) {
       const path = `projects/${project}/policies/${constraint}:getEffectivePolicy`;
-      const answer = await known<{ spec?: Partial<OrganizationPolicy> }>({ api: 'orgPolicy', path });
-      return answer === null ? null : { rules: answer.spec?.rules ?? [] };
+      const response = await known<{ spec?: Partial<OrganizationPolicy> }>({ api: 'orgPolicy', path });
+      return response === null ? null : { rules: response.spec?.rules ?? [] };
     },
   };
 }

@@ -2,7 +2,7 @@ import { unlessMissing } from '../../../../node/src/integrations/google/failure.
 import type { GoogleRest } from './requests.ts';
 
 /**
- * The parts of Secret Manager that tutti cloud uses. Names are full ones:
+ * The parts of Secret Manager that tutti cloud uses. All names are full resource names, such as
  * "projects/PROJECT/secrets/SECRET/versions/N".
  */
 export interface Secrets {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type KeyAndCertificate, makeAuthority } from './certificates.ts';
 import { replaceFile } from '../../../../node/src/lib/files/replace-file.ts';
 
-/** The steps that replace an authority. After each one, all nodes must load their new keys before the next. */
+/** The steps that replace an authority. All nodes must load their new keys between two steps. */
 export const authoritySteps = ['add', 'switch', 'drop'] as const;
 export type AuthorityStep = (typeof authoritySteps)[number];
 
@@ -18,8 +18,8 @@ export interface Authorities {
 
 /**
  * Opens the authorities of a stack, after one step of a replacement if `step` is given. They are in a folder that only
- * the user can read: the current one, which signs, and during a replacement also the next or the previous one, each
- * with its key. The first call creates the first authority. Throws if the step is out of order.
+ * the user can read: the current authority, which signs, and during a replacement also the next or the previous
+ * authority, each with its key. The first call creates the first authority. Throws if the step is out of order.
  */
 export function openAuthorities(folder: string, name: string, step: AuthorityStep | null): Authorities {
   mkdirSync(folder, { recursive: true, mode: 0o700 });

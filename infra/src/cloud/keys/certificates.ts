@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Both in PEM. */
+/** A private key and its certificate, both in PEM. */
 export interface KeyAndCertificate {
   readonly key: string;
   readonly certificate: string;

@@ -8,13 +8,13 @@ import { apiOf } from '../deployed.ts';
 import { type AwaitedResult, awaitResult } from '../results.ts';
 import { isActive } from '../tunnel/cluster-report.ts';
 
-/** Longer than an election between continents. */
+/** How long the client waits for a leader. An election between continents takes less. */
 const patienceMs = 10_000;
 const reopenAfterMs = 2_000;
 
 /**
- * Draws the current run until its result is in the bucket, and returns that. The result does not depend on the tunnel,
- * which breaks with its node or the user's network. Rejects as `awaitResult` does.
+ * Draws the current run until its result is in the bucket, and returns the result. Only the drawing depends on the
+ * tunnel, which closes if its node or the user's network fails. Rejects as `awaitResult` does.
  */
 export async function followRun(
   context: CloudContext,
@@ -34,7 +34,7 @@ export async function followRun(
   }
 }
 
-/** Never rejects. After each failure it tries the next node. */
+/** Draws the run through a tunnel, and tries the next node after each failure. Never rejects. */
 async function draw(context: CloudContext, outputs: StackOutputs, line: ProgressLine): Promise<void> {
   const { signal } = context;
   const isOver = (): boolean => signal.aborted;

@@ -18,7 +18,7 @@ export const formingMinutes = 10;
 export const startingMinutes = 5;
 /** For draining the requests and writing the result. */
 export const endingMinutes = 5;
-/** The first node waits for the last one, whose service account is created slowly. */
+/** Service accounts are created slowly, so with more nodes the first node waits longer for the last. */
 const minutesPerNode = 0.25;
 
 export interface PreparedRun {
@@ -26,7 +26,9 @@ export interface PreparedRun {
   readonly deployed: DeployedPlan;
 }
 
-/** Checks the flags, the plan, the files of `--out` and the project. Changes nothing. Rejects with the first problem. */
+/**
+ * Checks the flags, the plan, the files of `--out` and the project. Changes nothing. Rejects with the first problem.
+ */
 export async function prepareRun(
   context: CloudContext,
   own: OwnStack,
@@ -44,7 +46,7 @@ export async function prepareRun(
     );
   const deployed = await loadCloudPlan(file, planValueNames(config), options);
   await orInputFailure(() => readPlanValues(config));
-  // A plan that ends after a number of iterations has the longest duration there is.
+  // A plan that ends after a number of iterations has the maximum duration.
   if (deployed.plan.durationMs >= planLimits.durationMs)
     throw CloudFailure.input(
       'the plan has no duration, but the nodes need a time at which they stop by themselves; give the longest that it may take: --duration 30m',
@@ -58,7 +60,10 @@ export async function prepareRun(
   return { definition, deployed };
 }
 
-/** What could not be checked is only shown: a new project, for one, has no quotas until `up` has enabled the API. */
+/**
+ * Rejects if something is missing. A check that was not possible is only printed: for example, a new project has no
+ * quotas until `up` has enabled the API.
+ */
 async function requireUsableProject(context: CloudContext, config: StackConfig): Promise<void> {
   const { printer } = context;
   printer.progress(`checking project ${config.project} ...`);

@@ -20,8 +20,8 @@ export interface StackFolders {
 }
 
 /**
- * Returns the stack that a command is about. Without `--stack`, the stacks of a clone's folder infra come before those
- * that flags have defined. Throws CloudFailure if there is none, or several.
+ * Returns the stack that a command is about. Without `--stack`, the Pulumi stacks in a clone's infra folder take
+ * precedence over the stacks that flags have defined. Throws CloudFailure if there is none, or several.
  */
 export function chooseStack(options: CommandOptions, folders: StackFolders): OwnStack | PulumiStack {
   const name = textOf(options, 'stack');

@@ -99,7 +99,9 @@ export class OwnStack {
     this.#write('stack.json', JSON.stringify({ ...this.record, state }));
   }
 
-  /** Makes the folder a Pulumi project of the program as it is installed now, and returns the environment for Pulumi. */
+  /**
+   * Makes the folder a Pulumi project of the program as it is installed now, and returns the environment for Pulumi.
+   */
   prepare(): Readonly<Record<string, string>> {
     const runtime = { name: 'nodejs', options: { typescript: false } };
     this.#write('Pulumi.yaml', stringify({ name: 'tutti', runtime, main: program }));
@@ -142,8 +144,8 @@ export function ownStacksIn(folder: string): readonly OwnStack[] {
 }
 
 /**
- * The name differs between users, who may share a project, but not between their runs, since each name can leave a
- * network behind and a project may have only few.
+ * Returns a name that differs between users, because they may share a project. It stays the same between one user's
+ * runs, because each name can leave a network behind and a project may have only a few networks.
  */
 export function defaultStackName(project: string): string {
   return `run-${createHash('sha256').update([hostname(), homedir(), project].join('\0')).digest('hex').slice(0, 4)}`;

@@ -10,8 +10,10 @@ import { CloudFailure } from '../failure.ts';
 import { unlessMissing } from '../../../../node/src/integrations/google/failure.ts';
 import type { Storage } from '../google/storage.ts';
 
-const answerTimeoutMs = 5_000;
-/** The leader writes its report every five seconds. The rest allows for the clock of this machine. */
+const responseTimeoutMs = 5_000;
+/**
+ * The leader writes its report every five seconds. The limit is higher, because the clock of this machine may be off.
+ */
 const maxAgeMs = 60_000;
 
 /** What one node reports about the cluster. */
@@ -21,12 +23,12 @@ export interface ClusterReport {
   readonly run: RunProgress | null;
 }
 
-/** Rejects with a TuttiError. */
+/** Asks the node at this URL for its report. Rejects with a TuttiError. */
 export async function fetchReport(url: string): Promise<ClusterReport> {
-  const health = (await sendRequest(url, get('/health/cluster'), answerTimeoutMs)) as ClusterHealth;
+  const health = (await sendRequest(url, get('/health/cluster'), responseTimeoutMs)) as ClusterHealth;
   if (health.leader_id === null) return { health, run: null };
   try {
-    return { health, run: (await sendRequest(url, get('/run'), answerTimeoutMs)) as RunProgress };
+    return { health, run: (await sendRequest(url, get('/run'), responseTimeoutMs)) as RunProgress };
   } catch (thrown) {
     if (TuttiError.from(thrown).code === 'RUN_NOT_FOUND') return { health, run: null };
     throw thrown;

@@ -10,8 +10,8 @@ const apiPort = 8080;
 /** For the first tunnel to a machine, gcloud installs an SSH key there, which takes half a minute. */
 const openTimeoutMs = 90_000;
 const pollMs = 200;
-const answerTimeoutMs = 2_000;
-const lastWordsChars = 1_500;
+const responseTimeoutMs = 2_000;
+const stderrTailChars = 1_500;
 const missing =
   'gcloud was not found on the PATH; tunnels to the nodes need it; to install it: https://cloud.google.com/sdk/docs/install';
 
@@ -66,13 +66,13 @@ async function openOnFreePort(address: ApiLocation, signal: AbortSignal): Promis
 async function openTunnel(address: ApiLocation, port: number, signal: AbortSignal): Promise<Tunnel> {
   const [program, ...args] = tunnelCommand(address, port);
   const child = spawn(program!, args, { stdio: ['ignore', 'ignore', 'pipe'], detached: true });
-  let lastWords = '';
+  let stderrTail = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    lastWords = `${lastWords}${text}`.slice(-lastWordsChars);
+    stderrTail = `${stderrTail}${text}`.slice(-stderrTailChars);
   });
   const ended = new Promise<string>((resolve) => {
     child.once('error', (error: NodeJS.ErrnoException) => resolve(error.code === 'ENOENT' ? missing : error.message));
-    child.once('close', (code, by) => resolve(`gcloud ended (${by ?? code ?? ''}): ${lastWords.trim()}`));
+    child.once('close', (code, by) => resolve(`gcloud ended (${by ?? code ?? ''}): ${stderrTail.trim()}`));
   });
   const close = async (): Promise<void> => {
     if (child.pid !== undefined && child.exitCode === null && child.signalCode === null) killGroup(child.pid);
@@ -80,7 +80,7 @@ async function openTunnel(address: ApiLocation, port: number, signal: AbortSigna
   };
   const url = `http://127.0.0.1:${port}`;
   try {
-    await waitForAnswer(url, ended, signal);
+    await waitForResponse(url, ended, signal);
   } catch (thrown) {
     await close();
     const { message } = thrown as Error;
@@ -99,8 +99,8 @@ function killGroup(pid: number): void {
   }
 }
 
-/** Resolves once the node answers. */
-async function waitForAnswer(url: string, ended: Promise<string>, signal: AbortSignal): Promise<void> {
+/** Resolves once the node responds. */
+async function waitForResponse(url: string, ended: Promise<string>, signal: AbortSignal): Promise<void> {
   const deadlineMs = performance.now() + openTimeoutMs;
   let reason: string | null = null;
   void ended.then((why) => (reason = why));
@@ -109,14 +109,14 @@ async function waitForAnswer(url: string, ended: Promise<string>, signal: AbortS
     signal.throwIfAborted();
     const why = endedBy();
     if (why !== null) throw new Error(why);
-    const isThere = await fetch(new URL('/health', url), { signal: AbortSignal.timeout(answerTimeoutMs) }).then(
+    const isThere = await fetch(new URL('/health', url), { signal: AbortSignal.timeout(responseTimeoutMs) }).then(
       ({ ok }) => ok,
       () => false,
     );
     if (isThere) return;
     await delay(pollMs, undefined, { signal });
   }
-  throw new Error(`the node did not answer through the tunnel within ${openTimeoutMs / 1000} s; see tutti cloud logs`);
+  throw new Error(`the node did not respond through the tunnel within ${openTimeoutMs / 1000} s; see tutti cloud logs`);
 }
 
 /** gcloud does not use the Application Default Credentials, so its own login may be missing or have expired. */

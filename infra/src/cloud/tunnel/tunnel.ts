@@ -1,6 +1,6 @@
 import type { MachineLocation } from '../google/compute.ts';
 
-/** The service of Cloud Run that passes requests on to the leader. */
+/** The Cloud Run service that passes requests on to the leader. */
 export interface RelayLocation {
   readonly project: string;
   readonly region: string;
@@ -20,10 +20,11 @@ export interface Tunnel {
 
 /** Opens tunnels to the APIs of the nodes, which cannot be reached from the internet. */
 export interface Tunnels {
-  /** Returns what tunnels need and this machine lacks, with the remedy, or null if nothing is missing. */
+  /** Returns why this machine cannot open tunnels, with the remedy, or null if it can. */
   unavailableReason(): Promise<string | null>;
   /**
-   * Resolves once the node answers through the tunnel. `port` 0 chooses a free local port. Rejects with a CloudFailure.
+   * Resolves once the node responds through the tunnel. `port` 0 chooses a free local port. Rejects with a
+   * CloudFailure.
    */
   open(address: ApiLocation, port: number): Promise<Tunnel>;
 }

@@ -9,16 +9,16 @@ import type { Tunnel } from './tunnel.ts';
 const pollMs = 2_000;
 
 export interface ClusterCondition {
-  /** Follows "waited for". */
+  /** Completes the message "waited 60 s for ...", such as "the cluster to form". */
   readonly what: string;
   readonly timeoutMs: number;
   readonly isTrue: (report: ClusterReport) => boolean;
 }
 
 /**
- * Waits until the report of a node, or on Cloud Run that of the leader, fulfils a condition, and prints every change.
- * Reopens the tunnel when it closes, since a machine that boots answers late. Rejects with a CloudFailure after the
- * timeout.
+ * Waits until the report of a node, or on Cloud Run the leader's report, meets a condition, and prints every change.
+ * Reopens the tunnel when it closes, since a machine does not respond while it boots. Rejects with a CloudFailure after
+ * the timeout.
  */
 export async function waitForCluster(
   context: CloudContext,

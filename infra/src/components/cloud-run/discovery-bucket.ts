@@ -11,11 +11,14 @@ export interface DiscoveryBucketArgs extends BucketComponentArgs {
   readonly digest: Output<string>;
 }
 
-/** The bucket in which the nodes meet. It is separate, so that nodes cannot overwrite the plan or the bundle. */
+/**
+ * The bucket through which the nodes find each other. It is separate, so that nodes cannot overwrite the plan or the
+ * bundle.
+ */
 export class DiscoveryBucket extends ComponentResource {
   /**
-   * CLUSTER_ID. A change of the pools takes all disks at once, so their new instances must found a new cluster. The id
-   * is the generation of an object with the digest, which does not repeat even if an earlier configuration returns.
+   * CLUSTER_ID. A change of the pools discards all disks at once, so their new instances must found a new cluster. The
+   * id is the generation of an object with the digest, which does not repeat even if an earlier configuration returns.
    */
   readonly clusterId: Output<string>;
 

@@ -8,7 +8,7 @@ import type { PlannedNode } from '../../plan/cluster-plan.ts';
 import { poolNameOf } from '../../plan/pool-network.ts';
 import type { Container } from './container.ts';
 
-/** When and by whom the pools are scaled to zero. */
+/** When the pools are scaled to zero, and which account does it. */
 export interface PoolStop {
   /** ISO 8601, a whole minute. */
   readonly at: Output<string>;
@@ -28,13 +28,15 @@ export interface NodePoolArgs {
   readonly stop: PoolStop;
 }
 
-/** The worker pool of one node, with one instance, and the job that scales it to zero, since pools have no time limit. */
+/**
+ * The worker pool of one node, with one instance, and the job that scales it to zero, since pools have no time limit.
+ */
 export class NodePool extends ComponentResource {
   constructor(name: string, args: NodePoolArgs, options?: ComponentResourceOptions) {
     super('tutti:infra:NodePool', name, {}, options);
     const { node, runtime, account, container, network, subnet, stop } = args;
     const { member } = stop.account;
-    // Changing a pool takes the right to act as its service account.
+    // Changing a pool requires the permission to act as its service account.
     const acting = { serviceAccountId: account.name, role: 'roles/iam.serviceAccountUser', member };
     const mayAct = new IAMMember(`${name}-stop`, acting, { parent: this });
     const limits = { cpu: String(runtime.cpu), memory: `${runtime.memoryGib}Gi` };
@@ -54,7 +56,7 @@ export class NodePool extends ComponentResource {
           containers: [container.apply((own) => ({ ...own, resources: { limits } }))],
         },
       },
-      // The job comes first, so that an `up` that is interrupted leaves no pool without one.
+      // The job is created first, so that an interrupted `up` leaves no pool without its job.
       { parent: this, dependsOn: [mayAct, this.#stopJob(name, args)] },
     );
     this.registerOutputs();

@@ -12,7 +12,7 @@ import { apiPort, type PlannedNode, raftPort } from '../../plan/cluster-plan.ts'
 import type { PlannedPoolNetwork, PlannedSubnet } from '../../plan/pool-network.ts';
 
 /**
- * Each node brings one address with 64,512 ports, which must serve two instances while Cloud Run replaces one. Google
+ * Each node adds one address with 64,512 ports, which must serve two instances while Cloud Run replaces one. Google
  * rounds this number up to a power of two. Allocating ports on demand would add to the response times.
  */
 const portsPerInstance = 16_384;
@@ -57,7 +57,7 @@ export class PoolNetwork extends ComponentResource {
   /** The ids of the subnets of the nodes, by region. */
   readonly subnets = new Map<string, Output<string>>();
   readonly relaySubnet: Output<string>;
-  /** The reserved address that each node brings to the NAT of its region, by node id. */
+  /** The reserved address that each node adds to the NAT of its region, by node id. */
   readonly addresses = new Map<string, Output<string>>();
   readonly #existing: ExistingNetwork;
 

@@ -15,8 +15,8 @@ export interface RelayArgs {
 }
 
 /**
- * The service through which users reach the page and the API of the leader, since worker pools have no URL. Only those
- * whom IAM lets invoke it can call it, and it has an instance only while they do.
+ * The service through which users reach the page and the API of the leader, since worker pools have no URL. IAM
+ * controls who can call it, and it runs an instance only while it is in use.
  */
 export class Relay extends ComponentResource {
   constructor(name: string, args: RelayArgs, options?: ComponentResourceOptions) {

@@ -9,13 +9,13 @@ import { gcsClient } from '../../server/clients/gcs-access.ts';
 import { readSettings } from '../../settings/read.ts';
 import { objectOf, readTimeoutMs, retrying, signal } from './out/bucket-objects.ts';
 
-/** Each object has to be downloaded to tell what it is. */
+/** Limits a search, because each object has to be downloaded to see which run it holds. */
 const maxObjectsRead = 200;
 const objectsAtOnce = 4;
 
 const readingClient = (): Promise<StorageClient> => gcsClient(readSettings(process.env), 'read');
 
-/** Returns the content of `gs://bucket/object`. Rejects with RESULT_UNREADABLE, or SETTINGS_INVALID if the settings are. */
+/** Returns the content of `gs://bucket/object`. Rejects with RESULT_UNREADABLE, or with SETTINGS_INVALID. */
 export async function downloadResult(name: string, client?: StorageClient): Promise<Uint8Array> {
   const place = objectOf(name);
   if (place === null) throw unreadableResult(name, 'name a bucket and an object, as in gs://my-results/main.json');
@@ -24,8 +24,8 @@ export async function downloadResult(name: string, client?: StorageClient): Prom
 }
 
 /**
- * Reads the JSON objects in `gs://bucket` or `gs://bucket/prefix`, from the newest on, until `count` are wanted. Rejects
- * like `downloadResult` if the bucket cannot be listed.
+ * Reads the JSON objects in `gs://bucket` or `gs://bucket/prefix`, newest first, until `count` of them satisfy
+ * `isWanted`. Rejects like `downloadResult` if the bucket cannot be listed.
  */
 export async function bucketRuns(name: string, count: number, isWanted: (run: KeptRun) => boolean): Promise<RunList> {
   const [, bucket, prefix = ''] = /^gs:\/\/([a-z\d][a-z\d._-]*)(?:\/(.*))?$/.exec(name) ?? [];
@@ -66,14 +66,14 @@ export async function bucketRuns(name: string, count: number, isWanted: (run: Ke
   return { runs: newestFirst(runs), problems };
 }
 
-function reading<Answer>(name: string, attempt: () => Promise<Answer>): Promise<Answer> {
+function reading<Result>(name: string, attempt: () => Promise<Result>): Promise<Result> {
   return retrying(attempt).catch((thrown: unknown) => {
     if (!(thrown instanceof GoogleFailure)) throw thrown;
     throw unreadableResult(name, `cannot be read: ${reasonOf(thrown)}`, thrown);
   });
 }
 
-/** The usual words for a missing or a large object are about plans. */
+/** Rewords the failures for a missing or too large object, whose messages are about plans. */
 function reasonOf({ status, isBucketMissing, cause, problem }: GoogleFailure): string {
   if (status === 404) return `there is no such ${isBucketMissing ? 'bucket' : 'object'}`;
   return cause === tooLarge ? 'it is too large to be a result' : problem;

@@ -22,12 +22,12 @@ export interface AdminApiOptions {
   readonly insecure?: boolean;
   /**
    * Encodes the body of `POST /apply` for the state machine. Default: `{"type", "payload"}` as JSON. An error that it
-   * throws refuses the command, and its message is the answer.
+   * throws refuses the command, and its message goes into the response.
    */
   readonly encode?: (command: AdminCommand) => Uint8Array;
   /**
-   * Answers `POST /read` from the state machine, which is up to date when this is called. Without it, there is nothing to
-   * read. An error that it throws refuses the query, and its message is the answer.
+   * Serves `POST /read` from the state machine, which is up to date when this is called. Without it, there is nothing
+   * to read. An error that it throws refuses the query, and its message goes into the response.
    */
   readonly query?: (query: unknown) => unknown;
 }
@@ -43,7 +43,9 @@ export interface FastifyLike {
 }
 
 export interface AdminApi {
-  /** For `node:http`: answers the request and returns true, or returns false if its path is not below the prefix. */
+  /**
+   * For `node:http`: responds to the request and returns true, or returns false if its path is not below the prefix.
+   */
   handle(request: IncomingMessage, response: ServerResponse): boolean;
   /** For fastify: `app.register(api.plugin)`. */
   readonly plugin: (app: FastifyLike, options: unknown, done: () => void) => void;
@@ -122,7 +124,7 @@ function backendOf(service: ConsensusService<unknown>, { encode = asJson, query 
 
 const asJson = (command: AdminCommand): Uint8Array => Buffer.from(JSON.stringify(command));
 
-/** Calls a function of the program, whose errors are about the request. */
+/** Calls a function of the application, and reports an error that it throws as a bad request. */
 async function refusing<Value>(call: () => Value): Promise<Value> {
   try {
     return await call();
@@ -134,8 +136,8 @@ async function refusing<Value>(call: () => Value): Promise<Value> {
 
 /**
  * Throws if this request may not change or read the replicated state. With a token, the request must carry it. Without
- * one, it must come from this machine, and not from a web page: any page can send requests to loopback. `insecure` lifts
- * the first of these two conditions.
+ * one, it must come from this machine, and not from a web page: any page can send requests to loopback. `insecure`
+ * admits other machines, but still no web pages.
  */
 export function checkAccess(request: IncomingMessage, token: string | null, insecure: boolean): void {
   const { authorization, origin, forwarded, 'x-forwarded-for': forwardedFor } = request.headers;
@@ -148,15 +150,18 @@ export function checkAccess(request: IncomingMessage, token: string | null, inse
   const isLocal = isLoopback(request.socket.remoteAddress ?? '') && forwarded === undefined && !forwardedFor;
   if (isLocal || insecure) return;
   throw new BadAdminRequest(
-    'without a token, only programs on this machine may do this: give createAdminApi a `token`, or `insecure: true` to let anyone',
+    'without a token, only programs on this machine may do this: give createAdminApi a `token`, or `insecure: true` to allow anyone',
     403,
   );
 }
 
-/** The largest command that members forward to each other, since JSON is at least as large. */
+/** The same limit as for a command that members forward to each other. */
 const maxBodyBytes = 8 * 1024 * 1024;
 
-/** Reads the body as JSON; an empty one is undefined. Throws BadAdminRequest if it is too large or no JSON in UTF-8. */
+/**
+ * Reads the body as JSON; an empty body gives undefined. Throws BadAdminRequest if the body is too large or not JSON in
+ * UTF-8.
+ */
 async function readJson(request: IncomingMessage): Promise<unknown> {
   // The socket must stay open for the response if reading ends early.
   const body = await readUpTo(request.iterator({ destroyOnReturn: false }), maxBodyBytes);
@@ -172,7 +177,10 @@ async function readJson(request: IncomingMessage): Promise<unknown> {
 
 const bodyFields = ['node_id', 'target_node_id', 'address', 'port', 'payload'];
 
-/** Other parameters may be meant for the hooks of the program, but with one of these the client means another request. */
+/**
+ * Refuses a body field in the query string, because ignoring it would change the meaning of the request. Other
+ * parameters may be meant for the application's hooks.
+ */
 function refuseFieldsInQuery(url: string): void {
   const query = new URLSearchParams(url.replace(/^[^?]*/, ''));
   const field = bodyFields.find((name) => query.has(name));
@@ -202,19 +210,19 @@ function refusal(thrown: unknown, service: ConsensusService<unknown>): AdminAnsw
   return { status: statusOfError(error), body };
 }
 
-interface EncodedAnswer {
+interface EncodedResponse {
   readonly status: number;
   readonly type: string;
   readonly text: string;
 }
 
 /** Throws if the state machine has returned something that JSON cannot express, such as a bigint. */
-function encoded({ status, body }: AdminAnswer): EncodedAnswer {
+function encoded({ status, body }: AdminAnswer): EncodedResponse {
   if (typeof body === 'string') return { status, type: 'text/plain; version=0.0.4; charset=utf-8', text: body };
   return { status, type: 'application/json; charset=utf-8', text: `${visibleJson(JSON.stringify(body))}\n` };
 }
 
-function send(request: IncomingMessage, response: ServerResponse, { status, type, text }: EncodedAnswer): void {
+function send(request: IncomingMessage, response: ServerResponse, { status, type, text }: EncodedResponse): void {
   response.writeHead(status, {
     'content-type': type,
     'content-length': Buffer.byteLength(text),

@@ -4,7 +4,7 @@ import { readUpTo } from '../../lib/read-up-to.ts';
 
 const timeoutMs = 5_000;
 /** Thousands of host names fit into this. */
-const maxAnswerBytes = 1024 * 1024;
+const maxResponseBytes = 1024 * 1024;
 
 const desiredStateSchema = z.object({
   numberReplicas: z.number().int().min(1),
@@ -15,8 +15,8 @@ const hostsSchema = z.array(z.string().min(1));
 export type DesiredHosts = z.output<typeof desiredStateSchema>;
 
 /**
- * The HTTP API of `tutti api-server`, which says how many nodes a cluster should have, and starts and ends their hosts.
- * Every call rejects with API_SERVER_FAILED if no usable answer arrives within five seconds.
+ * The HTTP API of `tutti api-server`, which says how many nodes a cluster should have, and starts and stops their
+ * hosts. Every call rejects with API_SERVER_FAILED if no usable response arrives within five seconds.
  */
 export class ApiServerClient {
   readonly #baseUrl: URL;
@@ -28,25 +28,25 @@ export class ApiServerClient {
   }
 
   async desiredState(signal?: AbortSignal): Promise<DesiredHosts> {
-    return this.#parse(desiredStateSchema, await this.#ask('GET', 'desired_state', null, signal));
+    return this.#parse(desiredStateSchema, await this.#send('GET', 'desired_state', null, signal));
   }
 
   /** Returns the host or host:port of every host that should be running. */
   async currentHosts(signal?: AbortSignal): Promise<readonly string[]> {
-    return this.#parse(hostsSchema, await this.#ask('GET', 'current_hosts', null, signal));
+    return this.#parse(hostsSchema, await this.#send('GET', 'current_hosts', null, signal));
   }
 
   /** Asks for this many hosts in all. Repeating the request changes nothing. */
   async requestHosts(numDesiredHosts: number): Promise<void> {
-    await this.#ask('POST', 'desired_hosts', { numDesiredHosts });
+    await this.#send('POST', 'desired_hosts', { numDesiredHosts });
   }
 
-  /** Ends a host for good, and deletes its disk. Succeeds if there is no such host. */
+  /** Removes a host permanently, and deletes its disk. Succeeds if there is no such host. */
   async removeHost(host: string): Promise<void> {
-    await this.#ask('DELETE', `current_hosts/${encodeURIComponent(host)}`, null);
+    await this.#send('DELETE', `current_hosts/${encodeURIComponent(host)}`, null);
   }
 
-  async #ask(method: string, path: string, body: object | null, signal?: AbortSignal): Promise<string> {
+  async #send(method: string, path: string, body: object | null, signal?: AbortSignal): Promise<string> {
     const url = new URL(`${this.#baseUrl.pathname.replace(/\/$/, '')}/${path}`, this.#baseUrl);
     const token = this.#token();
     const limit = AbortSignal.timeout(timeoutMs);
@@ -61,15 +61,15 @@ export class ApiServerClient {
         },
         ...(body !== null && { body: JSON.stringify(body) }),
       });
-      const received = await readUpTo(response.body, maxAnswerBytes);
-      if (received.length > maxAnswerBytes) throw new Error(`the answer is larger than ${maxAnswerBytes} bytes`);
+      const received = await readUpTo(response.body, maxResponseBytes);
+      if (received.length > maxResponseBytes) throw new Error(`the response is larger than ${maxResponseBytes} bytes`);
       if (response.ok) return received.toString('utf8');
-      const remedy = response.status === 401 ? '; give both the same API_AUTH_TOKEN' : '';
-      throw new Error(`it answered ${response.status}${remedy}`);
+      const remedy = response.status === 401 ? '; give the api-server and this node the same API_AUTH_TOKEN' : '';
+      throw new Error(`it responded with ${response.status}${remedy}`);
     } catch (thrown) {
       const { cause, message } = thrown as Error;
       const why = limit.aborted
-        ? `no answer within ${timeoutMs / 1_000} s`
+        ? `no response within ${timeoutMs / 1_000} s`
         : cause instanceof Error
           ? cause.message
           : message;

@@ -6,7 +6,7 @@ import type { Instance } from './services.ts';
 
 const domain = 'consul';
 const timeoutMs = 2_000;
-/** The answer begins with its length, in two bytes. */
+/** The response begins with its length, in two bytes. */
 const lengthBytes = 2;
 
 export interface DnsServer {
@@ -15,20 +15,20 @@ export interface DnsServer {
 }
 
 /**
- * Returns the healthy instances of the service that have this tag, as Consul's DNS lists them. Asks over TCP, because
- * Consul cuts long answers over UDP without saying so. Rejects with CONSUL_FAILED.
+ * Returns the healthy instances of the service that have this tag, as Consul's DNS lists them. Uses TCP, because Consul
+ * truncates long responses over UDP without saying so. Rejects with CONSUL_FAILED.
  */
 export async function instancesByDns(
   server: DnsServer,
   service: { readonly name: string; readonly tag: string },
   signal: AbortSignal,
 ): Promise<readonly Instance[]> {
-  const inTime = AbortSignal.timeout(timeoutMs);
+  const timeout = AbortSignal.timeout(timeoutMs);
   try {
     const name = `${service.tag}.${service.name}.service.${domain}`;
-    return instancesIn(await ask(server, name, AbortSignal.any([inTime, signal])));
+    return instancesIn(await ask(server, name, AbortSignal.any([timeout, signal])));
   } catch (thrown) {
-    const why = inTime.aborted ? `no answer within ${timeoutMs / 1000} s` : TuttiError.from(thrown).message;
+    const why = timeout.aborted ? `no response within ${timeoutMs / 1000} s` : TuttiError.from(thrown).message;
     throw new TuttiError('CONSUL_FAILED', `Consul's DNS (CONSUL_DNS), over TCP: ${why}`, { cause: thrown });
   }
 }
@@ -46,14 +46,14 @@ async function ask({ host, port }: DnsServer, name: string, signal: AbortSignal)
     if (received.length >= lengthBytes && received.length >= lengthBytes + received.readUInt16BE(0))
       return streamDecode(received);
   }
-  throw new Error('it closed the connection without an answer, as Consul does if the address of a node is invalid');
+  throw new Error('it closed the connection without a response, as Consul does if the address of a node is invalid');
 }
 
 function instancesIn(packet: Packet): readonly Instance[] {
   const { answers = [], additionals = [] } = packet;
   const { rcode } = packet as Packet & { readonly rcode: string };
   if (rcode === 'NXDOMAIN') return [];
-  if (rcode !== 'NOERROR') throw new Error(`it answered ${rcode}`);
+  if (rcode !== 'NOERROR') throw new Error(`it responded with ${rcode}`);
   const addresses = new Map(
     additionals.flatMap((record) =>
       record.type === 'A' || record.type === 'AAAA' ? [[record.name, record.data]] : [],
@@ -63,7 +63,8 @@ function instancesIn(packet: Packet): readonly Instance[] {
     if (record.type !== 'SRV') return [];
     const { target, port } = record.data;
     const host = addresses.get(target);
-    // Other names are those that nodes have registered. Consul does not resolve them, but the system may.
+    // A name outside Consul's domain is a host name that a node has registered. Consul does not resolve it, but the
+    // system may.
     if (host === undefined && target.endsWith(`.${domain}`)) throw new Error(`it gave no address for ${target}`);
     return [{ host: host ?? target, port }];
   });

@@ -8,8 +8,8 @@ import { nodeHttp } from '../../lib/net/node-http.ts';
 import { sharedLookup } from '../../lib/net/shared-lookup.ts';
 
 /** Consul limits a value to half a MiB, which base64 makes a third larger. Lists of services are smaller. */
-const maxAnswerBytes = 4 * 1024 * 1024;
-/** The first words of an error answer are enough to explain it. */
+const maxResponseBytes = 4 * 1024 * 1024;
+/** The beginning of an error response is enough to explain it. */
 const maxReasonChars = 300;
 
 /** Where Consul's HTTP API is, and the credentials for it. */
@@ -28,30 +28,30 @@ export interface ConsulAddress {
 }
 
 export interface ConsulLimits {
-  /** From the call to the last byte of the answer. */
+  /** From the call to the last byte of the response. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-  /** Statuses other than 200 and 404 that are normal answers to this request. */
-  readonly alsoTakes?: readonly number[];
+  /** Statuses other than 200 and 404 that are normal for this request. */
+  readonly alsoAccepts?: readonly number[];
 }
 
-/** Pass these on in the options of the call. The package's types leave them out. */
+/** Options to pass to each call of the `consul` package. Its types do not declare them. */
 export interface CallOptions {
   readonly ctx: EventEmitter;
   readonly timeout: number;
 }
 
 /** What a call with `CallOptions` resolves with: first the response, then what the package has read from it. */
-type Answered = readonly [Response, ...unknown[]];
+type CallResult = readonly [Response, ...unknown[]];
 type Response = IncomingMessage & { readonly body?: Buffer };
 
-/** The package's client, with the method by which it sends requests that it has no function for. */
+/** The package's client, with its internal method for endpoints that it has no function for. */
 export type ConsulClient = Consul & {
   _get(request: CallOptions & { readonly path: string; readonly params: Record<string, string> }): Promise<Response>;
 };
 
-export interface ConsulAnswer {
-  /** 200, 404, or one of `alsoTakes`. */
+export interface ConsulResponse {
+  /** 200, 404, or one of `alsoAccepts`. */
   readonly status: number;
   /** X-Consul-Index, or 0 if it is missing or invalid. */
   readonly index: number;
@@ -59,26 +59,26 @@ export interface ConsulAnswer {
 }
 
 /**
- * Makes one call of the package. Rejects with CONSUL_FAILED if no answer arrives in time, or if its status is not 200,
- * 404 (a missing key) or one of `alsoTakes`.
+ * Makes one call with the `consul` package. Rejects with CONSUL_FAILED if no response arrives in time, or if its status
+ * is not 200, 404 (a missing key) or one of `alsoAccepts`.
  */
 export async function askConsul(
   consul: ConsulAddress,
-  { timeoutMs, signal, alsoTakes = [] }: ConsulLimits,
+  { timeoutMs, signal, alsoAccepts = [] }: ConsulLimits,
   call: (client: ConsulClient, options: CallOptions) => Promise<unknown>,
-): Promise<ConsulAnswer> {
+): Promise<ConsulResponse> {
   const ctx = Object.assign(new EventEmitter(), { includeResponse: true });
   const cancel = (): void => void ctx.emit('cancel');
   signal?.addEventListener('abort', cancel);
   let response: Response;
   try {
     signal?.throwIfAborted();
-    [response] = (await call(clientOf(consul), { ctx, timeout: timeoutMs })) as Answered;
+    [response] = (await call(clientOf(consul), { ctx, timeout: timeoutMs })) as CallResult;
   } catch (thrown) {
     const failure = thrown as Failure;
     if (failure.isResponse !== true) {
       const why =
-        failure.isTimeout === true ? `no answer within ${(timeoutMs / 1000).toFixed(1)} s` : reasonOf(failure);
+        failure.isTimeout === true ? `no response within ${(timeoutMs / 1000).toFixed(1)} s` : reasonOf(failure);
       throw new TuttiError('CONSUL_FAILED', `Consul at ${shown(consul.url)}: ${why}`, { cause: thrown });
     }
     response = failure.response;
@@ -87,8 +87,8 @@ export async function askConsul(
   }
   const status = response.statusCode ?? 0;
   const text = response.body?.toString('utf8') ?? '';
-  if (![200, 404, ...alsoTakes].includes(status)) {
-    const why = `it answered ${status}: ${text.trim().slice(0, maxReasonChars)}${status === 403 ? forbidden(consul) : ''}`;
+  if (![200, 404, ...alsoAccepts].includes(status)) {
+    const why = `it responded with ${status}: ${text.trim().slice(0, maxReasonChars)}${status === 403 ? forbidden(consul) : ''}`;
     throw new TuttiError('CONSUL_FAILED', `Consul at ${shown(consul.url)}: ${why}`);
   }
   return { status, index: indexOf(response.headers['x-consul-index']), text };
@@ -100,8 +100,8 @@ type Failure = NodeJS.ErrnoException & { readonly isTimeout?: true } & (
     | { readonly isResponse?: never }
   );
 
-/** Parses the JSON of an answer. Throws CONSUL_FAILED if the server is probably not Consul. */
-export function parseAnswer<Schema extends z.ZodType>(
+/** Parses the JSON of a response. Throws CONSUL_FAILED if the server is probably not Consul. */
+export function parseResponse<Schema extends z.ZodType>(
   { url }: ConsulAddress,
   schema: Schema,
   text: string,
@@ -144,7 +144,7 @@ function clientOf({ url, token, ca, cert, key, serverName, verify }: ConsulAddre
   };
   client._ext('onRequest', (request, next) => {
     const { transport } = request;
-    // The package would throw an error that nobody can catch if a list that it decodes contained null.
+    // Turn off the package's decoding, which throws an uncatchable error if a list contains null.
     request.opts.buffer = true;
     request.transport = { request: (asked) => bounded(transport.request(withoutBrackets(asked))) };
     next();
@@ -152,22 +152,25 @@ function clientOf({ url, token, ca, cert, key, serverName, verify }: ConsulAddre
   return client;
 }
 
-/** The package takes an IPv6 address from the URL with its brackets, which Node.js would look up as a name. */
+/** The package keeps the brackets of an IPv6 address, so Node.js would look it up as a host name. */
 function withoutBrackets(asked: RequestOptions): RequestOptions {
   return { ...asked, hostname: asked.hostname?.replace(/^\[(.*)\]$/, '$1') };
 }
 
-/** The package keeps everything that arrives, and does not notice when the connection closes within an answer. */
+/**
+ * Fails the request if the response is too large or the connection closes before its end. The package checks neither.
+ */
 function bounded(request: ClientRequest): ClientRequest {
   return request.on('response', (response) => {
     let bytes = 0;
     response.on('data', (chunk: Buffer) => {
       bytes += chunk.length;
-      if (bytes > maxAnswerBytes) response.destroy(new Error(`the answer is larger than ${maxAnswerBytes} bytes`));
+      if (bytes > maxResponseBytes)
+        response.destroy(new Error(`the response is larger than ${maxResponseBytes} bytes`));
     });
     response.on('error', (error: NodeJS.ErrnoException) => {
       const isCut = error.code === 'ECONNRESET';
-      request.emit('error', isCut ? new Error('it closed the connection within its answer') : error);
+      request.emit('error', isCut ? new Error('it closed the connection in the middle of its response') : error);
     });
   });
 }
@@ -188,7 +191,7 @@ function reasonOf({ code, message }: NodeJS.ErrnoException): string {
 function forbidden({ token }: ConsulAddress): string {
   return token === null
     ? ' (no token was given: set CONSUL_HTTP_TOKEN)'
-    : ' (docs/reference/discovery.md and operation.md list the rights that the token needs)';
+    : ' (docs/reference/discovery.md and operation.md list the permissions that the token needs)';
 }
 
 /** Returns the URL without parts that may be secret. */

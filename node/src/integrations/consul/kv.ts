@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { askConsul, type ConsulAddress, parseAnswer } from './http.ts';
+import { askConsul, type ConsulAddress, parseResponse } from './http.ts';
 import type { Blocking } from './watch.ts';
 
 /** An entry of Consul's KV store. */
@@ -50,11 +50,11 @@ export async function readKeyBytes(
   const { blocking, signal, timeoutMs } = asked;
   const limits = { timeoutMs, ...(signal !== undefined && { signal }) };
   const { index, status, text } = await askConsul(consul, limits, (client, options) =>
-    // By default, a leader that has not noticed the loss of its leadership may answer with an old value.
+    // By default, a leader that has not noticed the loss of its leadership may return a stale value.
     client.kv.get({ key: encoded(key), ...(blocking ?? { consistent: true }), ...options }),
   );
   if (status === 404) return { index, value: null };
-  const [{ ModifyIndex: modifyIndex, Value: value }] = parseAnswer(consul, entries, text);
+  const [{ ModifyIndex: modifyIndex, Value: value }] = parseResponse(consul, entries, text);
   return { index, value: { modifyIndex, bytes: Buffer.from(value ?? '', 'base64') } };
 }
 
@@ -70,10 +70,10 @@ interface Condition {
  */
 export async function writeKeyIf(consul: ConsulAddress, key: string, text: string, when: Condition): Promise<boolean> {
   const { cas, timeoutMs } = when;
-  const answer = await askConsul(consul, { timeoutMs }, (client, options) =>
+  const response = await askConsul(consul, { timeoutMs }, (client, options) =>
     client.kv.set({ key: encoded(key), value: text, cas, ...options }),
   );
-  return answer.text.trim() === 'true';
+  return response.text.trim() === 'true';
 }
 
 /** Deletes the key if it has not changed since that index. */
@@ -81,7 +81,10 @@ export async function deleteKeyIf(consul: ConsulAddress, key: string, { cas, tim
   await askConsul(consul, { timeoutMs }, (client, options) => client.kv.del({ key: encoded(key), cas, ...options }));
 }
 
-/** The package would encode the slashes as well, which some proxies refuse, unless a value says that it is encoded. */
+/**
+ * Encodes a key but keeps its slashes, since some proxies refuse encoded slashes. `encode: false` stops the package
+ * from encoding the key again.
+ */
 function encoded(key: string): string {
   const path = key.split('/').map(encodeURIComponent).join('/');
   return { encode: false, toString: () => path } as unknown as string;

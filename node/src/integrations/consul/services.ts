@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { askConsul, type ConsulAddress, type ConsulClient, parseAnswer } from './http.ts';
+import { askConsul, type ConsulAddress, type ConsulClient, parseResponse } from './http.ts';
 import type { Blocking } from './watch.ts';
 
 /** The agent answers these requests from memory. */
@@ -8,7 +8,7 @@ const agentTimeoutMs = 5_000;
 /** The first words of a check's output are enough to explain it. */
 const maxOutputChars = 300;
 
-/** What the package takes. */
+/** A service in the form that the `consul` package expects. */
 export interface ServiceRegistration {
   readonly id: string;
   readonly name: string;
@@ -32,10 +32,10 @@ export interface RegisteredService {
   /** The output of a failing check, or null. */
   readonly failure: string | null;
 }
-/** The agent answers with these statuses if a check warns or fails; the body is the same. */
+/** The agent responds with these statuses if a check warns or fails; the body is the same. */
 const notPassing = [429, 503];
 
-/** An entry that cannot be read becomes one without an address, so that it does not hide the others. */
+/** An invalid entry gets an empty address, so that it does not fail the whole list. */
 const healthEntries = z.array(
   z
     .object({ Node: z.object({ Address: z.string() }), Service: z.object({ Address: z.string(), Port: z.number() }) })
@@ -63,12 +63,12 @@ export async function deregisterService(consul: ConsulAddress, id: string, timeo
 /** Returns what the agent has under this id, or null. Rejects with CONSUL_FAILED. */
 export async function readService(consul: ConsulAddress, id: string): Promise<RegisteredService | null> {
   const path = '/agent/health/service/id/{id}';
-  const limits = { timeoutMs: agentTimeoutMs, alsoTakes: notPassing };
+  const limits = { timeoutMs: agentTimeoutMs, alsoAccepts: notPassing };
   const { status, text } = await askConsul(consul, limits, async (client, options) => [
     await client._get({ path, params: { id }, ...options }),
   ]);
   if (status === 404) return null;
-  const { Service, Checks } = parseAnswer(consul, registered, text);
+  const { Service, Checks } = parseResponse(consul, registered, text);
   const failing = Checks.find(({ Status }) => Status === 'critical');
   return {
     address: Service.Address,
@@ -91,8 +91,8 @@ export async function healthyInstances(
   const { index, text } = await askConsul(consul, limits, (client, options) =>
     client.health.service({ service: service.name, tag: service.tag, passing: true, ...blocking, ...options }),
   );
-  const value = parseAnswer(consul, healthEntries, text).map(({ Node, Service }) => ({
-    // An instance without an address of its own has that of its agent.
+  const value = parseResponse(consul, healthEntries, text).map(({ Node, Service }) => ({
+    // An instance without an address of its own uses the address of its agent.
     host: Service.Address === '' ? Node.Address : Service.Address,
     port: Service.Port,
   }));

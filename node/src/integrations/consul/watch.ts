@@ -4,23 +4,23 @@ import type { TuttiError } from '../../lib/errors.ts';
 import { startPolling } from '../../lib/async/polling.ts';
 
 /**
- * How long Consul may hold back an answer. After a restart its indexes may be lower, so it may not reach the requested
+ * How long Consul may hold back a response. After a restart its indexes may be lower, so it may not reach the requested
  * index for hours. If it restarts fast enough, no connection fails, and only this limit ends the wait.
  */
 const waitMs = 10_000;
 /** Consul adds up to a sixteenth of the wait, so that waiting clients do not all return at once. */
 const jitterFraction = 16;
-/** Time for the answer to cross the network. */
+/** Time for the response to cross the network. */
 const slackMs = 5_000;
 /**
- * The least time between the starts of two requests, so that a value that changes constantly does not keep client and
+ * The minimum time between the starts of two requests, so that a value that changes constantly does not keep client and
  * server busy.
  */
 const minGapMs = 250;
 
 /** The parameters of a request that waits for a change. */
 export interface Blocking {
-  /** The last index that the client knows. With 0 Consul answers at once. */
+  /** The last index that the client knows. With 0 Consul responds at once. */
   readonly index: number;
   /** In Consul's notation, such as 10s. */
   readonly wait: string;
@@ -34,7 +34,7 @@ export interface WatchOptions<Value> {
   }) => Promise<{ readonly index: number; readonly value: Value }>;
   /** The index of a known value. 0: none is known. */
   readonly fromIndex: number;
-  /** May be called with the same value again, because an answer does not always mean a change. */
+  /** May be called with the same value again, because a response does not always mean a change. */
   readonly onValue: (value: Value) => void;
   /** Called after each failure. A retry follows after a pause and reads the value from the beginning. */
   readonly onFailure: (error: TuttiError) => void;
@@ -46,7 +46,7 @@ export interface WatchOptions<Value> {
 /**
  * Sends one blocking query after another, following Consul's rules
  * (developer.hashicorp.com/consul/api-docs/features/blocking): it starts again from the beginning when the index is
- * missing or goes back, limits the rate, and pauses longer after each failure. Returns the function that stops this.
+ * missing or goes back, limits the rate, and pauses longer after each failure. Returns a function that stops the watch.
  */
 export function watchConsul<Value>(options: WatchOptions<Value>): () => void {
   const { ask, clock, random, onValue, onFailure } = options;
@@ -71,10 +71,10 @@ export function watchConsul<Value>(options: WatchOptions<Value>): () => void {
 
 /**
  * Returns the index for the next request. An index that goes back means that Consul was restarted or restored, so the
- * value is read again at once. An answer without a usable index counts as index 1, because a request with index 1
+ * value is read again at once. A response without a usable index counts as index 1, because a request with index 1
  * waits, while one with index 0 would cause a busy loop.
  */
-function nextIndex(known: number, answered: number): number {
-  const index = Math.max(1, answered);
+function nextIndex(known: number, received: number): number {
+  const index = Math.max(1, received);
   return index < known ? 0 : index;
 }

@@ -1,6 +1,6 @@
 import { GoogleFailure, credentialsRemedy } from './failure.ts';
 
-/** The message of google-auth-library when it finds credentials in none of the three places. */
+/** The message of google-auth-library when it finds no credentials. */
 const noneFound = 'Could not load the default credentials';
 
 /** Returns the headers that authenticate a request. Rejects with a GoogleFailure. */
@@ -10,8 +10,8 @@ export type Credentials = () => Promise<Headers>;
 export const noCredentials: Credentials = () => Promise.resolve(new Headers());
 
 /**
- * Returns the Application Default Credentials for an OAuth scope. The library keeps and renews the tokens. Loading it
- * takes a tenth of a second, so call this before anything runs that must not wait.
+ * Returns the Application Default Credentials for an OAuth scope. The library keeps and renews the tokens. Loading the
+ * library blocks the process for a tenth of a second, so call this before time-critical work starts.
  */
 export async function defaultCredentials(scope: string): Promise<Credentials> {
   const { GoogleAuth } = await import('google-auth-library');
@@ -24,7 +24,8 @@ export async function defaultCredentials(scope: string): Promise<Credentials> {
     try {
       return await auth.getRequestHeaders();
     } catch (thrown) {
-      // The library remembers that there were no credentials, so only a new instance finds those that were added since.
+      // The library remembers that there were no credentials, so only a new instance finds credentials that were added
+      // later.
       auth = open();
       const { message } = thrown as Error;
       const isMissing = message.includes(noneFound);

@@ -10,9 +10,12 @@ export interface JobThreadOptions {
   readonly entry: URL;
   readonly clock: Clock;
   readonly timeoutMs: number;
-  /** The thread ends after this time without a job. Without it, one is always ready: `npm ci` may replace its code. */
+  /**
+   * The thread ends after this time without a job. Without `idleMs`, a thread is always running, because `npm ci` may
+   * replace its code before a later start.
+   */
   readonly idleMs?: number;
-  /** What a job is rejected with if it takes too long, if its thread throws or runs out of memory, or if it ends. */
+  /** The errors for a job that takes too long, whose thread throws or runs out of memory, or whose thread exits. */
   readonly errors: {
     readonly timedOut: () => Error;
     readonly threw: (error: Error) => Error;
@@ -21,8 +24,8 @@ export interface JobThreadOptions {
 }
 
 /**
- * Does jobs on a thread of its own, one after the other, so that a leader goes on sending heartbeats. After a job has
- * failed, the next one gets a new thread.
+ * Runs jobs one after the other on a worker thread, so that a leader keeps sending heartbeats. After a job has failed,
+ * the next one gets a new thread.
  */
 export class JobThread<Job, Answer> {
   readonly #options: JobThreadOptions;
@@ -38,8 +41,8 @@ export class JobThread<Job, Answer> {
   }
 
   /**
-   * Calls `prepare` when it is the job's turn. The job may add memory to `moved`, which is then not copied. Rejects with
-   * one of `errors`, and with SHUTTING_DOWN after `close`.
+   * Calls `prepare` when it is the job's turn. `prepare` may add buffers to `moved`, which are then transferred to the
+   * thread instead of copied. Rejects with one of `errors`, and with SHUTTING_DOWN after `close`.
    */
   ask(prepare: (moved: ArrayBuffer[]) => Job | Promise<Job>): Promise<Answer> {
     const moved: ArrayBuffer[] = [];
@@ -105,7 +108,10 @@ export class JobThread<Job, Answer> {
 
 export const shuttingDown = (): TuttiError => new TuttiError('SHUTTING_DOWN', 'this node is shutting down');
 
-/** Returns a function that does the same job only once in a row, unless it has failed. */
+/**
+ * Returns a cache of the last job: a call with the same key as the previous call reuses its result, unless that job has
+ * failed.
+ */
 export function onceInARow<Answer>(): (key: string, ask: () => Promise<Answer>) => Promise<Answer> {
   let last: { readonly key: string; readonly answer: Promise<Answer> } | null = null;
   return (key, ask) => {

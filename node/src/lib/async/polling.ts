@@ -2,10 +2,10 @@ import { type Backoff, backoffMs } from './backoff.ts';
 import type { Clock } from '../clock.ts';
 import { TuttiError } from '../errors.ts';
 
-export interface PollingOptions<Answer> {
-  readonly request: (signal: AbortSignal) => Promise<Answer>;
+export interface PollingOptions<Result> {
+  readonly request: (signal: AbortSignal) => Promise<Result>;
   /** Returns how many milliseconds after the start of this request the next one is due. */
-  readonly onAnswer: (answer: Answer) => number;
+  readonly onAnswer: (result: Result) => number;
   /** Called after each failed request. The pause before the next request begins at this call. */
   readonly onFailure: (error: TuttiError) => void;
   readonly backoff: Backoff;
@@ -20,15 +20,15 @@ export interface PollingOptions<Answer> {
  * Repeats a request until the returned function is called, which aborts the current request. After that, no callback is
  * called. The pause grows with each consecutive failure.
  */
-export function startPolling<Answer>(asking: PollingOptions<Answer>): () => void {
-  const { clock, onAnswer, onFailure, random, backoff, minPauseMs = 0 } = asking;
+export function startPolling<Result>(options: PollingOptions<Result>): () => void {
+  const { clock, onAnswer, onFailure, random, backoff, minPauseMs = 0 } = options;
   const ended = new AbortController();
   const { signal } = ended;
   let failures = 0;
   let cancelNext: () => void = () => undefined;
   const next = (atMs: number): void => {
     // The callback may have stopped the polling.
-    if (!signal.aborted) cancelNext = clock.at(atMs, ask);
+    if (!signal.aborted) cancelNext = clock.at(atMs, poll);
   };
   const failed = (error: TuttiError): void => {
     failures += 1;
@@ -36,20 +36,20 @@ export function startPolling<Answer>(asking: PollingOptions<Answer>): () => void
     onFailure(error);
     next(fromMs + Math.max(minPauseMs, backoffMs(failures, random, backoff)));
   };
-  function ask(): void {
+  function poll(): void {
     const startedMs = clock.nowMs();
-    asking.request(signal).then(
-      (answer) => {
+    options.request(signal).then(
+      (result) => {
         if (signal.aborted) return;
         failures = 0;
-        next(startedMs + onAnswer(answer));
+        next(startedMs + onAnswer(result));
       },
       (thrown: unknown) => {
         if (!signal.aborted) failed(TuttiError.from(thrown));
       },
     );
   }
-  ask();
+  poll();
   return () => {
     ended.abort();
     cancelNext();

@@ -1,14 +1,14 @@
 import { visibleText } from './terminal.ts';
 
 /**
- * Where a spreadsheet would start a formula. One that is set up for semicolons starts a new cell after each of them,
- * even inside quotes.
+ * Matches where a spreadsheet would start a formula. A spreadsheet that uses semicolons as separators starts a new cell
+ * after each semicolon, even inside quotes.
  */
 const formulaStart = /(^|;)(?=[\s"]*[=+\-@\uff1d\uff0b\uff0d\uff20])/g;
 
 /**
- * Returns a line of CSV without its line break. Texts are quoted where RFC 4180 requires it, and get an apostrophe where a
- * spreadsheet would take them for a formula. Null is an empty cell.
+ * Returns a line of CSV without its line break. Texts are quoted where RFC 4180 requires it, and get an apostrophe
+ * where a spreadsheet would take them for a formula. Null is an empty cell.
  */
 export function csvLine(cells: readonly (string | number | null)[]): string {
   return cells.map((cell) => (typeof cell === 'string' ? csvText(cell) : (cell ?? ''))).join(',');

@@ -1,7 +1,10 @@
 import { visibleText } from './terminal.ts';
 
 const plainCharacters = /^[\p{L}\p{N}][\p{L}\p{M}\p{N} ,.:;%/()'"=+_-]*$/u;
-/** What has a meaning although its characters are plain: links, references, emoji, emphasis and list items. */
+/**
+ * Matches text of plain characters that still has a meaning in Markdown: links, references, emoji, emphasis and list
+ * items.
+ */
 const meaningful = /:(?!\s|$|(?<=\d:)\d\d\b)|www\.|GH-\d|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])|^\d+[.)]( |$)/iu;
 
 /**
@@ -17,7 +20,7 @@ export function markdownText(text: string): string {
   return fence + padding + visible + padding + fence;
 }
 
-/** Does the same for a cell of a table, which a bar would end even inside a code span. */
+/** Like `markdownText`, for a table cell. A `|` would end the cell even inside a code span. */
 export function markdownCell(text: string): string {
   return markdownText(text).replace(/\\+\|?|\|/g, (found) =>
     found.endsWith('|') ? found.replace(/./g, String.raw`\$&`) : found,

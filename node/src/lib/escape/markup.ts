@@ -5,12 +5,12 @@ export interface Markup {
   readonly source: string;
 }
 
-/** Null stands for nothing. */
+/** Null renders as an empty string. */
 export type MarkupPart = Markup | string | number | null | readonly MarkupPart[];
 
 /**
- * The tag of a template for HTML or XML. It escapes every string that is put into it, for elements and for attributes in
- * quotes. Characters that XML forbids, or that turn the direction of the text, appear as escapes such as \u0000.
+ * A template tag for HTML or XML. It escapes every string that is put into it, for elements and for attributes in
+ * quotes. Characters that XML forbids, or that change the direction of the text, appear as escapes such as \u0000.
  */
 export function markup(template: TemplateStringsArray, ...parts: readonly MarkupPart[]): Markup {
   return { source: template.reduce((source, text, index) => source + sourceOf(parts[index - 1]!) + text) };

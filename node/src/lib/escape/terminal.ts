@@ -1,19 +1,19 @@
 /**
- * Characters that a terminal obeys instead of showing them: control characters, line and paragraph separators, and the
- * marks that change the direction of the text after them. Half of a surrogate pair and the two codes at the end are no
- * characters, and some readers refuse a whole file because of them.
+ * Characters that a terminal interprets instead of showing: control characters, line and paragraph separators, and the
+ * marks that change the direction of the text after them. Lone surrogates, U+FFFE and U+FFFF are included because some
+ * parsers refuse a whole file that contains one.
  */
 const unsafe = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}\p{Cs}\ufffe\uffff]/gu;
 
 /**
- * Makes text from a plan, a peer or a file name safe to show as part of a line on a terminal or in a log: what a
- * terminal would obey appears as an escape, such as \n or \u001b. Text that has been through this does not change again.
+ * Makes text from a plan, a peer or a file name safe to show as part of a line on a terminal or in a log: control
+ * characters appear as escapes, such as \n or \u001b. Calling it twice changes nothing more.
  */
 export function visibleText(text: string): string {
   return text.replace(unsafe, (character) => shortEscapes[character] ?? unicodeEscape(character));
 }
 
-/** Does the same for a message of several lines, which keeps its line breaks and tabs. */
+/** Like `visibleText`, but keeps line breaks and tabs. */
 export function visibleLines(text: string): string {
   return text.replace(unsafe, (character) =>
     character === '\n' || character === '\t' ? character : visibleText(character),
@@ -35,7 +35,7 @@ export function mapTexts<Data>(data: Data, change: (text: string) => string): Da
     if (!Array.isArray(value)) {
       return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, mapped(part)]));
     }
-    // A series has one number for each second of a run, which may take days.
+    // Skip arrays of numbers: a series has one for each second of a run, and a run may take days.
     return typeof value[0] === 'number' ? value : value.map(mapped);
   };
   return mapped(data) as Data;

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 
 /**
  * Returns whether the Host header of a request names this machine, as a defence against DNS rebinding. Any IP address
- * will do, because a name server cannot redirect one. A host name must be in `ownNames`, in lower case.
+ * will do, because a name server cannot redirect an address. A host name must be in `ownNames`, in lower case.
  */
 export function isOwnHost(hostHeader: string | undefined, ownNames: ReadonlySet<string>): boolean {
   const name = hostName(hostHeader ?? '');

@@ -3,25 +3,27 @@ import type { Socket } from 'node:net';
 
 export interface ConnectionLimits {
   readonly connections: number;
-  /** Bytes of answers that the clients have not read yet, added up over all connections. */
+  /** Bytes of responses that the clients have not read yet, added up over all connections. */
   readonly unreadBytes: number;
 }
 
 interface Connection {
   readonly key: string;
   readonly socket: Socket;
-  /** The answer to the last request, or null while there is no request, or only the beginning of one. */
+  /** The response to the last request, or null while the connection is idle or its request is incomplete. */
   response: ServerResponse | null;
 }
 
 /**
  * Keeps an HTTP or HTTPS server reachable, however many connections its clients leave open. Beyond a limit, it closes
- * the connection that has been without a request for the longest time, and if there is none, the one that has been
- * reading its answer for the longest time. Returns a function that counts the connections whose request is being
- * answered.
+ * the connection that has been idle the longest or, if none is idle, the connection that has been reading its response
+ * the longest. Returns a function that counts the connections with a request in progress.
  */
 export function limitConnections(server: Server, limits: ConnectionLimits): () => number {
-  /** By the address of the client, because HTTPS has another object for the socket of a request. Oldest event first. */
+  /**
+   * Keyed by the client's address, because with HTTPS a request has a different socket object than its connection.
+   * Least recently active first.
+   */
   const connections = new Map<string, Connection>();
   const forget = (connection: Connection): void => {
     if (connections.get(connection.key) === connection) connections.delete(connection.key);
@@ -43,19 +45,19 @@ export function limitConnections(server: Server, limits: ConnectionLimits): () =
     socket.once('close', () => forget(connection));
   });
 
-  // The server's own listener may answer at once, so this one has to come first.
+  // The server's own listener may respond at once, so this one has to come first.
   server.prependListener('request', ({ socket }: IncomingMessage, response: ServerResponse) => {
     const connection = connections.get(keyOf(socket));
     if (connection === undefined) return;
-    const isNow = (answer: ServerResponse | null): void => {
+    const setResponse = (current: ServerResponse | null): void => {
       forget(connection);
-      connection.response = answer;
+      connection.response = current;
       connections.set(connection.key, connection);
     };
-    isNow(response);
+    setResponse(response);
     response.once('close', () => {
-      // A client may send its next request before it has the answer to this one.
-      if (connection.response === response && !connection.socket.destroyed) isNow(null);
+      // A client may send its next request before it has the response to this one.
+      if (connection.response === response && !connection.socket.destroyed) setResponse(null);
     });
     let unreadBytes = 0;
     for (const reader of readers().toReversed()) {

@@ -8,7 +8,7 @@ type LookupResult = Parameters<LookupCallback>;
 
 /** A working name server answers within milliseconds. The resolver of the system gives up only after ten seconds. */
 const cachedAfterMs = 1_000;
-/** This is more names than a cluster has members. */
+/** How many names the cache holds, which is more than a cluster has members. */
 const maxRemembered = 256;
 
 /**

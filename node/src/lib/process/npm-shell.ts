@@ -45,7 +45,7 @@ export function watchNpmShell(
   let checkedAtMs = host.nowMs();
   host.onResumed(() => (settledSleeps = null));
 
-  const isAsked = (): 'SIGINT' | null | undefined => {
+  const stopRequest = (): 'SIGINT' | null | undefined => {
     if (host.parent() !== shell) return null;
     const status = host.readStatus(shell);
     if (status === null) return undefined;
@@ -63,10 +63,10 @@ export function watchNpmShell(
   const checks = setInterval(() => {
     // Signals that reached this process earlier, above all SIGCONT and SIGHUP, are handled only after this timer.
     setImmediate(() => {
-      const asked = isAsked();
-      if (asked === undefined) return;
+      const request = stopRequest();
+      if (request === undefined) return;
       clearInterval(checks);
-      onStop(asked);
+      onStop(request);
     });
   }, checkEveryMs).unref();
 }

@@ -13,7 +13,7 @@ export interface StopHandlers {
   readonly stop: (signal: NodeJS.Signals | null) => void;
   /**
    * Called once at SIGABRT or SIGUSR2, which ask this process to end so that its supervisor starts it again. Docker's
-   * init passes on only the second. `stop` may follow. Without this function, they end the process at once.
+   * init forwards only SIGUSR2. `stop` may follow. Without this handler, these signals end the process at once.
    */
   readonly restart?: (signal: NodeJS.Signals) => void;
   /** Called if another signal follows later. By default, that signal ends the process at once. */
@@ -52,7 +52,7 @@ export function onStopRequest(
   host.on('SIGINT', onSignal).on('SIGTERM', onSignal);
   if (restart !== undefined) {
     const onRestart = (signal: NodeJS.Signals): void => {
-      // Whoever orders a restart may repeat the order, and a stop outranks it.
+      // Ignore a repeated signal. A stop takes precedence over a restart.
       if (isRestarting || requestedAtMs !== null) return;
       isRestarting = true;
       restart(signal);

@@ -6,12 +6,12 @@ import { TextDecoder } from 'node:util';
  */
 const windows1252 = '€\u0081‚ƒ„…†‡ˆ‰Š‹Œ\u008dŽ\u008f\u0090‘’“”•–—˜™š›œ\u009džŸ';
 
-/** By label. There are about 200 labels, because unknown ones are not kept. */
+/** Decoders by label. The cache is bounded: there are about 200 valid labels, and unknown labels are not stored. */
 const decoders = new Map<string, TextDecoder>();
 
 /**
- * Decodes text by the label of its encoding, such as "utf-8" or "iso-8859-1" (https://encoding.spec.whatwg.org). Omits a
- * byte-order mark, and replaces invalid bytes by U+FFFD. Returns null if the encoding is unknown.
+ * Decodes text by the label of its encoding, such as "utf-8" or "iso-8859-1" (https://encoding.spec.whatwg.org). Omits
+ * a byte-order mark, and replaces invalid bytes by U+FFFD. Returns null if the encoding is unknown.
  */
 export function decodeText(bytes: Uint8Array, label: string): string | null {
   const key = label.trim().toLowerCase();

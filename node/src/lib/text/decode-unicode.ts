@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { TextDecoder } from 'node:util';
 
 const remedy = 'save the file as UTF-8';
-/** The first of them also begins with the mark of UTF-16. */
+/** The byte-order marks of UTF-32. The little-endian mark begins with the mark of UTF-16, so check these first. */
 const utf32Marks = [
   [0xff, 0xfe, 0, 0],
   [0, 0, 0xfe, 0xff],
@@ -55,7 +55,10 @@ export function asUtf8(bytes: Buffer, encoding: string | null): Buffer | null {
 const isUtf32 = (bytes: Uint8Array): boolean =>
   utf32Marks.some((mark) => mark.every((byte, index) => bytes[index] === byte));
 
-/** Without a mark, UTF-16 shows by the zero in the first character, which is ASCII in every plan (YAML 1.2, section 5.2). */
+/**
+ * Detects UTF-16 by its byte-order mark, or by the zero byte in the first character, which is ASCII in every plan (YAML
+ * 1.2, section 5.2).
+ */
 function utf16Of([first, second]: Uint8Array): string | null {
   if (first === undefined || second === undefined) return null;
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';

@@ -7,11 +7,11 @@ import { decodeUnicode } from './decode-unicode.ts';
 import { readUpTo } from '../read-up-to.ts';
 
 /**
- * Reads a file, or what a program writes to a pipe, as `readText` does. Rejects with the reason in words if the path
- * leads to something else or cannot be read.
+ * Reads a file, or what a program writes to a pipe, as `readText` does. Rejects with a readable reason if the path is
+ * neither a file nor a pipe, or cannot be read.
  *
- * When the signal aborts, a pipe is given up at once. A file system that hangs leaves no way out, so the promise may
- * then stay pending.
+ * When the signal aborts, reading a pipe stops at once. A read from a hung file system cannot be cancelled, so the
+ * promise may then stay pending.
  */
 export async function readTextFile(path: string, maxBytes: number, signal: AbortSignal | null = null): Promise<string> {
   return readText(await openFile(path), maxBytes, signal);
@@ -37,7 +37,7 @@ async function openFile(path: string): Promise<Readable> {
     const kind = found.isDirectory() ? 'directory' : found.isSocket() ? 'socket' : 'device';
     throw new Error(`that is a ${kind}`);
   }
-  // Without this flag, a pipe would block one of the few threads for files until a program opens its other end.
+  // Without this flag, a pipe would block a thread of libuv's small pool until a program opens its other end.
   const fd = await promisify(open)(path, constants.O_RDONLY | constants.O_NONBLOCK);
   return isPipe ? new Socket({ fd, readable: true, writable: false }) : createReadStream(path, { fd });
 }
@@ -48,7 +48,7 @@ async function openFile(path: string): Promise<Readable> {
  */
 export async function readText(stream: Readable, maxBytes: number, signal: AbortSignal | null = null): Promise<string> {
   const content = await readBytes(stream, maxBytes, signal);
-  // Only the length of a text that was cut counts, and the cut may have split a character.
+  // The caller only checks the length of a truncated text, and the cut may have split a character.
   return content.length > maxBytes ? content.toString('latin1') : decodeUnicode(content);
 }
 

@@ -3,7 +3,7 @@ import { mkdir, open, realpath, rm, stat, statfs } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { downloadObject, statObject } from '../../integrations/google/storage/download.ts';
 import type { ObjectAddress } from '../../integrations/google/storage/read-object.ts';
-import type { Patience } from '../../integrations/google/storage/read-text.ts';
+import type { RetryContext } from '../../integrations/google/storage/read-text.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { normalized } from '../../load/plan/files/plan-files.ts';
 
@@ -60,13 +60,13 @@ export function folderPlace(folder: string): FilePlace {
 export const unreadable = (name: string, cause: unknown): TuttiError =>
   new TuttiError('SOURCE_FAILED', `cannot read ${name}: ${(cause as Error).message}`, { cause });
 
-/** The log is on the same disk, and needs room. */
+/** Free space to leave for the Raft log, which is on the same disk. */
 const reserveBytes = 256 * 1024 * 1024;
-/** With more data waiting for the disk, the syncs of the log would wait for them too. */
+/** A download is synced this often. More unsynced data would slow down the syncs of the Raft log. */
 const syncEveryBytes = 16 * 1024 * 1024;
 
 /** Finds objects beside the object with the plan, and downloads them into the folder `downloads`. */
-export function bucketPlace(plan: ObjectAddress, downloads: string, timing: Omit<Patience, 'signal'>): FilePlace {
+export function bucketPlace(plan: ObjectAddress, downloads: string, timing: Omit<RetryContext, 'signal'>): FilePlace {
   return {
     name: `gs://${normalized(`${plan.bucket}/${plan.object}/..`)}/`,
     async find(path, signal) {

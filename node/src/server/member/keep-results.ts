@@ -19,7 +19,7 @@ import { type RetryPolicy, withRetries } from '../../integrations/google/request
 
 type ResultObject = Pick<NewObject, 'object' | 'content' | 'contentType'>;
 
-/** Writes one form of a result. If its name already exists, nothing is written and `isNew` is false. */
+/** Writes a result in one report format. If its name already exists, nothing is written and `isNew` is false. */
 export type WriteResult = (
   result: ResultObject,
   signal: AbortSignal,
@@ -48,9 +48,9 @@ export interface KeepResultsOptions {
 }
 
 /**
- * While this node leads, writes the result of each finished run in every format to a place outside the cluster, and
- * retries until it succeeds. A new leader does the same for the last run. The names depend on the run alone, so a new
- * leader finds what an earlier one has written. Returns the function that stops this.
+ * While this node leads, writes the result of each finished run in every report format to a place outside the cluster,
+ * and retries until it succeeds. A new leader does the same for the last run. The names depend on the run alone, so a
+ * new leader finds what an earlier one has written. Returns a function that stops the writing.
  */
 export function keepResults(options: KeepResultsOptions): () => void {
   const keeper = new ResultKeeper(options);
@@ -94,7 +94,7 @@ class ResultKeeper {
     this.#pending = null;
   }
 
-  /** Never rejects. JSON comes first, because programs wait for it and the other formats can be made from it. */
+  /** Never rejects. JSON comes first, because programs wait for it and the other report formats can be made from it. */
   async #keep(run: Run, signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
     const renderer = new ReportRenderer({ clock });

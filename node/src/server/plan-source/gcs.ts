@@ -1,6 +1,6 @@
 import type { ObjectAddress, StoredText } from '../../integrations/google/storage/read-object.ts';
 import { pollObject } from '../../integrations/google/storage/poll.ts';
-import { type Patience, readFile, readText } from '../../integrations/google/storage/read-text.ts';
+import { type RetryContext, readFile, readText } from '../../integrations/google/storage/read-text.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { normalized } from '../../load/plan/files/plan-files.ts';
 import { planLimits } from '../../load/plan/limits.ts';
@@ -57,7 +57,7 @@ function generationOf(submissionId: string | null, name: string): string | null 
 }
 
 /** Returns a function that reads objects by their paths relative to the object with the plan. */
-export function objectsBeside(address: ObjectAddress, timing: Omit<Patience, 'signal'>): FilesOptions['readFile'] {
+export function objectsBeside(address: ObjectAddress, timing: Omit<RetryContext, 'signal'>): FilesOptions['readFile'] {
   return (path, signal) => {
     const object = normalized(`${address.object}/../${path}`);
     return readFile({ ...address, object, maxBytes: planLimits.filesBytes }, { ...timing, signal });

@@ -45,7 +45,7 @@ describe('the instances of a service in Consul’s DNS', () => {
   });
 
   it.each<[string, FakeDns['onQuery'], RegExp]>([
-    ['refuses', (query, socket) => socket.write(dnsAnswer(query, {}, 5)), /answered REFUSED/],
+    ['refuses', (query, socket) => socket.write(dnsAnswer(query, {}, 5)), /responded with REFUSED/],
     ['hangs up', (_query, socket) => socket.end(), /closed the connection/],
     ['answers nonsense', (_query, socket) => socket.write(Buffer.from([0, 3, 255, 255, 255])), /CONSUL_DNS/],
     [
@@ -65,7 +65,7 @@ describe('the instances of a service in Consul’s DNS', () => {
     const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(late.signal);
     onTestFinished(() => timeout.mockRestore());
     dns.onQuery = (_query, socket) => socket.write(Buffer.from([1, 0, 7]), () => late.abort());
-    await expect(ask()).rejects.toMatchObject(errorWith('CONSUL_FAILED', 'no answer within 2 s'));
+    await expect(ask()).rejects.toMatchObject(errorWith('CONSUL_FAILED', 'no response within 2 s'));
     await vi.waitFor(() => expect(dns.openConnections).toBe(0), { timeout: 10_000, interval: 5 });
   });
 

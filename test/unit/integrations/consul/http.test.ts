@@ -55,12 +55,12 @@ describe('a server that is no Consul, or a broken one', () => {
 
   describe.each(Object.entries(calls))('ends %s with CONSUL_FAILED and leaves no connection open', (_call, call) => {
     it.each([
-      ['does not answer', '', /no answer within 0\.1 s/],
-      ['stops within its answer', `${json}content-length: 9\r\n\r\n[{`, /no answer within 0\.1 s/],
+      ['does not answer', '', /no response within 0\.1 s/],
+      ['stops within its answer', `${json}content-length: 9\r\n\r\n[{`, /no response within 0\.1 s/],
       ['does not speak HTTP', 'SSH-2.0-OpenSSH_9.2\r\n', /Parse Error/],
     ])('when it %s', async (_what, sent, reason) => {
       answer = (socket) => socket.write(sent);
-      if (reason.source.includes('no answer')) timeoutMs = 100;
+      if (reason.source.includes('no response')) timeoutMs = 100;
       await expect(call(consul)).rejects.toMatchObject(errorWith('CONSUL_FAILED', reason));
       await closed();
     });

@@ -107,10 +107,10 @@ describe('a watch of a key', () => {
     await heard(4);
     clock.advance(749);
     expect(consul.requests).toHaveLength(4);
-    expect(failures.map((each) => /answered \d+|hang up/.exec(each)?.[0])).toEqual([
-      'answered 500',
+    expect(failures.map((each) => /responded with \d+|hang up/.exec(each)?.[0])).toEqual([
+      'responded with 500',
       'hang up',
-      'answered 429',
+      'responded with 429',
     ]);
   });
 

@@ -8,10 +8,10 @@ import type {
 import type { Machine, Platform } from '../machines/platform.ts';
 import { apiPort, clusterPort, type InstanceSettings, settingsText } from './instance-settings.ts';
 
-/** The value is the name of the cluster. Instances without it are never touched. */
+/** The label whose value is the name of the cluster. The api-server never touches an instance without it. */
 export const clusterLabel = 'tutti-cluster';
 export const founderLabel = 'tutti-founder';
-/** The attribute with the settings of the node, as lines NAME=value. What starts the node on the machine reads it. */
+/** The attribute with the settings of the node, as lines NAME=value. The machine's startup script reads it. */
 const settingsAttribute = 'tutti-settings';
 const ended: ReadonlySet<unknown> = new Set(['TERMINATED', 'STOPPED', 'SUSPENDED']);
 
@@ -25,7 +25,7 @@ export interface InstanceTemplate {
 
 /** Runs each node on an instance of Compute Engine, whose disks are those of its template. */
 export class GcePlatform implements Platform {
-  /** More would only be a typing error, at these costs. */
+  /** Instances are expensive, so a larger number is probably a typo. */
   readonly most = 64;
   /** An instance takes longer to start than this, and Google limits the number of requests. */
   readonly pollMs = 5_000;
@@ -42,11 +42,11 @@ export class GcePlatform implements Platform {
     return instances.map((one) => this.#machine(one)).toSorted((a, b) => a.number - b.number);
   }
 
-  /** The instance starts at once. */
+  /** Creates an instance, which starts at once. */
   async create(number: number, isFounder: boolean): Promise<string> {
     const { cluster, name: templateName, properties } = this.#template;
     const id = `${cluster}-node-${number}`;
-    // Google replaces the whole list of the template's metadata by this one.
+    // Google replaces the whole list of the template's metadata with this list.
     const items = this.#metadata(properties.metadata?.items ?? [], id, isFounder);
     const labels = { ...properties.labels, [clusterLabel]: cluster, [founderLabel]: String(isFounder) };
     await this.#instances.create(templateName, { name: id, labels, metadata: { items } });
@@ -69,14 +69,14 @@ export class GcePlatform implements Platform {
     const instance = await this.#find(id);
     if (instance === null) return 'its instance was deleted';
     const operation = (await this.#instances.lastOperation(instance)) ?? '';
-    if (operation.endsWith('preempted')) return 'Google needed its machine for somebody else (preempted)';
+    if (operation.endsWith('preempted')) return 'Google has reclaimed its machine (preempted)';
     // The serial port of a stopped instance cannot be read.
     if (operation.endsWith('guestTerminate'))
       return `it has shut down by itself; if it sends its logs to Google, they say why: gcloud logging read resource.labels.instance_id=${String(instance.id)}`;
     return operation === 'stop' ? 'somebody has stopped its instance' : `its instance has ended (${operation})`;
   }
 
-  /** The disks go with the instance, because a template that keeps them is refused. */
+  /** Also deletes the disks: `openGce` refuses a template that would keep them. */
   async remove(id: string): Promise<void> {
     if ((await this.#find(id)) !== null) await this.#instances.delete(id);
   }
@@ -90,7 +90,7 @@ export class GcePlatform implements Platform {
   #machine(instance: Instance): Machine {
     const { lastStartTimestamp, name, networkInterfaces, status } = instance;
     const id = name ?? '';
-    // Within its network, the name of an instance leads to its address.
+    // Within its network, the name of an instance resolves to its address.
     const host = networkInterfaces?.[0]?.networkIP ?? id;
     return {
       id,

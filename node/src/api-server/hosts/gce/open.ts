@@ -12,7 +12,7 @@ import { instanceEnvironment } from './instance-settings.ts';
 
 const publicEndpoint = 'https://compute.googleapis.com/compute/v1/';
 const packageName = '@google-cloud/compute';
-/** Only an instance that has run for much longer than it takes to start has recovered. */
+/** An instance counts as recovered only after it has run for much longer than it takes to start. */
 const patience: Patience = {
   failures: 3,
   recoveredAfterMs: 5 * 60_000,
@@ -20,8 +20,8 @@ const patience: Patience = {
 };
 
 /**
- * Connects to Compute Engine, and reads the template of the instances. Rejects with SETTINGS_INVALID if that fails, or if
- * the nodes could not start.
+ * Connects to Compute Engine, and reads the template of the instances. Rejects with SETTINGS_INVALID if that fails, or
+ * if the nodes could not start.
  */
 export async function openGce(options: PlatformOptions): Promise<OpenedPlatform> {
   try {
@@ -79,7 +79,7 @@ async function ownAddress(settings: Settings, endpoint: URL): Promise<string> {
   return formatAddress(host, port);
 }
 
-/** Replaces the names of files that contain secrets by the secrets, because the instances do not have these files. */
+/** Passes the secrets themselves instead of their files, because the instances do not have these files. */
 function withSecrets(
   environment: Readonly<Record<string, string>>,
   { apiAuthToken, secret }: Settings,
@@ -91,7 +91,7 @@ function withSecrets(
   };
 }
 
-/** Reads the name of a global template, or the path of any, as in `selfLink`. */
+/** Parses the name of a global template, or the full path of a global or regional template, as in `selfLink`. */
 function templateName(given: string, project: string): TemplateName {
   const [, owner = project, region = null, name = given] =
     /projects\/([^/]+)\/(?:global|regions\/([^/]+))\/instanceTemplates\/([^/]+)$/.exec(given) ?? [];

@@ -17,7 +17,9 @@ interface Place {
   readonly object: string;
 }
 
-/** Returns the target for `gs://bucket/object`. Rejects with SETTINGS_INVALID if the settings of Cloud Storage are. */
+/**
+ * Returns the target for `gs://bucket/object`. Rejects with SETTINGS_INVALID if a setting for Cloud Storage is invalid.
+ */
 export async function bucketTarget(name: string): Promise<Target> {
   const found = objectOf(name);
   if (found === null)
@@ -40,8 +42,8 @@ export async function bucketTarget(name: string): Promise<Target> {
 }
 
 /**
- * Returns the generation of the earlier result under this name, or null if there is none that this account can read: one
- * that may only create objects can still write a new one. Rejects if the object is something else.
+ * Returns the generation of the earlier result under this name, or null if there is none that this account can read. An
+ * account that may only create objects can then still write a new result. Rejects if the object is not a result.
  */
 async function earlierResult({ name, ...address }: Place): Promise<string | null> {
   try {

@@ -16,11 +16,11 @@ interface Attribute {
   readonly etag: string | null;
 }
 
-interface AttributeQuestion {
+interface AttributeRequest {
   readonly name: string;
-  /** Waits until the value has changed or `seconds` have passed. Null: answers at once. */
+  /** Waits until the value has changed or `seconds` have passed. Null: the server responds at once. */
   readonly wait: { readonly etag: string; readonly seconds: number } | null;
-  /** From the call to the last byte of the answer. */
+  /** From the call to the last byte of the response. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
@@ -29,10 +29,10 @@ interface AttributeQuestion {
  * Reads an attribute of this machine from the metadata server of Compute Engine at `host`
  * (cloud.google.com/compute/docs/metadata/querying-metadata). Rejects with METADATA_FAILED.
  */
-async function readAttribute(host: string, question: AttributeQuestion): Promise<Attribute> {
-  const { name, wait, timeoutMs } = question;
-  const inTime = AbortSignal.timeout(timeoutMs);
-  const signal = AbortSignal.any([inTime, question.signal]);
+async function readAttribute(host: string, request: AttributeRequest): Promise<Attribute> {
+  const { name, wait, timeoutMs } = request;
+  const timeout = AbortSignal.timeout(timeoutMs);
+  const signal = AbortSignal.any([timeout, request.signal]);
   const about = `cannot read the attribute ${name} of this machine from ${host}`;
   const fail = (why: string, cause?: unknown): never => {
     throw new TuttiError('METADATA_FAILED', `${about}: ${why}`, { cause });
@@ -41,40 +41,42 @@ async function readAttribute(host: string, question: AttributeQuestion): Promise
   const waiting = { wait_for_change: 'true', last_etag: wait?.etag ?? '', timeout_sec: String(wait?.seconds ?? 0) };
   for (const [key, value] of Object.entries({ alt: 'text', ...(wait !== null && waiting) }))
     url.searchParams.set(key, value);
-  let answer: { readonly response: Response; readonly text: string };
+  let received: { readonly response: Response; readonly text: string };
   try {
     const response = await fetch(url, { headers: { 'metadata-flavor': flavor }, signal, redirect: 'error' });
-    answer = { response, text: await response.text() };
+    received = { response, text: await response.text() };
   } catch (thrown) {
-    return fail(inTime.aborted ? `no answer within ${timeoutMs / 1000} s` : fetchProblem(thrown), thrown);
+    return fail(timeout.aborted ? `no response within ${timeoutMs / 1000} s` : fetchProblem(thrown), thrown);
   }
-  const { response, text } = answer;
-  // Without this header, the answer comes from some other server.
+  const { response, text } = received;
+  // A response without this header comes from some other server.
   if (response.headers.get('metadata-flavor') !== flavor) return fail('the server there is not a metadata server');
   if (response.status === 404) return { text: null, etag: null };
-  if (response.status !== 200) return fail(`it answered ${response.status}`);
+  if (response.status !== 200) return fail(`it responded with ${response.status}`);
   if (text.length > maxBytes) return fail(`the value is larger than ${maxBytes} bytes`);
   return { text, etag: response.headers.get('etag') };
 }
 
-/** How long the server may hold back an answer, and so how late the client notices that the server is gone. */
+/** How long the server may hold back a response. The client takes this long to notice that the server is gone. */
 const waitSecs = 20;
-/** Time for the answer to arrive. */
+/** Extra time for the response to arrive. */
 const slackMs = 5_000;
-/** The least time between the starts of two requests, whatever the server answers. */
+/** The minimum time between the starts of two requests, however fast the server responds. */
 const minGapMs = 250;
-/** The pause while the attribute does not exist, because the server cannot wait for it to appear. */
+/** The pause between requests while the attribute does not exist. The server cannot wait for it to appear. */
 const missingGapMs = 2_000;
-/** Short, because the server runs on this machine and serves only this machine. */
+/** The pauses are short, because the server runs on this machine and serves only this machine. */
 const backoff: Backoff = { firstMs: 500, maxMs: 5_000 };
 
-/** A value is fresh for this long. After that the server has missed two answers, and the value may have changed. */
+/**
+ * A value is fresh for this long. After that two responses of the server are overdue, and the value may have changed.
+ */
 export const attributeLastsMs = 2 * (waitSecs * 1000 + slackMs);
 
 export interface WatchAttributeOptions {
   readonly host: string;
   readonly name: string;
-  /** Called after every answer, even with an unchanged value. Null: there is no such attribute. */
+  /** Called after every response, even with an unchanged value. Null: there is no such attribute. */
   readonly onValue: (text: string | null) => void;
   /** Called after each failure, before the retry. The last known value may still be right. */
   readonly onFailure: (error: TuttiError) => void;
@@ -83,7 +85,7 @@ export interface WatchAttributeOptions {
   readonly random: () => number;
 }
 
-/** Reads the attribute, and then waits for one change after the other. Returns the function that stops it. */
+/** Reads the attribute, and then keeps waiting for changes. Returns a function that stops the watch. */
 export function watchAttribute({ host, name, onValue, onFailure, clock, random }: WatchAttributeOptions): () => void {
   let known: string | null = null;
   return startPolling({

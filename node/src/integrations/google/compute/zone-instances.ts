@@ -77,7 +77,10 @@ export class ZoneInstances {
     return found?.[0] ?? null;
   }
 
-  /** Creates an instance from a template, whose properties it replaces by those given. Resolves once it runs. */
+  /**
+   * Creates an instance from a template, with the fields of `instanceResource` as overrides. Resolves once the instance
+   * runs.
+   */
   create({ project, region, name }: TemplateName, instanceResource: Instance): Promise<void> {
     const place = region === null ? 'global' : `regions/${region}`;
     const sourceInstanceTemplate = `projects/${project}/${place}/instanceTemplates/${name}`;

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 /** The link to the current set. */
 export const currentLink = 'current';
 const setPrefix = /^set-/;
-const halfDone = /^\.current-/;
+const leftoverLink = /^\.current-/;
 
 /** The files of one set, by their paths in it. */
 export type FileSet = Readonly<Record<string, string>>;
@@ -28,8 +28,8 @@ export async function readSet(
 
 /**
  * Writes a new set of files, readable only by this user, and makes it the current one by renaming a link. A reader of
- * `FOLDER/current/...` therefore gets either the old set or the new one, even after a crash. The previous set stays for
- * processes that are reading it, and older ones are deleted.
+ * `FOLDER/current/...` therefore gets either the old set or the new one, even after a crash. Keeps the previous set for
+ * processes that are still reading it, and deletes older sets.
  */
 export async function writeSet(folder: string, files: FileSet): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
@@ -44,7 +44,7 @@ export async function writeSet(folder: string, files: FileSet): Promise<void> {
   await rename(link, join(folder, currentLink));
   await syncFolder(folder);
   const isOld = (entry: string): boolean =>
-    (setPrefix.test(entry) && entry !== name && entry !== before) || halfDone.test(entry);
+    (setPrefix.test(entry) && entry !== name && entry !== before) || leftoverLink.test(entry);
   for (const entry of (await readdir(folder)).filter(isOld)) await rm(join(folder, entry), { recursive: true });
 }
 

@@ -6,10 +6,10 @@ import { GoogleFailure, isTransient } from '../failure.ts';
 import type { Synced } from './sync.ts';
 import { type RetryPolicy, withRetries } from '../request.ts';
 
-/** A temporary failure has usually passed after the first pause. */
+/** A transient failure is usually over after the first pause. */
 const pauses: Backoff = { firstMs: 500, maxMs: 2_000 };
-const patienceMs = 8_000;
-/** Longer, because somebody has to act or Google is unavailable. */
+const retryForMs = 8_000;
+/** The pauses of `keepSynced` are longer, because a person has to fix the cause or Google is unavailable. */
 const longPauses: Backoff = { firstMs: 5_000, maxMs: 60_000 };
 
 export interface SyncLoop {
@@ -21,10 +21,10 @@ export interface SyncLoop {
   readonly signal: AbortSignal;
 }
 
-/** Syncs once, with retries for a few seconds if they may help. Rejects with CREDENTIALS_FAILED. */
+/** Syncs once, and retries for a few seconds after transient failures. Rejects with CREDENTIALS_FAILED. */
 export function syncOnce(loop: SyncLoop): Promise<Synced> {
   const { sync, clock, random, signal } = loop;
-  const deadlineMs = clock.nowMs() + patienceMs;
+  const deadlineMs = clock.nowMs() + retryForMs;
   const policy: RetryPolicy = (thrown, failures) => {
     const pauseMs = backoffMs(failures, random, pauses);
     return isTransient(thrown) && clock.nowMs() + pauseMs <= deadlineMs ? pauseMs : null;
@@ -33,9 +33,9 @@ export function syncOnce(loop: SyncLoop): Promise<Synced> {
 }
 
 /**
- * Syncs every `everyMs`, minus up to a random tenth, so that the nodes of a cluster do not ask at the same time. After
- * a failure the old files stay, the reason is logged once, and the next attempt comes sooner. Resolves when the signal
- * aborts.
+ * Syncs every `everyMs`, minus up to a random tenth, so that the nodes of a cluster do not send their requests at the
+ * same time. After a failure the old files stay, the reason is logged once, and the next attempt comes sooner. Resolves
+ * when the signal aborts.
  */
 export async function keepSynced(loop: SyncLoop & { readonly everyMs: number; readonly log: Log }): Promise<void> {
   const { clock, random, signal, everyMs, log } = loop;

@@ -5,7 +5,7 @@ import { fetchBody, type GoogleAccess } from '../request.ts';
 const publicEndpoint = 'https://secretmanager.googleapis.com';
 /** Secret Manager has no narrower scope. The permissions on each secret decide what the token can read. */
 export const secretScope = 'https://www.googleapis.com/auth/cloud-platform';
-/** Secret Manager answers within a tenth of a second. */
+/** Secret Manager usually responds within a tenth of a second. */
 const requestTimeoutMs = 5_000;
 /** A secret has at most 64 KiB, which are 86 KiB in base64. */
 const maxResponseBytes = 128 * 1024;

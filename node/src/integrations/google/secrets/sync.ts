@@ -8,8 +8,8 @@ import { parsePlanPayload } from './plan-payload.ts';
 import { readSecret } from './secret.ts';
 
 /**
- * The files of a set, which CLUSTER_TLS_*_FILE and API_AUTH_TOKEN_FILE name. The last holds all values for plans, so
- * that it shows whether any of their files has changed or is gone.
+ * The files of a set, which CLUSTER_TLS_*_FILE and API_AUTH_TOKEN_FILE name. plan-values.json repeats all values for
+ * plans, so comparing this one file shows whether any value has changed or is gone.
  */
 const setFiles = {
   certificate: 'node.pem',
@@ -31,14 +31,14 @@ export interface SyncOptions {
 /** The result of one sync. */
 export interface Synced {
   readonly isChanged: boolean;
-  /** Sentences for people: each secret with its version, and a description of the certificate. */
+  /** Lines for the user that name each secret with its version, and describe the certificate. */
   readonly lines: readonly string[];
 }
 
 /**
- * Makes one attempt to fetch key, certificate, authorities, token and values for plans from Secret Manager, and writes them to the folder
- * as one set if anything has changed. Rejects with a GoogleFailure, or with CREDENTIALS_FAILED if it cannot write the
- * folder.
+ * Makes one attempt to fetch the key, the certificates, the token and the values for plans from Secret Manager, and
+ * writes them to the folder as one set if anything has changed. Rejects with a GoogleFailure, or with
+ * CREDENTIALS_FAILED if it cannot write the folder.
  */
 export async function syncCredentials(options: SyncOptions, signal: AbortSignal): Promise<Synced> {
   const { folder } = options;
@@ -76,7 +76,7 @@ interface Fetched {
 const keyPayload = z.strictObject({
   certificate: z.string().min(1),
   key: z.string().min(1),
-  /** All trusted authorities, one after the other. */
+  /** The certificates of all trusted authorities, concatenated. */
   ca: z.string().min(1),
 });
 

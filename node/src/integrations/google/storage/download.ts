@@ -2,27 +2,27 @@ import { addAbortSignal } from 'node:stream';
 import { GoogleFailure, unlessMissing } from '../failure.ts';
 import { allowOn, type StorageRequest } from './client.ts';
 import type { ObjectAddress } from './read-object.ts';
-import { type Patience, retryBriefly } from './read-text.ts';
+import { type RetryContext, retryBriefly } from './read-text.ts';
 
 type Address = Omit<ObjectAddress, 'maxBytes'>;
 
-/** A download may take long, as long as it makes progress. */
+/** A download may take up to an hour, but fails after `silenceMs` without data. */
 const downloadTimeoutMs = 3_600_000;
 const silenceMs = 20_000;
 
 /** Returns the size and generation of an object, or null if there is none. Rejects with GCS_FAILED. */
 export function statObject(
   address: Address,
-  patience: Patience,
+  timing: RetryContext,
 ): Promise<{ readonly bytes: number; readonly generation: string } | null> {
   const { client, bucket, object } = address;
   return retryBriefly(async (timeoutMs) => {
-    const request = requestFor(address, timeoutMs, patience.signal);
+    const request = requestFor(address, timeoutMs, timing.signal);
     const found = await unlessMissing(
       client.request(request, (storage) => storage.bucket(bucket).file(object).getMetadata()),
     );
     return found === null ? null : { bytes: Number(found[0].size), generation: String(found[0].generation) };
-  }, patience);
+  }, timing);
 }
 
 /** Makes one attempt to pass a generation of an object to `write`, piece by piece. Rejects with GCS_FAILED. */

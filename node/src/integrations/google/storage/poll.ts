@@ -2,21 +2,21 @@ import { sharedServiceBackoff } from '../../../lib/async/backoff.ts';
 import type { TuttiError } from '../../../lib/errors.ts';
 import { startPolling } from '../../../lib/async/polling.ts';
 import type { ObjectAddress, StoredText } from './read-object.ts';
-import { type Patience, readText } from './read-text.ts';
+import { type RetryContext, readText } from './read-text.ts';
 
-export interface PollOptions extends Omit<Patience, 'signal'> {
+export interface PollOptions extends Omit<RetryContext, 'signal'> {
   readonly address: ObjectAddress;
   /** The time between the starts of two requests. */
   readonly everyMs: number;
   /** The generation that the caller knows, or null. */
   readonly known: string | null;
-  /** Called with every new generation, and again with an unchanged one once a failure has passed. */
+  /** Called with every new generation, and after a failure also with an unchanged generation. */
   readonly onText: (stored: StoredText) => void;
   /** Called after each failure, before the retry. */
   readonly onFailure: (error: TuttiError) => void;
 }
 
-/** Asks repeatedly whether the object has a new generation. Returns the function that stops it. */
+/** Polls the object for new generations. Returns a function that stops the polling. */
 export function pollObject({
   address,
   everyMs,
@@ -37,7 +37,7 @@ export function pollObject({
     },
     onFailure: (error) => {
       // After a failure the text is reported again even if it is unchanged, so that the caller knows that the failure
-      // has passed.
+      // is over.
       known = null;
       onFailure(error);
     },

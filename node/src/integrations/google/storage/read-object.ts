@@ -3,7 +3,7 @@ import { GoogleFailure } from '../failure.ts';
 import { readUpTo } from '../../../lib/read-up-to.ts';
 import { allowOn, type StorageClient, type StorageRequest } from './client.ts';
 
-/** Cloud Storage answers within a tenth of a second. After this time an attempt has failed. */
+/** The time limit of one attempt. Cloud Storage usually responds within a tenth of a second. */
 export const readTimeoutMs = 4_000;
 
 /** An object, and the client that reaches it. */

@@ -11,18 +11,18 @@ import {
 } from './read-object.ts';
 import { type RetryPolicy, withRetries } from '../request.ts';
 
-/** The last attempt ends within this time, because `tutti reload` waits six seconds for an answer. */
-const patienceMs = 5_000;
-/** No attempt begins if less than this is left for it. */
-const leastAttemptMs = 1_000;
-/** An upload that deletes the object and creates it again has finished by then. */
-const missingPatienceMs = 3_000;
+/** The last attempt ends within this time, because `tutti reload` waits six seconds for a response. */
+const totalTimeoutMs = 5_000;
+/** No attempt begins if less than this time is left. */
+const minAttemptMs = 1_000;
+/** How long to retry a missing object. Some uploads delete the object and then create it again. */
+const missingRetryMs = 3_000;
 /** How long after the first attempt a retry may begin, by the kind of failure. */
-const retryForMs = { missing: missingPatienceMs, transient: patienceMs - leastAttemptMs, permanent: 0 } as const;
-/** Short, because somebody may be waiting. */
+const retryForMs = { missing: missingRetryMs, transient: totalTimeoutMs - minAttemptMs, permanent: 0 } as const;
+/** The pauses are short, because a user may be waiting. */
 const pauses: Backoff = { firstMs: 200, maxMs: 2_000 };
 
-export interface Patience {
+export interface RetryContext {
   readonly clock: Clock;
   /** In [0, 1). */
   readonly random: () => number;
@@ -30,23 +30,27 @@ export interface Patience {
 }
 
 /**
- * Reads the object's text and generation, with retries after growing, jittered pauses if they may help. Resolves with
- * null if the object still has the generation `known`. Rejects with GCS_FAILED, or with SOURCE_FAILED if there is no
- * such object or it cannot be a plan.
+ * Reads the object's text and generation, and retries for a few seconds if that may help. Resolves with null if the
+ * object still has the generation `known`. Rejects with GCS_FAILED, or with SOURCE_FAILED if there is no such object or
+ * it cannot be a plan.
  */
-export function readText(address: ObjectAddress, known: string | null, patience: Patience): Promise<StoredText | null> {
-  return retryBriefly((timeoutMs) => readObject(address, known, patience.signal, timeoutMs), patience);
+export function readText(
+  address: ObjectAddress,
+  known: string | null,
+  timing: RetryContext,
+): Promise<StoredText | null> {
+  return retryBriefly((timeoutMs) => readObject(address, known, timing.signal, timeoutMs), timing);
 }
 
 /**
  * Reads an object that need not be text, with the same retries. Resolves with null if there is none. Rejects with
  * GCS_FAILED.
  */
-export async function readFile(address: ObjectAddress, patience: Patience): Promise<Buffer | 'tooLarge' | null> {
+export async function readFile(address: ObjectAddress, timing: RetryContext): Promise<Buffer | 'tooLarge' | null> {
   const read = (timeoutMs: number): ReturnType<typeof readObjectBytes> =>
-    readObjectBytes(address, null, patience.signal, timeoutMs);
+    readObjectBytes(address, null, timing.signal, timeoutMs);
   try {
-    return (await retryBriefly(read, patience))!.bytes;
+    return (await retryBriefly(read, timing))!.bytes;
   } catch (error) {
     const { cause } = error as Error;
     if (cause instanceof GoogleFailure && cause.kind === 'missing') return null;
@@ -55,11 +59,15 @@ export async function readFile(address: ObjectAddress, patience: Patience): Prom
   }
 }
 
-/** Repeats a short request for a few seconds if that may help. Rejects with GCS_FAILED, or the code of the failure. */
-export function retryBriefly<Stored>(read: (timeoutMs: number) => Promise<Stored>, timing: Patience): Promise<Stored> {
+/** Retries a short request for a few seconds if that may help. Rejects with GCS_FAILED, or the code of the failure. */
+export function retryBriefly<Stored>(
+  read: (timeoutMs: number) => Promise<Stored>,
+  timing: RetryContext,
+): Promise<Stored> {
   const { clock, random } = timing;
   const startedMs = clock.nowMs();
-  const send = (): Promise<Stored> => read(Math.min(readTimeoutMs, Math.round(startedMs + patienceMs - clock.nowMs())));
+  const send = (): Promise<Stored> =>
+    read(Math.min(readTimeoutMs, Math.round(startedMs + totalTimeoutMs - clock.nowMs())));
   const policy: RetryPolicy = (thrown, failures) => {
     if (!(thrown instanceof GoogleFailure)) return null;
     const pauseMs = backoffMs(failures, random, pauses);

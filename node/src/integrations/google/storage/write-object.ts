@@ -9,13 +9,14 @@ export interface NewObject {
   readonly object: string;
   readonly content: string | Buffer;
   readonly contentType: string;
-  /** The generation that this object may replace, which takes the right to delete objects. */
+  /** The generation that this object may replace, which requires the permission to delete objects. */
   readonly replaces?: string;
 }
 
 /**
- * Writes the object unless another one of that name exists, so that no attempt overwrites another's, and an attempt with
- * an unknown outcome can be repeated. Returns false if the object exists. Rejects with a GoogleFailure.
+ * Writes the object unless it already exists (in a generation other than `replaces`). So writers never overwrite each
+ * other, and an attempt with an unknown outcome is safe to retry. Returns false if the object exists. Rejects with a
+ * GoogleFailure.
  */
 export async function writeNewObject(
   client: StorageClient,
@@ -34,7 +35,8 @@ export async function writeNewObject(
   const options = {
     contentType,
     resumable: false,
-    // After an upload with another checksum, the library would try to delete the object, which the role does not allow.
+    // With validation, the library would try to delete the object after a checksum mismatch, which the role does not
+    // allow.
     validation: false,
     preconditionOpts: { ifGenerationMatch: replaces ?? 0 },
   };
@@ -46,13 +48,16 @@ export async function writeNewObject(
     });
     if (generation !== undefined) return true;
   } catch (thrown) {
-    if (thrown instanceof GoogleFailure && isAboutExisting(thrown, replaces === undefined)) return false;
+    if (thrown instanceof GoogleFailure && isConflict(thrown, replaces === undefined)) return false;
     throw thrown;
   }
   throw new GoogleFailure('permanent', 'the response has no generation; is this Cloud Storage?', { about });
 }
 
-/** If the caller may only create objects, Cloud Storage answers that replacing this one requires another permission. */
-function isAboutExisting({ status, message }: GoogleFailure, isCreation: boolean): boolean {
+/**
+ * Whether the write failed because the object exists. A caller that may only create objects gets a 403 for the missing
+ * permission to delete, instead of a 412.
+ */
+function isConflict({ status, message }: GoogleFailure, isCreation: boolean): boolean {
   return status === 412 || (isCreation && status === 403 && message.includes('storage.objects.delete'));
 }

@@ -13,7 +13,7 @@ import { BucketStore } from './bucket-store.ts';
 import { reportHealth } from './health-report.ts';
 import { foundersObject, healthObject, nodesPrefix, startedPrefix } from './names.ts';
 
-/** Google bills each request. Followers ask less often, since the log tells them the addresses of new members. */
+/** Google bills each request. Followers poll less often, since the log tells them the addresses of new members. */
 const pollMs = { forming: 1_000, leader: 2_000, follower: 15_000 } as const;
 const timeoutMs = 5_000;
 
@@ -30,8 +30,9 @@ export async function readBucketEndpoints(settings: Settings): Promise<BucketEnd
 }
 
 /**
- * With DISCOVERY_MODE=gcs, nodes meet in a bucket. It also remembers which plans were started, since a cluster without
- * disks forgets that, and holds the health of the leader, since users may have no way to reach a node.
+ * With DISCOVERY_MODE=gcs, nodes find each other through a bucket. The bucket also records which plans were started,
+ * since a cluster without disks forgets that. And it holds the leader's health report, since users may have no way to
+ * reach a node.
  */
 export class BucketDiscovery extends RegistryDiscovery {
   readonly startedPlans: StartedPlans;

@@ -7,14 +7,14 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { startPolling } from '../../../lib/async/polling.ts';
 import type { KeyStore, StoredKey } from '../registry/registry.ts';
 
-/** The health of a cluster with its run is the largest object. */
+/** The largest object is the health report of a cluster, which includes its run. */
 const maxBytes = 16 * 1024 * 1024;
 const pollTimeoutMs = 5_000;
 const backoff = { firstMs: 500, maxMs: 5_000 };
 
 /**
- * Keys as objects of a bucket. Cloud Storage reads and lists what was last written, and the generation of an object is
- * its version (cloud.google.com/storage/docs/consistency).
+ * Stores keys as objects in a bucket. Reads and lists in Cloud Storage are strongly consistent, and the generation of
+ * an object serves as its version (cloud.google.com/storage/docs/consistency).
  */
 export class BucketStore implements KeyStore {
   readonly name: string;
@@ -23,7 +23,7 @@ export class BucketStore implements KeyStore {
   readonly #bucket: string;
   readonly #pollMs: () => number;
 
-  /** A bucket announces no changes, so watches ask again after `pollMs`. */
+  /** A bucket does not announce changes, so a watch polls every `pollMs`. */
   constructor(client: StorageClient, bucket: string, pollMs: () => number) {
     this.name = `gs://${bucket}`;
     this.#client = client;
@@ -60,7 +60,7 @@ export class BucketStore implements KeyStore {
     return this.#poll(async () => (await this.read(key, pollTimeoutMs))?.text ?? null, onText, onFailure);
   }
 
-  /** Like `watch`, for the texts of all keys with a prefix. It reads only those that have changed. */
+  /** Like `watch`, for the texts of all keys with a prefix. It reads only the keys that have changed. */
   watchAll(
     prefix: string,
     onTexts: (texts: readonly string[]) => void,
@@ -85,13 +85,13 @@ export class BucketStore implements KeyStore {
     return files.map(({ name, metadata }) => ({ key: name, version: String(metadata.generation) }));
   }
 
-  #poll<Answer>(
-    request: () => Promise<Answer>,
-    report: (answer: Answer) => void,
+  #poll<Result>(
+    request: () => Promise<Result>,
+    report: (result: Result) => void,
     onFailure: (error: TuttiError) => void,
   ): () => void {
-    const onAnswer = (answer: Answer): number => {
-      report(answer);
+    const onAnswer = (result: Result): number => {
+      report(result);
       return this.#pollMs();
     };
     return startPolling({ request, onAnswer, onFailure, backoff, clock: systemClock, random: Math.random });

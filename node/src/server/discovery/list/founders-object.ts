@@ -7,9 +7,9 @@ import { gcsClient } from '../../clients/gcs-access.ts';
 import type { Founder } from '../founding.ts';
 import { type ListedMember, parseMembers } from './member-list.ts';
 
-/** Short, because the object is written only when all machines exist, and every node waits for it. */
+/** Polling is frequent, because every node waits for the object, which is written once all machines exist. */
 const pollEveryMs = 2_000;
-/** A list of a thousand nodes is smaller. */
+/** Enough for a list of a thousand nodes. */
 const maxBytes = 256 * 1024;
 
 /** The founders of the cluster, or null while this node does not know them. */
@@ -55,7 +55,7 @@ export function readFounders(
   return { known: () => known, close };
 }
 
-/** The voters of a list found the cluster. */
+/** Returns the founders of the cluster, which are the voters in the list. */
 export function foundersOf(members: readonly ListedMember[]): readonly Founder[] {
   return members.filter(({ isLearner }) => !isLearner).map(({ id, address }) => ({ id, address }));
 }
