@@ -17,16 +17,16 @@ import {
   type ReaderParts,
   stepsOf,
   withoutSteps,
-} from './draft.ts';
-import { withOrigin, withPlanHeaders } from './headers.ts';
-import { fixedIdsIn } from './id-names.ts';
+} from './plan/draft-plan.ts';
+import { withOrigin, withPlanHeaders } from './http/headers.ts';
+import { fixedIdsIn } from './values/id-names.ts';
 import { Omissions, tooLarge } from './omissions.ts';
 import { nestedTooDeeply } from './pasted/documents.ts';
 import { type Format, recognize } from './recognize.ts';
-import { hasStandIn } from './request.ts';
-import { Secrets } from './secrets.ts';
-import { UniqueTexts } from './unique-texts.ts';
-import { baseOf, writePlan, type WrittenPlan } from './write-plan.ts';
+import { hasStandIn } from './http/request.ts';
+import { Secrets } from './values/secrets.ts';
+import { UniqueTexts } from './values/unique-texts.ts';
+import { baseOf, writePlan, type WrittenPlan } from './plan/write-plan.ts';
 
 export const importLimits = {
   /** A file is parsed as a whole, which takes several times its size in memory. */

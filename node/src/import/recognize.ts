@@ -3,7 +3,7 @@ import { isNestedDeeper } from '../lib/text/json-depth.ts';
 import { planLimits } from '../load/plan/limits.ts';
 import { parseJsonAsMeant, parseYamlAsMeant } from './pasted/documents.ts';
 import { withoutWrapping } from './pasted/wrapping.ts';
-import { recordOf } from './texts.ts';
+import { recordOf } from './text/templates.ts';
 
 export type Format = 'HAR' | 'curl' | 'OpenAPI' | 'Postman';
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { stepsOf } from '../../../node/src/import/draft.ts';
-import { noLessons } from '../../../node/src/import/draft.ts';
-import { UniqueTexts } from '../../../node/src/import/unique-texts.ts';
+import { stepsOf } from '../../../node/src/import/plan/draft-plan.ts';
+import { noLessons } from '../../../node/src/import/plan/draft-plan.ts';
+import { UniqueTexts } from '../../../node/src/import/values/unique-texts.ts';
 import { Omissions } from '../../../node/src/import/omissions.ts';
 import { readOpenApi } from '../../../node/src/import/openapi/read-openapi.ts';
-import { Secrets } from '../../../node/src/import/secrets.ts';
+import { Secrets } from '../../../node/src/import/values/secrets.ts';
 import { imported } from './imported.ts';
 import { api, object, post, returning } from './openapi-documents.ts';
 

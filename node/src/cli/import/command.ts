@@ -1,7 +1,7 @@
 import { accessSync, constants, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
-import type { ImportOptions } from '../../import/draft.ts';
+import type { ImportOptions } from '../../import/plan/draft-plan.ts';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';

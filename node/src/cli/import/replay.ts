@@ -1,9 +1,9 @@
 import { createInterface } from 'node:readline';
-import { type DraftStep, isMessage, stepsOf } from '../../import/draft.ts';
+import { type DraftStep, isMessage, stepsOf } from '../../import/plan/draft-plan.ts';
 import type { Imported, Importer } from '../../import/import-plan.ts';
 import { createPlay, locatedPlan } from '../../import/replay/play.ts';
 import { maxPlays, type PlayResult, replay } from '../../import/replay/replay.ts';
-import { changesSomething } from '../../import/request.ts';
+import { changesSomething } from '../../import/http/request.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
 import { scanTemplate } from '../../load/plan/template/template.ts';

@@ -1,6 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { parseBodyWithVariables } from '../body-with-variables.ts';
-import { createStep, type DraftStep, type Reader, type ReaderParts } from '../draft.ts';
+import { parseBodyWithVariables } from '../http/parse-body.ts';
+import { createStep, type DraftStep, type Reader, type ReaderParts } from '../plan/draft-plan.ts';
 import type { Omissions } from '../omissions.ts';
 import {
   type Body,
@@ -12,9 +12,9 @@ import {
   parseUrl,
   type Request,
   standInContent,
-} from '../request.ts';
-import { basicHeader, type Secrets } from '../secrets.ts';
-import { expressionOf, jsonPathOf, placeholder } from '../texts.ts';
+} from '../http/request.ts';
+import { basicHeader, type Secrets } from '../values/secrets.ts';
+import { expressionOf, jsonPathOf, placeholder } from '../text/templates.ts';
 import { has, lastValue, matching, type Option, optionsOf } from './options.ts';
 import { ShellVariables } from './shell-variables.ts';
 import { type Command, commandsIn } from './shell-words.ts';

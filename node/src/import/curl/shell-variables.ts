@@ -1,6 +1,6 @@
-import type { ReaderParts } from '../draft.ts';
-import { isCredentialName, isSecret } from '../secrets.ts';
-import { Names, placeholder, substitute } from '../texts.ts';
+import type { ReaderParts } from '../plan/draft-plan.ts';
+import { isCredentialName, isSecret } from '../values/secrets.ts';
+import { Names, placeholder, substitute } from '../text/templates.ts';
 
 /** Variables that are assigned to each other can double their length with each line. */
 const maxValueLength = 1024 * 1024;

@@ -1,7 +1,7 @@
 import type { Omissions } from '../omissions.ts';
-import { type Field, headerOf, type Request } from '../request.ts';
-import { cookiesSetBy } from '../response.ts';
-import { literalOf } from '../texts.ts';
+import { type Field, headerOf, type Request } from '../http/request.ts';
+import { cookiesSetBy } from '../http/response.ts';
+import { literalOf } from '../text/templates.ts';
 import type { Entry } from './entries.ts';
 
 const isCookie = ({ name }: Field): boolean => /^cookie$/i.test(name);

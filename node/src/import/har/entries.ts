@@ -1,5 +1,5 @@
 import { getPublicSuffix } from 'tough-cookie';
-import { mostFrequent, type ReaderParts, type RecordedResponse } from '../draft.ts';
+import { mostFrequent, type ReaderParts, type RecordedResponse } from '../plan/draft-plan.ts';
 import type { Omissions } from '../omissions.ts';
 import {
   type Body,
@@ -11,9 +11,9 @@ import {
   type Request,
   standInContent,
   valuesOf,
-} from '../request.ts';
-import { isPasswordName, isSecret } from '../secrets.ts';
-import { listOf, looksRandom, recordOf, textOf } from '../texts.ts';
+} from '../http/request.ts';
+import { isPasswordName, isSecret } from '../values/secrets.ts';
+import { listOf, looksRandom, recordOf, textOf } from '../text/templates.ts';
 
 /** A recorded request with its response, or a message of a WebSocket. */
 export interface Entry {

@@ -1,12 +1,12 @@
-import type { DraftStep, ReaderParts, RecordedResponse } from '../draft.ts';
-import { type Outcome, outcomeOf, ownTitleOf } from '../outcome.ts';
-import { changesSomething, outline, type Request } from '../request.ts';
-import { addChecks } from './checks.ts';
+import type { DraftStep, ReaderParts, RecordedResponse } from '../plan/draft-plan.ts';
+import { type Outcome, outcomeOf, ownTitleOf } from '../http/response-summary.ts';
+import { changesSomething, outline, type Request } from '../http/request.ts';
+import { addChecks } from './assertions.ts';
 import { type Entry, isStream } from './entries.ts';
-import type { MessageHop } from './messages.ts';
+import type { MessageHop } from '../websocket/message-steps.ts';
 import { type Hop, leavesSite, stepsOfChain } from './redirects.ts';
 import type { Item } from './timeline.ts';
-import type { Correlator, Findings } from './values/correlator.ts';
+import type { Correlator, Findings } from './correlation/correlator.ts';
 
 /** A request that waits for longer while others begin is a long poll. */
 const minPollMs = 5_000;

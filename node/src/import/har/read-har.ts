@@ -1,17 +1,17 @@
 import { planLimits } from '../../load/plan/limits.ts';
-import { createStep, type DraftStep, mostFrequent, type Reader } from '../draft.ts';
+import { createStep, type DraftStep, mostFrequent, type Reader } from '../plan/draft-plan.ts';
 import { tooLarge } from '../omissions.ts';
-import { changesSomething, type Request } from '../request.ts';
-import { namesOf } from '../step-names.ts';
-import { recordOf } from '../texts.ts';
+import { changesSomething, type Request } from '../http/request.ts';
+import { namesOf } from './step-names.ts';
+import { recordOf } from '../text/templates.ts';
 import { noteCookies, withoutFixedCookies, withScriptCookies } from './cookies.ts';
 import { chooseEntries, type Entry, readEntries } from './entries.ts';
 import { ItemBuilder } from './item-builder.ts';
-import { messagesOf } from './messages.ts';
+import { messagesOf } from '../websocket/message-steps.ts';
 import { chainsOf, type Hop } from './redirects.ts';
 import { arrange } from './timeline.ts';
-import { Correlator, type Findings } from './values/correlator.ts';
-import { startsSignOn } from './values/made-values.ts';
+import { Correlator, type Findings } from './correlation/correlator.ts';
+import { startsSignOn } from './correlation/generated-values.ts';
 
 /** Enough to fill a plan, although redirects become no steps. */
 const maxEntries = 2 * planLimits.stepsInAll;

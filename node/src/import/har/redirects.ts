@@ -1,9 +1,9 @@
-import type { DraftStep } from '../draft.ts';
-import { changesSomething, type Request } from '../request.ts';
-import { locationOf } from '../response.ts';
-import { literal, placeholder } from '../texts.ts';
+import type { DraftStep } from '../plan/draft-plan.ts';
+import { changesSomething, type Request } from '../http/request.ts';
+import { locationOf } from '../http/response.ts';
+import { literal, placeholder } from '../text/templates.ts';
 import type { Entry } from './entries.ts';
-import type { Variables } from './values/variables.ts';
+import type { Variables } from './correlation/variables.ts';
 
 /** An entry of the recording with the step that is made of it. */
 export interface Hop {

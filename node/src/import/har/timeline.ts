@@ -1,5 +1,12 @@
 import { planLimits } from '../../load/plan/limits.ts';
-import { type DraftGroup, type DraftNode, type DraftStep, isMessage, stepsOf, type ThinkTime } from '../draft.ts';
+import {
+  type DraftGroup,
+  type DraftNode,
+  type DraftStep,
+  isMessage,
+  stepsOf,
+  type ThinkTime,
+} from '../plan/draft-plan.ts';
 import type { Omissions } from '../omissions.ts';
 
 /** A request with its redirects, or a message, and when it happened. Times are NaN if the recorder does not say. */

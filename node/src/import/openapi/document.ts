@@ -2,7 +2,7 @@ import { unescape } from 'node:querystring';
 import { upgrade } from '@scalar/openapi-upgrader';
 import { TuttiError } from '../../lib/errors.ts';
 import { isStackOverflow } from '../../lib/work-limit.ts';
-import { listOf, recordOf, textOf } from '../texts.ts';
+import { listOf, recordOf, textOf } from '../text/templates.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,4 +1,4 @@
-import { jsonPathOf, recordOf, singular, textOf, wordsOf } from '../texts.ts';
+import { jsonPathOf, recordOf, singular, textOf, wordsOf } from '../text/templates.ts';
 import { type ApiDocument, type Fields, keysOf, type Operation, unlessUnreadable } from './document.ts';
 import { type Member, membersOf, spaced } from './members.ts';
 import { isIdName } from './sampler.ts';

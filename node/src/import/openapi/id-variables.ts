@@ -1,7 +1,7 @@
-import type { Commented, DraftStep } from '../draft.ts';
+import type { Commented, DraftStep } from '../plan/draft-plan.ts';
 import type { Omissions } from '../omissions.ts';
-import { mapValues } from '../request.ts';
-import { Names, placeholder } from '../texts.ts';
+import { mapValues } from '../http/request.ts';
+import { Names, placeholder } from '../text/templates.ts';
 import type { Operation } from './document.ts';
 import type { IdSource } from './id-sources.ts';
 import { tokenVariable } from './security.ts';

@@ -1,4 +1,4 @@
-import { jsonPathOf, textOf } from '../texts.ts';
+import { jsonPathOf, textOf } from '../text/templates.ts';
 import { type ApiDocument, type Operation, unlessUnreadable } from './document.ts';
 import { type Member, membersOf, spaced } from './members.ts';
 

@@ -1,4 +1,4 @@
-import { recordOf, wordsOf } from '../texts.ts';
+import { recordOf, wordsOf } from '../text/templates.ts';
 import { type ApiDocument, type Fields, unlessUnreadable } from './document.ts';
 import { Schema } from './schema.ts';
 

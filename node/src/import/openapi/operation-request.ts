@@ -1,6 +1,6 @@
-import { type Body, type Field, parseBody, type Request, standInContent } from '../request.ts';
-import { isCredentialName } from '../secrets.ts';
-import { literal, placeholder, recordOf, textOf } from '../texts.ts';
+import { type Body, type Field, parseBody, type Request, standInContent } from '../http/request.ts';
+import { isCredentialName } from '../values/secrets.ts';
+import { literal, placeholder, recordOf, textOf } from '../text/templates.ts';
 import { type ApiDocument, type Fields, type Operation, unlessUnreadable } from './document.ts';
 import type { Purpose, Sampler } from './sampler.ts';
 import { Schema } from './schema.ts';

@@ -1,6 +1,6 @@
 import { planLimits } from '../../load/plan/limits.ts';
-import { type DraftStep, mostFrequent, type Reader, type ReaderParts, stepsOf } from '../draft.ts';
-import { listOf, recordOf, textOf } from '../texts.ts';
+import { type DraftStep, mostFrequent, type Reader, type ReaderParts, stepsOf } from '../plan/draft-plan.ts';
+import { listOf, recordOf, textOf } from '../text/templates.ts';
 import { ApiDocument, type Operation } from './document.ts';
 import { IdSources } from './id-sources.ts';
 import { IdVariables } from './id-variables.ts';

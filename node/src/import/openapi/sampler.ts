@@ -1,6 +1,6 @@
-import { standInContent } from '../request.ts';
-import { isCredentialName } from '../secrets.ts';
-import { listOf, recordOf, wordsOf } from '../texts.ts';
+import { standInContent } from '../http/request.ts';
+import { isCredentialName } from '../values/secrets.ts';
+import { listOf, recordOf, wordsOf } from '../text/templates.ts';
 import type { ApiDocument } from './document.ts';
 import { Scalars, uniqueText } from './scalars.ts';
 import { Schema } from './schema.ts';

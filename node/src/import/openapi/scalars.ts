@@ -1,4 +1,4 @@
-import { placeholder, textOf, wordsOf } from '../texts.ts';
+import { placeholder, textOf, wordsOf } from '../text/templates.ts';
 import { Pattern } from './pattern.ts';
 import type { Schema } from './schema.ts';
 

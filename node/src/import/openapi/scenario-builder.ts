@@ -1,8 +1,8 @@
 import { credentialHeader } from '../../load/secrets/secret-mask.ts';
-import { createStep, type DraftScenario, type DraftStep, type ReaderParts } from '../draft.ts';
-import { type Place, toTemplates, Unquoted } from '../request.ts';
-import { isSecret } from '../secrets.ts';
-import { literal, placeholder, recordOf, singular, substitute, textOf } from '../texts.ts';
+import { createStep, type DraftScenario, type DraftStep, type ReaderParts } from '../plan/draft-plan.ts';
+import { type Place, toTemplates, Unquoted } from '../http/request.ts';
+import { isSecret } from '../values/secrets.ts';
+import { literal, placeholder, recordOf, singular, substitute, textOf } from '../text/templates.ts';
 import { type ApiDocument, type Operation, unlessUnreadable } from './document.ts';
 import type { IdSource, IdSources } from './id-sources.ts';
 import type { IdVariables } from './id-variables.ts';

@@ -1,4 +1,4 @@
-import { listOf, recordOf, textOf } from '../texts.ts';
+import { listOf, recordOf, textOf } from '../text/templates.ts';
 import { type ApiDocument, type Fields, missingReference } from './document.ts';
 
 /** Choices within choices multiply, so only the first are looked at. */

@@ -1,6 +1,6 @@
-import type { Auth, DraftStep, ReaderParts } from '../draft.ts';
-import { headerOf } from '../request.ts';
-import { listOf, literal, placeholder, recordOf, textOf } from '../texts.ts';
+import type { Auth, DraftStep, ReaderParts } from '../plan/draft-plan.ts';
+import { headerOf } from '../http/request.ts';
+import { listOf, literal, placeholder, recordOf, textOf } from '../text/templates.ts';
 import { type ApiDocument, type Fields, type Operation, unlessUnreadable } from './document.ts';
 import { endsLogin, inputsOf, type Login, loginsOf, passwordField, renewsToken } from './login.ts';
 import { spaced } from './members.ts';

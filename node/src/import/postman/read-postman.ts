@@ -1,8 +1,15 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { createStep, type DraftNode, type DraftStep, type Reader, type ReaderParts, stepsOf } from '../draft.ts';
-import { nameOf } from '../request.ts';
-import { isCredentialName, isSecret } from '../secrets.ts';
-import { listOf, recordOf, textOf } from '../texts.ts';
+import {
+  createStep,
+  type DraftNode,
+  type DraftStep,
+  type Reader,
+  type ReaderParts,
+  stepsOf,
+} from '../plan/draft-plan.ts';
+import { nameOf } from '../http/request.ts';
+import { isCredentialName, isSecret } from '../values/secrets.ts';
+import { listOf, recordOf, textOf } from '../text/templates.ts';
 import { readRequest } from './read-request.ts';
 import { readScript, type ScriptFindings } from './scripts.ts';
 import { PostmanVariables } from './variables.ts';

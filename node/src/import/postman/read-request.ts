@@ -1,5 +1,5 @@
-import { parseBodyWithVariables } from '../body-with-variables.ts';
-import type { ReaderParts } from '../draft.ts';
+import { parseBodyWithVariables } from '../http/parse-body.ts';
+import type { ReaderParts } from '../plan/draft-plan.ts';
 import {
   type Body,
   type Field,
@@ -9,8 +9,8 @@ import {
   parseFields,
   type Request,
   standInContent,
-} from '../request.ts';
-import { listOf, literal, placeholder, recordOf, textOf, wordsOf } from '../texts.ts';
+} from '../http/request.ts';
+import { listOf, literal, placeholder, recordOf, textOf, wordsOf } from '../text/templates.ts';
 import type { PostmanVariables } from './variables.ts';
 
 const typeOfLanguage: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 import { LimitExceeded } from '../../lib/work-limit.ts';
-import type { Commented, ReaderParts } from '../draft.ts';
-import { isCredentialName, isSecret } from '../secrets.ts';
-import { listOf, literal, Names, placeholder, recordOf, substitute, textOf } from '../texts.ts';
+import type { Commented, ReaderParts } from '../plan/draft-plan.ts';
+import { isCredentialName, isSecret } from '../values/secrets.ts';
+import { listOf, literal, Names, placeholder, recordOf, substitute, textOf } from '../text/templates.ts';
 
 /** Postman's dynamic variables, as expressions. */
 const dynamic: Readonly<Record<string, string>> = {

@@ -1,9 +1,9 @@
-import type { DraftStep } from '../draft.ts';
-import { looksLikeId } from '../id-names.ts';
-import { cookieStem, type Outcome, outcomeOf, sessionCookieOf } from '../outcome.ts';
-import { changesSomething, outline } from '../request.ts';
-import { bodyOf, type Response } from '../response.ts';
-import { recordOf, textOf, wordsOf } from '../texts.ts';
+import type { DraftStep } from '../plan/draft-plan.ts';
+import { looksLikeId } from '../values/id-names.ts';
+import { cookieStem, type Outcome, outcomeOf, sessionCookieOf } from '../http/response-summary.ts';
+import { changesSomething, outline } from '../http/request.ts';
+import { bodyOf, type Response } from '../http/response.ts';
+import { recordOf, textOf, wordsOf } from '../text/templates.ts';
 
 /** What a step did in a play. */
 export interface PlayedStep {

@@ -6,10 +6,10 @@ import type { SecretMask } from '../../load/secrets/secret-mask.ts';
 import { NodeTokens } from '../../load/run/node-tokens.ts';
 import { type TriedStep, tryScenario } from '../../load/run/trial/try-scenario.ts';
 import type { Settings } from '../../settings/schema.ts';
-import { stepsOf } from '../draft.ts';
+import { stepsOf } from '../plan/draft-plan.ts';
 import type { Imported } from '../import-plan.ts';
-import { headerOf } from '../request.ts';
-import type { Response } from '../response.ts';
+import { headerOf } from '../http/request.ts';
+import type { Response } from '../http/response.ts';
 import type { PlayedStep } from './difference.ts';
 import type { Play } from './replay.ts';
 

@@ -1,8 +1,8 @@
-import { type DraftStep, type Lessons, stepsOf } from '../draft.ts';
+import { type DraftStep, type Lessons, stepsOf } from '../plan/draft-plan.ts';
 import type { Imported, Importer } from '../import-plan.ts';
-import { changesSomething, valuesOf } from '../request.ts';
-import type { Response } from '../response.ts';
-import { type TypedText, typedTextsOf } from '../unique-texts.ts';
+import { changesSomething, valuesOf } from '../http/request.ts';
+import type { Response } from '../http/response.ts';
+import { type TypedText, typedTextsOf } from '../values/unique-texts.ts';
 import { type Difference, differenceOf, type PlayedStep } from './difference.ts';
 
 /** Each play logs in and creates things. */

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import type { Commented } from '../../draft.ts';
-import { meaningOf } from '../../id-names.ts';
-import { changesSomething, type Place, type Request, valuesOf } from '../../request.ts';
-import { isSecret } from '../../secrets.ts';
-import { looksRandom, type Names, placeholder, wordsOf } from '../../texts.ts';
-import { randomText } from '../../unique-texts.ts';
+import type { Commented } from '../../plan/draft-plan.ts';
+import { meaningOf } from '../../values/id-names.ts';
+import { changesSomething, type Place, type Request, valuesOf } from '../../http/request.ts';
+import { isSecret } from '../../values/secrets.ts';
+import { looksRandom, type Names, placeholder, wordsOf } from '../../text/templates.ts';
+import { randomText } from '../../values/unique-texts.ts';
 
 const uuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 /** These are new for each request or visit, whatever they look like. */

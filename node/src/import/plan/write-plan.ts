@@ -1,7 +1,7 @@
 import { Document, isMap, isScalar, isSeq, type Node, Scalar, type ScalarTag, YAMLMap, YAMLSeq } from 'yaml';
-import { visibleText } from '../lib/escape/terminal.ts';
-import { planLimits } from '../load/plan/limits.ts';
-import { scanTemplate } from '../load/plan/template/template.ts';
+import { visibleText } from '../../lib/escape/terminal.ts';
+import { planLimits } from '../../load/plan/limits.ts';
+import { scanTemplate } from '../../load/plan/template/template.ts';
 import {
   type Auth,
   type Commented,
@@ -13,10 +13,10 @@ import {
   isMessage,
   mostFrequent,
   stepsOf,
-} from './draft.ts';
-import { type Body, type Field, hasStandIn, type Request, standInComment, Unquoted } from './request.ts';
+} from './draft-plan.ts';
+import { type Body, type Field, hasStandIn, type Request, standInComment, Unquoted } from '../http/request.ts';
 import { ownHeaders, sharedAuth, sharedHeaders } from './shared-headers.ts';
-import { joined, Names, placeholder } from './texts.ts';
+import { joined, Names, placeholder } from '../text/templates.ts';
 
 /** Writes a number of JSON with all its digits, and a variable in its place without quotes. */
 const unquoted: ScalarTag = {

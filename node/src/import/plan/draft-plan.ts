@@ -1,8 +1,8 @@
-import type { Omissions } from './omissions.ts';
-import type { Request } from './request.ts';
-import type { Response } from './response.ts';
-import type { Secrets } from './secrets.ts';
-import type { UniqueTexts } from './unique-texts.ts';
+import type { Omissions } from '../omissions.ts';
+import type { Request } from '../http/request.ts';
+import type { Response } from '../http/response.ts';
+import type { Secrets } from '../values/secrets.ts';
+import type { UniqueTexts } from '../values/unique-texts.ts';
 
 /** What a reader has made of a file. Its texts are templates, except names and comments. */
 export interface Draft {

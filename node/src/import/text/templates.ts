@@ -1,4 +1,4 @@
-import { builtinVariables, isSecretName, scanTemplate } from '../load/plan/template/template.ts';
+import { builtinVariables, isSecretName, scanTemplate } from '../../load/plan/template/template.ts';
 
 /** Returns the template that stands for a text, whatever it contains. */
 export const literal = (text: string): string => text.replaceAll('${', () => '$${');

@@ -1,10 +1,10 @@
-import { createStep, type DraftStep } from '../draft.ts';
+import { createStep, type DraftStep } from '../plan/draft-plan.ts';
 import type { Omissions } from '../omissions.ts';
-import { type Body, maxBodyLength, parseJson } from '../request.ts';
-import { holdsSecret } from '../secrets.ts';
-import { celText, looksRandom, recordOf, textOf } from '../texts.ts';
-import type { Entry, Message } from './entries.ts';
-import type { Hop } from './redirects.ts';
+import { type Body, maxBodyLength, parseJson } from '../http/request.ts';
+import { holdsSecret } from '../values/secrets.ts';
+import { celText, looksRandom, recordOf, textOf } from '../text/templates.ts';
+import type { Entry, Message } from '../har/entries.ts';
+import type { Hop } from '../har/redirects.ts';
 
 /** A conversation can have thousands of messages, and each is a row of the report. */
 const maxSent = 20;

@@ -1,5 +1,5 @@
 import { parse } from 'lossless-json';
-import { literal, looksRandom, recordOf, textOf } from './texts.ts';
+import { literal, looksRandom, recordOf, textOf } from '../text/templates.ts';
 
 /** A request with the texts of the file, or after `toTemplates` with templates. */
 export interface Request {

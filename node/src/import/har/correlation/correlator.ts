@@ -1,8 +1,8 @@
 import { planLimits } from '../../../load/plan/limits.ts';
-import type { Commented, DraftStep, ReaderParts } from '../../draft.ts';
-import { looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../id-names.ts';
-import { changesSomething, mapValues, outline, type Place, type Request } from '../../request.ts';
-import { isPasswordName, isSecret } from '../../secrets.ts';
+import type { Commented, DraftStep, ReaderParts } from '../../plan/draft-plan.ts';
+import { looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
+import { changesSomething, mapValues, outline, type Place, type Request } from '../../http/request.ts';
+import { isPasswordName, isSecret } from '../../values/secrets.ts';
 import {
   joined,
   lettersOf,
@@ -13,8 +13,8 @@ import {
   percentDecoded,
   placeholder,
   substitute,
-} from '../../texts.ts';
-import { typedTextsOf } from '../../unique-texts.ts';
+} from '../../text/templates.ts';
+import { typedTextsOf } from '../../values/unique-texts.ts';
 import type { Entry } from '../entries.ts';
 import {
   agrees,
@@ -29,7 +29,7 @@ import {
 } from './choose-source.ts';
 import { byRegex } from './locators.ts';
 import { Logins } from './logins.ts';
-import { couldBeMade, isProbablyMade, MadeValues, startsSignOn } from './made-values.ts';
+import { couldBeMade, isProbablyMade, MadeValues, startsSignOn } from './generated-values.ts';
 import { type Mention, mentionsIn } from './mentions.ts';
 import { type Variable, Variables } from './variables.ts';
 

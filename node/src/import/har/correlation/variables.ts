@@ -1,5 +1,5 @@
-import type { DraftStep, ReaderParts } from '../../draft.ts';
-import { type Names, placeholder } from '../../texts.ts';
+import type { DraftStep, ReaderParts } from '../../plan/draft-plan.ts';
+import { type Names, placeholder } from '../../text/templates.ts';
 import type { Choice, Source } from './choose-source.ts';
 import type { Locator } from './locators.ts';
 

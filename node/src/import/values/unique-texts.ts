@@ -1,4 +1,4 @@
-import { mapValues, type Request, valuesOf } from './request.ts';
+import { mapValues, type Request, valuesOf } from '../http/request.ts';
 import { isSecret } from './secrets.ts';
 import {
   escapeRegex,
@@ -10,7 +10,7 @@ import {
   placeholder,
   substitute,
   wordsOf,
-} from './texts.ts';
+} from '../text/templates.ts';
 
 export interface TypedText {
   readonly text: string;

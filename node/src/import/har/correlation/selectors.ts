@@ -1,7 +1,7 @@
 import type { HtmlElement } from '../../../load/generator/scenario/response/html-document.ts';
-import { looksLikeId, type Part } from '../../id-names.ts';
-import { lineageOf, textIn } from '../../response.ts';
-import { literal } from '../../texts.ts';
+import { looksLikeId, type Part } from '../../values/id-names.ts';
+import { lineageOf, textIn } from '../../http/response.ts';
+import { literal } from '../../text/templates.ts';
 
 const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replace(/[\n\r]/g, ' ')}"`;
 const isPlain = (name: string): boolean => /^[A-Za-z][A-Za-z_-]*$/.test(name);

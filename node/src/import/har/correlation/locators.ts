@@ -1,7 +1,7 @@
-import type { Part } from '../../id-names.ts';
-import { Unquoted } from '../../request.ts';
-import { bodyOf, cookiesSetBy, type Response } from '../../response.ts';
-import { celText, escapeRegex, jsonPathOf, literal, percentDecoded, textOf } from '../../texts.ts';
+import type { Part } from '../../values/id-names.ts';
+import { Unquoted } from '../../http/request.ts';
+import { bodyOf, cookiesSetBy, type Response } from '../../http/response.ts';
+import { celText, escapeRegex, jsonPathOf, literal, percentDecoded, textOf } from '../../text/templates.ts';
 
 /** How a plan takes a value from a response. */
 export interface Locator {

@@ -1,5 +1,5 @@
-import { credentialField, credentialHeader } from '../load/secrets/secret-mask.ts';
-import { mapValues, type Place, type Request } from './request.ts';
+import { credentialField, credentialHeader } from '../../load/secrets/secret-mask.ts';
+import { mapValues, type Place, type Request } from '../http/request.ts';
 import {
   escapeRegex,
   expressionOf,
@@ -12,7 +12,7 @@ import {
   placeholder,
   substitute,
   wordsOf,
-} from './texts.ts';
+} from '../text/templates.ts';
 
 // These patterns are for the words of a name, in lower case and separated by spaces.
 const passwordName = /pass ?(?:wo?r?d|phrase|code)|\b(?:pass|pwd?|pin|cvv|cvc)\d*$|\bsecret\b|secret$/;

@@ -1,9 +1,9 @@
-import type { DraftStep } from '../../draft.ts';
-import { isSameSubject, looksLikeId, type Meaning } from '../../id-names.ts';
-import type { Place } from '../../request.ts';
-import type { Response } from '../../response.ts';
-import { lettersOf, looksRandom, wordsOf } from '../../texts.ts';
-import type { TypedText } from '../../unique-texts.ts';
+import type { DraftStep } from '../../plan/draft-plan.ts';
+import { isSameSubject, looksLikeId, type Meaning } from '../../values/id-names.ts';
+import type { Place } from '../../http/request.ts';
+import type { Response } from '../../http/response.ts';
+import { lettersOf, looksRandom, wordsOf } from '../../text/templates.ts';
+import type { TypedText } from '../../values/unique-texts.ts';
 import type { Locator } from './locators.ts';
 import type { Mention } from './mentions.ts';
 

@@ -1,9 +1,9 @@
-import type { DraftStep } from '../draft.ts';
-import { looksLikeId } from '../id-names.ts';
-import { cookieStem, type Outcome, outcomeOf, ownTitleOf, sessionCookieOf } from '../outcome.ts';
-import { changesSomething, graphqlOperations, type Request } from '../request.ts';
-import { locationOf, type Response } from '../response.ts';
-import { escapeRegex, jsonPathOf, literal, percentDecoded } from '../texts.ts';
+import type { DraftStep } from '../plan/draft-plan.ts';
+import { looksLikeId } from '../values/id-names.ts';
+import { cookieStem, type Outcome, outcomeOf, ownTitleOf, sessionCookieOf } from '../http/response-summary.ts';
+import { changesSomething, graphqlOperations, type Request } from '../http/request.ts';
+import { locationOf, type Response } from '../http/response.ts';
+import { escapeRegex, jsonPathOf, literal, percentDecoded } from '../text/templates.ts';
 
 /** What the assertions of a step are made from. */
 export interface Evidence {

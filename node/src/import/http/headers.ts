@@ -1,5 +1,5 @@
-import { headerProblem } from '../load/plan/values/headers.ts';
-import type { Omissions } from './omissions.ts';
+import { headerProblem } from '../../load/plan/values/headers.ts';
+import type { Omissions } from '../omissions.ts';
 import { type Field, mapValues, type Request } from './request.ts';
 
 /** Headers that the client writes itself, or that belong to one connection. */

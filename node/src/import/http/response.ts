@@ -1,5 +1,5 @@
 import { DomUtils } from 'htmlparser2';
-import { HtmlDocument, type HtmlElement } from '../load/generator/scenario/response/html-document.ts';
+import { HtmlDocument, type HtmlElement } from '../../load/generator/scenario/response/html-document.ts';
 import { type Field, headerOf, parseJson } from './request.ts';
 
 /** A response of the recording or of a replay. */

@@ -1,7 +1,7 @@
-import { type Auth, type DraftStep, mostFrequent } from './draft.ts';
-import type { Field } from './request.ts';
-import { basicHeader } from './secrets.ts';
-import { placeholder } from './texts.ts';
+import { type Auth, type DraftStep, mostFrequent } from './draft-plan.ts';
+import type { Field } from '../http/request.ts';
+import { basicHeader } from '../values/secrets.ts';
+import { placeholder } from '../text/templates.ts';
 
 const hasName = (one: Field, other: Field): boolean => one.name.toLowerCase() === other.name.toLowerCase();
 const isSame = (one: Field, other: Field): boolean => hasName(one, other) && one.value === other.value;

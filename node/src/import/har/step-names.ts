@@ -1,6 +1,6 @@
-import { graphqlOperations, nameOf, outline, type Request, valuesOf } from './request.ts';
-import { isCredentialName } from './secrets.ts';
-import { looksRandom } from './texts.ts';
+import { graphqlOperations, nameOf, outline, type Request, valuesOf } from '../http/request.ts';
+import { isCredentialName } from '../values/secrets.ts';
+import { looksRandom } from '../text/templates.ts';
 
 /** The fields by which one script serves many routes. */
 const routeField =

@@ -1,7 +1,7 @@
 import type { Omissions } from '../../omissions.ts';
-import { changesSomething, graphqlOperations, type Place, valuesOf } from '../../request.ts';
-import { bodyOf, type Response } from '../../response.ts';
-import { isPasswordName } from '../../secrets.ts';
+import { changesSomething, graphqlOperations, type Place, valuesOf } from '../../http/request.ts';
+import { bodyOf, type Response } from '../../http/response.ts';
+import { isPasswordName } from '../../values/secrets.ts';
 import type { Entry } from '../entries.ts';
 
 /** Recognizes the passwords and the logins of a recording, which it is shown in order. */

@@ -1,8 +1,8 @@
 import type { HtmlElement } from '../../../load/generator/scenario/response/html-document.ts';
-import { type Meaning, meaningOf, type Part, partsOf, subjectOf, subjectOfRequest } from '../../id-names.ts';
-import { changesSomething, type Request, Unquoted } from '../../request.ts';
-import { bodyOf, cookiesSetBy, lineageOf, type Response } from '../../response.ts';
-import { jsonPathOf, percentDecoded, recordOf } from '../../texts.ts';
+import { type Meaning, meaningOf, type Part, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
+import { changesSomething, type Request, Unquoted } from '../../http/request.ts';
+import { bodyOf, cookiesSetBy, lineageOf, type Response } from '../../http/response.ts';
+import { jsonPathOf, percentDecoded, recordOf } from '../../text/templates.ts';
 import {
   byCookie,
   byCss,

@@ -1,5 +1,5 @@
-import { graphqlOperations, isId, type Request, valuesOf } from './request.ts';
-import { literalOf, looksRandom, singular, wordsOf } from './texts.ts';
+import { graphqlOperations, isId, type Request, valuesOf } from '../http/request.ts';
+import { literalOf, looksRandom, singular, wordsOf } from '../text/templates.ts';
 
 /** What the name of a value says about it. */
 export interface Meaning {
