@@ -10,9 +10,8 @@ import { addImportCommand } from './import/command.ts';
 import { addNodeCommand } from './node/node.ts';
 import { addPrecompileCommand } from './node/precompile.ts';
 import { addRecoverCommand } from './node/recover.ts';
-import { addRestartCommand } from './cluster/restart.ts';
 import { addResultCommands } from './results/commands.ts';
-import { addScaleCommand } from './cluster/scale.ts';
+import { addRestartCommand, addScaleCommand } from './cluster/scale.ts';
 import { addTryCommand } from './try/try.ts';
 import { addWatchCommand } from './cluster/watch.ts';
 

@@ -2,31 +2,21 @@ import { TuttiError } from '../lib/errors.ts';
 import { isStackOverflow, LimitExceeded } from '../lib/work-limit.ts';
 import { gracefulStopFor, journeyMs } from '../load/plan/extent.ts';
 import { defaultGracefulStopMs } from '../load/plan/graceful-stop.ts';
-import { formatDurationMs } from '../load/plan/values/units.ts';
 import { parsePlan } from '../load/plan/parse.ts';
 import type { Plan } from '../load/plan/plan.ts';
 import { secretsIn, type SecretValues } from '../load/plan/secrets.ts';
-import {
-  type Draft,
-  type DraftScenario,
-  type DraftStep,
-  type ImportOptions,
-  type Lessons,
-  noLessons,
-  type Reader,
-  type ReaderParts,
-  stepsOf,
-  withoutSteps,
-} from './plan/draft-plan.ts';
+import { formatDurationMs } from '../load/plan/values/units.ts';
 import { withOrigin, withPlanHeaders } from './http/headers.ts';
-import { fixedIdsIn } from './values/id-names.ts';
+import { hasStandIn } from './http/request.ts';
 import { Omissions, tooLarge } from './omissions.ts';
 import { nestedTooDeeply } from './pasted/documents.ts';
+import { type Draft, type DraftScenario, type DraftStep, stepsOf, withoutSteps } from './plan/draft-plan.ts';
+import { baseOf, writePlan, type WrittenPlan } from './plan/write-plan.ts';
+import { type ImportOptions, type Lessons, noLessons, type Reader, type ReaderParts, refuse } from './reader.ts';
 import { type Format, recognize } from './recognize.ts';
-import { hasStandIn } from './http/request.ts';
+import { fixedIdsIn } from './values/id-names.ts';
 import { Secrets } from './values/secrets.ts';
 import { UniqueTexts } from './values/unique-texts.ts';
-import { baseOf, writePlan, type WrittenPlan } from './plan/write-plan.ts';
 
 export const importLimits = {
   /** A file is parsed as a whole, which takes several times its size in memory. */
@@ -80,22 +70,12 @@ export async function openImport(text: string, options: ImportOptions = {}): Pro
       throw new TuttiError('SETTINGS_INVALID', `--${option} is for ${owner}, but this is ${format}; leave it out`);
   const read = await readers[format]();
   const write = (lessons: Lessons): Imported => {
-    const parts = {
-      options,
-      lessons,
-      omissions: new Omissions(),
-      secrets: new Secrets(),
-      uniqueTexts: new UniqueTexts(),
-    };
+    const [omissions, secrets] = [new Omissions(), new Secrets()];
+    const parts = { options, lessons, omissions, secrets, uniqueTexts: new UniqueTexts() };
     const draft = finished(read(content, parts), parts);
-    const { omissions, secrets } = parts;
     const valid = validPlan(draft, options, omissions);
     // The reader of OpenAPI knows which of its values are guesses, and has listed them.
-    if (format !== 'OpenAPI')
-      noteFixedIds(
-        valid.scenarios.flatMap(({ steps }) => stepsOf(steps)),
-        omissions,
-      );
+    if (format !== 'OpenAPI') noteFixedIds(stepsOf(valid.scenarios), omissions);
     return { format, omissions, secrets: secrets.values, ...valid };
   };
   return (lessons = noLessons) => withinLimits(() => write(lessons));
@@ -149,8 +129,6 @@ const readers: Readonly<Record<Format, () => Promise<Reader>>> = {
   Postman: async () => (await import('./postman/read-postman.ts')).readPostman,
 };
 
-const refuse = (message: string): TuttiError => new TuttiError('PLAN_INVALID', message);
-
 /** Writes the plan, and leaves out steps until it is valid. */
 function validPlan(
   whole: Draft,
@@ -170,7 +148,7 @@ function validPlan(
   let draft = without(whole, stepsAfter(whole, importLimits.steps));
   for (;;) {
     const steps = stepsOf(draft.scenarios);
-    if (steps.length === 0) throw refuse(['it has no request to import', ...omissions.describeLeftOut()].join('\n'));
+    if (steps.length === 0) throw refuse(['it has no request to import', ...omissions.describeLeftOut()].join('\n  '));
     const written = writePlan(draft, baseUrl);
     const parsed = parsePlan(written.text);
     const longer = parsed.ok ? timesFor(parsed.plan) : null;

@@ -1,4 +1,5 @@
 import { isStackOverflow } from '../lib/work-limit.ts';
+import { getOrAdd, shortList } from './collections.ts';
 
 /** A recording can have thousands of images. */
 const maxListed = 10;
@@ -13,35 +14,33 @@ export class Omissions {
   readonly untranslated = new Map<string, string[]>();
   /** The values that look like ids but are the same in every iteration, each with its place. */
   readonly fixed = new Set<string>();
-
-  /** Whether messages of a WebSocket are missing or may hold recorded ids, which no replay can see. */
-  hasInexactMessages = false;
-
+  /** Warnings to show after a successful replay, about mistakes that a replay cannot detect. */
+  readonly replayCaveats = new Set<string>();
   readonly #noted = new Set<string>();
 
   leaveOut(reason: string, source: string): void {
-    add(this.leftOut, reason, source);
+    getOrAdd(this.leftOut, reason, () => []).push(source);
   }
 
   note(kind: string, what: string): void {
     const key = `${kind}\n${what}`;
-    if (!this.#noted.has(key)) add(this.untranslated, kind, what);
+    if (!this.#noted.has(key)) getOrAdd(this.untranslated, kind, () => []).push(what);
     this.#noted.add(key);
   }
 
   /** Returns lines that say what was left out, and why. */
   describeLeftOut(): readonly string[] {
     return [...this.leftOut].flatMap(([reason, sources]) => [
-      `  ${sources.length} ${reason}`,
-      ...shortList(sources).map((source) => `      ${source}`),
+      `${sources.length} ${reason}`,
+      ...shortList(sources, maxListed).map((source) => `    ${source}`),
     ]);
   }
 
   describeUntranslated(): readonly string[] {
     return [...this.untranslated].flatMap(([kind, items]) =>
       items.every((item) => !item.includes(' '))
-        ? [`  ${kind}: ${items.join(', ')}`]
-        : [`  ${kind}`, ...shortList(items).map((item) => `      ${item}`)],
+        ? [`${kind}: ${items.join(', ')}`]
+        : [kind, ...shortList(items, maxListed).map((item) => `    ${item}`)],
     );
   }
 
@@ -50,22 +49,9 @@ export class Omissions {
     try {
       return read();
     } catch (error) {
-      this.leaveOut(
-        'cannot be read',
-        `${source}: ${isStackOverflow(error) ? 'it is nested too deeply' : (error as Error).message}`,
-      );
+      const why = isStackOverflow(error) ? 'it is nested too deeply' : (error as Error).message;
+      this.leaveOut('cannot be read', `${source}: ${why}`);
       return null;
     }
   }
-}
-
-function shortList(items: readonly string[]): readonly string[] {
-  const distinct = [...new Set(items)];
-  return distinct.length <= maxListed
-    ? distinct
-    : [...distinct.slice(0, maxListed), `and ${distinct.length - maxListed} more`];
-}
-
-function add(lists: Map<string, string[]>, key: string, item: string): void {
-  if (lists.get(key)?.push(item) === undefined) lists.set(key, [item]);
 }

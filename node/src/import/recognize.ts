@@ -1,16 +1,14 @@
-import { TuttiError } from '../lib/errors.ts';
 import { isNestedDeeper } from '../lib/text/json-depth.ts';
 import { planLimits } from '../load/plan/limits.ts';
 import { parseJsonAsMeant, parseYamlAsMeant } from './pasted/documents.ts';
 import { withoutWrapping } from './pasted/wrapping.ts';
-import { recordOf } from './text/templates.ts';
+import { refuse } from './reader.ts';
+import { recordOf } from './text/json.ts';
 
 export type Format = 'HAR' | 'curl' | 'OpenAPI' | 'Postman';
 
 /** Parsing YAML takes a hundred times its size in memory. */
 const maxYamlBytes = 10 * 1024 * 1024;
-
-const refuse = (message: string): TuttiError => new TuttiError('PLAN_INVALID', message);
 
 const isJson = (text: string): boolean => /^\s*(?:\{|\[\s*[[\]{"])/.test(text);
 const isYaml = (text: string): boolean => /(?:^|(?<![^])\s+)["'“‘]?(?:openapi|swagger)["'”’]?[^\S\n]*:/m.test(text);

@@ -1,4 +1,4 @@
-import type { ImportOptions } from '../../../node/src/import/plan/draft-plan.ts';
+import type { ImportOptions } from '../../../node/src/import/reader.ts';
 import { imported } from '../../unit/import/imported.ts';
 
 export interface Exchange {

@@ -1,5 +1,5 @@
 import { parse } from 'yaml';
-import type { ImportOptions } from '../../../node/src/import/plan/draft-plan.ts';
+import type { ImportOptions } from '../../../node/src/import/reader.ts';
 import { type Imported, openImport } from '../../../node/src/import/import-plan.ts';
 
 type Mapping = Record<string, unknown>;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { stepsOf } from '../../../node/src/import/plan/draft-plan.ts';
-import { noLessons } from '../../../node/src/import/plan/draft-plan.ts';
+import { noLessons } from '../../../node/src/import/reader.ts';
 import { UniqueTexts } from '../../../node/src/import/values/unique-texts.ts';
 import { Omissions } from '../../../node/src/import/omissions.ts';
 import { readOpenApi } from '../../../node/src/import/openapi/read-openapi.ts';

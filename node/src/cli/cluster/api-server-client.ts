@@ -3,7 +3,7 @@ import type { Host } from '../../api-server/hosts/host-provider.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
 import type { ClusterHealth } from '../../server/api/health.ts';
 import { authoritiesOf, isNodeUrl, tokenOf, variable } from './connect.ts';
-import { type NodeRequest, sendRequest } from './node-request.ts';
+import { type NodeRequest, sendRequest, authorizationOf } from './node-request.ts';
 
 export const defaultApiServer = 'http://127.0.0.1:7070';
 const timeoutMs = 10_000;
@@ -17,7 +17,7 @@ export interface ApiServerOptions {
 /** Talks to the api-server of a cluster, and asks the nodes that it names about their health. */
 export class ApiServerClient {
   readonly #url: string;
-  readonly #token: string | null;
+  readonly #authorization: Readonly<Record<string, string>>;
   readonly #ca: readonly string[] | null;
 
   /** Throws SETTINGS_INVALID if the address, the token or the authorities are invalid. */
@@ -26,7 +26,7 @@ export class ApiServerClient {
     this.#url = given.includes('://') ? given : `http://${given}`;
     if (!isNodeUrl(this.#url))
       throw new TuttiError('SETTINGS_INVALID', `--api-server: '${given}' is not a URL like ${defaultApiServer}`);
-    this.#token = tokenOf(options);
+    this.#authorization = authorizationOf(tokenOf(options));
     this.#ca = /^https:/i.test(this.#url) ? authoritiesOf(options) : null;
   }
 
@@ -45,8 +45,7 @@ export class ApiServerClient {
 
   /** Returns null if the node does not answer. */
   async health({ apiUrl }: Host): Promise<ClusterHealth | null> {
-    const headers = this.#token === null ? {} : { authorization: `Bearer ${this.#token}` };
-    const request = { method: 'GET', path: '/health/cluster', headers, body: null } as const;
+    const request = { method: 'GET', path: '/health/cluster', headers: this.#authorization, body: null } as const;
     try {
       return (await sendRequest(apiUrl, request, timeoutMs, { ca: this.#ca })) as ClusterHealth;
     } catch (thrown) {
@@ -56,10 +55,7 @@ export class ApiServerClient {
   }
 
   async #request<Answer extends object>(method: NodeRequest['method'], path: string, body?: object): Promise<Answer> {
-    const headers = {
-      ...(body !== undefined && { 'content-type': 'application/json' }),
-      ...(this.#token !== null && { authorization: `Bearer ${this.#token}` }),
-    };
+    const headers = { ...(body !== undefined && { 'content-type': 'application/json' }), ...this.#authorization };
     const request = { method, path, headers, body: body === undefined ? null : JSON.stringify(body) };
     try {
       // `sendRequest` has checked that this is an answer to this path.

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
-import { sendRequest, type NodeRequest } from './node-request.ts';
+import { sendRequest, type NodeRequest, authorizationOf } from './node-request.ts';
 
 /** The pause before trying all nodes again. An election takes a few hundred milliseconds. */
 const retryIntervalMs = 200;
@@ -20,7 +20,7 @@ const leastTimeoutMs = 1_000;
  * run.
  */
 export class ClusterClient {
-  readonly #token: string | null;
+  readonly #authorization: Readonly<Record<string, string>>;
   readonly #patienceMs: number;
   readonly #ca: readonly string[] | null;
   /** In the order to try them: the node that answered most recently comes first, and nodes that hang come last. */
@@ -35,7 +35,7 @@ export class ClusterClient {
     readonly ca?: readonly string[] | null;
   }) {
     this.#nodes = [...new Set(options.nodes)];
-    this.#token = options.token;
+    this.#authorization = authorizationOf(options.token);
     this.#patienceMs = options.patienceMs;
     this.#ca = options.ca ?? null;
   }
@@ -63,7 +63,7 @@ export class ClusterClient {
     timeoutMs: number,
     cancelled: AbortSignal,
   ): Promise<readonly Body[]> {
-    const request = { method: 'GET', path, headers: this.#authorization(), body: null } as const;
+    const request = { method: 'GET', path, headers: this.#authorization, body: null } as const;
     const connection = { ca: this.#ca, cancelled };
     const answers = await Promise.allSettled(
       this.#nodes.map((node) => sendRequest(node, request, timeoutMs, connection)),
@@ -71,8 +71,19 @@ export class ClusterClient {
     return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value as Body] : []));
   }
 
-  #authorization(): Record<string, string> {
-    return this.#token === null ? {} : { authorization: `Bearer ${this.#token}` };
+  /** Yields the result of `everyNode` again and again, with a pause of `intervalMs`, until `signal` is aborted. */
+  async *poll<Body extends object>(
+    path: string,
+    times: Record<'timeoutMs' | 'intervalMs', number>,
+    signal: AbortSignal,
+  ): AsyncGenerator<readonly Body[]> {
+    for (;;) {
+      const bodies = await this.everyNode<Body>(path, times.timeoutMs, signal);
+      if (signal.aborted) return;
+      yield bodies;
+      // The pause rejects only when `signal` is aborted.
+      if (!(await delay(times.intervalMs, true, { signal }).catch(() => false))) return;
+    }
   }
 
   async #request<Body extends object>(
@@ -80,7 +91,7 @@ export class ClusterClient {
     postTimeoutMs = changeTimeoutMs,
     neededMs = 0,
   ): Promise<Body> {
-    const authorized = { ...request, headers: { ...request.headers, ...this.#authorization() } };
+    const authorized = { ...request, headers: { ...request.headers, ...this.#authorization } };
     const givingUpAt = performance.now() + this.#patienceMs;
     const failures = new Map<string, TuttiError>();
     for (;;) {
@@ -126,7 +137,7 @@ export class ClusterClient {
     const tried = await Promise.all(
       [...failures].map(
         async ([node, error]) =>
-          `  ${node}: ${error.message}${await whyNoAnswer(node, error, this.#authorization(), this.#ca)}`,
+          `  ${node}: ${error.message}${await whyNoAnswer(node, error, this.#authorization, this.#ca)}`,
       ),
     );
     const isUnknown = [...failures.values()].some(({ code }) => mayHaveHappened.has(code));

@@ -4,13 +4,13 @@ import { isStoppable, type RunProgress } from '../../load/result/progress.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import type { ClusterClient } from './client.ts';
 import { addClusterOptions, clientOf, type ClusterOptions } from './connect.ts';
 import { addOutOption, checkOutputFiles, printJson, printLine, printReport } from '../output.ts';
 import { describeProgress } from '../terminal/progress-line.ts';
 import { addBaselineOption } from '../results/baseline-option.ts';
 import { type Accepted, notesOn, submit } from './submit.ts';
 import { addPlanOptions } from '../plan/plan-overrides.ts';
+import { currentRun } from './watch.ts';
 
 /** Adds the commands that talk to any node of a cluster over its HTTP API. */
 export function addClusterCommands(program: Command): void {
@@ -64,7 +64,7 @@ async function status(options: ClusterOptions): Promise<void> {
   // Only a leader knows the state of the run.
   const hasLeader = cluster.leader_id !== null;
   if (!hasLeader) process.exitCode = exitCodes.noCluster;
-  const run = hasLeader ? await runOf(client) : null;
+  const run = hasLeader ? await currentRun(client) : null;
   if (options.json) return printJson({ cluster, run }, true);
   printLine(
     `cluster  ${stateOf(cluster)}, leader ${cluster.leader_id ?? 'unknown'}, term ${cluster.term}, as seen by ${cluster.node_id}`,
@@ -81,13 +81,6 @@ async function status(options: ClusterOptions): Promise<void> {
   }
   const none = hasLeader ? 'none yet' : 'unknown until a leader is elected';
   printLine(`run      ${run === null ? none : `${run.runId}: ${describeProgress(run)}`}`);
-}
-
-function runOf(client: ClusterClient): Promise<RunProgress | null> {
-  return client.get<RunProgress>('/run').catch((error: unknown) => {
-    if (error instanceof TuttiError && error.code === 'RUN_NOT_FOUND') return null;
-    throw error;
-  });
 }
 
 interface ReloadAnswer {

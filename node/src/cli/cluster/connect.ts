@@ -34,15 +34,22 @@ export function addConnectionOptions(
   nodeHelp: string,
   patienceSeconds = defaultPatienceSeconds,
 ): Command {
-  return command
-    .option('--node <urls>', nodeHelp)
+  addCredentialOptions(command.option('--node <urls>', nodeHelp));
+  return command.option(
+    '--patience <seconds>',
+    'how long to keep trying until a node responds',
+    String(patienceSeconds),
+  );
+}
+
+/** Adds the options for the API token and the trusted authorities. */
+export const addCredentialOptions = (command: Command): Command =>
+  command
     .option('--token-file <file>', 'file that contains the API token [API_AUTH_TOKEN_FILE, else API_AUTH_TOKEN]')
     .option(
       '--ca <file>',
-      'PEM certificates of the authorities to trust for https:// nodes [TUTTI_CA_FILE, else SSL_CERT_FILE]',
-    )
-    .option('--patience <seconds>', 'how long to keep trying until a node answers', String(patienceSeconds));
-}
+      'PEM certificates of the authorities to trust for https:// [TUTTI_CA_FILE, else SSL_CERT_FILE]',
+    );
 
 /** An empty variable, as in `FOO= command`, counts as not set. */
 export const variable = (name: string): string | null => process.env[name] || null;
@@ -66,12 +73,15 @@ export function clientOf(options: ConnectionOptions): ClusterClient {
     );
   if (bad !== undefined)
     throw new TuttiError('SETTINGS_INVALID', `--node: '${bad}' is not a URL like ${defaultNode} (ports 1 to 65535)`);
-  const { patience = defaultPatienceSeconds } = options;
-  const patienceMs = Number(patience) * 1000;
-  if (!(patienceMs >= 0))
-    throw new TuttiError('SETTINGS_INVALID', `--patience: '${patience}' is not a number of seconds`);
+  const patienceMs = patienceMsOf(options.patience ?? String(defaultPatienceSeconds));
   const ca = nodes.some((node) => /^https:/i.test(node)) ? authoritiesOf(options) : null;
   return new ClusterClient({ nodes, token: tokenOf(options), patienceMs, ca });
+}
+
+/** Converts the value of `--patience`. Throws SETTINGS_INVALID. */
+export function patienceMsOf(seconds: string): number {
+  if (Number(seconds) >= 0) return Number(seconds) * 1000;
+  throw new TuttiError('SETTINGS_INVALID', `--patience: '${seconds}' is not a number of seconds`);
 }
 
 export function isNodeUrl(text: string): boolean {

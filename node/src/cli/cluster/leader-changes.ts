@@ -1,10 +1,8 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterHealth } from '../../server/api/health.ts';
 import type { ClusterClient } from './client.ts';
 
-const pollIntervalMs = 500;
-/** A healthy node answers questions about itself at once. Slower nodes are left out. */
-const answerTimeoutMs = 1_000;
+/** A healthy node reports its own state at once, so slower nodes are left out. */
+const pollTimes = { intervalMs: 500, timeoutMs: 1_000 };
 
 type LeaderView = Pick<ClusterHealth, 'node_id' | 'leader_id' | 'term' | 'problems'>;
 
@@ -15,15 +13,9 @@ export async function announceLeaderChanges(
   signal: AbortSignal,
 ): Promise<void> {
   const changes = new LeaderChanges();
-  const isOver = (): boolean => signal.aborted;
-  while (!isOver()) {
-    const answers = await client.everyNode<ClusterHealth>('/health/cluster', answerTimeoutMs, signal);
-    if (isOver()) return;
-    const sentence = changes.observe(answers, performance.now());
+  for await (const views of client.poll<ClusterHealth>('/health/cluster', pollTimes, signal)) {
+    const sentence = changes.observe(views, performance.now());
     if (sentence !== null) say(sentence);
-    await delay(pollIntervalMs, undefined, { signal }).catch((error: unknown) => {
-      if (!isOver()) throw error;
-    });
   }
 }
 

@@ -3,7 +3,6 @@ import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { type ErrorCode, errorCodes, TuttiError } from '../../lib/errors.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
-import { connectionRemedy } from './connection-remedy.ts';
 
 export interface NodeRequest {
   readonly method: 'GET' | 'POST' | 'PUT';
@@ -30,6 +29,9 @@ const tokenRemedy = 'set API_AUTH_TOKEN to the token of the nodes, or API_AUTH_T
 
 /** Errors of a connection that was already open, so the request may have arrived. */
 const wasSent: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE']);
+
+export const authorizationOf = (token: string | null): Record<string, string> =>
+  token === null ? {} : { authorization: `Bearer ${token}` };
 
 export interface NodeConnection {
   /** PEM certificates of the only authorities to trust for https. Null: those that Node.js trusts. */
@@ -99,6 +101,31 @@ async function exchange(
     const isUnknown = method === 'POST' && (response !== null || wasSent.has(code));
     throw new TuttiError(isUnknown ? 'OUTCOME_UNKNOWN' : 'PEER_UNREACHABLE', problem, { cause: thrown });
   }
+}
+
+const unknownAuthority =
+  'its certificate is from an authority that is not trusted here: name the file with that authority’s certificate with --ca or TUTTI_CA_FILE';
+
+/** What to do about a failed connection to a node, by the code of the error. */
+const remedies: Readonly<Record<string, string>> = {
+  SELF_SIGNED_CERT_IN_CHAIN: unknownAuthority,
+  DEPTH_ZERO_SELF_SIGNED_CERT: unknownAuthority,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: unknownAuthority,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: unknownAuthority,
+  ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate is for another address: use one that is in its subjectAltName',
+  CERT_HAS_EXPIRED: 'renew its certificate (API_TLS_CERT_FILE), and compare the clocks of both machines',
+};
+
+/** OpenSSL's words for an answer that is not TLS. */
+const isNotTls = /wrong version number|packet length too long/i;
+
+/** Returns the remedy to append to the message about this error, or an empty text if none is known. */
+function connectionRemedy({ code = '', message }: NodeJS.ErrnoException, isSecure: boolean): string {
+  if (isNotTls.test(message)) return '; it does not speak HTTPS: write its address with http://';
+  // A server that expects TLS ends a connection that begins with anything else.
+  if (code === 'ECONNRESET' && !isSecure) return '; if it speaks HTTPS, write its address with https://';
+  const remedy = remedies[code];
+  return remedy === undefined ? '' : `; ${remedy}`;
 }
 
 function jsonObject(text: string): object | null {

@@ -4,8 +4,9 @@ import { TuttiError } from '../../lib/errors.ts';
 import { ApiServerClient, type ApiServerOptions, defaultApiServer } from './api-server-client.ts';
 import { printJson, printLine, printNote } from '../output.ts';
 import { reachDesiredState } from './reach-desired-state.ts';
+import { addCredentialOptions, patienceMsOf } from './connect.ts';
 
-export interface ChangeOptions extends ApiServerOptions {
+interface ChangeOptions extends ApiServerOptions {
   readonly wait?: true;
   readonly patience: string;
   readonly json?: true;
@@ -24,29 +25,32 @@ export function addScaleCommand(program: Command): void {
     });
 }
 
+/** Adds `tutti restart`. */
+export function addRestartCommand(program: Command): void {
+  const command = program.command('restart').description('Restart the nodes that `tutti api-server` runs.');
+  addChangeOptions(command.requiredOption('--rolling', 'one after the other, so that the cluster stays available'))
+    .addHelpText('after', '\nExample:\n  tutti restart --rolling --wait\n')
+    .action((options: ChangeOptions) =>
+      change({ runningSince: 'now' }, () => 'the nodes are to restart, one after the other', options),
+    );
+}
+
 /** Adds the options of commands that change the desired state. */
-export function addChangeOptions(command: Command): Command {
-  return command
-    .option('--api-server <url>', `the address of the api-server [API_SERVER_BASE_URL, default: ${defaultApiServer}]`)
-    .option('--token-file <file>', 'file that contains the API token [API_AUTH_TOKEN_FILE, else API_AUTH_TOKEN]')
-    .option(
-      '--ca <file>',
-      'PEM certificates of the authorities to trust for https:// [TUTTI_CA_FILE, else SSL_CERT_FILE]',
-    )
+function addChangeOptions(command: Command): Command {
+  const help = `the address of the api-server [API_SERVER_BASE_URL, default: ${defaultApiServer}]`;
+  return addCredentialOptions(command.option('--api-server <url>', help))
     .option('--wait', 'show what is missing until the cluster is as desired')
     .option('--patience <seconds>', 'with --wait: how long to wait', '600')
     .option('--json', 'print the output as JSON');
 }
 
 /** Changes the desired state, and says so. With --wait it ends once the cluster is as desired. */
-export async function change(
+async function change(
   wanted: DesiredChange | { readonly runningSince: 'now' },
   describe: (state: DesiredState) => string,
   { wait, patience, json, ...options }: ChangeOptions,
 ): Promise<void> {
-  const patienceMs = Number(patience) * 1_000;
-  if (!(patienceMs >= 0))
-    throw new TuttiError('SETTINGS_INVALID', `--patience: '${patience}' is not a number of seconds`);
+  const patienceMs = patienceMsOf(patience);
   const client = new ApiServerClient(options);
   const state = await client.change(wanted);
   if (json !== true) printLine(describe(state));

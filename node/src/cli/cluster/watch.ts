@@ -14,10 +14,8 @@ import { type ProgressLine, progressLine } from '../terminal/progress-line.ts';
 import { hasEnded } from '../terminal/progress-text.ts';
 
 const pollIntervalMs = 500;
-/** The charts gain a column each second. */
-const liveIntervalMs = 1_000;
-/** A node answers from its own replica, so only one that hangs takes longer. */
-const liveTimeoutMs = 2_000;
+/** The charts gain a column each second. A node reads its own replica, so it times out only if it hangs. */
+const livePollTimes = { intervalMs: 1_000, timeoutMs: 2_000 };
 
 export function addWatchCommand(program: Command): void {
   const command = program.command('watch').description('Follow the current run of a cluster, then print its result.');
@@ -166,14 +164,10 @@ async function pollLiveRun(
   onLive: (live: LiveRun) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  while (!signal.aborted) {
-    const views = await client.everyNode<LiveView>('/live', liveTimeoutMs, signal);
+  for await (const views of client.poll<LiveView>('/live', livePollTimes, signal)) {
     const [newest] = views
       .flatMap(({ run }) => (run?.progress.runId === runId ? [run] : []))
       .sort((one, other) => other.progress.requests - one.progress.requests);
     if (newest !== undefined) onLive(newest);
-    await delay(liveIntervalMs, undefined, { signal }).catch((error: unknown) => {
-      if (!signal.aborted) throw error;
-    });
   }
 }

@@ -1,11 +1,11 @@
 import { accessSync, constants, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
-import type { ImportOptions } from '../../import/plan/draft-plan.ts';
-import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
+import { type ImportOptions, refuse } from '../../import/reader.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
+import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { readBinaryFile, readBytes } from '../../lib/text/read-text.ts';
 import { baseUrlProblem } from '../../load/plan/values/addresses.ts';
 import { printNote } from '../output.ts';
@@ -59,28 +59,18 @@ async function importFile(
   // A replay changes the site, so its plan must not be lost to a mistyped folder.
   if (replay && out !== '-') writing(out, () => accessSync(dirname(out), constants.W_OK));
   const read = (path: string): Promise<string> => readInput(path, importLimits.fileBytes);
-  const given =
-    environment === undefined
-      ? {}
-      : { environment: await naming(environment, read(environment).then(parseEnvironment)) };
-  const importer = await naming(
-    file,
-    read(file).then((text) => openImport(text, { ...options, ...given })),
-  );
-  const first = await naming(
-    file,
-    Promise.resolve().then(() => importer()),
-  );
+  const given = environment !== undefined && {
+    environment: await naming(environment, async () => parseEnvironment(await read(environment))),
+  };
+  const importer = await naming(file, async () => openImport(await read(file), { ...options, ...given }));
+  const first = await naming(file, importer);
   const replayed =
     replay &&
     (await (await import('./replay.ts')).replayImport(importer, first, { yes: yes === true, canAsk: file !== '-' }));
   const imported = replayed?.imported ?? first;
   writing(out, () => (out === '-' ? process.stdout.write(imported.plan) : writeFileSync(out, imported.plan)));
-  for (const line of [
-    ...summaryOf(imported, out === '-' ? 'PLAN' : out, replayed?.works),
-    ...(replayed?.verdict ?? []),
-  ])
-    printNote(line);
+  const summary = summaryOf(imported, out === '-' ? 'PLAN' : out, replayed?.works);
+  for (const line of [...summary, ...(replayed?.verdict ?? [])]) printNote(line);
   if (replayed?.works === false) process.exitCode = exitCodes.unexpected;
 }
 
@@ -93,14 +83,11 @@ function writing(out: string, write: () => unknown): void {
 }
 
 async function readInput(path: string, maxBytes: number): Promise<string> {
-  const tooLarge = new TuttiError(
-    'PLAN_INVALID',
-    `it has more than ${maxBytes / 1024 ** 2} MiB; record less, or export it without content`,
-  );
+  const tooLarge = refuse(`it has more than ${maxBytes / 1024 ** 2} MiB; record less, or export it without content`);
   if (path !== '-' && (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > maxBytes) throw tooLarge;
   const reading = path === '-' ? readBytes(process.stdin, maxBytes, null) : readBinaryFile(path, maxBytes);
   const bytes = await reading.catch((error: unknown) => {
-    throw new TuttiError('PLAN_INVALID', (error as Error).message);
+    throw refuse((error as Error).message);
   });
   if (bytes.length > maxBytes) throw tooLarge;
   try {
@@ -108,7 +95,7 @@ async function readInput(path: string, maxBytes: number): Promise<string> {
   } catch (error) {
     // Some recorders copy binary bodies into the file as they are, which spoils only those entries.
     if (/^\s*\{\s*"log"/.test(bytes.toString('utf8', 0, 100))) return bytes.toString();
-    throw new TuttiError('PLAN_INVALID', (error as Error).message);
+    throw refuse((error as Error).message);
   }
 }
 
@@ -117,14 +104,16 @@ async function parseEnvironment(text: string): Promise<unknown> {
   try {
     return parseJsonAsMeant(text.replace(/^\ufeff/, ''));
   } catch {
-    throw new TuttiError('PLAN_INVALID', 'it is not valid JSON; export the environment from Postman again');
+    throw refuse('it is not valid JSON; export the environment from Postman again');
   }
 }
 
 /** Adds the name of the file to a problem with it. */
-function naming<Result>(file: string, result: Promise<Result>): Promise<Result> {
-  return result.catch((error: unknown) => {
+async function naming<Result>(file: string, read: () => Result | Promise<Result>): Promise<Result> {
+  try {
+    return await read();
+  } catch (error) {
     if (!(error instanceof TuttiError) || error.code !== 'PLAN_INVALID') throw error;
-    throw new TuttiError(error.code, `${file === '-' ? 'standard input' : visibleText(file)}: ${error.message}`);
-  });
+    throw refuse(`${file === '-' ? 'standard input' : visibleText(file)}: ${error.message}`);
+  }
 }

@@ -1,15 +1,16 @@
 import { createInterface } from 'node:readline';
-import { type DraftStep, isMessage, stepsOf } from '../../import/plan/draft-plan.ts';
+import { shortList } from '../../import/collections.ts';
+import { changesSomething } from '../../import/http/request.ts';
 import type { Imported, Importer } from '../../import/import-plan.ts';
+import { type DraftStep, stepsOf } from '../../import/plan/draft-plan.ts';
 import { createPlay, locatedPlan } from '../../import/replay/play.ts';
 import { maxPlays, type PlayResult, replay } from '../../import/replay/replay.ts';
-import { changesSomething } from '../../import/http/request.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
 import { scanTemplate } from '../../load/plan/template/template.ts';
 import { clip } from '../../load/plan/values/units.ts';
-import { SecretMask } from '../../load/secrets/secret-mask.ts';
 import { readSecretValues } from '../../load/run/read-secrets.ts';
+import { SecretMask } from '../../load/secrets/secret-mask.ts';
 import { readSettings } from '../../settings/read.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { printNote } from '../output.ts';
@@ -56,20 +57,12 @@ export async function replayImport(
   });
   printNote('');
   if (result.differing === null) {
-    const caveat = imported.omissions.hasInexactMessages
-      ? ['Some messages of WebSockets are missing or fixed (see above), so check that the site does their work.']
-      : [];
-    return { imported, works: true, verdict: ['', `${count(result)}.`, ...caveat] };
+    return { imported, works: true, verdict: ['', `${count(result)}.`, ...imported.omissions.replayCaveats] };
   }
   const { step, difference } = result.differing;
   const details = difference.details.map((detail) => `  ${shown(detail)}`);
-  const verdict = [
-    '',
-    `${count(result)}. The first that does not is "${step.name}":`,
-    ...details,
-    `Likely cause: ${difference.cause}.`,
-  ];
-  return { imported, works: false, verdict };
+  const headline = `${count(result)}. The first that does not is "${step.name}":`;
+  return { imported, works: false, verdict: ['', headline, ...details, `Likely cause: ${difference.cause}.`] };
 }
 
 /** A recording has its secrets. The examples of a description are none, and other files may have stale ones. */
@@ -80,11 +73,8 @@ async function machineValues(imported: Imported, settings: Settings): Promise<Se
   try {
     return await readSecretValues(names, { settings, environment: process.env, machine: () => 'nothing was sent' });
   } catch (error) {
-    for (const line of section(
-      'The replay reads passwords and tokens from files. Create them, and set PLAN_SECRETS_DIR=secrets:',
-      secretCommands(imported),
-    ).slice(1))
-      printNote(line);
+    const title = 'The replay reads passwords and tokens from files. Create them, and set PLAN_SECRETS_DIR=secrets:';
+    for (const line of section(title, secretCommands(imported)).slice(1)) printNote(line);
     throw error;
   }
 }
@@ -111,29 +101,20 @@ function announcement(
 ): readonly string[] {
   const steps = stepsOf(scenarios);
   const hasSecret = (value: unknown): boolean => /\bsecret\.\w/.test(JSON.stringify(value ?? null));
-  let socket = '';
-  const withSecrets = steps.flatMap((step) => {
-    if (step.kind === 'websocket') socket = step.request.base;
-    const own = originOf(isMessage(step) ? socket : step.request.base);
-    return [
-      ...(hasSecret(step.request) ? [own] : []),
-      ...(hasSecret(step.auth) ? [originOf(step.auth!.tokenUrl ?? step.request.base)] : []),
-    ];
-  });
+  const withSecrets = steps.flatMap(({ request, auth, message }) => [
+    ...(hasSecret(request) ? [originOf((message?.connection.request ?? request).base)] : []),
+    ...(hasSecret(auth) ? [originOf(auth!.tokenUrl ?? request.base)] : []),
+  ]);
   const describe = ({ name, source, request }: DraftStep): string =>
     name.startsWith(request.method) || source === '' ? name : `${source} (${name})`;
-  const changes = [...new Set(steps.filter(({ request }) => changesSomething(request)).map(describe))];
-  const more = changes.length > maxChanges ? [`and ${changes.length - maxChanges} more`] : [];
+  const changes = steps.filter(({ request }) => changesSomething(request)).map(describe);
+  const hosts = origins.map((origin) =>
+    withSecrets.includes(origin) ? `${origin}, with a password or a token` : origin,
+  );
   return [
     `A replay plays the plan up to ${maxPlays} times. Each time it logs in, creates and changes what the plan does.`,
-    ...section(
-      'It sends requests to:',
-      origins.map((origin) => `  ${origin}${withSecrets.includes(origin) ? ', with a password or a token' : ''}`),
-    ),
-    ...section(
-      'These requests change something:',
-      [...changes.slice(0, maxChanges), ...more].map((change) => `  ${change}`),
-    ),
+    ...section('It sends requests to:', hosts),
+    ...section('These requests change something:', shortList(changes, maxChanges)),
     '',
   ];
 }

@@ -1,3 +1,4 @@
+import { shortList } from '../../import/collections.ts';
 import type { Imported } from '../../import/import-plan.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 
@@ -5,12 +6,11 @@ import { formatCounted } from '../../lib/text/format-number.ts';
 const maxFixed = 40;
 
 export const section = (title: string, lines: readonly string[]): readonly string[] =>
-  lines.length === 0 ? [] : ['', title, ...lines];
+  lines.length === 0 ? [] : ['', title, ...lines.map((line) => `  ${line}`)];
 
 /** Returns the lines that say what an import did, and what to do next. `works` is what a replay has found. */
 export function summaryOf(imported: Imported, plan: string, works?: boolean): readonly string[] {
   const { omissions, otherBases } = imported;
-  const fixed = [...omissions.fixed];
   const next =
     works === true
       ? 'Read the comments in the plan, then run it:'
@@ -19,19 +19,11 @@ export function summaryOf(imported: Imported, plan: string, works?: boolean): re
     headline(imported),
     ...section('Left out:', omissions.describeLeftOut()),
     ...section('Not translated:', omissions.describeUntranslated()),
-    ...section(
-      'These look like ids, but are the same in every iteration:',
-      [...fixed.slice(0, maxFixed), ...(fixed.length > maxFixed ? [`and ${fixed.length - maxFixed} more`] : [])].map(
-        (value) => `  ${value}`,
-      ),
-    ),
-    ...section(
-      "Besides its base URL, these get the plan's load too:",
-      otherBases.map((base) => `  ${base}`),
-    ),
+    ...section('These look like ids, but are the same in every iteration:', shortList(omissions.fixed, maxFixed)),
+    ...section("Besides its base URL, these get the plan's load too:", otherBases),
     ...section('The plan reads passwords and tokens from files. Create them:', secretCommands(imported)),
     ...section('The plan reads these from the environment:', environmentHints(imported)),
-    ...section(next, [`  ${settingsOf(imported)}tutti ${works === true ? 'run' : 'try'} ${plan}`]),
+    ...section(next, [`${settingsOf(imported)}tutti ${works === true ? 'run' : 'try'} ${plan}`]),
     ...(works === undefined && imported.format === 'HAR'
       ? ['', 'With --replay, the command checks the plan against the site, and corrects wrong guesses.']
       : []),
@@ -51,7 +43,7 @@ const namesOf = ({ needs }: Imported, prefix: 'secret.' | 'env.'): readonly stri
 const environmentHints = (imported: Imported): readonly string[] =>
   namesOf(imported, 'env.').flatMap((name) => {
     const hint = imported.hints.get(`env.${name}`);
-    return hint === undefined ? [] : [`  ${name}: ${hint}`];
+    return hint === undefined ? [] : [`${name}: ${hint}`];
   });
 
 /** Returns the commands that create the files of the plan's secrets. */
@@ -59,9 +51,9 @@ export function secretCommands(imported: Imported): readonly string[] {
   const commands = namesOf(imported, 'secret.').map((name) => {
     // These lines get pasted into a shell, so a hint loses its special characters.
     const hint = imported.hints.get(`secret.${name}`)?.replace(/[^\p{L}\d /:._,-]/gu, '');
-    return `  printf %s '${hint ?? '...'}' > secrets/${name}`;
+    return `printf %s '${hint ?? '...'}' > secrets/${name}`;
   });
-  return commands.length === 0 ? [] : ['  mkdir -p secrets', ...commands];
+  return commands.length === 0 ? [] : ['mkdir -p secrets', ...commands];
 }
 
 function settingsOf(imported: Imported): string {

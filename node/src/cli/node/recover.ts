@@ -122,15 +122,13 @@ function describe({ committedIndex, last, membership, nodeId, writtenAt }: Survi
 /** Says what the new cluster may lack, and what to check before. */
 function warnings({ last, membership, nodeId }: Survivor): readonly string[] {
   const others = names(membership.voters.flatMap(({ id }) => (id === nodeId ? [] : [id])));
+  const notVoter =
+    '- It had no vote, so it may be further behind than any voter. If the disk of a voter is left, recover that.';
   return [
     '',
     `With --yes, "${nodeId}" becomes the only voter of a new cluster:`,
     `- It keeps all its entries. What the others acknowledged after index ${last.index} is lost.`,
-    ...(isVoter(membership, nodeId)
-      ? []
-      : [
-          '- It had no vote, so it may be further behind than any voter. If the disk of a voter is left, recover that.',
-        ]),
+    ...(isVoter(membership, nodeId) ? [] : [notVoter]),
     `- It gives up the disks of ${others}. Nodes with these names can only come back with empty data directories.`,
     `- If any of these disks is left, run \`tutti recover --inspect\` there too. Recover the node with the highest term; if the terms are equal, the one with the highest index.`,
     `- If a majority of the voters can still be started, start them instead. Their cluster would go on beside the new one.`,

@@ -13,7 +13,7 @@ interface Change {
   readonly option: string;
   readonly section: 'config' | 'load' | 'metadata' | 'variables';
   readonly key: string;
-  readonly value?: string | number | object;
+  readonly value?: string | number | object | undefined;
   /** The value is YAML already. */
   readonly isBare?: boolean;
 }
@@ -71,12 +71,7 @@ export function withValue(
   const edit =
     path.length === 1
       ? editIn(text, rootOf(text), path[0], value === undefined ? null : JSON.stringify(value))
-      : editFor(text, {
-          option: path.join('.'),
-          section: path[0],
-          key: path[1],
-          ...(value !== undefined && { value }),
-        });
+      : editFor(text, { option: path.join('.'), section: path[0], key: path[1], value });
   return edit === null ? text : edited(text, edit);
 }
 
@@ -111,7 +106,7 @@ const loadKeys = new Set(loadSchema.options.flatMap(({ shape }) => Object.keys(s
 function changesOf(root: unknown, { rate, users, duration, baseUrl, var: variables = [] }: PlanOverrides): Change[] {
   const changes: Change[] = [];
   const change = (option: string, section: Change['section'], key: string, value?: Change['value']): void =>
-    void changes.push({ option, section, key, ...(value !== undefined && { value }) });
+    void changes.push({ option, section, key, value });
   if (baseUrl !== undefined) change('--base-url', 'config', 'baseUrl', baseUrl);
   if (duration !== undefined) change('--duration', 'config', 'duration', duration);
   if (rate !== undefined || users !== undefined) {

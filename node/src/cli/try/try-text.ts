@@ -135,13 +135,11 @@ function describePhases({ phases: times = {} }: TriedStep): readonly string[] {
 function describeRequest({ method, url, headers, body, streamedBytes }: SentRequest, mask: SecretMask): string[] {
   const text = isUtf8(body) ? body.toString('utf8') : null;
   return [
-    `> ${method} ${mask.sent(url)}`,
-    ...headers.map((line) => `> ${mask.header(line)}`),
-    ...(streamedBytes === undefined ? [] : ['>', `> (${formatBytes(streamedBytes)}, read from disk as they are sent)`]),
-    ...(body.length === 0
-      ? []
-      : ['>', ...describeBody(text, body.length, (each) => mask.sent(each)).map((line) => `> ${line}`)]),
-  ];
+    `${method} ${mask.sent(url)}`,
+    ...headers.map((line) => mask.header(line)),
+    ...(streamedBytes === undefined ? [] : ['', `(${formatBytes(streamedBytes)}, read from disk as they are sent)`]),
+    ...(body.length === 0 ? [] : ['', ...describeBody(text, body.length, (each) => mask.sent(each))]),
+  ].map((line) => `> ${line}`);
 }
 
 function describeResponse(
@@ -150,13 +148,11 @@ function describeResponse(
 ): string[] {
   const text = body.includes('\ufffd') || body.includes('\0') ? null : body;
   return [
-    `< ${status} in ${formatMs(ms)}${httpVersion === 2 ? ', over HTTP/2' : ''}`,
-    ...headers.map((line) => `< ${mask.header(line)}`),
-    ...(bodyProblem === null ? [] : [`< (${mask.text(bodyProblem)})`]),
-    ...(body === ''
-      ? []
-      : ['<', ...describeBody(text, Buffer.byteLength(body), (each) => mask.text(each)).map((line) => `< ${line}`)]),
-  ];
+    `${status} in ${formatMs(ms)}${httpVersion === 2 ? ', over HTTP/2' : ''}`,
+    ...headers.map((line) => mask.header(line)),
+    ...(bodyProblem === null ? [] : [`(${mask.text(bodyProblem)})`]),
+    ...(body === '' ? [] : ['', ...describeBody(text, Buffer.byteLength(body), (each) => mask.text(each))]),
+  ].map((line) => `< ${line}`);
 }
 
 function describeBody(text: string | null, bytes: number, mask: (text: string) => string): readonly string[] {

@@ -1,7 +1,4 @@
-import { TuttiError } from '../../lib/errors.ts';
-import { parseBodyWithVariables } from '../http/parse-body.ts';
-import { createStep, type DraftStep, type Reader, type ReaderParts } from '../plan/draft-plan.ts';
-import type { Omissions } from '../omissions.ts';
+import { parseBodyWithVariables, parseUrl } from '../http/parse-body.ts';
 import {
   type Body,
   type Field,
@@ -9,12 +6,15 @@ import {
   mapValues,
   nameOf,
   outline,
-  parseUrl,
   type Request,
   standInContent,
 } from '../http/request.ts';
+import type { Omissions } from '../omissions.ts';
+import { createStep, type DraftStep } from '../plan/draft-plan.ts';
+import { type Reader, type ReaderParts, refuse } from '../reader.ts';
+import { jsonPathOf } from '../text/json.ts';
+import { expressionOf, placeholder } from '../text/templates.ts';
 import { basicHeader, type Secrets } from '../values/secrets.ts';
-import { expressionOf, jsonPathOf, placeholder } from '../text/templates.ts';
 import { has, lastValue, matching, type Option, optionsOf } from './options.ts';
 import { ShellVariables } from './shell-variables.ts';
 import { type Command, commandsIn } from './shell-words.ts';
@@ -68,7 +68,7 @@ function commandsOf(text: string, variables: ShellVariables): readonly Command[]
   try {
     return commandsIn(text, variables);
   } catch (error) {
-    throw new TuttiError('PLAN_INVALID', (error as Error).message);
+    throw refuse((error as Error).message);
   }
 }
 

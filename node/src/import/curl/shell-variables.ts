@@ -1,6 +1,7 @@
-import type { ReaderParts } from '../plan/draft-plan.ts';
+import type { ReaderParts } from '../reader.ts';
+import { Names } from '../text/names.ts';
+import { placeholder, substitute } from '../text/templates.ts';
 import { isCredentialName, isSecret } from '../values/secrets.ts';
-import { Names, placeholder, substitute } from '../text/templates.ts';
 
 /** Variables that are assigned to each other can double their length with each line. */
 const maxValueLength = 1024 * 1024;

@@ -1,9 +1,10 @@
-import type { DraftStep } from '../plan/draft-plan.ts';
-import { looksLikeId } from '../values/id-names.ts';
-import { cookieStem, type Outcome, outcomeOf, ownTitleOf, sessionCookieOf } from '../http/response-summary.ts';
 import { changesSomething, graphqlOperations, type Request } from '../http/request.ts';
+import { cookieStem, type Outcome, outcomeOf, ownTitleOf, sessionCookieOf } from '../http/response-summary.ts';
 import { locationOf, type Response } from '../http/response.ts';
-import { escapeRegex, jsonPathOf, literal, percentDecoded } from '../text/templates.ts';
+import type { DraftStep } from '../plan/draft-plan.ts';
+import { jsonPathOf } from '../text/json.ts';
+import { escapeRegex, literal, percentDecoded } from '../text/templates.ts';
+import { looksLikeId } from '../values/id-names.ts';
 
 /** What the assertions of a step are made from. */
 export interface Evidence {

@@ -1,19 +1,20 @@
 import { getPublicSuffix } from 'tough-cookie';
-import { mostFrequent, type ReaderParts, type RecordedResponse } from '../plan/draft-plan.ts';
+import { mostFrequent } from '../collections.ts';
+import { parseBody, parseUrl } from '../http/parse-body.ts';
+import { type Body, type Field, headerOf, outline, type Request, standInContent, valuesOf } from '../http/request.ts';
 import type { Omissions } from '../omissions.ts';
-import {
-  type Body,
-  type Field,
-  headerOf,
-  outline,
-  parseBody,
-  parseUrl,
-  type Request,
-  standInContent,
-  valuesOf,
-} from '../http/request.ts';
+import type { RecordedResponse } from '../plan/draft-plan.ts';
+import type { ReaderParts } from '../reader.ts';
+import { listOf, recordOf, textOf } from '../text/json.ts';
+import { looksRandom } from '../text/names.ts';
 import { isPasswordName, isSecret } from '../values/secrets.ts';
-import { listOf, looksRandom, recordOf, textOf } from '../text/templates.ts';
+import {
+  isReplacedBySocket,
+  type Message,
+  opensSocket,
+  readMessages,
+  withoutHandshake,
+} from '../websocket/read-socket.ts';
 
 /** A recorded request with its response, or a message of a WebSocket. */
 export interface Entry {
@@ -33,15 +34,6 @@ export interface Entry {
   readonly messages: readonly Message[];
 }
 
-export interface Message {
-  readonly isSent: boolean;
-  /** In base64 if the message is binary. */
-  readonly data: string;
-  readonly isBinary: boolean;
-  /** NaN if the recorder does not say. */
-  readonly atMs: number;
-}
-
 const staticPath = /\.(?:css|m?js|map|png|jpe?g|gif|svg|ico|webp|avif|bmp|woff2?|[ot]tf|eot|mp[34]|webm)$/i;
 const staticType = /^(?:image|font|audio|video)\/|^text\/css|(?:java|ecma)script|font-/i;
 
@@ -59,7 +51,7 @@ export function chooseEntries(all: readonly Entry[], { options, omissions }: Rea
   const hosts = (options.host ?? []).map((host) => host.toLowerCase());
   const isElsewhere = (url: URL): boolean =>
     siteOf(url) !== site && !hosts.some((host) => `.${url.hostname}`.endsWith(`.${host}`) || url.host === host);
-  const sockets = all.filter(({ response }) => response.status === 101);
+  const sockets = all.filter(({ response }) => opensSocket(response.status));
   const reasonAgainst = (entry: Entry): string | null => {
     const { request, response } = entry;
     const { url, status } = response;
@@ -94,15 +86,6 @@ const sendsPassword = ({ request }: Entry): boolean =>
   valuesOf(request).some(([value, { name }]) => value !== '' && isPasswordName(name));
 
 export const isStream = ({ response }: Entry): boolean => response.mimeType.startsWith('text/event-stream');
-
-/** A session that moves to a WebSocket ends its last poll, and refuses any later one. */
-function isReplacedBySocket({ request, response, endedMs }: Entry, sockets: readonly Entry[]): boolean {
-  const isOfSession = (socket: Entry): boolean =>
-    socket.request.path === request.path &&
-    socket.request.query.some(({ value }) => looksRandom(value) && request.query.some((own) => own.value === value));
-  const isPoll = request.method === 'GET' && response.status !== 101;
-  return isPoll && sockets.some((socket) => endedMs > socket.startedMs && isOfSession(socket));
-}
 
 /** Returns the entries whose responses contain a token that one of `users` first sent afterwards. */
 function givingTokens(entries: readonly Entry[], users: readonly Entry[]): readonly Entry[] {
@@ -149,9 +132,7 @@ function readEntry(raw: unknown, number: number): Entry {
   const status = Number(response.status);
   const startedMs = Date.parse(textOf(entry.startedDateTime));
   const url = new URL(textOf(request.url).replace(/^ws/i, 'http'));
-  const subprotocols = headerOf(headers, 'sec-websocket-protocol')?.match(/[^,\s]+/g) ?? [];
-  const body: Body | null =
-    status === 101 ? { kind: 'socket', subprotocols } : bodyOf(recordOf(request.postData), headers);
+  const body = opensSocket(status) ? null : bodyOf(recordOf(request.postData), headers);
   const [text, mimeType] = [textOf(content.text), textOf(content.mimeType)];
   const responseHeaders = fieldsOf(response.headers);
   if (headerOf(responseHeaders, 'location') === undefined)
@@ -163,7 +144,7 @@ function readEntry(raw: unknown, number: number): Entry {
     headerOf(headers, 'x-requested-with') === undefined;
   return {
     source: `${method} ${url.host}${outline(url.pathname)}`,
-    request: { method, ...target, headers: headers.filter(({ name }) => !/^sec-websocket-/i.test(name)), body },
+    request: withoutHandshake({ method, ...target, headers, body }, status),
     response: {
       number,
       url,
@@ -178,16 +159,8 @@ function readEntry(raw: unknown, number: number): Entry {
     startedMs,
     answeredMs: Math.max(startedMs, endedMs - Math.max(0, Number(recordOf(entry.timings).receive) || 0)),
     endedMs,
-    messages: listOf(entry._webSocketMessages).map(recordOf).flatMap(messageOf),
+    messages: readMessages(entry),
   };
-}
-
-function messageOf({ type, opcode, data, time }: Readonly<Record<string, unknown>>): Message[] {
-  // Chrome writes seconds, and Playwright milliseconds.
-  const atMs = Number(time) < 1e11 ? Number(time) * 1000 : Number(time);
-  return opcode === 1 || opcode === 2
-    ? [{ isSent: type === 'send', data: textOf(data), isBinary: opcode === 2, atMs }]
-    : [];
 }
 
 const fieldsOf = (list: unknown): Field[] =>

@@ -1,17 +1,20 @@
 import { planLimits } from '../../load/plan/limits.ts';
-import { createStep, type DraftStep, mostFrequent, type Reader } from '../plan/draft-plan.ts';
-import { tooLarge } from '../omissions.ts';
+import { mostFrequent } from '../collections.ts';
 import { changesSomething, type Request } from '../http/request.ts';
-import { namesOf } from './step-names.ts';
-import { recordOf } from '../text/templates.ts';
-import { noteCookies, withoutFixedCookies, withScriptCookies } from './cookies.ts';
-import { chooseEntries, type Entry, readEntries } from './entries.ts';
-import { ItemBuilder } from './item-builder.ts';
+import { tooLarge } from '../omissions.ts';
+import { createStep, type DraftStep } from '../plan/draft-plan.ts';
+import type { Reader } from '../reader.ts';
+import { recordOf } from '../text/json.ts';
 import { messagesOf } from '../websocket/message-steps.ts';
-import { chainsOf, type Hop } from './redirects.ts';
-import { arrange } from './timeline.ts';
+import { withSocketStep } from '../websocket/socket-step.ts';
+import { noteCookies, withoutFixedCookies, withScriptCookies } from './cookies.ts';
 import { Correlator, type Findings } from './correlation/correlator.ts';
 import { startsSignOn } from './correlation/generated-values.ts';
+import { chooseEntries, type Entry, readEntries } from './entries.ts';
+import { ItemBuilder } from './item-builder.ts';
+import { chainsOf, type Hop } from './redirects.ts';
+import { namesOf } from './step-names.ts';
+import { arrange } from './timeline.ts';
 
 /** Enough to fill a plan, although redirects become no steps. */
 const maxEntries = 2 * planLimits.stepsInAll;
@@ -25,26 +28,19 @@ export const readHar: Reader = (content, parts) => {
   const entries = chosen.slice(0, maxEntries);
   const requests = withScriptCookies(entries).map(withPlainReferer);
   const names = namesOf(requests);
-  const hops = entries.map((entry, at): Hop => {
-    const step = createStep(names[at]!, entry.source, requests[at]!);
-    return { entry, step: entry.response.status === 101 ? { ...step, kind: 'websocket' } : step };
-  });
+  const hops = entries.map((entry, at) =>
+    withSocketStep({ entry, step: createStep(names[at]!, entry.source, requests[at]!) }, entries, omissions),
+  );
   const causesMs = entries.filter(({ request }) => changesSomething(request)).map(({ startedMs }) => startedMs);
   const messages = new Map(hops.map((hop) => [hop, messagesOf(hop, causesMs, omissions)]));
-  const chains = inOrder(
-    chainsOf(hops).flatMap((chain) => [chain, ...messages.get(chain.at(-1)!)!.map((hop) => [hop])]),
-    ([hop]) => hop!,
-  );
-
-  const everyHop = inOrder(
-    hops.flatMap((hop) => [hop, ...messages.get(hop)!]),
-    (hop) => hop,
-  );
-  const correlator = new Correlator(
-    everyHop.map(({ step }) => step.request),
-    (value, entry) => wasGiven(all, value, entry),
-    parts,
-  );
+  const withMessages = (chain: readonly Hop[]): (readonly Hop[])[] => [
+    chain,
+    ...messages.get(chain.at(-1)!)!.map((hop) => [hop]),
+  ];
+  const chains = inOrder(chainsOf(hops).flatMap(withMessages));
+  const everyHop = inOrder(hops.flatMap((hop) => withMessages([hop]))).flat();
+  const sent = everyHop.map(({ step }) => step.request);
+  const correlator = new Correlator(sent, (value, entry) => wasGiven(all, value, entry), parts);
   const firsts = new Set(chains.map(([first]) => first));
   const findings = new Map<DraftStep, Findings>();
   const keptCookies = new Set<string>();
@@ -57,7 +53,7 @@ export const readHar: Reader = (content, parts) => {
   noteCookies(entries, keptCookies, omissions);
 
   const base = baseOf(entries);
-  const builder = new ItemBuilder(correlator, findings, base, entries, parts);
+  const builder = new ItemBuilder({ ...parts, entries, base, correlator, findings });
   const items = chains.flatMap((chain) => builder.itemOf(chain) ?? []);
   const busy = all
     .filter(({ messages: own, response }) => own.length === 0 && response.status > 0)
@@ -79,11 +75,10 @@ function baseOf(entries: readonly Entry[]): string | undefined {
   return mostFrequent(bases.filter((base) => base === bases[0] || !providers.includes(base)));
 }
 
-function inOrder<Value>(values: readonly Value[], hopOf: (value: Value) => Hop): readonly Value[] {
-  const timeOf = (value: Value): number => hopOf(value).entry.startedMs;
-  return values.every((value) => Number.isFinite(timeOf(value)))
-    ? values.toSorted((a, b) => timeOf(a) - timeOf(b))
-    : values;
+/** Sorts chains by their start, unless the recorder has left out some times. */
+function inOrder(chains: readonly (readonly Hop[])[]): readonly (readonly Hop[])[] {
+  const timeOf = ([first]: readonly Hop[]): number => first!.entry.startedMs;
+  return chains.map(timeOf).every(Number.isFinite) ? chains.toSorted((a, b) => timeOf(a) - timeOf(b)) : chains;
 }
 
 /** A Referer matters where forms are checked, and its query may be a token. */

@@ -1,14 +1,19 @@
-import type { DraftStep } from '../plan/draft-plan.ts';
 import { changesSomething, type Request } from '../http/request.ts';
 import { locationOf } from '../http/response.ts';
+import type { DraftStep } from '../plan/draft-plan.ts';
 import { literal, placeholder } from '../text/templates.ts';
-import type { Entry } from './entries.ts';
 import type { Variables } from './correlation/variables.ts';
+import type { Entry } from './entries.ts';
+import type { Connection } from './timeline.ts';
 
 /** An entry of the recording with the step that is made of it. */
 export interface Hop {
   readonly entry: Entry;
   readonly step: DraftStep;
+  /** Present if the request opens a connection for messages. */
+  readonly connection?: Connection;
+  /** Whether the plan leaves the step out unless a later step needs a value from it. */
+  readonly isOptional?: boolean;
 }
 
 /** Returns each request that the person or a page made, followed by those that its redirects led to. */

@@ -1,6 +1,6 @@
 import { graphqlOperations, nameOf, outline, type Request, valuesOf } from '../http/request.ts';
+import { looksRandom } from '../text/names.ts';
 import { isCredentialName } from '../values/secrets.ts';
-import { looksRandom } from '../text/templates.ts';
 
 /** The fields by which one script serves many routes. */
 const routeField =
@@ -27,11 +27,8 @@ function routeOf(request: Request): string {
   if (operations.length > 0) return operations.join(', ');
   const routes = valuesOf({ ...request, path: '', headers: [] }).flatMap(([value, { name, parents = [] }]) => {
     if (!routeField.test(name) || parents.length > 1) return [];
-    return /^[\w-]*\/[\w/.-]*$/.test(value)
-      ? [outline(value)]
-      : isWord(value) && !/^(?:q|path)$/.test(name)
-        ? [value]
-        : [];
+    if (/^[\w-]*\/[\w/.-]*$/.test(value)) return [outline(value)];
+    return isWord(value) && !/^(?:q|path)$/.test(name) ? [value] : [];
   });
   return routes[0] ?? '';
 }

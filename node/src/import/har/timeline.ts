@@ -1,13 +1,6 @@
 import { planLimits } from '../../load/plan/limits.ts';
-import {
-  type DraftGroup,
-  type DraftNode,
-  type DraftStep,
-  isMessage,
-  stepsOf,
-  type ThinkTime,
-} from '../plan/draft-plan.ts';
 import type { Omissions } from '../omissions.ts';
+import { type DraftNode, type DraftStep, isMessage, stepsOf, type ThinkTime } from '../plan/draft-plan.ts';
 
 /** A request with its redirects, or a message, and when it happened. Times are NaN if the recorder does not say. */
 export interface Item {
@@ -19,14 +12,22 @@ export interface Item {
   readonly page: string | null;
   readonly startedMs: number;
   readonly endedMs: number;
-  /** A WebSocket or a stream stays open until then, while the person goes on. */
+  /** A connection, a stream or a long poll stays open until then, while the user goes on. */
   readonly closedMs?: number;
-  /** For a message, the step that opens its WebSocket. */
-  readonly socket?: DraftStep;
+  readonly connection?: Connection;
+}
+
+/** A connection that stays open for messages. Its protocol supplies these values. */
+export interface Connection {
+  readonly closedMs: number;
+  /** Returns the inner steps of a connection that holds only its own messages. `keepsPace` keeps the pauses between them. */
+  readonly stepsApart: (opening: Item, messages: readonly Item[], keepsPace: boolean) => readonly DraftNode[];
+  /** Tells the user that the plan closes the connection before the steps that overlapped it. */
+  readonly noteEarlyClose: () => void;
 }
 
 /** Shorter gaps are the work of the browser, and longer ones are breaks of the person who recorded. */
-const [minPauseMs, maxPauseMs] = [500, 30_000];
+export const [minPauseMs, maxPauseMs] = [500, 30_000];
 /** No person clicks again so soon after a form was answered, so a script has changed the page. */
 const maxScriptedMs = 200;
 /** Recorders round their times. */
@@ -36,7 +37,7 @@ const maxOpenDepth = planLimits.flowDepth - 6;
 
 /**
  * Arranges items as the browser made them: a group for each action of the person with the pause after it, `parallel` for
- * requests that overlapped, and WebSockets around what happened while they were open. `busy` has the start and the end
+ * requests that overlapped, and connections around what happened while they were open. `busy` has the start and the end
  * of every request, even of those that the plan leaves out.
  */
 export function arrange(
@@ -47,11 +48,11 @@ export function arrange(
   const requests = items.flatMap(({ steps }) => steps).length;
   // Groups count as steps of a plan, and the requests matter more.
   for (const detail of ['groups', 'parallel'] as const) {
-    const nodes = new Timeline(items, busy, detail, omissions).arrange(items, 0);
+    const nodes = new Timeline(items, busy, detail).arrange(items, 0);
     if (requests + groupsIn(nodes) <= planLimits.stepsInAll) return nodes;
-    omissions.note('because the plan would have too many steps', detail === 'groups' ? 'groups' : 'parallel');
+    omissions.note('because the plan would have too many steps', detail);
   }
-  return new Timeline(items, busy, 'none', omissions).arrange(items, 0);
+  return new Timeline(items, busy, 'none').arrange(items, 0);
 }
 
 const groupsIn = (nodes: readonly DraftNode[]): number =>
@@ -60,20 +61,16 @@ const groupsIn = (nodes: readonly DraftNode[]): number =>
     return sum + groupsIn(node.steps) + (node.name !== undefined || node.isParallel ? 1 : 0);
   }, 0);
 
+/** How much structure the plan keeps: groups and `parallel`, only `parallel`, or neither. */
+type Detail = 'groups' | 'parallel' | 'none';
+
 class Timeline {
-  readonly #detail: 'groups' | 'parallel' | 'none';
-  readonly #omissions: Omissions;
+  readonly #detail: Detail;
   /** For the last item of each action, the time until the next action. */
   readonly #pausesMs = new Map<Item, number>();
 
-  constructor(
-    items: readonly Item[],
-    busy: readonly (readonly [number, number])[],
-    detail: 'groups' | 'parallel' | 'none',
-    omissions: Omissions,
-  ) {
+  constructor(items: readonly Item[], busy: readonly (readonly [number, number])[], detail: Detail) {
     this.#detail = detail;
-    this.#omissions = omissions;
     let endedMs = -Infinity;
     items.forEach((item, at) => {
       endedMs = Math.max(endedMs, item.closedMs === undefined ? item.endedMs : item.startedMs);
@@ -83,7 +80,7 @@ class Timeline {
       const loading = busy.filter(([startedMs, ownEndMs]) => startedMs < next.startedMs && ownEndMs <= next.startedMs);
       const idleMs = next.startedMs - loading.reduce((latest, [, ownEndMs]) => Math.max(latest, ownEndMs), endedMs);
       const isScripted = item.changesSomething && next.startedMs - endedMs < maxScriptedMs;
-      const isCaused = next.steps[0]!.kind === 'receive';
+      const isCaused = next.steps[0]!.message?.isSent === false;
       if (!isCaused && (idleMs >= minPauseMs || (next.page !== null && !isScripted)))
         this.#pausesMs.set(item, next.startedMs - endedMs);
     });
@@ -108,24 +105,24 @@ class Timeline {
     return nodes;
   }
 
-  /** Returns a WebSocket or a stream with the items that happened while it was open. */
+  /** Returns a connection or a stream with the items that happened while it was open. */
   #open(item: Item, beside: readonly Item[], depth: number): readonly DraftNode[] {
     const step = item.steps.at(-1)!;
     const first = this.#paused([], item);
-    // A plan cannot open a WebSocket within another, but beside it.
-    if (step.kind === 'websocket' && beside.every(({ steps }) => steps[0]!.kind !== 'websocket')) {
+    const connection = step.inner && item.connection;
+    // A plan cannot open one connection inside another, only in parallel with it.
+    if (connection && beside.every(({ steps }) => steps[0]!.inner === undefined)) {
       step.inner = [...first, ...this.arrange(beside, depth + 1)];
       return item.steps;
     }
-    const own = beside.filter(({ socket }) => socket === step);
-    const others = beside.filter(({ socket }) => socket !== step);
+    const own = beside.filter((each) => connectionOf(each) === step);
+    const others = beside.filter((each) => connectionOf(each) !== step);
     const isLinked =
       others.some(({ needs }) => needs.some((need) => need === item || own.includes(need))) ||
       own.some(({ needs }) => needs.some((need) => others.includes(need)));
     const isBeside = others.length > 0 && !isLinked && depth <= maxOpenDepth && this.#detail !== 'none';
-    if (step.kind === 'websocket') step.inner = alone(item, own, isBeside);
-    if (others.length > 0 && !isBeside && step.kind === 'websocket')
-      this.#omissions.note('WebSockets that close before the steps that they overlapped', step.name);
+    if (connection) step.inner = connection.stepsApart(item, own, isBeside);
+    if (others.length > 0 && !isBeside) connection?.noteEarlyClose();
     const rest = [...first, ...this.arrange(others, isBeside ? depth + 2 : depth)];
     if (!isBeside) return [...item.steps, ...rest];
     return [{ name: `${step.name}, and meanwhile`, isParallel: true, steps: [inOrder(item.steps), { steps: rest }] }];
@@ -164,32 +161,19 @@ function whileOpen({ closedMs, steps }: Item, later: readonly Item[]): readonly 
   const opened = new Set(steps);
   let count = 0;
   later.forEach((item, at) => {
-    if (!(item.startedMs < closedMs!) && !opened.has(item.socket!)) return;
+    if (!(item.startedMs < closedMs!) && !opened.has(connectionOf(item)!)) return;
     for (const each of later.slice(count, at + 1)) opened.add(each.steps.at(-1)!);
     count = at + 1;
   });
   return later.slice(0, count);
 }
 
-/** Returns the messages of a WebSocket that runs apart from the other steps. Without those, only answers to its own are certain. */
-function alone(socket: Item, messages: readonly Item[], keepsPace: boolean): readonly DraftNode[] {
-  let previousMs = socket.startedMs;
-  const waitUntil = (atMs: number): readonly DraftGroup[] =>
-    keepsPace && atMs - previousMs >= minPauseMs ? [{ steps: [], thinkTime: thinkTimeOf(atMs - previousMs) }] : [];
-  const nodes = messages.flatMap(({ steps, startedMs }, at): readonly DraftNode[] => {
-    const [step] = steps as [DraftStep];
-    if (step.kind === 'receive' && step.extract.length === 0 && messages[at - 1]?.steps[0]!.kind !== 'send') return [];
-    const wait = step.kind === 'send' ? waitUntil(startedMs) : [];
-    previousMs = startedMs;
-    return [...wait, step];
-  });
-  return [...nodes, ...waitUntil(socket.closedMs!)];
-}
+const connectionOf = ({ steps }: Item): DraftStep | undefined => steps[0]!.message?.connection;
 
 const inOrder = (steps: readonly DraftStep[]): DraftNode => (steps.length === 1 ? steps[0]! : { steps });
 
 /** Users who all wait for the same time would march in step. */
-function thinkTimeOf(ms: number): ThinkTime {
+export function thinkTimeOf(ms: number): ThinkTime {
   const seconds = (share: number): string => `${Math.round((ms * share) / 100) / 10}s`;
   return { min: seconds(0.7), max: seconds(1.3) };
 }

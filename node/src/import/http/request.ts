@@ -1,5 +1,6 @@
-import { parse } from 'lossless-json';
-import { literal, looksRandom, recordOf, textOf } from '../text/templates.ts';
+import { recordOf, textOf, Unquoted } from '../text/json.ts';
+import { looksRandom } from '../text/names.ts';
+import { literal } from '../text/templates.ts';
 
 /** A request with the texts of the file, or after `toTemplates` with templates. */
 export interface Request {
@@ -34,26 +35,15 @@ export type Body =
   /** Opens a WebSocket. */
   | { readonly kind: 'socket'; readonly subprotocols: readonly string[] };
 
-/** A number in JSON as the file spells it, or a variable in its place. */
-export class Unquoted {
-  readonly text: string;
-
-  constructor(text: string) {
-    this.text = text;
-  }
-}
-
 /** Where a value stands. `name` is that of its field, or in a path the segment before it. */
 export interface Place {
   readonly in: 'path' | 'query' | 'header' | 'field' | 'json' | 'number' | 'text';
   readonly name: string;
   /** In JSON, the keys of the objects around it, from the outside in. */
   readonly parents?: readonly string[];
+  /** In JSON, the keys that lead to the value. Unlike `name` and `parents`, a key `value` is not replaced by its label. */
+  readonly keys?: readonly string[];
 }
-
-/** Longer bodies would drown the plan. */
-export const maxBodyLength = 32 * 1024;
-const isText = (text: string): boolean => text.length <= maxBodyLength && !/[\0-\b\x0e-\x1f\ufffd]|\p{Cs}/u.test(text);
 
 /** What a plan has in place of a file that is not at hand. */
 export const standInContent = 'content of the file';
@@ -63,72 +53,6 @@ export const hasStandIn = ({ body }: Request): boolean =>
 
 export const headerOf = (headers: readonly Field[], name: string): string | undefined =>
   headers.find((header) => header.name.toLowerCase() === name)?.value;
-
-/** Splits an address, without its user and password. Throws if it is not one of HTTP or WebSocket. */
-export function parseUrl(text: string): Pick<Request, 'base' | 'path' | 'query'> {
-  const url = URL.parse(text.replace(/^ws/i, 'http'));
-  if (url === null || !/^https?:$/.test(url.protocol)) throw new Error('its address is not an http or https URL');
-  const query = parseFields(url.search.slice(1));
-  return { base: url.origin, path: url.pathname + (query === null ? url.search : ''), query: query ?? [] };
-}
-
-/** Decodes a query or a form. Returns null if it is not UTF-8. */
-export function parseFields(text: string): readonly Field[] | null {
-  const decode = (part: string): string => decodeURIComponent(part.replaceAll('+', ' '));
-  try {
-    return text.split('&').flatMap((pair): Field[] => {
-      const equals = pair.indexOf('=');
-      if (equals === -1) return pair === '' ? [] : [{ name: decode(pair), value: '', isFlag: true }];
-      return [{ name: decode(pair.slice(0, equals)), value: decode(pair.slice(equals + 1)) }];
-    });
-  } catch {
-    return null;
-  }
-}
-
-/** Parses JSON, with numbers as `Unquoted`. Returns undefined if it is none, or would lose a key. */
-export function parseJson(text: string): unknown {
-  if (!/^\s*[[{]/.test(text) || text.includes('"__proto__"')) return undefined;
-  try {
-    return parse(text, null, (digits) => new Unquoted(digits));
-  } catch {
-    return undefined;
-  }
-}
-
-/** Takes a body apart if its type allows that. */
-export function parseBody(text: string, contentType = ''): Body | null {
-  if (text === '') return null;
-  const fields = /^multipart\/form-data/i.test(contentType) ? parseMultipart(text) : null;
-  if (fields !== null) return { kind: 'multipart', fields };
-  if (!isText(text)) return { kind: 'size', bytes: Buffer.byteLength(text) };
-  const value = parseJson(text);
-  if (value !== undefined) return { kind: 'json', value };
-  // curl calls every body a form, also XML.
-  const isForm = /^application\/x-www-form-urlencoded/i.test(contentType) && !/^\s*[<[{]/.test(text);
-  const form = isForm ? parseFields(text) : null;
-  return form?.every(({ isFlag }) => !isFlag) === true ? { kind: 'form', fields: form } : { kind: 'text', text };
-}
-
-function parseMultipart(text: string): readonly Field[] | null {
-  const [boundary] = /^--.+/.exec(text) ?? [];
-  if (boundary === undefined) return null;
-  const fields = `\n${text}`
-    .split(`\n${boundary}`)
-    .slice(1, -1)
-    .map((part): Field | null => {
-      const [head = ''] = /^.*?\r?\n\r?\n/s.exec(part) ?? [];
-      const [, name] = /; name="([^"]*)"/i.exec(head) ?? [];
-      const [, filename] = /; filename="([^"]+)"/i.exec(head) ?? [];
-      const [, contentType] = /^content-type: *(.+)/im.exec(head) ?? [];
-      const content = part.slice(head.length).replace(/\r$/, '');
-      // Browsers do not save the content of uploads, or save it as broken text.
-      const isLost = !isText(content) || (filename !== undefined && content === '');
-      const more = { ...(filename !== undefined && { filename }), ...(contentType !== undefined && { contentType }) };
-      return name === undefined ? null : { name, value: isLost ? standInContent : content, ...more };
-    });
-  return fields.length > 0 && fields.every((field) => field !== null) ? fields : null;
-}
 
 /** Returns a copy of the request with other values. `change` gets them in the order in which they are sent. */
 export function mapValues(
@@ -148,10 +72,10 @@ export function mapValues(
             ...(field.filename !== undefined && { filename: changeName(field.filename) }),
           },
     );
-  const json = (value: unknown, name: string, parents: readonly string[]): unknown => {
-    if (typeof value === 'string') return change(value, { in: 'json', name, parents });
-    if (value instanceof Unquoted) return new Unquoted(change(value.text, { in: 'number', name, parents }));
-    if (Array.isArray(value)) return value.map((each) => json(each, name, parents));
+  const json = (value: unknown, name: string, parents: readonly string[], keys: readonly string[]): unknown => {
+    if (typeof value === 'string') return change(value, { in: 'json', name, parents, keys });
+    if (value instanceof Unquoted) return new Unquoted(change(value.text, { in: 'number', name, parents, keys }));
+    if (Array.isArray(value)) return value.map((each) => json(each, name, parents, keys));
     if (typeof value !== 'object' || value === null) return value;
     // In `{"name": "password", "value": "..."}`, another member says what the value is.
     const members = recordOf(value);
@@ -159,20 +83,16 @@ export function mapValues(
     return Object.fromEntries(
       Object.entries(members).map(([key, each]) => [
         changeName(key),
-        json(each, key === 'value' ? label : key, [...parents, name]),
+        json(each, key === 'value' ? label : key, [...parents, name], [...keys, key]),
       ]),
     );
   };
-  const text = (value: string): string => change(value, { in: 'text', name: '' });
+  const subprotocol = (name: string): string => change(name, { in: 'header', name: 'subprotocol' });
   const body = (old: Body): Body => {
     if (old.kind === 'size' || old.kind === 'binary') return old;
-    if (old.kind === 'json') return { kind: 'json', value: json(old.value, '', []) };
-    if (old.kind === 'text') return { kind: 'text', text: text(old.text) };
-    if (old.kind === 'socket')
-      return {
-        kind: 'socket',
-        subprotocols: old.subprotocols.map((name) => change(name, { in: 'header', name: 'subprotocol' })),
-      };
+    if (old.kind === 'json') return { kind: 'json', value: json(old.value, '', [], []) };
+    if (old.kind === 'text') return { kind: 'text', text: change(old.text, { in: 'text', name: '' }) };
+    if (old.kind === 'socket') return { kind: 'socket', subprotocols: old.subprotocols.map(subprotocol) };
     return { kind: old.kind, fields: fields(old.fields, 'field') };
   };
   // A slash within a variable, as in `${a / b}`, ends no segment.

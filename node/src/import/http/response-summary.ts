@@ -1,6 +1,6 @@
 import type { HtmlElement } from '../../load/generator/scenario/response/html-document.ts';
+import { jsonPathOf, recordOf, textOf } from '../text/json.ts';
 import { bodyOf, cookiesSetBy, lineageOf, locationOf, type Response, type SetCookie, textIn } from './response.ts';
-import { jsonPathOf, recordOf, textOf } from '../text/templates.ts';
 
 /** What a response says about how its request went. Many sites refuse with status 200. */
 export interface Outcome {

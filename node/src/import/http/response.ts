@@ -1,6 +1,7 @@
 import { DomUtils } from 'htmlparser2';
 import { HtmlDocument, type HtmlElement } from '../../load/generator/scenario/response/html-document.ts';
-import { type Field, headerOf, parseJson } from './request.ts';
+import { parseJson } from '../text/json.ts';
+import { type Field, headerOf } from './request.ts';
 
 /** A response of the recording or of a replay. */
 export interface Response {

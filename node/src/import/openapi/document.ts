@@ -1,8 +1,8 @@
 import { unescape } from 'node:querystring';
 import { upgrade } from '@scalar/openapi-upgrader';
-import { TuttiError } from '../../lib/errors.ts';
 import { isStackOverflow } from '../../lib/work-limit.ts';
-import { listOf, recordOf, textOf } from '../text/templates.ts';
+import { refuse } from '../reader.ts';
+import { listOf, recordOf, textOf } from '../text/json.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -26,13 +26,13 @@ export class ApiDocument {
   constructor(content: Fields) {
     // YAML reads 2.0 and 3.1 as numbers.
     const [major] = /^\d+/.exec(textOf(content.openapi ?? content.swagger)) ?? [];
-    if (major !== '2' && major !== '3') throw new TuttiError('PLAN_INVALID', 'it is not OpenAPI 2.0, 3.0 or 3.1');
+    if (major !== '2' && major !== '3') throw refuse('it is not OpenAPI 2.0, 3.0 or 3.1');
     this.root = content;
     try {
       if (major === '2') this.root = this.#upgraded();
     } catch (error) {
       if (isStackOverflow(error)) throw error;
-      throw new TuttiError('PLAN_INVALID', `it is not a valid OpenAPI document: ${(error as Error).message}`);
+      throw refuse(`it is not a valid OpenAPI document: ${(error as Error).message}`);
     }
     this.operations = this.#readOperations();
   }

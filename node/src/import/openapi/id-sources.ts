@@ -1,7 +1,9 @@
-import { jsonPathOf, recordOf, singular, textOf, wordsOf } from '../text/templates.ts';
+import { getOrAdd, groupBy } from '../collections.ts';
+import { jsonPathOf, recordOf, textOf } from '../text/json.ts';
+import { singular, spaced, wordsOf } from '../text/names.ts';
+import { isIdName, withoutIdWord } from '../values/id-names.ts';
 import { type ApiDocument, type Fields, keysOf, type Operation, unlessUnreadable } from './document.ts';
-import { type Member, membersOf, spaced } from './members.ts';
-import { isIdName } from './sampler.ts';
+import { type Member, membersOf } from './members.ts';
 import { Schema } from './schema.ts';
 
 /** Where an operation has the value that a later one needs. */
@@ -30,7 +32,7 @@ const collectionOf = ({ path }: Operation): string => shapeOf(path).replace(/\/(
 /** Makes `addresses`, `address`, `boxes` and `box` comparable. */
 const stem = (words: string): string => singular(words).replace(/(?<=s|x|ch|sh)e$/, '');
 const nounOf = (collection: string): string => stem(spaced(collection.split('/').at(-1)!));
-const withoutId = (name: string): string => stem(name.replace(/ ?\b(?:ids?|uuids?|pk)$/, ''));
+const withoutId = (words: string): string => stem(withoutIdWord(words));
 
 /** Finds the operations that give ids: by `links`, or else by the names of paths and fields. */
 export class IdSources {
@@ -38,18 +40,16 @@ export class IdSources {
   readonly #operations: readonly Operation[];
   /** By `linkKey`. */
   readonly #links = new Map<string, IdSource>();
-  readonly #creatorsByNoun = new Map<string, Operation[]>();
+  readonly #creatorsByNoun: ReadonlyMap<string, readonly Operation[]>;
   readonly #members = new Map<Operation, readonly Member[]>();
 
   constructor(document: ApiDocument, operations: readonly Operation[]) {
     this.#document = document;
     this.#operations = operations;
-    for (const giver of operations) {
-      this.#addLinks(giver);
-      const noun = nounOf(collectionOf(giver));
-      if (giver.method === 'POST' && noun !== '')
-        this.#creatorsByNoun.set(noun, [...(this.#creatorsByNoun.get(noun) ?? []), giver]);
-    }
+    for (const giver of operations) this.#addLinks(giver);
+    const nounOfOperation = (each: Operation): string => nounOf(collectionOf(each));
+    const creators = operations.filter((each) => each.method === 'POST' && nounOfOperation(each) !== '');
+    this.#creatorsByNoun = groupBy(creators, nounOfOperation);
   }
 
   has(operation: Operation): boolean {
@@ -65,7 +65,7 @@ export class IdSources {
   ofParameter(operation: Operation, parameter: Fields): readonly IdSource[] {
     const { path, method } = operation;
     const written = textOf(parameter.name);
-    const schema = Schema.variants(this.#document, [parameter.schema])[0]!;
+    const schema = Schema.of(this.#document, parameter.schema);
     const at = path.indexOf(`{${written}}`);
     const collection = shapeOf(path.slice(0, at)).replace(/(?:\/\{\})+$/, '');
     const wanted: Wanted = {
@@ -139,8 +139,7 @@ export class IdSources {
   #sourceIn(giver: Operation, wanted: Wanted): IdSource | undefined {
     const { response, media } = this.#document.responseOf(giver);
     const isEnvelope = (key: string): boolean => stem(spaced(key)) === nounOf(collectionOf(giver));
-    if (!this.#members.has(giver)) this.#members.set(giver, media ? membersOf(this.#document, media, isEnvelope) : []);
-    const members = this.#members.get(giver)!;
+    const members = getOrAdd(this.#members, giver, () => (media ? membersOf(this.#document, media, isEnvelope) : []));
     const inResponse = (path: Member['path']): IdSource => ({
       giver,
       in: 'response',
@@ -159,7 +158,7 @@ export class IdSources {
     if (giver.method !== 'POST' || !wanted.isLast) return undefined;
     const location = Object.keys(recordOf(response.headers)).find((name) => /^location$/i.test(name));
     if (location !== undefined) return { giver, in: 'end of header', key: location };
-    const required = unlessUnreadable(() => Schema.variants(this.#document, [body?.media.schema])[0]!.required);
+    const required = unlessUnreadable(() => Schema.of(this.#document, body?.media.schema).required);
     if (key !== undefined && required?.has(key) === true) return { giver, in: 'request', key };
     // Frameworks describe a response without a declared type as any JSON.
     return media !== undefined && members.length === 0 && isIdName(wanted.name) ? inResponse(['id']) : undefined;

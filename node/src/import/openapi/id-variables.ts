@@ -1,7 +1,8 @@
-import type { Commented, DraftStep } from '../plan/draft-plan.ts';
-import type { Omissions } from '../omissions.ts';
 import { mapValues } from '../http/request.ts';
-import { Names, placeholder } from '../text/templates.ts';
+import type { Omissions } from '../omissions.ts';
+import type { Commented, DraftStep } from '../plan/draft-plan.ts';
+import { Names } from '../text/names.ts';
+import { placeholder } from '../text/templates.ts';
 import type { Operation } from './document.ts';
 import type { IdSource } from './id-sources.ts';
 import { tokenVariable } from './security.ts';
@@ -21,7 +22,6 @@ export class IdVariables {
   /** The variables that the plan declares, because no step sets them. */
   readonly guessed = new Map<string, Commented<string>>();
   readonly #names = new Names();
-  readonly #byKey = new Map<string, string>();
   readonly #omissions: Omissions;
 
   constructor(omissions: Omissions) {
@@ -32,17 +32,15 @@ export class IdVariables {
   /** Makes the step of a source set a variable, and returns its name. Returns null if the step lacks the value. */
   take(source: IdSource, step: DraftStep, hint: string, comment: string): string | null {
     const key = `${source.giver.source} ${source.in} ${source.in === 'response' ? source.jsonPath : source.key}`;
-    const name = this.#nameFor(key, hint);
+    const name = this.#names.variableFor(key, hint);
     const extract = (value: Readonly<Record<string, string>>): void => {
       if (!step.extract.some((each) => each.value.name === value.name)) step.extract.push({ value, comment });
     };
     if (source.in === 'response') extract({ type: 'jsonPath', name, jsonPath: source.jsonPath });
     else if (source.in === 'header') extract({ type: 'header', name, header: source.key });
     else if (source.in === 'end of header') {
-      const [address, segments] = [
-        this.#nameFor(`${key} url`, `${hint} url`),
-        this.#nameFor(`${key} segments`, `${hint} segments`),
-      ];
+      const address = this.#names.variableFor(`${key} url`, `${hint} url`);
+      const segments = this.#names.variableFor(`${key} segments`, `${hint} segments`);
       extract({ type: 'header', name: address, header: source.key });
       step.setAfter.set(segments, placeholder(`${address}.split("?")[0].split("/").filter(part, part != "")`));
       step.setAfter.set(name, placeholder(`${segments}[size(${segments}) - 1]`));
@@ -59,7 +57,7 @@ export class IdVariables {
 
   /** Declares a variable with a made-up value, lists it for the user, and returns its name. */
   guess({ name, hint, example, operation, creator }: Guess): string {
-    const variable = this.#nameFor(`${hint} = ${example}`, hint);
+    const variable = this.#names.variableFor(`${hint} = ${example}`, hint);
     if (this.guessed.has(variable)) return variable;
     this.guessed.set(variable, {
       value: encodeURIComponent(example.toWellFormed()),
@@ -68,10 +66,5 @@ export class IdVariables {
     const remedy = creator === undefined ? '' : ` (--path ${creator.path} takes the operation that creates it)`;
     this.#omissions.fixed.add(`{${name}} = ${example} in ${operation.source}${remedy}`);
     return variable;
-  }
-
-  #nameFor(key: string, hint: string): string {
-    if (!this.#byKey.has(key)) this.#byKey.set(key, this.#names.variable(hint));
-    return this.#byKey.get(key)!;
   }
 }

@@ -1,6 +1,8 @@
-import { jsonPathOf, textOf } from '../text/templates.ts';
+import { jsonPathOf, textOf } from '../text/json.ts';
+import { spaced } from '../text/names.ts';
+import { isAccountPasswordName } from '../values/secrets.ts';
 import { type ApiDocument, type Operation, unlessUnreadable } from './document.ts';
-import { type Member, membersOf, spaced } from './members.ts';
+import { type Member, membersOf } from './members.ts';
 
 /** An operation that takes a user and a password. */
 export interface Login {
@@ -13,8 +15,6 @@ export interface Login {
 }
 
 /** These patterns are for the words of a name. */
-export const passwordField =
-  /^(?:(?:new|old|current|confirm|repeat|re|user) )?(?:pass ?(?:wo?r?d)?|pwd)\d?(?: (?:confirm\w*|repeat|again))?$/;
 const userFields = [
   /^user ?name$/,
   /^(?:login|user|identifier|identity|account)(?: name| id)?$/,
@@ -50,16 +50,10 @@ export function loginsOf(document: ApiDocument): readonly Login[] {
     const isNamedSo = /\b(?:log ?[io]n|sign ?in|tokens?|sessions?|auth|authenticate|authentication|jwt)\b/.test(words);
     const isOther = /\b(?:regist\w+|sign ?up|reset|change|forgot|recover\w*|verify|confirm|update)\b/.test(words);
     const createsUser = /users?\/?$/.test(operation.path) && !/log ?in|sign ?in/.test(words);
-    if (
-      !isNamedSo ||
-      isOther ||
-      createsUser ||
-      !['POST', 'GET'].includes(operation.method) ||
-      operation.path.includes('{')
-    )
-      return [];
+    const isPlain = ['POST', 'GET'].includes(operation.method) && !operation.path.includes('{');
+    if (!isNamedSo || isOther || createsUser || !isPlain) return [];
     const inputs = inputsOf(document, operation);
-    const password = inputs.find((name) => passwordField.test(name));
+    const password = inputs.find(isAccountPasswordName);
     const user = userFields.map((pattern) => inputs.find((name) => pattern.test(name))).find(Boolean);
     return password === undefined || user === undefined
       ? []

@@ -1,4 +1,5 @@
-import { recordOf, wordsOf } from '../text/templates.ts';
+import { recordOf } from '../text/json.ts';
+import { spaced } from '../text/names.ts';
 import { type ApiDocument, type Fields, unlessUnreadable } from './document.ts';
 import { Schema } from './schema.ts';
 
@@ -20,8 +21,6 @@ interface Node {
   readonly schemas: readonly unknown[];
   readonly example: unknown;
 }
-
-export const spaced = (name: string): string => wordsOf(name).join(' ');
 
 const envelope = /^(?:data|results?|items?|payload|records?|content|value|response|entries)$/;
 

@@ -1,6 +1,8 @@
-import { type Body, type Field, parseBody, type Request, standInContent } from '../http/request.ts';
+import { parseBody } from '../http/parse-body.ts';
+import { type Body, type Field, type Request, standInContent } from '../http/request.ts';
+import { recordOf, textOf } from '../text/json.ts';
+import { literal, placeholder } from '../text/templates.ts';
 import { isCredentialName } from '../values/secrets.ts';
-import { literal, placeholder, recordOf, textOf } from '../text/templates.ts';
 import { type ApiDocument, type Fields, type Operation, unlessUnreadable } from './document.ts';
 import type { Purpose, Sampler } from './sampler.ts';
 import { Schema } from './schema.ts';
@@ -28,7 +30,7 @@ export function sampleRequest(
   // Each of these would cost the user a secret.
   const withoutOptionalCredentials = (example: unknown, { schema }: Fields): unknown => {
     if (example !== recordOf(example)) return example;
-    const required = unlessUnreadable(() => Schema.variants(document, [schema])[0]!.required) ?? new Set();
+    const required = unlessUnreadable(() => Schema.of(document, schema).required) ?? new Set();
     const isKept = (key: string): boolean =>
       required.size === 0 || required.has(key) || !isCredentialName(key) || purpose.isWanted(key);
     return Object.fromEntries(Object.entries(recordOf(example)).filter(([key]) => isKept(key)));
@@ -55,12 +57,7 @@ export function sampleRequest(
         if (media === undefined) return serialized(name, valueOf(each, name), each);
         return [{ name, value: asText(valueOf(recordOf(media), name)) }];
       });
-  const [inPath, query, headers, cookies] = [
-    valuesAt('path'),
-    valuesAt('query'),
-    valuesAt('header'),
-    valuesAt('cookie'),
-  ];
+  const [inPath = [], query = [], headers = [], cookies = []] = ['path', 'query', 'header', 'cookie'].map(valuesAt);
   const content = document.bodyOf(operation);
   const body = content && bodyOf(content.type, valueOf(content.media, ''));
   if (body !== null) headers.push({ name: 'Content-Type', value: content!.type });
@@ -82,16 +79,8 @@ function serialized(name: string, value: unknown, { in: place, style = 'form', e
   const entries = Object.entries(recordOf(value));
   if (style === 'deepObject') return entries.map(([key, each]) => ({ name: `${name}[${key}]`, value: asText(each) }));
   const isExploded = typeof explode === 'boolean' ? explode : style === 'form';
-  if (place !== 'query' || !isExploded)
-    return [
-      {
-        name,
-        value: (entries.length > 0 ? entries : [value])
-          .flat()
-          .map(asText)
-          .join(separators[textOf(style)] ?? ','),
-      },
-    ];
+  const items = (entries.length > 0 ? entries : [value]).flat().map(asText);
+  if (place !== 'query' || !isExploded) return [{ name, value: items.join(separators[textOf(style)] ?? ',') }];
   return entries.length > 0 ? entries.flatMap(([key, each]) => fieldsOf(key, each)) : fieldsOf(name, value);
 }
 

@@ -1,3 +1,5 @@
+import { getOrAdd } from '../collections.ts';
+
 import { createContext, Script } from 'node:vm';
 import { type AST, RegExpParser } from '@eslint-community/regexpp';
 
@@ -34,15 +36,7 @@ export class Pattern {
       .replace(/\[:(\w+):\]|\\p\{(Alpha|Alnum|X?Digit)\}/g, (all, inClass?: string, alone?: string) =>
         alone === undefined ? (posixClasses[inClass!] ?? all) : alone.endsWith('Digit') ? '\\d' : '\\p{L}',
       )
-      .replace(/\\./gs, (escape) =>
-        escape === '\\A'
-          ? '^'
-          : /[zZ]/.test(escape)
-            ? '$'
-            : /[^\w^$\\.*+?()[\]{}|/]/.test(escape)
-              ? hexEscape(escape)
-              : escape,
-      );
+      .replace(/\\./gs, inJavaScript);
     for (const unicode of [true, false]) {
       try {
         this.#regex = new RegExp(source, (unicode ? 'u' : '') + (/^\^?\(\?[msu]*i/.test(written) ? 'i' : ''));
@@ -78,8 +72,12 @@ export class Pattern {
   }
 }
 
-/** With the flag `u`, a needless escape such as `\-` is an error. */
-const hexEscape = (escape: string): string => `\\u${escape.charCodeAt(1).toString(16).padStart(4, '0')}`;
+/** Translates an escape of another dialect. With the flag `u`, a needless escape such as `\-` would be an error. */
+function inJavaScript(escape: string): string {
+  if (escape === '\\A') return '^';
+  if (/[zZ]/.test(escape)) return '$';
+  return /[^\w^$\\.*+?()[\]{}|/]/.test(escape) ? `\\u${escape.charCodeAt(1).toString(16).padStart(4, '0')}` : escape;
+}
 
 /** Writes one text for a pattern. */
 class Writer {
@@ -138,18 +136,14 @@ class Writer {
   }
 
   #character(node: AST.CharacterClass | AST.CharacterSet): string {
-    if (!this.#allowed.has(node)) {
+    const allowed = getOrAdd(this.#allowed, node, () => {
       const regex = new RegExp(node.raw, this.#flags);
       const named = (node.type === 'CharacterClass' ? node.elements : []).flatMap((each) =>
         each.type === 'Character' ? [each.value] : each.type === 'CharacterClassRange' ? [each.min.value] : [],
       );
       const candidates = new Set([...alphabet, ...named.map((code) => String.fromCodePoint(code))]);
-      this.#allowed.set(
-        node,
-        [...candidates].filter((each) => regex.test(each)),
-      );
-    }
-    const allowed = this.#allowed.get(node)!;
+      return [...candidates].filter((each) => regex.test(each));
+    });
     const wish = this.#wished.findIndex((each) => allowed.includes(each));
     return (wish === -1 ? allowed[this.#take(allowed.length)] : this.#wished.splice(wish, 1)[0]) ?? '';
   }

@@ -1,6 +1,8 @@
 import { planLimits } from '../../load/plan/limits.ts';
-import { type DraftStep, mostFrequent, type Reader, type ReaderParts, stepsOf } from '../plan/draft-plan.ts';
-import { listOf, recordOf, textOf } from '../text/templates.ts';
+import { mostFrequent } from '../collections.ts';
+import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
+import type { Reader, ReaderParts } from '../reader.ts';
+import { listOf, recordOf, textOf } from '../text/json.ts';
 import { ApiDocument, type Operation } from './document.ts';
 import { IdSources } from './id-sources.ts';
 import { IdVariables } from './id-variables.ts';

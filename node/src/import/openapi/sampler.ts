@@ -1,6 +1,8 @@
 import { standInContent } from '../http/request.ts';
+import { listOf, recordOf } from '../text/json.ts';
+import { wordsOf } from '../text/names.ts';
+import { isIdName } from '../values/id-names.ts';
 import { isCredentialName } from '../values/secrets.ts';
-import { listOf, recordOf, wordsOf } from '../text/templates.ts';
 import type { ApiDocument } from './document.ts';
 import { Scalars, uniqueText } from './scalars.ts';
 import { Schema } from './schema.ts';
@@ -35,8 +37,6 @@ interface Place {
   readonly depth: number;
   readonly work: { left: number; readonly purpose: Purpose };
 }
-
-export const isIdName = (name: string): boolean => /^(?:ids?|uuids?|guid|pk)$/.test(wordsOf(name).at(-1) ?? '');
 
 /** Makes up the smallest values that satisfy schemas and still give the server something to do. */
 export class Sampler {

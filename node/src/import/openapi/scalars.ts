@@ -1,4 +1,7 @@
-import { placeholder, textOf, wordsOf } from '../text/templates.ts';
+import { getOrAdd } from '../collections.ts';
+import { textOf } from '../text/json.ts';
+import { spaced, wordsOf } from '../text/names.ts';
+import { placeholder } from '../text/templates.ts';
 import { Pattern } from './pattern.ts';
 import type { Schema } from './schema.ts';
 
@@ -99,7 +102,7 @@ export class Scalars {
       yield* [...fitting.slice(nth, nth + 1), ...fitting, ...choices];
     } else if (schema.type === 'null') yield null;
     else if (schema.type === 'boolean') yield nth % 2 === 1;
-    else yield* schema.isNumeric ? numbers(schema, nth) : this.#texts(schema, wordsOf(name).join(' '), nth);
+    else yield* schema.isNumeric ? numbers(schema, nth) : this.#texts(schema, spaced(name), nth);
   }
 
   /** Returns the keyword that a value does not satisfy, or null. */
@@ -140,13 +143,8 @@ export class Scalars {
   }
 
   #patternsOf(schema: Schema): readonly Pattern[] {
-    return schema
-      .all('pattern')
-      .map(textOf)
-      .map((source) => {
-        if (!this.#patterns.has(source)) this.#patterns.set(source, new Pattern(source));
-        return this.#patterns.get(source)!;
-      });
+    const sources = schema.all('pattern').map(textOf);
+    return sources.map((source) => getOrAdd(this.#patterns, source, () => new Pattern(source)));
   }
 }
 

@@ -1,15 +1,17 @@
-import { credentialHeader } from '../../load/secrets/secret-mask.ts';
-import { createStep, type DraftScenario, type DraftStep, type ReaderParts } from '../plan/draft-plan.ts';
-import { type Place, toTemplates, Unquoted } from '../http/request.ts';
-import { isSecret } from '../values/secrets.ts';
-import { literal, placeholder, recordOf, singular, substitute, textOf } from '../text/templates.ts';
+import { type Place, toTemplates } from '../http/request.ts';
+import { createStep, type DraftScenario, type DraftStep } from '../plan/draft-plan.ts';
+import type { ReaderParts } from '../reader.ts';
+import { recordOf, textOf } from '../text/json.ts';
+import { singular, spaced } from '../text/names.ts';
+import { literal, placeholder, substitute } from '../text/templates.ts';
+import { isIdName } from '../values/id-names.ts';
+import { isAccountPasswordName, isCredentialHeader, isSecret } from '../values/secrets.ts';
 import { type ApiDocument, type Operation, unlessUnreadable } from './document.ts';
 import type { IdSource, IdSources } from './id-sources.ts';
 import type { IdVariables } from './id-variables.ts';
-import { type Login, passwordField } from './login.ts';
-import { spaced } from './members.ts';
+import type { Login } from './login.ts';
 import { sampleRequest } from './operation-request.ts';
-import { isIdName, type Sampler } from './sampler.ts';
+import type { Sampler } from './sampler.ts';
 import { changingSamples } from './scalars.ts';
 import { type Security, tokenVariable } from './security.ts';
 
@@ -49,7 +51,6 @@ export class ScenarioBuilder {
     if (this.#open.has(operation)) return null;
     if (!this.#steps.has(operation)) {
       this.#open.add(operation);
-
       const read = (): DraftStep => this.#read(operation);
       const isOwn = this.#own.includes(operation);
       const step = isOwn ? this.#parts.omissions.attempt(operation.source, read) : unlessUnreadable(read);
@@ -70,26 +71,14 @@ export class ScenarioBuilder {
     const before = security.loginBefore(operation);
     if (before !== undefined) this.#stepOf(before.operation);
     const ids = new Map<string, string>();
-    const path = substitute(
-      operation.path.replace(/#.*/, '').replaceAll(' ', '%20'),
-      /\{([^{}]+)\}/g,
-      ([, name = '']) => {
-        ids.set(
-          spaced(name),
-          this.#pathVariable(operation, name, inPath.find((each) => each.name === name)?.value ?? '1'),
-        );
-        return placeholder(ids.get(spaced(name))!);
-      },
-    );
+    const pathPattern = operation.path.replace(/#.*/, '').replaceAll(' ', '%20');
+    const path = substitute(pathPattern, /\{([^{}]+)\}/g, ([, name = '']) => {
+      const variable = this.#pathVariable(operation, name, inPath.find((each) => each.name === name)?.value ?? '1');
+      ids.set(spaced(name), variable);
+      return placeholder(variable);
+    });
     const find = (value: string, place: Place): string | null => this.#templateFor(operation, login, ids, value, place);
-    const { body } = request;
-    const filled =
-      body?.kind === 'json'
-        ? {
-            ...toTemplates({ ...request, path: '', body: null }, find),
-            body: { ...body, value: jsonTemplates(body.value, '', find) },
-          }
-        : toTemplates({ ...request, path: '' }, find);
+    const filled = toTemplates({ ...request, path: '' }, find);
     const inCookies = cookies.map(({ name, value }) => ({
       name: 'Cookie',
       value: `${literal(name)}=${find(value, { in: 'field', name }) ?? literal(value)}`,
@@ -113,6 +102,7 @@ export class ScenarioBuilder {
         step.extract.push({ value: { type: login.token.type!, name: tokenVariable, ...login.token } });
       step.comments.push('Each user logs in once, and again when `ttl` has passed.');
       step.keys.cache = { ttl: '5m' };
+      step.isLogin = true;
     } else step.keys.onFailure = 'continue';
     return step;
   }
@@ -123,17 +113,15 @@ export class ScenarioBuilder {
     login: Login | undefined,
     ids: ReadonlyMap<string, string>,
     value: string,
-    { in: where, name }: Place,
+    place: Place,
   ): string | null {
     const { security, sources, omissions } = this.#parts;
+    const [where, name] = [place.in, fieldNameOf(place)];
     const words = spaced(name);
     if (where === 'path' || words === '') return null;
     if (words === login?.user) return security.user();
-    if (
-      passwordField.test(words) ||
-      isSecret(name, value) ||
-      (where === 'header' && credentialHeader.test(name.toLowerCase()) && !/idempotency/i.test(name))
-    )
+    const isCredential = where === 'header' && isCredentialHeader(name) && !/idempotency/i.test(name);
+    if (isCredential || isAccountPasswordName(name) || isSecret(name, value))
       return security.secretFor(name, operation);
     if (where === 'header' && /^(?:idempotency key|(?:x )?(?:request|correlation) id)$/.test(words))
       return placeholder('uuid');
@@ -149,14 +137,10 @@ export class ScenarioBuilder {
   #pathVariable(operation: Operation, name: string, example: string): string {
     const { document, sources, allSources, variables } = this.#parts;
     const { path } = operation;
-    const parameter = document.parametersOf(operation).find((each) => each.in === 'path' && each.name === name) ?? {
-      name,
-    };
-    const collection = path
-      .slice(0, path.indexOf(`{${name}}`))
-      .replace(/\/$/, '')
-      .split('/')
-      .at(-1)!;
+    const declared = document.parametersOf(operation).find((each) => each.in === 'path' && each.name === name);
+    const parameter = declared ?? { name };
+    const before = path.slice(0, path.indexOf(`{${name}}`));
+    const collection = before.replace(/\/$/, '').split('/').at(-1)!;
     const hint = /^(?:id|name|key|slug|uuid|pk)$/i.test(name) ? `${singular(collection)} ${name}` : name;
     const variable = this.#firstVariable(operation, sources.ofParameter(operation, parameter), `{${name}}`, hint);
     if (variable !== undefined) return variable;
@@ -181,16 +165,6 @@ export class ScenarioBuilder {
   }
 }
 
-/** Unlike `toTemplates`, this calls the `id` within `category` a `category.id`, because it is not the request's own. */
-function jsonTemplates(value: unknown, name: string, find: (value: string, place: Place) => string | null): unknown {
-  if (typeof value === 'string') return find(value, { in: 'json', name }) ?? literal(value);
-  if (value instanceof Unquoted) return new Unquoted(find(value.text, { in: 'number', name }) ?? value.text);
-  if (Array.isArray(value)) return value.map((each) => jsonTemplates(each, name, find));
-  if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([key, each]) => [
-      literal(key),
-      jsonTemplates(each, key === 'id' && name !== '' ? `${name}.id` : key, find),
-    ]),
-  );
-}
+/** Returns the name of a field. In `{"category": {"id": 7}}` it is `category.id`, because the id is not the request's own. */
+const fieldNameOf = ({ name, keys = [name] }: Place): string =>
+  keys.at(-1) === 'id' && keys.at(-2) ? keys.slice(-2).join('.') : (keys.at(-1) ?? '');

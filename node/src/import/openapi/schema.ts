@@ -1,4 +1,4 @@
-import { listOf, recordOf, textOf } from '../text/templates.ts';
+import { listOf, recordOf, textOf } from '../text/json.ts';
 import { type ApiDocument, type Fields, missingReference } from './document.ts';
 
 /** Choices within choices multiply, so only the first are looked at. */
@@ -41,6 +41,11 @@ export class Schema {
     };
     expand([...schemas], new Set());
     return found.sort((a, b) => Number(a.type === 'null') - Number(b.type === 'null'));
+  }
+
+  /** Returns the first of the variants. Throws like `variants`. */
+  static of(document: ApiDocument, ...schemas: readonly unknown[]): Schema {
+    return Schema.variants(document, schemas)[0]!;
   }
 
   /** Returns the values that the parts give a keyword. */

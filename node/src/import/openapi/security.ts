@@ -1,9 +1,12 @@
-import type { Auth, DraftStep, ReaderParts } from '../plan/draft-plan.ts';
 import { headerOf } from '../http/request.ts';
-import { listOf, literal, placeholder, recordOf, textOf } from '../text/templates.ts';
+import type { Auth, DraftStep } from '../plan/draft-plan.ts';
+import type { ReaderParts } from '../reader.ts';
+import { listOf, recordOf, textOf } from '../text/json.ts';
+import { spaced } from '../text/names.ts';
+import { literal, placeholder } from '../text/templates.ts';
+import { isAccountPasswordName } from '../values/secrets.ts';
 import { type ApiDocument, type Fields, type Operation, unlessUnreadable } from './document.ts';
-import { endsLogin, inputsOf, type Login, loginsOf, passwordField, renewsToken } from './login.ts';
-import { spaced } from './members.ts';
+import { endsLogin, inputsOf, type Login, loginsOf, renewsToken } from './login.ts';
 import { baseOf } from './operation-request.ts';
 import { Schema } from './schema.ts';
 
@@ -79,9 +82,7 @@ export class Security {
 
   /** Returns the secret for a field that takes a password or a token. One password serves all, so none gets changed. */
   secretFor(field: string, { source }: Operation): string {
-    return passwordField.test(spaced(field))
-      ? this.password()
-      : this.secret(field, `the value of ${field} in ${source}`);
+    return isAccountPasswordName(field) ? this.password() : this.secret(field, `the value of ${field} in ${source}`);
   }
 
   user(): string {
@@ -144,7 +145,7 @@ export class Security {
     if (this.#requiredBy(giver).some((key) => kindOf(this.#schemes.get(key) ?? {}) === 'basic')) return true;
     if (!inputsOf(this.#document, giver).includes(field)) return false;
     const required = unlessUnreadable(
-      () => Schema.variants(this.#document, [this.#document.bodyOf(giver)?.media.schema])[0]!.required,
+      () => Schema.of(this.#document, this.#document.bodyOf(giver)?.media.schema).required,
     );
     return [...(required ?? [])].some((name) => spaced(name) === field);
   }

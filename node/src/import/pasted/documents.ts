@@ -1,6 +1,7 @@
 import { CST, Lexer, parse as parseYaml, YAMLParseError } from 'yaml';
 import { TuttiError } from '../../lib/errors.ts';
 import { withoutLookAlikes } from '../../load/plan/yaml/look-alikes.ts';
+import { refuse } from '../reader.ts';
 
 /** A text in plain quotes, a text in typographic ones, a comment, a space that JSON does not know, a minus, and a last comma. */
 const jsonToken =
@@ -49,8 +50,7 @@ export function parseYamlAsMeant(text: string): unknown {
   }
 }
 
-export const nestedTooDeeply = (): TuttiError =>
-  new TuttiError('PLAN_INVALID', 'it is nested too deeply; remove the deepest part');
+export const nestedTooDeeply = (): TuttiError => refuse('it is nested too deeply; remove the deepest part');
 
 /** Restores the values that are in plain quotes or in blocks. Both texts have the same positions. */
 function withValuesOf(original: string, typed: string): string {
@@ -78,15 +78,12 @@ const suspectIn = (text: string): string | undefined => suspects.find(([pattern]
 
 /** The message of the parser quotes the file, which may have a password there. `at` is -1 if it is not known. */
 function notValid(format: 'JSON' | 'YAML', text: string, at: number): TuttiError {
-  if (at === -1) return new TuttiError('PLAN_INVALID', `it is not valid ${format}; is it complete?`);
+  if (at === -1) return refuse(`it is not valid ${format}; is it complete?`);
   const lines = text.slice(0, at).split('\n');
   const [start] = lines.slice(-1) as [string];
   const near = start.slice(-40) + text.slice(at, at + 40).replace(/\n.*/s, '');
   // JSON allows tabs.
   const suspect = suspectIn(format === 'JSON' ? near.trimStart() : near);
   const place = `it is not valid ${format} at line ${lines.length} column ${start.length + 1}`;
-  return new TuttiError(
-    'PLAN_INVALID',
-    suspect === undefined ? `${place}; is it complete?` : `${place}: the line ${suspect}`,
-  );
+  return refuse(suspect === undefined ? `${place}; is it complete?` : `${place}: the line ${suspect}`);
 }

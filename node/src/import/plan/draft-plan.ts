@@ -1,8 +1,5 @@
-import type { Omissions } from '../omissions.ts';
 import type { Request } from '../http/request.ts';
 import type { Response } from '../http/response.ts';
-import type { Secrets } from '../values/secrets.ts';
-import type { UniqueTexts } from '../values/unique-texts.ts';
 
 /** What a reader has made of a file. Its texts are templates, except names and comments. */
 export interface Draft {
@@ -52,11 +49,17 @@ export interface DraftStep {
   name: string;
   /** The entry of the file, as the list of what was left out calls it. Empty if an earlier step stands for it. */
   readonly source: string;
-  /** Absent for a request. Of its `request`, a `send` uses only the body, and a `receive` nothing. */
-  readonly kind?: 'websocket' | 'send' | 'receive';
+  /** The name before the writer numbered it: `GET /cart` for `GET /cart (2)`. */
+  baseName?: string;
   request: Request;
-  /** The steps that run while its WebSocket is open. */
+  /** Whether the step logs in, or follows the redirect of a login. */
+  isLogin?: boolean;
+  /** Returns the keys that a step of another kind has in place of `request`. `written` has the parts of its request. */
+  readonly action?: (request: Request, written: { readonly target: object; readonly body: object }) => object;
+  /** Present if the step opens a connection: the steps that run while the connection is open. */
   inner?: readonly DraftNode[];
+  /** Present if the step sends or receives a message on the connection that another step has opened. */
+  readonly message?: { readonly isSent: boolean; readonly connection: DraftStep };
   auth?: Auth;
   readonly comments: string[];
   readonly extract: Commented<Readonly<Record<string, string>>>[];
@@ -82,8 +85,6 @@ export interface Recorded {
   readonly offered: ReadonlySet<string>;
   /** For each value that is in doubt, whether it was guessed to vary. `Lessons.reversed` turns a guess around. */
   readonly guesses: ReadonlyMap<string, boolean>;
-  /** Whether it sends a password to log in, or follows the redirect of a step that does. */
-  readonly isLogin: boolean;
   /** Whether it changes something, or follows the redirect of a step that does. */
   readonly isChange: boolean;
 }
@@ -92,17 +93,6 @@ export interface RecordedResponse extends Response {
   /** The position of its entry in the file. */
   readonly number: number;
 }
-
-/** What the plays of a replay have shown so far. */
-export interface Lessons {
-  /** By the number of an entry, the responses that plays got in its place and that were like the recorded one. */
-  readonly responses: ReadonlyMap<number, readonly Response[]>;
-  /** The texts that the site takes only once, with the name of their field. */
-  readonly uniqueTexts: ReadonlyMap<string, string>;
-  readonly reversed: ReadonlySet<string>;
-}
-
-export const noLessons: Lessons = { responses: new Map(), uniqueTexts: new Map(), reversed: new Set() };
 
 /** As a plan writes it. */
 export type Auth = { readonly type: 'basic' | 'bearer' | 'oauth2' } & Readonly<Record<string, string>>;
@@ -115,7 +105,7 @@ export function createStep(name: string, source: string, request: Request): Draf
 export const stepsOf = (nodes: readonly DraftNode[]): readonly DraftStep[] =>
   nodes.flatMap((node) => ('steps' in node ? stepsOf(node.steps) : [node, ...stepsOf(node.inner ?? [])]));
 
-/** Removes steps, and the groups that this leaves empty. A WebSocket leaves its requests behind, but not its messages. */
+/** Removes steps, and the groups that this leaves empty. Removing a connection also removes its messages. */
 export function withoutSteps(nodes: readonly DraftNode[], removed: ReadonlySet<DraftStep>): DraftNode[] {
   return nodes.flatMap((node): DraftNode[] => {
     if ('steps' in node) {
@@ -129,36 +119,4 @@ export function withoutSteps(nodes: readonly DraftNode[], removed: ReadonlySet<D
   });
 }
 
-export const isMessage = ({ kind }: DraftStep): boolean => kind === 'send' || kind === 'receive';
-
-export interface ImportOptions {
-  /** Replaces the address that most requests have. */
-  readonly baseUrl?: string;
-  /** HAR: also these hosts, and also images, scripts and the like. */
-  readonly host?: readonly string[];
-  readonly static?: boolean;
-  /** OpenAPI: only operations with one of these tags or below one of these paths, and also those that delete. */
-  readonly tag?: readonly string[];
-  readonly path?: readonly string[];
-  readonly deletes?: boolean;
-  /** Postman: the parsed file of an environment. */
-  readonly environment?: unknown;
-}
-
-/** Makes a draft of the content of a file. It leaves out what it cannot read, and says so in `omissions`. */
-export type Reader = (content: unknown, parts: ReaderParts) => Draft;
-
-export interface ReaderParts {
-  readonly options: ImportOptions;
-  readonly omissions: Omissions;
-  readonly secrets: Secrets;
-  readonly uniqueTexts: UniqueTexts;
-  readonly lessons: Lessons;
-}
-
-/** Returns the most frequent value, and the first of several. */
-export function mostFrequent<Value>(values: readonly Value[]): Value | undefined {
-  const counts = new Map<Value, number>();
-  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
-  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0];
-}
+export const isMessage = ({ message }: DraftStep): boolean => message !== undefined;

@@ -1,7 +1,8 @@
-import { type Auth, type DraftStep, mostFrequent } from './draft-plan.ts';
+import { groupBy, mostFrequent } from '../collections.ts';
 import type { Field } from '../http/request.ts';
-import { basicHeader } from '../values/secrets.ts';
 import { placeholder } from '../text/templates.ts';
+import { basicHeader } from '../values/secrets.ts';
+import type { Auth, DraftStep } from './draft-plan.ts';
 
 const hasName = (one: Field, other: Field): boolean => one.name.toLowerCase() === other.name.toLowerCase();
 const isSame = (one: Field, other: Field): boolean => hasName(one, other) && one.value === other.value;
@@ -10,10 +11,7 @@ const isSame = (one: Field, other: Field): boolean => hasName(one, other) && one
 export function sharedHeaders(steps: readonly DraftStep[], base: string): readonly Field[] {
   const auth = sharedAuth(steps, base);
   const all = steps.flatMap((step) => (auth === undefined ? step.request.headers : headersOf(step, auth, base)));
-  const byName = new Map<string, Field[]>();
-  for (const header of all)
-    byName.set(header.name.toLowerCase(), [...(byName.get(header.name.toLowerCase()) ?? []), header]);
-  return [...byName].flatMap(([name, headers]) => {
+  return [...groupBy(all, ({ name }) => name.toLowerCase())].flatMap(([name, headers]) => {
     const value = mostFrequent(headers.map((header) => header.value));
     const same = headers.filter((header) => header.value === value);
     // These would interfere with the type of a form and with `auth`.

@@ -2,6 +2,11 @@ import { Document, isMap, isScalar, isSeq, type Node, Scalar, type ScalarTag, YA
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import { scanTemplate } from '../../load/plan/template/template.ts';
+import { mostFrequent } from '../collections.ts';
+import { type Body, type Field, hasStandIn, type Request, standInComment } from '../http/request.ts';
+import { Unquoted } from '../text/json.ts';
+import { Names } from '../text/names.ts';
+import { joined, placeholder } from '../text/templates.ts';
 import {
   type Auth,
   type Commented,
@@ -11,12 +16,9 @@ import {
   type DraftScenario,
   type DraftStep,
   isMessage,
-  mostFrequent,
   stepsOf,
 } from './draft-plan.ts';
-import { type Body, type Field, hasStandIn, type Request, standInComment, Unquoted } from '../http/request.ts';
 import { ownHeaders, sharedAuth, sharedHeaders } from './shared-headers.ts';
-import { joined, Names, placeholder } from '../text/templates.ts';
 
 /** Writes a number of JSON with all its digits, and a variable in its place without quotes. */
 const unquoted: ScalarTag = {
@@ -39,7 +41,7 @@ export interface WrittenPlan {
   readonly text: string;
   /** The addresses that the steps name besides the base URL. */
   readonly otherBases: readonly string[];
-  /** By the field that holds it, such as `scenarios[0].steps[1]`. A WebSocket comes after its inner steps. */
+  /** By the field that holds it, such as `scenarios[0].steps[1]`. A step comes after its inner steps. */
   readonly steps: ReadonlyMap<string, DraftStep>;
 }
 
@@ -91,14 +93,10 @@ function variablesOf(variables: ReadonlyMap<string, Commented<string>> = new Map
 }
 
 /** Returns the address that the steps do not repeat. */
-export const baseOf = ({ base, scenarios }: Draft): string =>
-  base ??
-  mostFrequent(
-    stepsOf(scenarios)
-      .map(({ request }) => request.base)
-      .filter(Boolean),
-  ) ??
-  placeholder('env.BASE_URL');
+export function baseOf({ base, scenarios }: Draft): string {
+  const bases = stepsOf(scenarios).map(({ request }) => request.base);
+  return base ?? mostFrequent(bases.filter(Boolean)) ?? placeholder('env.BASE_URL');
+}
 
 class StepWriter {
   readonly steps = new Map<string, DraftStep>();
@@ -122,17 +120,13 @@ class StepWriter {
         add(this.#group(node, nextField(), shared));
         continue;
       }
-      const items = [
-        () => this.#set(node.setBefore),
-        () => this.#step(node, nextField(), shared),
-        () => this.#set(node.setAfter),
-      ];
-      for (const write of items) {
-        const item = write();
-        if (item === null) continue;
+      const addPart = (item: Node): void => {
         this.steps.set(nextField(), node);
         add(item);
-      }
+      };
+      if (node.setBefore.size > 0) addPart(this.#node({ set: node.setBefore }));
+      addPart(this.#step(node, nextField(), shared));
+      if (node.setAfter.size > 0) addPart(this.#node({ set: node.setAfter }));
     }
     return list;
   }
@@ -147,14 +141,11 @@ class StepWriter {
     return this.#node({ name, parallel: this.list(branches, `${field}.parallel`, shared), thinkTime });
   }
 
-  #set(values: DraftStep['setAfter']): Node | null {
-    return values.size === 0 ? null : this.#node({ set: values });
-  }
-
   #step(step: DraftStep, field: string, shared: Shared): Node {
     const { request, expectedStatus, inner = [] } = step;
     const status = expectedStatus === undefined ? [] : [{ type: 'statusCode', expected: expectedStatus }];
     // Messages about the step use the name that the plan has.
+    step.baseName ??= shortName(step.name);
     step.name = shared.names.unique(shortName(step.name));
     const node = this.#node({
       name: step.name,
@@ -170,21 +161,15 @@ class StepWriter {
   }
 
   #action(step: DraftStep, shared: Shared): object {
-    const { kind, request } = step;
-    const { method, body } = request;
-    if (kind === 'receive') return { receive: {} };
-    if (kind === 'send') return { send: body?.kind === 'text' ? { text: body.text } : this.#body(body!) };
-    const target = {
-      ...targetOf(request, shared.base),
-      headers: ownHeaders(step, shared),
-      ...(body && this.#body(body)),
-    };
-    return kind === 'websocket' ? { websocket: target } : { request: { method, ...target } };
+    const { request, action } = step;
+    const target = { ...targetOf(request, shared.base), headers: ownHeaders(step, shared) };
+    const body = request.body === null ? {} : this.#body(request.body);
+    return action?.(request, { target, body }) ?? { request: { method: request.method, ...target, ...body } };
   }
 
   #body(body: Body): object {
-    if (body.kind === 'socket') return { subprotocols: unlessEmpty(body.subprotocols) };
-    if (body.kind === 'binary') return { base64: body.base64 };
+    // Only the `action` of a step knows how to write these.
+    if (body.kind === 'socket' || body.kind === 'binary') return {};
     if (body.kind === 'text') return { body: body.text };
     if (body.kind === 'size') return { bodySize: `${Math.min(body.bytes, planLimits.bodyBytes)}B` };
     if (body.kind === 'json') return { json: withQuotes(this.#node(body.value)) };

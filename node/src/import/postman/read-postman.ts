@@ -1,15 +1,9 @@
 import { TuttiError } from '../../lib/errors.ts';
-import {
-  createStep,
-  type DraftNode,
-  type DraftStep,
-  type Reader,
-  type ReaderParts,
-  stepsOf,
-} from '../plan/draft-plan.ts';
 import { nameOf } from '../http/request.ts';
+import { createStep, type DraftNode, type DraftStep, stepsOf } from '../plan/draft-plan.ts';
+import type { Reader, ReaderParts } from '../reader.ts';
+import { listOf, recordOf, textOf } from '../text/json.ts';
 import { isCredentialName, isSecret } from '../values/secrets.ts';
-import { listOf, recordOf, textOf } from '../text/templates.ts';
 import { readRequest } from './read-request.ts';
 import { readScript, type ScriptFindings } from './scripts.ts';
 import { PostmanVariables } from './variables.ts';

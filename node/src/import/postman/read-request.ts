@@ -1,16 +1,9 @@
-import { parseBodyWithVariables } from '../http/parse-body.ts';
-import type { ReaderParts } from '../plan/draft-plan.ts';
-import {
-  type Body,
-  type Field,
-  headerOf,
-  mapValues,
-  nameOf,
-  parseFields,
-  type Request,
-  standInContent,
-} from '../http/request.ts';
-import { listOf, literal, placeholder, recordOf, textOf, wordsOf } from '../text/templates.ts';
+import { parseBodyWithVariables, parseFields } from '../http/parse-body.ts';
+import { type Body, type Field, headerOf, mapValues, nameOf, type Request, standInContent } from '../http/request.ts';
+import type { ReaderParts } from '../reader.ts';
+import { listOf, recordOf, textOf } from '../text/json.ts';
+import { wordsOf } from '../text/names.ts';
+import { literal, placeholder } from '../text/templates.ts';
 import type { PostmanVariables } from './variables.ts';
 
 const typeOfLanguage: Readonly<Record<string, string>> = {

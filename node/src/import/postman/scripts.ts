@@ -1,5 +1,5 @@
 import { type AnyNode, type CallExpression, parse } from 'acorn';
-import { jsonPathOf } from '../text/templates.ts';
+import { jsonPathOf } from '../text/json.ts';
 
 /** What a script keeps in a variable: a part of the response, or a text in which Postman's variables are not yet replaced. */
 export type Kept = { readonly extraction: Readonly<Record<string, string>> } | { readonly text: string };

@@ -1,7 +1,10 @@
 import { LimitExceeded } from '../../lib/work-limit.ts';
-import type { Commented, ReaderParts } from '../plan/draft-plan.ts';
+import type { Commented } from '../plan/draft-plan.ts';
+import type { ReaderParts } from '../reader.ts';
+import { listOf, recordOf, textOf } from '../text/json.ts';
+import { Names } from '../text/names.ts';
+import { literal, placeholder, substitute } from '../text/templates.ts';
 import { isCredentialName, isSecret } from '../values/secrets.ts';
-import { listOf, literal, Names, placeholder, recordOf, substitute, textOf } from '../text/templates.ts';
 
 /** Postman's dynamic variables, as expressions. */
 const dynamic: Readonly<Record<string, string>> = {
@@ -49,7 +52,6 @@ export class PostmanVariables {
   /** The text that a script has assigned last, or null for a value of a response. */
   readonly #setByScripts = new Map<string, string | null>();
   readonly #names = new Names();
-  readonly #planNames = new Map<string, string>();
   readonly #parts: ReaderParts;
   #expansion = { length: 0, references: 0 };
 
@@ -74,10 +76,8 @@ export class PostmanVariables {
     if (this.#setByScripts.get(name) === text && !text.includes('{{')) return;
     const { secrets } = this.#parts;
     const isConstantSecret = isSecret(name, text) && !text.includes('{{');
-    set.set(
-      this.#planName(name),
-      isConstantSecret ? secrets.named(name, text) : secrets.hideWithin(this.template(text, name)),
-    );
+    const template = isConstantSecret ? secrets.named(name, text) : secrets.hideWithin(this.template(text, name));
+    set.set(this.#planName(name), template);
     this.#setByScripts.set(name, text);
   }
 
@@ -136,7 +136,6 @@ export class PostmanVariables {
   }
 
   #planName(name: string): string {
-    if (!this.#planNames.has(name)) this.#planNames.set(name, this.#names.variable(name));
-    return this.#planNames.get(name)!;
+    return this.#names.variableFor(name, name);
   }
 }

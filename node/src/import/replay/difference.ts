@@ -1,9 +1,10 @@
-import type { DraftStep } from '../plan/draft-plan.ts';
-import { looksLikeId } from '../values/id-names.ts';
-import { cookieStem, type Outcome, outcomeOf, sessionCookieOf } from '../http/response-summary.ts';
 import { changesSomething, outline } from '../http/request.ts';
+import { cookieStem, type Outcome, outcomeOf, sessionCookieOf } from '../http/response-summary.ts';
 import { bodyOf, type Response } from '../http/response.ts';
-import { recordOf, textOf, wordsOf } from '../text/templates.ts';
+import type { DraftStep } from '../plan/draft-plan.ts';
+import { recordOf, textOf } from '../text/json.ts';
+import { wordsOf } from '../text/names.ts';
+import { looksLikeId } from '../values/id-names.ts';
 
 /** What a step did in a play. */
 export interface PlayedStep {
@@ -34,13 +35,10 @@ export function differenceOf(
   others: readonly Response[],
 ): Difference | null {
   const response = responses.at(-1);
-  if (failure !== null && failure.kind !== 'judged')
-    return {
-      details: [failure.reason],
-      cause: causes[failure.kind],
-      isRefusedLogin: failure.kind === 'token',
-      status: null,
-    };
+  if (failure !== null && failure.kind !== 'judged') {
+    const { kind, reason } = failure;
+    return { details: [reason], cause: causes[kind], isRefusedLogin: kind === 'token', status: null };
+  }
   const recorded = step.recorded?.responses.at(-1);
   const played = response && outcomeOf(response);
   const compared =
@@ -54,7 +52,7 @@ export function differenceOf(
   const isLoggedOut =
     played?.status === 401 ||
     (played?.asksForPassword === true && recorded !== undefined && !outcomeOf(recorded).asksForPassword);
-  const isLogin = step.recorded?.isLogin ?? step.keys.cache !== undefined;
+  const isLogin = step.isLogin === true;
   const known = recorded === undefined ? [] : outcomeOf(recorded).errors;
   const said =
     played?.errors.find((error) => !known.includes(error)) ?? (response === undefined ? '' : plainTextOf(response));
@@ -94,16 +92,13 @@ function fromRecording(
   others: readonly Response[],
 ): readonly string[] {
   const { isChange } = step.recorded!;
-  const differences = [
-    ...(isSameStatus(step, recorded.status, played.status)
-      ? []
-      : [`the status is ${played.status}, but was ${recorded.status}`]),
-    ...(isSamePath(recorded.path, played.path, others)
-      ? []
-      : [`it ends at ${outline(played.path)}, but ended at ${outline(recorded.path)}`]),
-  ];
+  const differences: string[] = [];
+  if (!isSameStatus(step, recorded.status, played.status))
+    differences.push(`the status is ${played.status}, but was ${recorded.status}`);
+  if (!isSamePath(recorded.path, played.path, others))
+    differences.push(`it ends at ${outline(played.path)}, but ended at ${outline(recorded.path)}`);
   if (differences.length > 0 || recorded.status >= 400 || played.status >= 400) return differences;
-  const cookie = step.recorded!.isLogin ? sessionCookieOf(recorded) : undefined;
+  const cookie = step.isLogin === true ? sessionCookieOf(recorded) : undefined;
   const checks: readonly (readonly [differs: boolean, detail: string])[] = [
     [
       cookie !== undefined && !played.cookies.some(({ name }) => name.startsWith(cookieStem(cookie))),

@@ -1,15 +1,15 @@
 import { randomInt } from 'node:crypto';
-import { TuttiError } from '../../lib/errors.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../load/plan/plan.ts';
 import { type SecretValues, withBaseUrl } from '../../load/plan/secrets.ts';
-import type { SecretMask } from '../../load/secrets/secret-mask.ts';
 import { NodeTokens } from '../../load/run/node-tokens.ts';
 import { type TriedStep, tryScenario } from '../../load/run/trial/try-scenario.ts';
+import type { SecretMask } from '../../load/secrets/secret-mask.ts';
 import type { Settings } from '../../settings/schema.ts';
-import { stepsOf } from '../plan/draft-plan.ts';
-import type { Imported } from '../import-plan.ts';
 import { headerOf } from '../http/request.ts';
 import type { Response } from '../http/response.ts';
+import type { Imported } from '../import-plan.ts';
+import { stepsOf } from '../plan/draft-plan.ts';
+import { refuse } from '../reader.ts';
 import type { PlayedStep } from './difference.ts';
 import type { Play } from './replay.ts';
 
@@ -19,7 +19,7 @@ const shortThinkMs = 500;
 /** Returns the plan with its base URL filled in. Throws PLAN_INVALID if the values do not make one. */
 export function locatedPlan({ parsed }: Imported, secrets: SecretValues): Plan {
   const located = withBaseUrl(parsed, secrets);
-  if (!located.ok) throw new TuttiError('PLAN_INVALID', located.message);
+  if (!located.ok) throw refuse(located.message);
   return located.value;
 }
 
@@ -74,13 +74,10 @@ function hurried(scenario: Scenario): Scenario {
     return { minMs: ms, maxMs: ms };
   };
   const shorten = (nodes: readonly FlowNode[]): readonly FlowNode[] =>
-    nodes.map((node) =>
-      node.type === 'pause'
-        ? { ...node, ...short(node) }
-        : 'steps' in node
-          ? { ...node, steps: shorten(node.steps) }
-          : node,
-    );
+    nodes.map((node) => {
+      if (node.type === 'pause') return { ...node, ...short(node) };
+      return 'steps' in node ? { ...node, steps: shorten(node.steps) } : node;
+    });
   const steps = scenario.steps.map((step) => ({ ...step, thinkTime: step.thinkTime && short(step.thinkTime) }));
   return { ...scenario, steps, ...(scenario.flow && { flow: shorten(scenario.flow) }) };
 }

@@ -1,7 +1,8 @@
-import { type DraftStep, type Lessons, stepsOf } from '../plan/draft-plan.ts';
-import type { Imported, Importer } from '../import-plan.ts';
 import { changesSomething, valuesOf } from '../http/request.ts';
 import type { Response } from '../http/response.ts';
+import type { Imported, Importer } from '../import-plan.ts';
+import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
+import type { Lessons } from '../reader.ts';
 import { type TypedText, typedTextsOf } from '../values/unique-texts.ts';
 import { type Difference, differenceOf, type PlayedStep } from './difference.ts';
 
@@ -112,22 +113,16 @@ async function playOnce(
       return false;
     }
     // The last responses belong together even if the number of redirects differs.
-    const pairs =
-      own.length === played.responses.length
-        ? [...own.keys()]
-        : played.responses.length > 0 && own.length > 0
-          ? [-1]
-          : [];
+    const lastPair = played.responses.length > 0 && own.length > 0 ? [-1] : [];
+    const pairs = own.length === played.responses.length ? [...own.keys()] : lastPair;
     for (const at of pairs) {
       const { number } = own.at(at)!;
       responses.set(number, [...(responses.get(number) ?? []), played.responses.at(at)!]);
     }
     if (played.failure === null) return same.add(step).size > 0;
     const cause = 'the plan asserts something that has changed since the recording';
-    found.failedCheck = {
-      step,
-      difference: { details: [played.failure.reason], cause, isRefusedLogin: false, status: null },
-    };
+    const failed = { details: [played.failure.reason], cause, isRefusedLogin: false, status: null };
+    found.failedCheck = { step, difference: failed };
     return false;
   });
   return { same: same.size, total: steps.length, ...found };
@@ -136,9 +131,6 @@ async function playOnce(
 /** Tells a step from the others, also in a plan that was written anew. */
 const keyOf = ({ recorded, source, name }: DraftStep): string =>
   String(recorded?.responses[0]!.number ?? `${source} ${name}`);
-
-/** Steps of one kind differ only in the number after their name. */
-const kindOf = ({ name }: DraftStep): string => name.replace(/ \(\d+\)$/, '');
 
 /** Returns the position in a plan of the step at which a play ended. */
 const endOf = ({ differing }: PlayResult, { scenarios }: Imported): number =>
@@ -162,7 +154,7 @@ function mendsFor({ differing, imported }: Replayed, base: Attempt): readonly Me
   const { step, difference } = differing!;
   if (difference.status === null) return [];
   const steps = stepsOf(imported.scenarios);
-  const isLogin = step.recorded?.isLogin ?? step.keys.cache !== undefined;
+  const isLogin = step.isLogin === true;
   // The refusal of a form may show only after its redirect, in a step of its own.
   const sender =
     steps
@@ -171,13 +163,13 @@ function mendsFor({ differing, imported }: Replayed, base: Attempt): readonly Me
   // A form may repeat the name of the account, and another name would not get past the login.
   const ofLogins = steps
     .slice(0, steps.indexOf(sender))
-    .flatMap(({ recorded, request }) => (recorded?.isLogin === true ? valuesOf(request).map(([value]) => value) : []));
+    .flatMap((each) => (each.recorded && each.isLogin ? valuesOf(each.request).map(([value]) => value) : []));
   const kept = new Set([...(sender.recorded?.offered ?? []), ...ofLogins]);
   const typed = isLogin || !changesSomething(sender.request) ? [] : typedTextsOf(sender.request, kept);
   const unique = (texts: readonly TypedText[]): readonly Mend[] => {
     // A later request of the same kind would be refused too, and there are not enough plays to find each.
     const alike = steps
-      .filter((each) => each !== sender && kindOf(each) === kindOf(sender))
+      .filter((each) => each !== sender && each.baseName === sender.baseName)
       .flatMap(({ request, recorded }) => typedTextsOf(request, new Set([...kept, ...(recorded?.offered ?? [])])))
       .filter(({ field }) => texts.some((each) => each.field === field));
     const uniqueTexts = new Map([

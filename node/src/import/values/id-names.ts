@@ -1,5 +1,6 @@
 import { graphqlOperations, isId, type Request, valuesOf } from '../http/request.ts';
-import { literalOf, looksRandom, singular, wordsOf } from '../text/templates.ts';
+import { looksRandom, singular, wordsOf } from '../text/names.ts';
+import { literalOf } from '../text/templates.ts';
 
 /** What the name of a value says about it. */
 export interface Meaning {
@@ -21,6 +22,12 @@ const fillers = setOf(
 const countWords = setOf(
   'page limit offset size count total quantity qty amount price step tab sort position start end from to year month day v q w h x y',
 );
+
+/** Returns whether a name can only mean an id, as `order_id` does. `meaningOf` also accepts names such as `key`. */
+export const isIdName = (name: string): boolean => /^(?:ids?|uuids?|guid|pk)$/.test(wordsOf(name).at(-1) ?? '');
+
+/** Returns `order` for `order id`. */
+export const withoutIdWord = (words: string): string => words.replace(/ ?\b(?:ids?|uuids?|pk)$/, '');
 
 const lastNoun = (words: readonly string[]): string =>
   words.map(singular).findLast((word) => !fillers.has(word) && /^(?!v\d)[a-z]/.test(word)) ?? '';

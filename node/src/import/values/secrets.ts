@@ -1,21 +1,24 @@
 import { credentialField, credentialHeader } from '../../load/secrets/secret-mask.ts';
+import { getOrAdd } from '../collections.ts';
 import { mapValues, type Place, type Request } from '../http/request.ts';
+import { looksRandom, Names, spaced, wordsOf } from '../text/names.ts';
 import {
   escapeRegex,
   expressionOf,
   joined,
   literal,
   literalOf,
-  looksRandom,
   mapLiterals,
-  Names,
   placeholder,
+  replaceParts,
   substitute,
-  wordsOf,
 } from '../text/templates.ts';
 
 // These patterns are for the words of a name, in lower case and separated by spaces.
 const passwordName = /pass ?(?:wo?r?d|phrase|code)|\b(?:pass|pwd?|pin|cvv|cvc)\d*$|\bsecret\b|secret$/;
+/** The password of an account. Unlike `passwordName`, this excludes a PIN or a client's secret. */
+const accountPasswordName =
+  /^(?:(?:new|old|current|confirm|repeat|re|user) )?(?:pass ?(?:wo?r?d)?|pwd)\d?(?: (?:confirm\w*|repeat|again))?$/;
 const tokenName =
   /csrf|xsrf|signature|jwt|sessid|assertion|saml response|(?:access|private|app) ?key|\b(?:auth|sid|bearer)$|^(?:sig|sign|otp)$/;
 /** Discount codes and the keys of settings are short, whereas those that prove something are long. */
@@ -36,10 +39,13 @@ const namedValues = [
   /(?<![\w.$-])(?<name>[\w.-]{1,40})(?=\\?["']? ?(?:=|: ?(?![${[]))(?<value>[^\s"'<>&;,()\\}]+))/dg,
 ];
 
-const spaced = (name: string): string => wordsOf(name).join(' ');
 const isLongAndRandom = (value: string): boolean => value.length >= 16 && looksRandom(value);
 
 export const isPasswordName = (name: string): boolean => !aboutSecret.test(name) && passwordName.test(spaced(name));
+
+export const isAccountPasswordName = (name: string): boolean => accountPasswordName.test(spaced(name));
+
+export const isCredentialHeader = (name: string): boolean => credentialHeader.test(name.toLowerCase());
 
 export const isCredentialName = (name: string): boolean =>
   !aboutSecret.test(name) &&
@@ -62,8 +68,7 @@ export class Secrets {
   named(hint: string, value = ''): string {
     const words = wordsOf(hint.replace(/^x-/i, '')).slice(-4).join('_');
     const key = value === '' ? `\0${words}` : value;
-    const name = this.#byValue.get(key) ?? this.#names.unique(/^[a-z]/.test(words) ? words : 'token', '_');
-    this.#byValue.set(key, name);
+    const name = getOrAdd(this.#byValue, key, () => this.#names.unique(/^[a-z]/.test(words) ? words : 'token', '_'));
     return placeholder(`secret.${name}`);
   }
 
@@ -111,7 +116,7 @@ export class Secrets {
     if (where === 'path') return beforeToken.test(name) && isLongAndRandom(value) ? this.named(name, value) : null;
     const header = where === 'header' ? name.toLowerCase() : '';
     if (header === 'cookie') return this.#hideCookies(value);
-    const isCredential = credentialHeader.test(header) && !aboutSecret.test(header) && header !== 'idempotency-key';
+    const isCredential = isCredentialHeader(header) && !aboutSecret.test(header) && header !== 'idempotency-key';
     if (isCredential && value !== '') return this.#hideCredentials(name, value);
     return isSecret(name, value) ? this.named(name, value) : null;
   }
@@ -136,16 +141,10 @@ export class Secrets {
   }
 
   #hideMatches(text: string, pattern: RegExp): string {
-    const templates: string[] = [];
-    let at = 0;
-    for (const { groups, indices } of text.matchAll(pattern)) {
-      const { name = '', value = '' } = groups!;
-      const [start, end] = indices!.groups!.value!;
-      if (start < at || !isSecret(name, value)) continue;
-      templates.push(literal(text.slice(at, start)), this.named(name, value));
-      at = end;
-    }
-    return joined([...templates, literal(text.slice(at))]);
+    const parts = Array.from(text.matchAll(pattern), ({ groups, indices }) => {
+      return { name: groups!.name!, value: groups!.value!, index: indices!.groups!.value![0] };
+    });
+    return replaceParts(text, parts, ({ name, value }) => (isSecret(name, value) ? this.named(name, value) : null));
   }
 }
 

@@ -1,16 +1,7 @@
 import { mapValues, type Request, valuesOf } from '../http/request.ts';
+import { Names, spaced, wordsOf } from '../text/names.ts';
+import { escapeRegex, joined, literal, literalOf, mapLiterals, placeholder, substitute } from '../text/templates.ts';
 import { isSecret } from './secrets.ts';
-import {
-  escapeRegex,
-  joined,
-  literal,
-  literalOf,
-  mapLiterals,
-  Names,
-  placeholder,
-  substitute,
-  wordsOf,
-} from '../text/templates.ts';
 
 export interface TypedText {
   readonly text: string;
@@ -30,7 +21,7 @@ export function typedTextsOf(request: Request, offered: ReadonlySet<string> = ne
   const inBody = valuesOf({ ...request, path: '', query: [], headers: [] });
   return inBody.flatMap(([template, { in: where, name }]) => {
     const text = literalOf(template) ?? '';
-    const field = wordsOf(name).join(' ');
+    const field = spaced(name);
     if (!['field', 'json'].includes(where) || offered.has(text) || neverTyped.test(field)) return [];
     const isIdentifying = identifying.test(field) || /^[^@\s]+@[^@\s]+$/.test(text);
     const isProse = /\p{L}\s+\p{L}|^\p{Lu}\p{Ll}|\p{Lo}/u.test(text);

@@ -1,34 +1,29 @@
-import { createStep, type DraftStep } from '../plan/draft-plan.ts';
-import type { Omissions } from '../omissions.ts';
-import { type Body, maxBodyLength, parseJson } from '../http/request.ts';
-import { holdsSecret } from '../values/secrets.ts';
-import { celText, looksRandom, recordOf, textOf } from '../text/templates.ts';
-import type { Entry, Message } from '../har/entries.ts';
 import type { Hop } from '../har/redirects.ts';
+import { maxBodyLength } from '../http/parse-body.ts';
+import type { Body } from '../http/request.ts';
+import type { Omissions } from '../omissions.ts';
+import { createStep, type DraftStep } from '../plan/draft-plan.ts';
+import { parseJson, recordOf, textOf } from '../text/json.ts';
+import { looksRandom } from '../text/names.ts';
+import { celText } from '../text/templates.ts';
+import { holdsSecret } from '../values/secrets.ts';
+import type { Message } from './read-socket.ts';
 
 /** A conversation can have thousands of messages, and each is a row of the report. */
 const maxSent = 20;
 const maxReceived = 200;
 /** A later message is probably not an answer, but a heartbeat or news from other users, which a plan cannot wait for. */
 const maxAnswerMs = 2_000;
+const caveat = 'Some messages of WebSockets are missing or fixed (see above), so check that the site does their work.';
 const typeKeys = ['type', 'event', 'action', 'op', 'method', 'cmd', 'command', 'msg_type', 'msg', 'kind', 'target'];
-
-export interface MessageHop extends Hop {
-  readonly socket: DraftStep;
-  /** Whether the plan has it even if no step needs a value from it. */
-  readonly isWanted: boolean;
-}
 
 /**
  * Makes a step of each message of a WebSocket. It wants those of the client, and the first one of the server after the
  * opening, after a message of the client or after one of the requests that began at `causesMs`.
  */
-export function messagesOf(
-  { entry, step: socket }: Hop,
-  causesMs: readonly number[],
-  omissions: Omissions,
-): readonly MessageHop[] {
-  const hops: MessageHop[] = [];
+export function messagesOf(socket: Hop, causesMs: readonly number[], omissions: Omissions): readonly Hop[] {
+  const { entry } = socket;
+  const hops: Hop[] = [];
   const counts = { sent: 0, received: 0 };
   let [causeMs, previousMs] = [entry.startedMs, entry.startedMs];
   for (const message of entry.messages) {
@@ -39,8 +34,8 @@ export function messagesOf(
     if (message.isSent && message.isBinary)
       omissions.note('ids within binary messages, which are sent as they were recorded', entry.source);
     const problem = problemOf(message, ++counts[message.isSent ? 'sent' : 'received']);
-    omissions.hasInexactMessages ||= message.isSent && (message.isBinary || problem !== null);
-    if (problem === null) hops.push({ ...hopOf(message, atMs, entry), socket, isWanted: message.isSent || isAnswer });
+    if (message.isSent && (message.isBinary || problem !== null)) omissions.replayCaveats.add(caveat);
+    if (problem === null) hops.push({ ...hopOf(message, atMs, socket), isOptional: !message.isSent && !isAnswer });
     else if (message.isSent) {
       omissions.note(`messages of WebSockets ${problem}`, entry.source);
       causeMs = -Infinity;
@@ -60,38 +55,27 @@ function problemOf({ isSent, isBinary, data }: Message, number: number): string 
     : null;
 }
 
-function hopOf(message: Message, atMs: number, socket: Entry): Hop {
+function hopOf(message: Message, atMs: number, { entry, step: connection }: Hop): Hop {
   const { isSent, isBinary, data } = message;
   const value = isBinary ? undefined : parseJson(data);
-  const body: Body = isBinary
-    ? { kind: 'binary', base64: data }
-    : value === undefined
-      ? { kind: 'text', text: data }
-      : { kind: 'json', value };
-  const request = {
-    method: isSent ? 'POST' : 'GET',
-    base: '',
-    path: '',
-    query: [],
-    headers: [],
-    body: isSent ? body : null,
-  };
+  const asText: Body = value === undefined ? { kind: 'text', text: data } : { kind: 'json', value };
+  const body: Body | null = !isSent ? null : isBinary ? { kind: 'binary', base64: data } : asText;
+  // The correlator finds values in requests and responses, so a message takes the form of one or the other.
+  const request = { method: isSent ? 'POST' : 'GET', base: '', path: '', query: [], headers: [], body };
+  const text = (): string => (isSent || isBinary ? '' : data);
+  const response = { ...entry.response, number: -1, headers: [], mimeType: '', text };
   const { type, until } = typeOf(message, value);
-  const kind = isSent ? 'send' : 'receive';
-  const step: DraftStep = { ...createStep(`${kind} ${type}`, '', request), kind };
-  if (!isSent) step.keys.receive = { until };
-  const response = {
-    ...socket.response,
-    number: -1,
-    headers: [],
-    mimeType: '',
-    text: () => (isSent || isBinary ? '' : data),
-  };
+  const step = createStep(`${isSent ? 'send' : 'receive'} ${type}`, '', request);
   return {
-    step,
-    entry: { ...socket, request, response, messages: [], startedMs: atMs, answeredMs: atMs, endedMs: atMs },
+    step: { ...step, message: { isSent, connection }, action: isSent ? send : () => ({ receive: { until } }) },
+    entry: { ...entry, request, response, messages: [], startedMs: atMs, answeredMs: atMs, endedMs: atMs },
   };
 }
+
+const send: NonNullable<DraftStep['action']> = ({ body }, written) => {
+  if (body?.kind === 'binary') return { send: { base64: body.base64 } };
+  return { send: body?.kind === 'text' ? { text: body.text } : written.body };
+};
 
 /** Returns what a message calls itself, and the condition that finds such a message among others. */
 function typeOf({ isBinary, data }: Message, json: unknown): { readonly type: string; readonly until?: string } {

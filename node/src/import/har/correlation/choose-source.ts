@@ -1,8 +1,8 @@
-import type { DraftStep } from '../../plan/draft-plan.ts';
-import { isSameSubject, looksLikeId, type Meaning } from '../../values/id-names.ts';
 import type { Place } from '../../http/request.ts';
 import type { Response } from '../../http/response.ts';
-import { lettersOf, looksRandom, wordsOf } from '../../text/templates.ts';
+import type { DraftStep } from '../../plan/draft-plan.ts';
+import { lettersOf, looksRandom, wordsOf } from '../../text/names.ts';
+import { isSameSubject, looksLikeId, type Meaning } from '../../values/id-names.ts';
 import type { TypedText } from '../../values/unique-texts.ts';
 import type { Locator } from './locators.ts';
 import type { Mention } from './mentions.ts';

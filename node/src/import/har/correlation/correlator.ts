@@ -1,46 +1,29 @@
-import { planLimits } from '../../../load/plan/limits.ts';
-import type { Commented, DraftStep, ReaderParts } from '../../plan/draft-plan.ts';
-import { looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
 import { changesSomething, mapValues, outline, type Place, type Request } from '../../http/request.ts';
+import type { Commented, DraftStep } from '../../plan/draft-plan.ts';
+import type { ReaderParts } from '../../reader.ts';
+import { lettersOf, looksRandom, Names } from '../../text/names.ts';
+import { literal, mapLiterals, percentDecoded, placeholder, replaceParts, substitute } from '../../text/templates.ts';
+import { looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
 import { isPasswordName, isSecret } from '../../values/secrets.ts';
-import {
-  joined,
-  lettersOf,
-  literal,
-  looksRandom,
-  mapLiterals,
-  Names,
-  percentDecoded,
-  placeholder,
-  substitute,
-} from '../../text/templates.ts';
 import { typedTextsOf } from '../../values/unique-texts.ts';
 import type { Entry } from '../entries.ts';
 import {
   agrees,
-  type Change,
   type Choice,
   chooseByValue,
   chooseForRandom,
   chooseForShort,
-  type Giver,
   type Source,
   type Use,
 } from './choose-source.ts';
-import { byRegex } from './locators.ts';
-import { Logins } from './logins.ts';
 import { couldBeMade, isProbablyMade, MadeValues, startsSignOn } from './generated-values.ts';
-import { type Mention, mentionsIn } from './mentions.ts';
+import { Logins } from './logins.ts';
+import { SourceIndex, token } from './source-index.ts';
 import { type Variable, Variables } from './variables.ts';
 
 /** Headers whose values the browser makes up, even if a page happens to contain the same. */
 const browserHeader = /^(?:accept.*|content-.*|user-agent|origin|host|sec-.*|if-none-match|if-modified-since)$/i;
-const token = /[\w.~+/-]{8,}(?:={1,2}(?![\w"']))?/g;
 const dateOrAmount = /^20\d{6}$|^\d+0000$/;
-/** Values that have no place of their own are looked for in so many earlier responses. */
-const searchedResponses = 20;
-/** Of a value that is in every response, the first and the last sources are kept. */
-const sourcesPerValue = 120;
 
 /** What the correlator has found out about a request. */
 export interface Findings {
@@ -62,19 +45,13 @@ export class Correlator {
   readonly variables: Variables;
   readonly #logins: Logins;
   readonly #parts: ReaderParts;
+  readonly #index: SourceIndex;
   readonly #made: MadeValues;
   /** Returns whether a response that began before an entry, even a script, contains a value. Null if some lack their content. */
   readonly #wasGiven: (value: string, entry: Entry) => boolean | null;
-  /** Every value that a request might have from a response. The other values of responses would fill the memory. */
-  readonly #sent = new Set<string>();
-  /** By value, in the order of the recording. */
-  readonly #sources = new Map<string, Source[]>();
-  readonly #givers: Giver[] = [];
   /** What the client sent without having been told. A response that has it only repeats it. */
   readonly #ownValues = new Set<string>();
   readonly #typed: string[] = [];
-  #change: Change | null = null;
-  #changer: DraftStep | null = null;
 
   constructor(
     requests: readonly Request[],
@@ -87,12 +64,7 @@ export class Correlator {
     this.variables = new Variables(names, parts);
     this.#logins = new Logins(parts.omissions);
     this.#made = new MadeValues(requests, names);
-    const add = (text: string): string => {
-      const parts = [...partsOf(text)].map(({ value }) => value).filter(looksLikeId);
-      for (const each of [text, percentDecoded(text), ...(text.match(token) ?? []), ...parts]) this.#sent.add(each);
-      return text;
-    };
-    for (const request of requests) mapValues(request, add, add);
+    this.#index = new SourceIndex(requests, parts.lessons);
   }
 
   /** What each iteration sets first. */
@@ -120,38 +92,15 @@ export class Correlator {
         (a, b) => +b.isIdentifying - +a.isIdentifying,
       );
       this.#typed.push(...typed.map(({ text }) => text));
-      this.#changer = step;
-      this.#change = { subject: context.subject, typed: [...typed, ...(this.#change?.typed ?? [])].slice(0, 20) };
+      this.#index.addChange(step, context.subject, typed);
     }
     return findings;
   }
 
   /** Makes the values of a response known to later requests. */
-  received({ request, response }: Entry, step: DraftStep): void {
-    const played = this.#parts.lessons.responses.get(response.number) ?? [];
-    let playedMentions: readonly (readonly Mention[])[] | undefined;
-    const isStillThere = ({ value, name }: Mention): boolean =>
-      (playedMentions ??= played.map((each) => mentionsIn(each, request, this.#sent))).every((mentions) =>
-        mentions.some((mention) => mention.value === value && (mention.name === name || looksLikeId(name))),
-      );
-    const giver = {
-      position: this.#givers.length,
-      step,
-      response,
-      played,
-      isStillThere,
-      change: this.#change,
-      isOfChange: this.#changer === step,
-    };
-    this.#givers.push(giver);
-    for (const mention of mentionsIn(response, request, this.#sent)) {
-      const sources = this.#sources.get(mention.value) ?? [];
-      this.#sources.set(mention.value, sources);
-      const alike = sources.filter(({ name, subject }) => name === mention.name && subject === mention.subject);
-      if (alike.length === sourcesPerValue) sources.splice(sources.indexOf(alike[sourcesPerValue / 2]!), 1);
-      sources.push({ ...mention, giver });
-    }
-    this.#logins.received(response);
+  received(entry: Entry, step: DraftStep): void {
+    this.#index.addResponse(entry, step);
+    this.#logins.received(entry.response);
   }
 
   /** Returns whether a text is a value that has a variable, or shows something that the person typed. */
@@ -176,11 +125,8 @@ export class Correlator {
     const parents = subjectOf(place.parents ?? []);
     const meaning = meaningOf(place.name, parents || context.subject, isInPath || place.in === 'query');
     const isBare = parents === '' && meaningOf(place.name, '', isInPath).subject === '' && /id$/i.test(place.name);
-    const whole = this.#find(
-      { ...meaning, value: isInPath ? percentDecoded(value) : value, place, isBare },
-      context,
-      true,
-    );
+    const use = { ...meaning, value: isInPath ? percentDecoded(value) : value, place, isBare };
+    const whole = this.#find(use, context, true);
     return whole ?? (place.in === 'number' ? value : this.#inText(value, place, context));
   }
 
@@ -193,32 +139,18 @@ export class Correlator {
         ? this.#find({ ...meaningOf(place.name, ''), value, place: inText, isBare: false }, context, false)
         : null,
     );
-    return mapLiterals(withTokens, (rest) => {
-      const templates: string[] = [];
-      let at = 0;
-      for (const { value, index, name, owner, isInAddress } of partsOf(rest)) {
+    return mapLiterals(withTokens, (rest) =>
+      replaceParts(rest, partsOf(rest), ({ value, index, name, owner, isInAddress }) => {
         const isKnown = this.variables.holding(value).length > 0 || this.#made.known(value) !== null;
-        if (
-          index < at ||
-          value === text ||
-          (name === '' && !isKnown) ||
-          !(looksLikeId(value) || (isKnown && isInAddress))
-        )
-          continue;
+        const mayBeId = looksLikeId(value) ? name !== '' || isKnown : isKnown && isInAddress;
+        if (value === text || !mayBeId) return null;
         const meaning = meaningOf(name, subjectOf([owner]) || context.subject, isInAddress);
         // In `star(id: 7)`, the word before the id names an operation, and not the kind of thing.
         const isBare = /\(\s*id ?: ?"?$/i.test(rest.slice(Math.max(0, index - 20), index));
-        const template = this.#find(
-          { ...meaning, value, place: { in: isInAddress ? 'path' : 'text', name }, isBare },
-          context,
-          !isName && place.in !== 'header',
-        );
-        if (template === null) continue;
-        templates.push(literal(rest.slice(at, index)), template);
-        at = index + value.length;
-      }
-      return joined([...templates, literal(rest.slice(at))]);
-    });
+        const use: Use = { ...meaning, value, place: { in: isInAddress ? 'path' : 'text', name }, isBare };
+        return this.#find(use, context, !isName && place.in !== 'header');
+      }),
+    );
   }
 
   /** Returns the template of a value, or null if it stays as it is. */
@@ -227,7 +159,7 @@ export class Correlator {
     const made = this.#made.known(value);
     if (made !== null) return made;
     const isRandom = isToken(value);
-    const sources = (this.#sources.get(value) ?? []).filter(({ giver }) => !isOverfull(giver));
+    const sources = this.#index.sourcesOf(value);
     if (sources.some((source) => agrees(source, use))) context.offered.add(value);
     const held = this.variables
       .holding(value)
@@ -236,7 +168,7 @@ export class Correlator {
     const key = isRandom ? value : `${use.subject || place.name} ${value}`;
     if (this.#ownValues.has(key) && use.role !== 'state') return null;
     const choice = isRandom
-      ? (chooseForRandom(use, sources) ?? this.#search(use, sources))
+      ? (chooseForRandom(use, sources) ?? this.#index.search(use, sources))
       : this.#chooseShort(use, sources, key, context);
     if (choice !== null) return written(this.variables.add(choice, context.step.name), use, context);
     const anew = mayBeMade && sources.length === 0 ? this.#anew(use, context) : null;
@@ -275,38 +207,7 @@ export class Correlator {
     guesses.set(key, varies);
     return varies !== this.#parts.lessons.reversed.has(key);
   }
-
-  /** Finds a value anywhere in the text of a response by what stands before it. */
-  #search({ value, place, role, subject }: Use, sources: readonly Source[]): Choice | null {
-    // Dates and names of files stand in many pages without coming from them.
-    if (/^\d{4}-\d\d-\d\d|\.[a-z]{2,4}$|^[a-z_-]+\d{1,2}$/i.test(value)) return null;
-    // A list has been considered already, and a position in its text is no better.
-    if (sources.some(({ isListed }) => isListed)) return null;
-    for (const giver of this.#givers.slice(-searchedResponses).reverse()) {
-      if (isOverfull(giver)) continue;
-      const text = giver.response.text();
-      const at = text.indexOf(value);
-      if (at === -1 || /[\w-]/.test((text[at + value.length] ?? '') + (text[at - 1] ?? ''))) continue;
-      const name = place.in === 'path' ? 'id' : place.name || 'token';
-      const source: Source = {
-        value,
-        name,
-        role,
-        subject,
-        kind: 'text',
-        isListed: false,
-        giver,
-        locators: () => byRegex(text, at, value),
-      };
-      const choice = chooseForRandom({ value, place, role, subject, isBare: false }, [source]);
-      if (choice !== null) return choice;
-    }
-    return null;
-  }
 }
-
-/** No plan can hold such a step, and each further extraction would cost a search of its response. */
-const isOverfull = ({ step }: Giver): boolean => step.extract.length > planLimits.itemsPerList;
 
 /** An address is not random as a whole, unless it has a random part. Base64 may look like a path. */
 function isToken(value: string): boolean {

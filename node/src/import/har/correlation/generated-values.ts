@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
-import type { Commented } from '../../plan/draft-plan.ts';
-import { meaningOf } from '../../values/id-names.ts';
+import { getOrAdd } from '../../collections.ts';
 import { changesSomething, type Place, type Request, valuesOf } from '../../http/request.ts';
+import type { Commented } from '../../plan/draft-plan.ts';
+import { looksRandom, type Names, spaced, wordsOf } from '../../text/names.ts';
+import { placeholder } from '../../text/templates.ts';
+import { meaningOf } from '../../values/id-names.ts';
 import { isSecret } from '../../values/secrets.ts';
-import { looksRandom, type Names, placeholder, wordsOf } from '../../text/templates.ts';
 import { randomText } from '../../values/unique-texts.ts';
 
 const uuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
@@ -85,12 +87,11 @@ export class MadeValues {
   }
 
   #variable(value: string, name: string, template: string): string {
-    if (!this.#byValue.has(value)) {
+    return getOrAdd(this.#byValue, value, () => {
       const variable = this.#names.variable(/^(?:uu)?id$|^$/i.test(name) ? 'new id' : name);
       this.variables.set(variable, { value: template, comment: 'the browser made this' });
-      this.#byValue.set(value, variable);
-    }
-    return this.#byValue.get(value)!;
+      return variable;
+    });
   }
 }
 
@@ -103,7 +104,7 @@ export const couldBeMade = (value: string): boolean =>
  * all responses up to here, so none of them can have given it.
  */
 export function isProbablyMade(value: string, place: Place, request: Request, hasAllBodies: boolean): boolean {
-  const name = wordsOf(place.name).join(' ');
+  const name = spaced(place.name);
   if (startsSignOn(request) && /^(?:state|nonce|code challenge)$/.test(name)) return true;
   if (madeName.test(name) || place.name === '_') return true;
   const isOfOauth = valuesOf(request).some(([, each]) => each.name === 'grant_type');

@@ -1,7 +1,7 @@
-import type { Part } from '../../values/id-names.ts';
-import { Unquoted } from '../../http/request.ts';
 import { bodyOf, cookiesSetBy, type Response } from '../../http/response.ts';
-import { celText, escapeRegex, jsonPathOf, literal, percentDecoded, textOf } from '../../text/templates.ts';
+import { jsonPathOf, textOf, Unquoted } from '../../text/json.ts';
+import { celText, escapeRegex, literal, percentDecoded } from '../../text/templates.ts';
+import type { Part } from '../../values/id-names.ts';
 
 /** How a plan takes a value from a response. */
 export interface Locator {

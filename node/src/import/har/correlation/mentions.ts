@@ -1,8 +1,9 @@
 import type { HtmlElement } from '../../../load/generator/scenario/response/html-document.ts';
-import { type Meaning, meaningOf, type Part, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
-import { changesSomething, type Request, Unquoted } from '../../http/request.ts';
+import { changesSomething, type Request } from '../../http/request.ts';
 import { bodyOf, cookiesSetBy, lineageOf, type Response } from '../../http/response.ts';
-import { jsonPathOf, percentDecoded, recordOf } from '../../text/templates.ts';
+import { jsonPathOf, recordOf, Unquoted } from '../../text/json.ts';
+import { percentDecoded } from '../../text/templates.ts';
+import { type Meaning, meaningOf, type Part, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
 import {
   byCookie,
   byCss,
@@ -58,6 +59,10 @@ export function mentionsIn(response: Response, request: Request, wanted: Readonl
   return scan.mentions;
 }
 
+/** An `option` has the name of the `select` around it. */
+const controlNameOf = (element: HtmlElement): string =>
+  lineageOf(element).find(({ attribs }, level) => level < 3 && attribs.name)?.attribs.name ?? '';
+
 /** Deeper values are not worth an overflow of the stack. */
 const maxDepth = 100;
 
@@ -88,35 +93,25 @@ class Scan {
     const keys = path.filter((key) => typeof key === 'string');
     const name = keys.at(-1) ?? 'id';
     const found = (narrow: (whole: Locator) => Locator): Omit<Found, 'kind'> => this.#inJson(path, narrow);
-    const meaning = meaningOf(
-      name,
-      subjectOf(keys.slice(0, -1).filter((key) => !/^(?:items|records?)$/.test(key))) || this.#owner,
-    );
-    this.#add(value, name, meaning, () => ({
-      kind: 'field',
-      isNumber: typeof node !== 'string',
-      ...found((whole) => whole),
-    }));
+    const owner = subjectOf(keys.slice(0, -1).filter((key) => !/^(?:items|records?)$/.test(key))) || this.#owner;
+    const isNumber = typeof node !== 'string';
+    this.#add(value, name, meaningOf(name, owner), () => ({ kind: 'field', isNumber, ...found((whole) => whole) }));
     if (isAddress(value))
       this.#parts(value, (part) => ({ kind: 'link', ...found((whole) => narrowed(whole, value, part)) }));
   }
 
   headers(): void {
+    const unlisted = (kind: Mention['kind'], locator: Locator): Found => ({
+      kind,
+      isListed: false,
+      locators: () => [locator],
+    });
     const whole = (value: string, name: string, locator: Locator): void =>
-      this.#add(value, name, meaningOf(name, this.#owner), () => ({
-        kind: 'field',
-        isListed: false,
-        locators: () => [locator],
-      }));
+      this.#add(value, name, meaningOf(name, this.#owner), () => unlisted('field', locator));
     for (const { name, value } of this.#response.headers) {
       const key = name.toLowerCase();
       const locator = byHeader(key === 'location' ? 'Location' : name);
-      if (addressHeader.test(key))
-        this.#parts(value, (part) => ({
-          kind: 'link',
-          isListed: false,
-          locators: () => [narrowed(locator, value, part)],
-        }));
+      if (addressHeader.test(key)) this.#parts(value, (part) => unlisted('link', narrowed(locator, value, part)));
       else if (ownHeader.test(key)) whole(value, name, locator);
     }
     for (const { name, value } of cookiesSetBy(this.#response)) {
@@ -137,11 +132,7 @@ class Scan {
         ...this.#inHtml(at, attribute, text, part),
       });
       const isValue = attribute === (tag === 'meta' ? 'content' : 'value');
-      const name = isValue
-        ? (lineageOf(element)
-            .slice(0, 3)
-            .find((each) => each.attribs.name)?.attribs.name ?? '')
-        : attribute.replace(/^data-/, '');
+      const name = isValue ? controlNameOf(element) : attribute.replace(/^data-/, '');
       const isField = !isValue || tag === 'meta' || attribs.type?.toLowerCase() === 'hidden';
       if ((isValue && name !== '') || attribute.startsWith('data-'))
         this.#add(text, name, meaningOf(name, this.#owner), () =>
@@ -181,12 +172,8 @@ class Scan {
     for (const part of [...others, ...parameters]) {
       const value = percentDecoded(part.value);
       if (!this.#wanted.has(value)) continue;
-      const owner = subjectOf(
-        text
-          .slice(from, part.index)
-          .split(/[/?&=]/)
-          .slice(0, -2),
-      );
+      const wordsBefore = text.slice(from, part.index).split(/[/?&=]/);
+      const owner = subjectOf(wordsBefore.slice(0, -2));
       this.#add(value, part.name, meaningOf(part.name, owner, part.isInAddress), () => found(part));
     }
   }

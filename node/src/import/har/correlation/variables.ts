@@ -1,5 +1,8 @@
-import type { DraftStep, ReaderParts } from '../../plan/draft-plan.ts';
-import { type Names, placeholder } from '../../text/templates.ts';
+import { getOrAdd } from '../../collections.ts';
+import type { DraftStep } from '../../plan/draft-plan.ts';
+import type { ReaderParts } from '../../reader.ts';
+import type { Names } from '../../text/names.ts';
+import { placeholder } from '../../text/templates.ts';
 import type { Choice, Source } from './choose-source.ts';
 import type { Locator } from './locators.ts';
 
@@ -13,7 +16,7 @@ export class Variables {
   readonly #names: Names;
   readonly #parts: ReaderParts;
   readonly #byValue = new Map<string, readonly Variable[]>();
-  readonly #extractions = new Map<DraftStep, Map<string, string>>();
+  readonly #stepNumbers = new Map<DraftStep, number>();
 
   constructor(names: Names, parts: ReaderParts) {
     this.#names = names;
@@ -47,18 +50,11 @@ export class Variables {
     const isShared = 'isFromSharedList' in choice;
     const hint = hintOf(source);
     const comment = `"${usedBy}" sent the value that stood here.${isShared ? " Under load, it may be another user's." : ''}`;
-    const extracted = this.extracted(
-      step,
-      extraction,
-      narrow === undefined ? hint : wholeHint(extraction, hint),
-      comment,
-    );
-    const name =
-      narrow === undefined
-        ? extracted
-        : this.#once(step, narrow(extracted), hint, (variable) =>
-            step.setAfter.set(variable, placeholder(narrow(extracted))),
-          );
+    const wholeName = narrow === undefined ? hint : wholeHint(extraction, hint);
+    const extracted = this.extracted(step, extraction, wholeName, comment);
+    const expression = narrow?.(extracted);
+    const setAfter = (variable: string): void => void step.setAfter.set(variable, placeholder(expression!));
+    const name = expression === undefined ? extracted : this.#once(step, expression, hint, setAfter);
     if (isShared)
       omissions.note("ids that only a list shows, where they may be another user's", `${name} in ${step.name}`);
     const variable = { name, source };
@@ -67,13 +63,11 @@ export class Variables {
   }
 
   #once(step: DraftStep, key: string, hint: string, add: (variable: string) => void): string {
-    const variables = this.#extractions.get(step) ?? new Map<string, string>();
-    this.#extractions.set(step, variables);
-    if (!variables.has(key)) {
-      variables.set(key, this.#names.variable(hint));
-      add(variables.get(key)!);
-    }
-    return variables.get(key)!;
+    return this.#names.variableFor(
+      `${getOrAdd(this.#stepNumbers, step, () => this.#stepNumbers.size)} ${key}`,
+      hint,
+      add,
+    );
   }
 }
 

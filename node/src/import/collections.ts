@@ -1,0 +1,25 @@
+/** Returns the most frequent value, and the first of several. */
+export function mostFrequent<Value>(values: readonly Value[]): Value | undefined {
+  const counts = new Map<Value, number>();
+  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
+  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0];
+}
+
+/** Returns the value of a key. If the map lacks the key, adds the result of `create` first. */
+export function getOrAdd<Key, Value>(map: Map<Key, Value>, key: Key, create: () => Value): Value {
+  if (!map.has(key)) map.set(key, create());
+  return map.get(key)!;
+}
+
+/** Groups items by a key, like `Map.groupBy`, which Node.js 20 lacks. */
+export function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): ReadonlyMap<string, Item[]> {
+  const groups = new Map<string, Item[]>();
+  for (const item of items) getOrAdd(groups, keyOf(item), () => []).push(item);
+  return groups;
+}
+
+/** Returns the first `max` distinct lines, and then a line that says how many more there are. */
+export function shortList(lines: Iterable<string>, max: number): readonly string[] {
+  const distinct = [...new Set(lines)];
+  return distinct.length <= max ? distinct : [...distinct.slice(0, max), `and ${distinct.length - max} more`];
+}

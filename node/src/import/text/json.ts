@@ -1,0 +1,37 @@
+import { literal } from './templates.ts';
+
+import { parse } from 'lossless-json';
+
+/** A number in JSON as the file spells it, or a variable in its place. */
+export class Unquoted {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
+/** Parses JSON, with numbers as `Unquoted`. Returns undefined if it is none, or would lose a key. */
+export function parseJson(text: string): unknown {
+  if (!/^\s*[[{]/.test(text) || text.includes('"__proto__"')) return undefined;
+  try {
+    return parse(text, null, (digits) => new Unquoted(digits));
+  } catch {
+    return undefined;
+  }
+}
+
+/** The files have no schema that their writers obey, so the readers take what they can use. */
+export const recordOf = (value: unknown): Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Record<string, unknown>) : {};
+
+export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+
+export const textOf = (value: unknown): string =>
+  typeof value === 'string' ? value : typeof value === 'number' || typeof value === 'boolean' ? String(value) : '';
+
+/** Returns the JSONPath of a value, given the keys and positions that lead to it. */
+export function jsonPathOf(path: readonly (string | number)[]): string {
+  const isPlain = (key: string | number): boolean => /^[A-Za-z_]\w*$/.test(String(key));
+  return literal(`$${path.map((key) => (isPlain(key) ? `.${key}` : `[${JSON.stringify(key)}]`)).join('')}`);
+}

@@ -1,0 +1,64 @@
+import { builtinVariables } from '../../load/plan/template/template.ts';
+import { getOrAdd } from '../collections.ts';
+
+/** Splits a name such as `X-CSRFToken` or `order_id` into words in lower case. */
+export const wordsOf = (name: string): readonly string[] =>
+  (
+    name
+      .normalize('NFD')
+      .replace(/\p{M}/gu, '')
+      .match(/[A-Z]+(?![a-z])\d*|[A-Z]?[a-z]+\d*|\d+/g) ?? []
+  ).map((word) => word.toLowerCase());
+
+/** Returns what a text has in common with the slug that a site makes of it. */
+export const lettersOf = (text: string): string => wordsOf(text).join('');
+
+export const singular = (word: string): string => word.replace(/ies$/, 'y').replace(/(?<![su])s$/, '');
+
+/** Random values have digits or are long, and have no spaces. */
+export const looksRandom = (value: string): boolean =>
+  value.length >= 8 && !/\s/.test(value) && (/\d/.test(value) || /^(?=.*[A-Z].*[A-Z].*[A-Z]).{20,}$/.test(value));
+
+/** Names that mean something else in a template or an expression. */
+const celWords = 'as break const continue else false for function if import in let loop namespace null package return';
+const otherWords =
+  'true type var vars void while int uint double bool string bytes list map env event message response secret';
+const reserved = new Set<string>([...builtinVariables, ...celWords.split(' '), ...otherWords.split(' ')]);
+
+/** Gives out each name once. */
+export class Names {
+  readonly #taken = new Set<string>();
+  readonly #variables = new Map<string, string>();
+  /** Where the search for a free number goes on, so that thousands of equal names do not take quadratic time. */
+  readonly #nextNumbers = new Map<string, number>();
+
+  /** Returns the name itself, or with a number in brackets or after `separator`. */
+  unique(name: string, separator?: string): string {
+    let free = name;
+    const key = JSON.stringify([name, separator]);
+    let number = this.#nextNumbers.get(key) ?? 2;
+    for (; this.#taken.has(free); number++)
+      free = separator === undefined ? `${name} (${number})` : `${name}${separator}${number}`;
+    this.#nextNumbers.set(key, number);
+    this.#taken.add(free);
+    return free;
+  }
+
+  /** Returns a name in camel case that templates and expressions can use. */
+  variable(hint: string): string {
+    const words = wordsOf(hint.replace(/^x-/i, '')).slice(-5);
+    const name = words.map((word, at) => (at === 0 ? word : word[0]!.toUpperCase() + word.slice(1))).join('');
+    return this.unique(/^[a-z]/.test(name) ? (reserved.has(name) ? `${name}Value` : name) : `value${name}`, '');
+  }
+
+  /** Like `variable`, but returns the same name for the same key. Calls `onNew` the first time. */
+  variableFor(key: string, hint: string, onNew?: (name: string) => void): string {
+    const isNew = !this.#variables.has(key);
+    const name = getOrAdd(this.#variables, key, () => this.variable(hint));
+    if (isNew) onNew?.(name);
+    return name;
+  }
+}
+
+/** Returns the words of a name, separated by spaces: `order id` for `orderId`. */
+export const spaced = (name: string): string => wordsOf(name).join(' ');
