@@ -1,7 +1,7 @@
 import { accessSync, constants, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
-import { type ImportOptions, refuse } from '../../import/reader.ts';
+import type { ImportOptions } from '../../import/reader.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
@@ -19,6 +19,7 @@ interface Options extends ImportOptions {
   readonly yes?: true;
 }
 
+const invalidFile = (message: string): TuttiError => new TuttiError('PLAN_INVALID', message);
 const repeated = (value: string, earlier?: string[]): string[] => [...(earlier ?? []), value];
 
 /** Adds `import`, which writes a plan from a recording or the description of an API. */
@@ -83,11 +84,13 @@ function writing(out: string, write: () => unknown): void {
 }
 
 async function readInput(path: string, maxBytes: number): Promise<string> {
-  const tooLarge = refuse(`it has more than ${maxBytes / 1024 ** 2} MiB; record less, or export it without content`);
+  const tooLarge = invalidFile(
+    `it has more than ${maxBytes / 1024 ** 2} MiB; record less, or export it without content`,
+  );
   if (path !== '-' && (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > maxBytes) throw tooLarge;
   const reading = path === '-' ? readBytes(process.stdin, maxBytes, null) : readBinaryFile(path, maxBytes);
   const bytes = await reading.catch((error: unknown) => {
-    throw refuse((error as Error).message);
+    throw invalidFile((error as Error).message);
   });
   if (bytes.length > maxBytes) throw tooLarge;
   try {
@@ -95,7 +98,7 @@ async function readInput(path: string, maxBytes: number): Promise<string> {
   } catch (error) {
     // Some recorders copy binary bodies into the file as they are, which spoils only those entries.
     if (/^\s*\{\s*"log"/.test(bytes.toString('utf8', 0, 100))) return bytes.toString();
-    throw refuse((error as Error).message);
+    throw invalidFile((error as Error).message);
   }
 }
 
@@ -104,7 +107,7 @@ async function parseEnvironment(text: string): Promise<unknown> {
   try {
     return parseJsonAsMeant(text.replace(/^\ufeff/, ''));
   } catch {
-    throw refuse('it is not valid JSON; export the environment from Postman again');
+    throw invalidFile('it is not valid JSON; export the environment from Postman again');
   }
 }
 
@@ -114,6 +117,6 @@ async function naming<Result>(file: string, read: () => Result | Promise<Result>
     return await read();
   } catch (error) {
     if (!(error instanceof TuttiError) || error.code !== 'PLAN_INVALID') throw error;
-    throw refuse(`${file === '-' ? 'standard input' : visibleText(file)}: ${error.message}`);
+    throw invalidFile(`${file === '-' ? 'standard input' : visibleText(file)}: ${error.message}`);
   }
 }

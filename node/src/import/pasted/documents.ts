@@ -1,5 +1,5 @@
 import { CST, Lexer, parse as parseYaml, YAMLParseError } from 'yaml';
-import { TuttiError } from '../../lib/errors.ts';
+import type { TuttiError } from '../../lib/errors.ts';
 import { withoutLookAlikes } from '../../load/plan/yaml/look-alikes.ts';
 import { refuse } from '../reader.ts';
 
