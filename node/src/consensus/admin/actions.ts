@@ -15,7 +15,7 @@ export type AdminAction =
   | { readonly kind: 'add'; readonly id: NodeId; readonly address: string }
   | { readonly kind: 'remove'; readonly id: NodeId };
 
-/** What was done, as a sentence and as fields of the answer. */
+/** What was done, as a sentence and as fields of the response. */
 export interface Done {
   readonly message: string;
   readonly [field: string]: string | number;
@@ -59,7 +59,7 @@ export async function carryOut(member: Consensus<unknown>, action: AdminAction, 
   }
 }
 
-/** The answer to a removal that was made. */
+/** The response to a successful removal. */
 export const removed = (id: NodeId): Done => ({ message: `"${id}" is no longer a member`, node_id: id });
 
 /** Aborts the signal after `changeTimeoutMs`, so that a change that is not possible yet is given up. */
@@ -73,7 +73,7 @@ async function inTime(clock: Clock, change: (signal: AbortSignal) => Promise<voi
   }
 }
 
-/** A node that does not catch up in time stays a learner, although its promotion changed nothing. */
+/** Explains a failed promotion: the node was added all the same, and stays a learner. */
 function stillLearner(id: NodeId, thrown: unknown): unknown {
   if (!(thrown instanceof TuttiError) || thrown.code !== 'NOT_CAUGHT_UP') return thrown;
   const message = `"${id}" was added as a learner and has no vote yet: ${thrown.message}. Repeat the request once it runs, or remove it (/nodes/remove)`;

@@ -13,7 +13,7 @@ import {
   type View,
 } from './views.ts';
 
-/** A command as the body of `POST /apply` has it. */
+/** A command in the form that `POST /apply` accepts. */
 export interface AdminCommand {
   readonly type: string;
   readonly payload: unknown;
@@ -30,13 +30,13 @@ export interface AdminBackend extends View {
 export interface AdminRequest {
   /** The parsed body, or undefined if there is none. */
   readonly body: unknown;
-  /** The header of this name. Only `GET /metrics` looks at it. */
+  /** The Accept header. Only `GET /metrics` uses it. */
   readonly accept: string;
 }
 
 export interface AdminAnswer {
   readonly status: number;
-  /** Text has the content type of Prometheus, and everything else is JSON. */
+  /** A string is sent with the content type of Prometheus, and an object as JSON. */
   readonly body: object | string;
 }
 
@@ -57,7 +57,7 @@ export const endpoints: Readonly<Record<`${'GET' | 'POST'} /${string}`, Endpoint
   },
   'GET /status': (view) => ok(statusView(view)),
   'GET /metrics': (view, { accept }) =>
-    // Prometheus names these types, and people and other programs get JSON.
+    // Prometheus accepts these types. All other clients get JSON.
     ok(/text\/plain|openmetrics/.test(accept) ? prometheusText(metrics(view)) : metrics(view)),
   'GET /leader': (view) => ok(leaderView(view)),
   'GET /nodes': (view) => ok(nodesView(view)),
@@ -107,7 +107,7 @@ function addressOf(body: unknown): string {
   return formatAddress(parsed.host, parsed.port);
 }
 
-/** Refuses any other field, because a misspelt one would be ignored and the request would then mean something else. */
+/** Refuses unknown fields, because ignoring a misspelt field would change the meaning of the request. */
 function allowFields(body: unknown, ...names: readonly string[]): void {
   if (body === undefined || body === null) return;
   const isObject = typeof body === 'object' && !Array.isArray(body);

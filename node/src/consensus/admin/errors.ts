@@ -2,7 +2,7 @@ import type { ErrorReason } from '../../lib/error-reasons.ts';
 import type { ErrorCode, TuttiError } from '../../lib/errors.ts';
 import type { NodeId } from '../raft/types.ts';
 
-/** The HTTP status of each error of a consensus. A code that is missing here is a failure of the member, and gets 500. */
+/** The HTTP status of each consensus error. A code that is missing here is a failure of the member, and gets 500. */
 const consensusStatus: Partial<Record<ErrorCode, number>> = {
   UNAUTHORIZED: 401,
   CHANGE_IMPOSSIBLE: 409,
@@ -29,7 +29,7 @@ export function statusOfError({ code, reason }: TuttiError): number {
   return reason === 'nodeNotFound' ? 404 : (consensusStatus[code] ?? 500);
 }
 
-/** The body of every answer that is not a success. */
+/** The body of every error response. */
 export interface AdminErrorBody {
   readonly error: string;
   readonly code: string;
@@ -40,7 +40,7 @@ export interface AdminErrorBody {
 
 /** An invalid request. The message says what is expected, and never repeats what was sent. */
 export class BadAdminRequest extends Error {
-  /** The name by which fastify finds it. */
+  /** fastify reads the HTTP status from a property of this name. */
   readonly statusCode: number;
 
   constructor(message: string, statusCode = 400) {

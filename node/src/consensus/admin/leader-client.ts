@@ -7,7 +7,7 @@ import type { NodeId } from '../raft/types.ts';
 import { type AdminAction, carryOut, type Done, removed } from './actions.ts';
 
 const method = 'consensus.admin';
-/** Several elections. Requests that arrive during one wait for the new leader. */
+/** How long a request waits for a new leader: long enough for several elections. */
 const electionWaitMs = 5_000;
 /** Longer than the leader waits for a new member, or for a majority to write a change. */
 const answerTimeoutMs = 70_000;
@@ -16,17 +16,17 @@ const snapshotTimeoutMs = 300_000;
 /** The pause before the new leader is asked, when the old one has just stepped down. */
 const retryMs = 50;
 
-/** A refusal is an answer too. Otherwise it could not be told apart from a lost one. */
+/** The leader returns a refusal as a normal response, so that the caller can tell it from a lost response. */
 type Outcome =
   | { readonly done: Done }
   | { readonly refused: { readonly code: ErrorCode; readonly message: string; readonly reason: ErrorReason | null } };
 
-/** Has the leader carry out actions, whichever member that is. Every member needs one of these. */
+/** Forwards admin actions to the current leader. Every member needs an instance. */
 export class LeaderClient {
   readonly #member: Consensus<unknown>;
   readonly #clock: Clock;
 
-  /** Throws if this member has one already. */
+  /** Throws if this member already has a `LeaderClient`. */
   constructor(member: Consensus<unknown>, clock: Clock) {
     this.#member = member;
     this.#clock = clock;
@@ -38,15 +38,15 @@ export class LeaderClient {
   }
 
   /**
-   * Resolves once the leader has carried out the action. Rejects with the leader's own error, with NO_LEADER if there is
-   * no leader in time, and with OUTCOME_UNKNOWN if the leader did not answer.
+   * Resolves once the leader has carried out the action. Rejects with the leader's own error, with NO_LEADER if there
+   * is no leader in time, and with OUTCOME_UNKNOWN if the leader did not answer.
    */
   perform(action: AdminAction): Promise<Done> {
     const removesSelf = action.kind === 'remove' && action.id === this.#member.status().nodeId;
     return removesSelf ? this.#removeSelf(action) : this.#askUntilAnswered(action);
   }
 
-  /** The removal may end this member before the leader's answer arrives, and then says just as much. */
+  /** The removal may end this member before the leader responds. That also shows that the removal succeeded. */
   async #removeSelf(action: AdminAction & { readonly kind: 'remove' }): Promise<Done> {
     const errors: Error[] = [];
     const unsubscribe = this.#member.subscribe((event) => {

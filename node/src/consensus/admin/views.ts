@@ -5,7 +5,7 @@ import { clusterInfo, type ClusterNode } from '../member/service.ts';
 import { defaultClusterPort } from '../transport/addresses.ts';
 import type { Role } from '../raft/types.ts';
 
-/** What the GET endpoints answer, from this member's point of view. Names and units are those of other services. */
+/** This member's view of the cluster, for the GET endpoints. Names and units follow other consensus services. */
 export interface View {
   readonly member: Consensus<unknown>;
   readonly clock: Clock;
@@ -82,7 +82,7 @@ export function statusView(view: View): object {
   };
 }
 
-/** All numbers of this member; conditions are 0 or 1. Operations are commands that were proposed on this member. */
+/** Returns this member's metrics. Booleans are 0 or 1. Operations are commands that were proposed on this member. */
 export function metrics({ member }: View): Readonly<Record<string, number>> {
   const { leading, term, lastIndex, commitIndex, appliedIndex, snapshotIndex } = member.status();
   const { totalNodes, reachedNodes, hasQuorum } = clusterInfo(member);

@@ -17,7 +17,7 @@ const retryEveryMs = 500;
 export interface DiscoveredClusterOptions {
   readonly discovery: Discovery;
   readonly self: Omit<Registration, 'role'> & { readonly session: string };
-  /** Not listening yet. */
+  /** The listener must not have been started yet. */
   readonly listener: PreJoinListener;
   readonly log: Log;
 }
@@ -98,7 +98,7 @@ export class DiscoveredCluster {
     const { member, silent, listsSelf } = await survey(self, addresses, listener.identify);
     if (member !== null) return true;
     if (silent.length > 0) return `waiting for ${silent.join(', ')}, which may know of a cluster`;
-    // A list without this node is incomplete, or that of another cluster.
+    // A list without this node is incomplete, or belongs to another cluster.
     return listsSelf ? false : `waiting until discovery lists this node at ${self.address}`;
   }
 }

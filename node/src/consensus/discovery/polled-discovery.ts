@@ -11,7 +11,7 @@ export interface PollTiming {
   readonly random: () => number;
 }
 
-/** Returns the discovery for a list that another system keeps, and that announces no changes. Nodes do not register. */
+/** Creates a discovery that polls a list which another system maintains. Nodes do not register. */
 export function polledDiscovery(
   read: (signal?: AbortSignal) => Promise<readonly string[]>,
   { intervalMs, clock, random }: PollTiming & { readonly intervalMs: number },

@@ -222,7 +222,8 @@ export class LocalMember<Result> implements Consensus<Result> {
   #logFailure(error: Error): void {
     const { log } = this.#context.options;
     const code = error instanceof TuttiError ? error.code : null;
-    // The removal is logged already, and this node may have asked for it. The event tells those who did not expect it.
+    // The removal is logged already, and this node may have asked for it. The event informs observers that did not
+    // expect it.
     if (code === 'REMOVED') return;
     // A downgrade is not a bug, and a stack trace would make it look like one.
     log.error(

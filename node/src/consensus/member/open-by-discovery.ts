@@ -42,7 +42,7 @@ export async function openByDiscovery<Result>(
   try {
     const joins = founder !== nodeId || ((await joinsByLog(options)) ?? (await cluster.exists(signal)));
     const onClose = (): Promise<void> => cluster.close();
-    // The handshake compares no ids of founders, because members may be started without `founder`.
+    // The handshake must not compare founder ids, because some members may be started without `founder`.
     const member = await openInDirectory({ ...options, joins, listedIds: [], readmits: true, onClose });
     cluster.follow(member);
     return member;

@@ -67,7 +67,7 @@ export interface ConsensusService<Result> {
   subscribe(listener: (event: ObservedEvent) => void, filter?: EventFilter): () => void;
 }
 
-/** `session` may also be a forwarding of your own that reaches the leader from every member. */
+/** `session` may also be your own implementation that forwards commands from any member to the leader. */
 export function createService<Result>(
   consensus: Consensus<unknown>,
   session: Pick<Session<Result>, 'apply'>,

@@ -13,8 +13,8 @@ import { createFileSnapshotStore } from './snapshot/file-snapshot-store.ts';
 import { createWalStore } from './wal/wal-store.ts';
 
 /**
- * Opens the data directory of a node, or what PostgreSQL or a store of the program has instead; with these, `path` may be
- * null. Rejects as `openDataDirectory` does.
+ * Opens a node's data directory, or its state in PostgreSQL or in a custom store. For those two, `path` may be null.
+ * Rejects as `openDataDirectory` does.
  */
 export function openStorage(
   path: string | null,

@@ -11,7 +11,7 @@ export interface TlsIdentity {
   readonly cert: string | Buffer;
   readonly key: string | Buffer;
   readonly ca: string | Buffer;
-  /** Accepts a peer's certificate for its id alone, for nodes whose addresses are not known in advance. */
+  /** Checks only the id in a peer's certificate, not the address. Use it if addresses are not known in advance. */
   readonly anyAddress?: boolean;
 }
 

@@ -6,13 +6,13 @@ import type { AssertionFailure } from '../result/schema/report.ts';
 import { authScheme, namesCredential, ValueMask } from './mask-values.ts';
 
 /**
- * Says what a failed assertion expected and what it found, without credentials. `found` is the generator's example: a
- * value, which " instead of" and the value of a variable may follow, or words such as "no such value".
+ * Says what a failed assertion expected and what it found, without credentials. `found` is the generator's example,
+ * such as `"a"`, `"a" instead of "b"` or `no such value`.
  */
 export function maskFailure(assertion: Assertion, found: string): Pick<AssertionFailure, 'expected' | 'example'> {
   const mask = new ValueMask();
   const prose = (text: string): string => mask.prose(maskExpressionsIn(text), 'text');
-  // A header such as Location may hold a path, and an expression may find one. A path is not recognizable as a URL.
+  // `prose` recognizes only complete URLs, but a Location header or an expression may yield a bare path.
   const withPaths = (text: string): string =>
     prose(text.replace(/(?<=^"?|"|the path )\/[^\s"]*/g, (path) => mask.url(path)));
   switch (assertion.type) {
@@ -44,7 +44,7 @@ export function maskFailure(assertion: Assertion, found: string): Pick<Assertion
   }
 }
 
-/** Keeps what tells nothing about a credential: its scheme, an empty text, null, true, false, and the generator's own words. */
+/** Hides the values in `found`, except a scheme such as Bearer, "", null, true, false and tutti's own phrases. */
 function withoutValues(found: string): string {
   const [value = '', ...wanted] = found.split(' instead of "');
   const [scheme = ''] = authScheme.exec(value.slice(1)) ?? [];

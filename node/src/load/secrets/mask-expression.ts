@@ -5,7 +5,7 @@ import { placeholdersOf, scanTemplate } from '../plan/template/template.ts';
 
 const mentionsCredential = /hmac|base64|auth|token|passw|secret|key|cookie|session|credential/i;
 const quotedCookie = String.raw`["'][\w.-]+["']`;
-/** A longer segment may be a token. */
+/** Matches a path whose segments are too short to be tokens. */
 const plainPath = String.raw`(?:/[\w.%~-]{0,19})+`;
 /** Captures a string, unless it is a key in brackets, the name of a cookie, or the path that a response should have. */
 const keysAndStrings = new RegExp(
@@ -18,16 +18,16 @@ const keysAndStrings = new RegExp(
   'g',
 );
 
-/** Returns an expression as it can be shown. Its strings are hidden if one of them may be a credential. */
+/** Hides the strings in a CEL expression if the expression mentions a credential. */
 export function maskExpression(expression: string): string {
   if (!mentionsCredential.test(expression)) return expression;
   return expression.replace(keysAndStrings, (all, _key, text?: string) => (text === undefined ? all : `"${hidden}"`));
 }
 
-/** Returns a template as it can be shown: without the credentials that its expressions may have in quotes. */
+/** Applies `maskExpression` to each `${...}` of a template. */
 export function maskExpressionsIn(text: string): string {
   const expressions = placeholdersOf(scanTemplate(text).parts).filter((each) => /["']/.test(each));
-  // More would take long, and are hidden along with all other text.
+  // Masking so many expressions would take too long, so the whole text is hidden.
   if (expressions.length > planLimits.itemsPerList) return hidden;
   return expressions.reduce((shown, each) => shown.replace(each, () => maskExpression(each)), text);
 }

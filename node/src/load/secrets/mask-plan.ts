@@ -20,13 +20,13 @@ import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
 import { isHarmlessHeader, namesCredential, ValueMask } from './mask-values.ts';
 import { SecretMask } from './secret-mask.ts';
 
-/** The masks of the keys of a mapping. `*` stands for any other key. Lists have the shape of their items. */
+/** How to mask each key of a mapping. `*` stands for any other key. A list has the shape of its items. */
 interface Shape {
   readonly [key: string]: Shape | Mask;
   readonly '*': Mask;
 }
 
-/** The steps of a plan hold steps, so the shapes that are being built are remembered. */
+/** The schema is recursive, because steps contain steps, so `open` remembers the shapes that are being built. */
 function shapeOf(schema: JsonSchema, inherited: Mask, open = new Map<unknown, Shape>()): Shape | Mask {
   const mask = schema.mask ?? inherited;
   const identity = (schema.items ?? schema).properties;
@@ -49,13 +49,13 @@ const planShape = shapeOf(annotatedSchema(), 'value');
 
 /**
  * Returns a plan as YAML that can be shared. The values of headers, bodies, queries and test data become `***` whatever
- * their names, because no list of names finds every secret. Variables stay, and comments are left out. Never throws; a
- * text that is no YAML document within the limits of a plan becomes `***` as a whole. A large plan takes seconds.
+ * their names, because no list of names finds every secret. Variables stay, and comments are left out. Never throws;
+ * text that is not a YAML document within the limits of a plan becomes `***` as a whole. A large plan takes seconds.
  */
 export function maskPlan(text: string): string {
   const readable = [withoutLookAlikes(text), text].find((each) => readDocument(each).findings.length === 0);
   if (readable === undefined) return `${hidden}\n`;
-  // With this schema every value is a text, so numbers stay as they were written.
+  // With this schema every value is a string, so numbers stay as they were written.
   const document = parseDocument(readable, { schema: 'failsafe', uniqueKeys: false, logLevel: 'silent' });
   if (document.errors.length > 0 || !isMap(document.contents)) return `${hidden}\n`;
   const masker = new DocumentMasker(document);
@@ -67,9 +67,9 @@ export function maskPlan(text: string): string {
 class DocumentMasker {
   readonly #values = new ValueMask();
   readonly #targets = new Map<Alias, unknown>();
-  /** The texts as they were written. */
+  /** The original text of each scalar. */
   readonly #written = new Map<Scalar, string>();
-  /** How each text has been masked. Through aliases, the same text may be used in thousands of places. */
+  /** The ways in which each scalar has been masked. Aliases may use one scalar in thousands of places. */
   readonly #uses = new Map<Scalar, Set<string>>();
 
   constructor(document: Document) {
@@ -89,7 +89,7 @@ class DocumentMasker {
     });
   }
 
-  /** `name` is the key above the node, and `parent` the mapping that has this key. */
+  /** Masks a node in place. `name` is the node's key, and `parent` is the mapping that contains the key. */
   mask(given: unknown, shape: Shape | Mask, name: string, parent: YAMLMap | null): void {
     const node = this.#resolved(given);
     if (isScalar(node)) this.#maskText(node, typeof shape === 'string' ? shape : shape['*'], name, parent);
@@ -109,7 +109,7 @@ class DocumentMasker {
     const mask = new SecretMask();
     for (const credential of this.#values.credentials) mask.learn(credential);
     for (const node of this.#uses.keys()) {
-      // The odd pieces are variables, which stay even if a password is "secret".
+      // Pieces at odd indexes are variables. `${secret.key}` must stay readable even if a password is "secret".
       const pieces = textOf(node)
         .split(/(\$\{[\w.-]+\})/)
         .map((piece, index) => (index % 2 === 1 ? piece : mask.withoutKnown(piece)));
@@ -119,21 +119,21 @@ class DocumentMasker {
 
   #maskText(node: Scalar, kind: Mask, name: string, parent: YAMLMap | null): void {
     const written = this.#written.get(node) ?? textOf(node);
-    // This leaves the header out. In quotes, it would be its value.
+    // A plain null removes the header. Masking would add quotes, and turn the null into the header's value.
     if (kind === 'header' && node.type === 'PLAIN' && /^(?:null|Null|NULL|~|)$/.test(written)) return;
     const subject = this.#subjectOf(name, parent);
     const uses = this.#uses.get(node) ?? new Set();
     const use = `${kind} ${namesCredential(subject)} ${kind === 'header' && isHarmlessHeader(subject)}`;
     if (uses.has(use)) return;
     const masked = this.#masked(maskExpressionsIn(written), kind, subject);
-    // A text that is used in several ways is shown only if all of them agree on what to hide.
+    // If aliases use a scalar in several ways that hide different parts, the whole scalar is hidden.
     const before = uses.size === 0 ? written : textOf(node);
     if (masked !== written) setText(node, before === written || before === masked ? masked : hidden);
     this.#written.set(node, written);
     this.#uses.set(node, uses.add(use));
   }
 
-  /** Returns the name that says what a value is. For assertions and parts of forms, it stands beside the value. */
+  /** Returns the name that describes a value: its key or, in assertions and multipart forms, a sibling's value. */
   #subjectOf(name: string, parent: YAMLMap | null): string {
     const beside = (key: string): string => this.#textOf(parent?.get(key, true));
     if (name === 'expected') return beside('path') || beside('header');

@@ -2,27 +2,27 @@ import { hidden } from '../../lib/known-values.ts';
 import { isSecretName, isVariableName, scanTemplate } from '../plan/template/template.ts';
 import { credentialField, credentialHeader, SecretMask } from './secret-mask.ts';
 
-/** Headers that say how to read a message, and nothing about who sends it. */
+/** Headers that describe a message and do not identify its sender. */
 const harmlessHeader =
   /^(?:accept(?:-(?:charset|encoding|language))?|content-(?:type|encoding|language)|cache-control|connection|user-agent)$/i;
 export const authScheme = /^(?:Basic|Bearer|Digest|Negotiate|Token) +(?=\S)/i;
-/** In a response, `code` is mostly a status. It is a credential only where it is sent. */
+/** In a response, `code` is usually a status. It is a credential only in a request. */
 const everydayField = /^(?:code|authors?)$/;
 const url = /\b[a-z][a-z\d+.-]{0,30}:\/\/[^\s"'<>]+/gi;
 const variable = /\$\{[\w.-]+\}/g;
-/** A text with the colon that makes it a key, if it is one; a variable; or a number. */
+/** Matches a number, a variable or a string in JSON. Captures the colon after the string if it is a key. */
 const jsonToken = /"([^"\\]*(?:\\.[^"\\]*)*)"(\s*:)?|\$\{[\w.-]+\}|-?\d[\d.eE+-]*/g;
-/** Ids and words are shorter, or lack digits or letters. */
+/** A shorter path segment is taken for an id or a word, not for a token. */
 const minTokenLength = 20;
 
 /**
- * Masks the texts of a plan by what they are. It collects the values that are credentials by their names, so that the caller
- * can hide them in other places too.
+ * Masks the values written in a plan, with one method for each kind of value. It collects the values whose names
+ * suggest a credential, so that the caller can hide them in other places too.
  */
 export class ValueMask {
   readonly credentials = new Set<string>();
 
-  /** For a text that people read, such as a name: hides only URLs' secrets and what follows words such as `password:`. */
+  /** Masks free text such as a name. Hides only the secrets in URLs, and values after words such as `password:`. */
   prose(text: string, rules: 'sent' | 'text' = 'sent'): string {
     const masked = text.replace(url, (found) => this.url(found));
     return this.#learning((mask) => mask[rules](masked));
@@ -41,7 +41,7 @@ export class ValueMask {
     return scheme + onlyVariables(text.slice(scheme.length));
   }
 
-  /** For `customHeaders`, where a comma separates the headers. */
+  /** Masks `customHeaders`, where a comma separates the headers. */
   headerList(text: string): string {
     let followsCredential = false;
     const pairs = text.split(/(?<!\\),/).map((pair) => {
@@ -55,7 +55,7 @@ export class ValueMask {
     return pairs.join(',');
   }
 
-  /** Keeps the structure and the keys of a body in JSON. */
+  /** Masks a body. A JSON body keeps its structure and its keys. */
   body(text: string): string {
     this.#learning((mask) => mask.sent(text));
     if (!isJson(text.replace(variable, '0'))) return onlyVariables(text);
@@ -65,7 +65,7 @@ export class ValueMask {
     });
   }
 
-  /** For a URL or a path. Hides the user and password, the values of the query, and segments that look like tokens. */
+  /** Masks a URL or a path: the user and password, the query's values, and segments that look like tokens. */
   url(text: string): string {
     const queryAt = text.search(/[?#]/);
     const [address, query] = queryAt === -1 ? [text, ''] : [text.slice(0, queryAt), text.slice(queryAt)];
@@ -79,14 +79,14 @@ export class ValueMask {
     const shownQuery = query.replace(/(?<=^.|&)[^&]+/gs, (pair) => {
       const equals = pair.indexOf('=');
       const name = pair.slice(0, Math.max(0, equals));
-      // Base64 ends with equals signs, so what stands before them may be no name.
+      // Base64 ends with equals signs, so the text before one may be a secret and not a name.
       if (equals === -1 || isTokenLike(name) || /=$/.test(pair)) return onlyVariables(pair);
       return `${name}=${this.value(name, pair.slice(equals + 1))}`;
     });
     return shownAddress + shownQuery;
   }
 
-  /** A new mask for each text keeps the time from growing with the number of credentials. */
+  /** Calls `act` with a new mask, and collects what it hides. A shared mask would slow down with each secret. */
   #learning(act: (mask: SecretMask) => string): string {
     const mask = new SecretMask();
     const masked = act(mask);

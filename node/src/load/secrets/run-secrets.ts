@@ -11,40 +11,43 @@ interface Variable {
   readonly isSecret?: true;
 }
 
-/** What an iteration holds at one moment. */
+/** The values of an iteration that may contain secrets, at the moment when something is reported. */
 export interface Held {
   readonly variables: readonly Variable[];
-  /** The tokens of `auth`, and what was computed from secrets. */
+  /** The tokens of `auth`, and the values that were computed from secrets. */
   readonly secrets: readonly string[];
-  /** Its cookies and the headers of its latest request, as lines such as `Accept: *`. */
+  /** The cookies, and the headers of the latest request, as lines such as `Accept: *`. */
   readonly headers: readonly string[];
-  /** The path and the body of that request. */
+  /** The path and the body of the latest request. */
   readonly sent: readonly string[];
 }
 
-/** How many characters of each kind a mask learns from an iteration, whose variables may hold whole responses. */
+/** Limits the characters that a mask learns from each field of `Held`, because variables may hold whole responses. */
 export const maxHeldLength = 8_192;
 
-/** Knows the secrets that all iterations of a run share, and makes the masks for what an iteration reports. */
+/** Knows the secrets that all iterations of a run share, and creates the mask for each iteration's output. */
 export class RunSecrets {
-  /** Knows the credentials in the plan, the values of this machine, and those of the setup. */
+  /** Hides the credentials in the plan, this machine's `env` and `secret` values, and secrets from the setup. */
   readonly mask: SecretMask;
-  readonly #isLasting: boolean;
-  readonly #ofMachine: ReadonlySet<string>;
-  /** The variables that the plan takes from a credential or sends as one, whatever their names. */
+  readonly #isMaskShared: boolean;
+  readonly #machineSecrets: ReadonlySet<string>;
+  /** The variables that are extracted from a credential or sent as a credential, whatever their names. */
   readonly #credentials = new Set<string>();
-  /** The variables whose looks say nothing: those of the plan, the columns of its data, and the ids that it extracts. */
+  /** Variables that may look random without being secret: the plan's own, the data columns, and extracted ids. */
   readonly #harmless: Set<string>;
-  /** By the name of a variable. Every read of a variable asks this. */
+  /** Caches `holdsSecret` by variable name, because every read of a variable calls it. */
   readonly #holdsSecret = new Map<string, boolean>();
 
-  /** The plan must have its base URL filled in. With `lasting`, that mask serves all iterations, and forgets nothing. */
-  constructor(plan: Plan, secrets: SecretValues = {}, lasting?: SecretMask) {
+  /**
+   * The plan must have its base URL filled in. If `sharedMask` is given, all iterations use it, so it remembers the
+   * secrets of earlier iterations.
+   */
+  constructor(plan: Plan, secrets: SecretValues = {}, sharedMask?: SecretMask) {
     const { variables = [], tables = [], baseUrl } = plan;
-    this.mask = lasting ?? new SecretMask();
+    this.mask = sharedMask ?? new SecretMask();
     this.mask.host = URL.parse(baseUrl)?.host ?? '';
-    this.#isLasting = lasting !== undefined;
-    this.#ofMachine = new Set(Object.values(secrets));
+    this.#isMaskShared = sharedMask !== undefined;
+    this.#machineSecrets = new Set(Object.values(secrets));
     this.#harmless = new Set([...variables.map(({ name }) => name), ...tables.flatMap(({ columns }) => columns)]);
     this.#learnPlan(plan);
     this.share(variables);
@@ -64,7 +67,7 @@ export class RunSecrets {
     }
   }
 
-  /** Returns whether a variable holds a secret, so that what is computed from it is one too. */
+  /** Returns whether a variable holds a secret, in which case values computed from it are secret too. */
   holdsSecret(name: string): boolean {
     let holds = this.#holdsSecret.get(name);
     if (holds === undefined)
@@ -74,8 +77,8 @@ export class RunSecrets {
 
   /** Returns a mask that also knows the secrets of an iteration. */
   maskFor({ variables, secrets, headers, sent }: Held): SecretMask {
-    const mask = this.#isLasting ? this.mask : new SecretMask(this.mask);
-    const derived = secrets.filter((each) => !this.#ofMachine.has(each));
+    const mask = this.#isMaskShared ? this.mask : new SecretMask(this.mask);
+    const derived = secrets.filter((each) => !this.#machineSecrets.has(each));
     for (const secret of withinLimit(derived)) mask.learn(secret);
     for (const line of withinLimit(headers))
       if (isCredentialHeader(line.slice(0, line.indexOf(':')))) mask.header(line);
@@ -90,7 +93,10 @@ export class RunSecrets {
     else mask.learnVariable(name, text, !this.#harmless.has(name));
   }
 
-  /** Masks the requests of the plan with marks in the place of their variables, and looks at what was hidden. */
+  /**
+   * Finds the credentials in the plan. It masks each request with markers in place of the variables: a hidden marker
+   * shows that its variable is a credential.
+   */
   #learnPlan(plan: Plan): void {
     const scenarios = [...plan.scenarios, plan.setup ?? [], plan.teardown ?? []].flat();
     const steps = scenarios.flatMap((scenario) => scenario.steps);

@@ -1,23 +1,23 @@
 import { fromBase64, hidden, hidePlaces, KnownValues, type Place } from '../../lib/known-values.ts';
 
-/** A value that only may be a secret, such as the cookie `theme=dark`, is not looked for elsewhere if it is shorter. */
+/** A suspected secret that is shorter than this, such as the cookie `theme=dark`, is not hidden in other places. */
 const minGuessedLength = 6;
-/** How much of a text an excerpt looks at, and how much if that leaves less than a report shows. */
+/** `excerpt` masks the first length of a text, or the second if fewer than `shownLength` characters remain. */
 const excerptLengths = [1_024, 8_192];
 const shownLength = 300;
 
-/** Headers that may identify the user. A redirect to another origin does not get them either. */
+/** Headers that may identify the user. They are also dropped on a redirect to another origin. */
 export const credentialHeader = /auth|cookie|token|secret|session|password|credential|(^|-)(api-?)?key$/;
 export const credentialField =
   /passw|passphrase|secret|token|session|credential|api[-_]?key|authori[sz]ation|^(?:pass|pwd|auth|code)$/i;
 const otherCredential =
   /[cx]srf|jwt|sessid|signature|(?:access|private).?key|(?:^|[_.-])(?:pin|otp|cv[cv]|sid|pwd?|pass)$/i;
-/** Fields such as `token_type` are about a secret, but hold none. */
+/** Fields such as `token_type` describe a secret, but do not contain it. */
 const aboutCredential = /(?:type|ur[il]|endpoint|expires(?:.?(?:in|at))?|(?<!ac)count|length)$/i;
 /** The values of such fields look random, but a person needs them to find an order or a user. */
 export const harmlessName = /(?:^|[_-]|(?=[A-Z]))(?:[Ii][Dd]|[Ss]ku|[Nn]ame|[Ee]mail|[Nn]umber|[Ss]lug)s?$/;
 
-/** Returns whether a field or a variable holds a credential. `code` does only where it is sent. */
+/** Returns whether a field or a variable holds a credential. `code` counts only in requests (see `sent`). */
 export const isCredentialName = (name: string): boolean =>
   !/^code$/i.test(name) && !aboutCredential.test(name) && (credentialField.test(name) || otherCredential.test(name));
 
@@ -25,48 +25,49 @@ export const isCredentialHeader = (name: string): boolean =>
   credentialHeader.test(name.toLowerCase()) || isCredentialName(name);
 
 /**
- * The name of a field in JSON, a URL or a form, up to its value. Names are matched from their start, so that long texts
- * take no longer.
+ * Matches the name of a field in JSON, a URL or a form, up to its value. A match can begin only at the start of a name,
+ * which keeps the search fast on long texts.
  */
 const fieldStart = /(?<![\w.%-])([\w.%-]+)\\?["']?\s*([:=])(?!=)\s*/g;
-/** In quotes, in the escaped quotes of JSON in a JSON text, or without quotes. The closing quote is left out. */
+/** Matches a value without its closing quote: quoted, in escaped quotes (JSON inside JSON), or unquoted. */
 const fieldValue = /"(?:[^"\\]|\\.)*|\\"(?:[^"\\]|\\(?!"))*|'[^'\n]*|(?:(?:Basic|Bearer) )?[^\s&,;"'<>(){}[\]\\]+/sy;
 const multipartField = /(\bname="([^"\r\n]*)"[^\r\n]{0,300}\r\n(?:[^\r\n]+\r\n){0,5}\r\n)([^\r\n]*)/g;
-/** A JSON Web Token, what follows an authentication scheme, and the user and password of a URL. */
+/** Matches a JSON Web Token, the credential after Basic or Bearer, or the user and password of a URL. */
 const credentialForm =
   /\beyJ[\w-]{7,}[\w.-]*|(?<=\b(?:Basic|Bearer) )(?=[\w.~+/=-]*[\d=])[\w.~+/=-]{8,}|(?<=:\/\/)[^\s/@"]+(?=@)/g;
-/** A text with the colon that makes it a key, if it is one, or a number. */
+/** Matches a number or a string in JSON. Captures the colon after the string if it is a key. */
 const jsonToken = /"([^"\\]*(?:\\.[^"\\]*)*)"(\s*:)?|\d[\d.]*/g;
 const uuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
-/** A sentence that goes on after a colon, as in "auth: the token is empty" and "/token: timeout". */
+/** Matches a colon in prose, as in "auth: the token is empty" and "/token: timeout". */
 const sentence = /(?<=\/[\w.-]{1,40}): |(?<=\w): (?:[a-z]+ |\$\{)/y;
 
 /**
- * Hides secrets in texts: the values that it was told, and what looks like a secret, such as the values of cookies, of
- * headers such as Authorization and of fields such as `password`. What it has hidden once, it hides wherever it appears.
+ * Hides secrets in requests, responses and messages about them. It hides the values that it has learned, and values
+ * that look like secrets: those of cookies, of headers such as Authorization and of fields such as `password`. After it
+ * has hidden a value, it hides that value wherever it appears.
  */
 export class SecretMask {
-  /** The values that it knows, without those of its base. */
+  /** The values that this mask has learned, not counting the values of its base. */
   readonly known = new Set<string>();
   /** The host of the target, whose name may look random. */
   host: string;
   readonly #own = new KnownValues();
   readonly #base: SecretMask | null;
 
-  /** It also knows the values of `base`, but adds none to it. */
+  /** The new mask also hides the values that `base` knows, but never changes `base`. */
   constructor(base: SecretMask | null = null) {
     this.#base = base;
     this.host = base?.host ?? '';
   }
 
-  /** Learns a secret of at least four characters. Of a list or an object in JSON it learns the values. */
+  /** Learns a secret of at least four characters. If the secret is a JSON list or object, learns each value in it. */
   learn(secret: string): void {
     this.learnVariable('secret', secret);
   }
 
   /**
-   * Learns what may be secret in the value of a variable: everything if it is named like a credential, and with `isFromTarget`
-   * also the words that a person would not have written.
+   * Learns the secrets in a variable's value. If the variable is named like a credential, that is the whole value. With
+   * `isFromTarget`, words that look machine-generated count as secrets too.
    */
   learnVariable(name: string, value: string, isFromTarget = false): void {
     const isSecret = isCredentialName(name);
@@ -106,17 +107,17 @@ export class SecretMask {
     return `${line.slice(0, colon)}: ${scheme}${hide(value.slice(scheme.length))}`;
   }
 
-  /** For a text from the target, or about it. */
+  /** Masks a text that comes from the target or describes it, such as a response body or an error. */
   text(text: string): string {
     return this.#masked(text, false);
   }
 
-  /** For a part of a request, where a `code` is a credential and not the number of an error. */
+  /** Masks a part of a request. Here a field named `code` is a credential, not an error code. */
   sent(text: string): string {
     return this.#masked(text, true);
   }
 
-  /** Returns the value of a variable, or what hides it. */
+  /** Returns the value of a variable, or `***` if its name suggests a credential. */
   value(name: string, value: string): string {
     if (value === '' || !isCredentialName(name)) return this.text(value);
     this.#add(value);
@@ -140,12 +141,12 @@ export class SecretMask {
     return masked;
   }
 
-  /** Hides only the values that it knows. */
+  /** Hides only the values that this mask has learned. */
   withoutKnown(text: string): string {
     return hidePlaces(text, this.#knownPlaces(text));
   }
 
-  /** Every rule sees the original text, because what one hides may be the name by which another finds a value. */
+  /** Every rule sees the original text, because one rule may hide the name that another rule looks for. */
   #masked(text: string, isSent: boolean, more: readonly Place[] = []): string {
     const places = [...fieldPlaces(text, isSent), ...[...text.matchAll(credentialForm)].map(placeOf)];
     for (const { from, to } of places) {
@@ -177,7 +178,7 @@ function unchanged(text: string): string {
   return text;
 }
 
-/** Names such as ERR_HTTP2_STREAM_ERROR and NullPointerException change less often between digits, letters and cases. */
+/** Counts the switches between digits, letters and cases. Names such as NullPointerException have fewer than six. */
 const isRandom = (word: string): boolean =>
   (word.match(/\d(?=[a-zA-Z])|[A-Z](?=\d)|[a-z](?=[A-Z\d])/g) ?? []).length >= 6;
 

@@ -106,8 +106,8 @@ function createRegistrar(
 }
 
 /**
- * Returns a function that asks the DNS server, if there is one. If that does not answer, the function logs it once and
- * asks the HTTP API, which every node needs anyway in order to register.
+ * Returns a function that lists the instances through Consul's DNS server, if one is set. If DNS fails, the function
+ * logs that once and uses the HTTP API, which every node needs anyway in order to register.
  */
 function instanceReader(
   { consul, dns, log }: ConsulSource,
@@ -131,10 +131,7 @@ function instanceReader(
   };
 }
 
-/**
- * Returns a function that says whether an instance has a valid address. If it has none, or a host name that the system
- * does not know, the function logs that once.
- */
+/** Returns a test for whether an instance's address is valid. It logs each invalid address or unknown host once. */
 function addressReporter(log: Log, lookup: LookupFunction): (instance: Instance) => boolean {
   const seen = new Set<string>();
   return ({ host, port }) => {

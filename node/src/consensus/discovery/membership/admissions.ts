@@ -33,14 +33,11 @@ export interface Situation {
   readonly peers: readonly PeerStatus[];
   /** Nodes that answer, but are not connected to this one. */
   readonly located: readonly LocatedNode[];
-  /** How long each process among them has been answering, by session. */
+  /** How long each located node has been responding, by node session. */
   readonly answeringMs: ReadonlyMap<string, number>;
   /** How long each member has been disconnected, as far as this node has seen, by node id. */
   readonly awayMs: ReadonlyMap<string, number>;
-  /**
-   * How long each learner that may want a vote has been without one. A learner says whether it wants one when it
-   * connects.
-   */
+  /** How long each learner has waited for a vote. A learner counts as waiting unless its handshake declines a vote. */
   readonly waitingMs: ReadonlyMap<string, number>;
 }
 
@@ -79,10 +76,7 @@ export function wantedAdmissions(situation: Situation): readonly MemberChange[] 
   return [...coming, ...each('promote', ready), ...each('demote', retired), ...each('remove', gone)];
 }
 
-/**
- * Whether a node is about to get a vote. If another one lost its vote before that, the cluster would tolerate fewer
- * failures.
- */
+/** Whether a learner is about to be promoted. Demoting a voter before then would reduce fault tolerance. */
 export function isVoteDue({ waitingMs }: Pick<Situation, 'waitingMs'>): boolean {
   return [...waitingMs.values()].some((ms) => ms < voteDueAfterMs);
 }

@@ -5,8 +5,8 @@ import type { Applier } from './applier.ts';
 
 /**
  * How many bytes a full follower applies before it accepts appends again. Usually this is half the limit, because each
- * time the follower fills up, the leader has sent a whole window in vain. If writes may be waiting for this follower,
- * it is one append's worth, so that they continue at the follower's pace.
+ * time the follower fills up, a whole window that the leader has sent is wasted. If writes may be waiting for this
+ * follower, it is one append's worth, so that they continue at the follower's pace.
  */
 const reliefBytes = { usual: maxUnappliedBytes / 2, awaited: 1024 * 1024 };
 

@@ -5,8 +5,8 @@ import type { Timings } from '../../raft/types.ts';
 import { LogThrottle } from '../observation/log-throttle.ts';
 
 /**
- * How often to check, during a write, whether timers still fire on time. After each late check, this much counts as the
- * disk's time all the same: a write needs a process to run only a few times, so one that takes longer hangs.
+ * How often to check, during a write, whether timers still fire on time. Even a late check counts this much time
+ * against the disk: a write needs the process to run only a few times, so a write that outlasts many checks is stuck.
  */
 const probeMs = 20;
 /** Timers are late by up to this much on any machine. */

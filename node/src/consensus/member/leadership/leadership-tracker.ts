@@ -35,7 +35,7 @@ export class LeadershipTracker {
     this.#hooks.onGained(entryTerm);
   }
 
-  /** `code` becomes the `reason` of the errors that end the requests of this leadership. */
+  /** Ends the current leadership. Its pending requests fail with `code` as their `TuttiError.reason`. */
   end(reason: string, code: ErrorReason = 'staleTerm'): void {
     if (this.#term === null) return;
     const term = this.#term;

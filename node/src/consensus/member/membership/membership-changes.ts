@@ -186,7 +186,7 @@ export function removedError(index: number, howToEmpty = 'empty its data directo
   );
 }
 
-/** Returns which condition makes the changes impossible for these members, or null if it has no name. */
+/** Returns the error reason for changes that this membership makes impossible, or null if no reason fits. */
 function impossibleReason(changes: readonly MemberChange[], membership: Membership | null): ErrorReason | null {
   if (membership === null || membership.unmet > membership.awaited.length) return null;
   const isMember = (id: NodeId): boolean => [...memberIds(membership), ...membership.awaited].includes(id);

@@ -7,9 +7,7 @@ import type { ConsensusEvent } from './events.ts';
 export type ObservedEvent = ConsensusEvent & {
   /** Counts this member's events from 1, without gaps, in the order in which they happened. */
   readonly sequence: number;
-  /**
-   * What other systems call this event (see docs/consensus/reference.md). Most events have one name, some have none.
-   */
+  /** The event's names in other consensus systems (docs/consensus/reference.md). Usually one, sometimes none. */
   readonly names: readonly EventName[];
 };
 

@@ -41,7 +41,7 @@ export function missingMajority(
   const voters = votersOf(electorate);
   const able = voters.filter(isConnected).map(({ id }) => id);
   const must = mustVote(electorate);
-  // A voter with a new disk and no log has no leader either.
+  // A voter that responds with a new, empty disk cannot know of a leader either.
   const hasLostDisk = ({ identity: peer }: PeerStatus): boolean =>
     peer?.clusterId === null &&
     diskStatus(membership, { id: peer.nodeId, incarnation: peer.incarnation }, null) === 'replaced';
@@ -60,7 +60,7 @@ export function missingMajority(
   return { address: addressesOf(missing, peers), reason: sentences.join('; '), noQuorum };
 }
 
-/** The same for a node that knows of no cluster yet. The others may have founded one without it. */
+/** Like `missingMajority`, for a node that knows of no cluster yet. The others may have founded one without it. */
 function missingFounders(
   { nodeId, listedSize }: Pick<ConsensusStatus, 'nodeId' | 'listedSize'>,
   peers: readonly PeerStatus[],
@@ -72,7 +72,7 @@ function missingFounders(
   if (there.length >= needed) return null;
   const away = peers.filter(({ state }) => state !== 'connected');
   const refusing = away.filter((peer) => isAnswering(peer)).map(nameOf);
-  // The refusal of a replaced disk has its own remedy, which depends on whether there is a leader.
+  // A refusal because of a replaced disk already contains the remedy.
   const isReplaced = away.some(({ isDiskReplaced }) => isDiskReplaced);
   const remedy =
     joins && !isReplaced

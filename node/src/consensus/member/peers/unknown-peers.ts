@@ -65,7 +65,8 @@ export class UnknownPeers {
   onConnected({ nodeId, clusterId }: PeerIdentity, address: string): void {
     const { core, readmits } = this.#options;
     const { leaderId, membership } = core.status();
-    // The log names no addresses of the founders, so a node that joined while one was away learns its address only here.
+    // The log names no addresses of the founders, so a node that joined while one was away learns its address only
+    // here.
     const isMember = membership !== null && memberIds(membership).includes(nodeId);
     if (readmits && leaderId !== null && !isMember) return;
     if (this.#isOfThisCluster(clusterId)) this.#dial(nodeId, address);

@@ -25,8 +25,8 @@ export interface ChangeContext {
 }
 
 /**
- * Adds a node as a learner, and makes it a voter once it has caught up. Rejects as `Consensus.changeMembers` does. After
- * NOT_CAUGHT_UP the node remains a learner.
+ * Adds a node as a learner, and makes it a voter once it has caught up. Rejects as `Consensus.changeMembers` does.
+ * After NOT_CAUGHT_UP the node remains a learner.
  */
 export async function addVoter(
   cluster: ChangeableCluster,

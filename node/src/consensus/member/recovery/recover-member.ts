@@ -24,17 +24,14 @@ export interface Survivor<WrittenAt extends Date | null = Date> {
   readonly nodeId: NodeId;
   /** The newest membership in its log. */
   readonly membership: Membership;
-  /**
-   * The last entry that it has. Of several survivors, the one with the highest term has the most, and among equal terms
-   * the one with the highest index.
-   */
+  /** The last log entry. The most complete survivor has the highest term, and then the highest index. */
   readonly last: LogPosition;
   /**
    * Every entry up to this one was committed. The disk does not tell how many of the later ones were: up to `last`,
    * they are recovered, and beyond it they are lost.
    */
   readonly committedIndex: number;
-  /** When this member last wrote to its log or its snapshots. PostgreSQL does not tell. */
+  /** When this member last wrote to its log or its snapshots. PostgreSQL does not record this. */
   readonly writtenAt: WrittenAt;
 }
 
@@ -58,8 +55,8 @@ export interface RecoverMemberOptions {
 export type RecoverPostgresMemberOptions = PostgresMember & Omit<RecoverMemberOptions, 'dataDirectory'>;
 
 /**
- * Tells what a member that is not running has on its disk, and changes nothing. Rejects with DATA_DIR_UNUSABLE (also
- * if the member is running, or never belonged to a cluster), LOG_DAMAGED or SNAPSHOT_DAMAGED.
+ * Reports what a stopped member has on its disk, and changes nothing. Rejects with DATA_DIR_UNUSABLE (also if the
+ * member is running, or never belonged to a cluster), LOG_DAMAGED or SNAPSHOT_DAMAGED.
  */
 export function inspectMember(dataDirectory: string, log?: Log): Promise<Survivor>;
 export function inspectMember(member: string | PostgresMember, log?: Log): Promise<Survivor<Date | null>>;
@@ -96,7 +93,7 @@ export function recoverMember(options: RecoverMemberOptions | RecoverPostgresMem
 
 type Use<T> = (files: MemberFiles, writtenAt: Date | null) => Promise<T>;
 
-/** Keeps every other process away from the state of the member until `use` has settled. */
+/** Locks the member's state against other processes until `use` has settled. */
 function withFiles<T>(member: string | PostgresMember, use: Use<T>): Promise<T> {
   return typeof member === 'string' ? withDirectory(member, use) : withPostgres(member, use);
 }

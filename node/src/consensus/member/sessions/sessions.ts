@@ -205,7 +205,7 @@ async function inTurns<Result>(kept: Iterable<DecodedSession<Result>>): Promise<
   return sessions;
 }
 
-/** The session may have been opened without the client's knowledge. Nobody uses it, so it expires. */
+/** The session may have been opened without the client's knowledge. An unused session expires. */
 function notOpened(timeoutMs: number, cause: unknown): TuttiError {
   const why = cause instanceof Error ? `: ${cause.message}` : '';
   return new TuttiError('TIMEOUT', `no session was opened within ${Math.round(timeoutMs)} ms${why}`, { cause });

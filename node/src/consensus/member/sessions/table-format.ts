@@ -16,7 +16,7 @@ export interface KeptSession<Result> {
   readonly replies: ReadonlyMap<number, Result>;
 }
 
-/** A session to which nothing else refers, so that it may be changed. */
+/** A client session that nothing else references, so it may be changed in place. */
 export interface DecodedSession<Result> extends KeptSession<Result> {
   readonly replies: Map<number, Result>;
 }

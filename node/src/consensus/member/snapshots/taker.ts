@@ -13,7 +13,7 @@ import { writeSnapshot } from './write-snapshot.ts';
 
 /**
  * A log without room on the disk asks for a snapshot twice a second. After a failure, each of these attempts would read
- * the state in vain.
+ * the whole state only to fail again.
  */
 const pauseAfterFailureMs = 10_000;
 

@@ -88,7 +88,7 @@ function preferredPeer(state: RaftState, leadership: LeaderState): NodeId | null
     const peer = state.peerPriorities.get(id);
     if (peer?.isUp !== true || nowMs - peer.upSinceMs < waitMs(state, peer.backoffDoublings)) return false;
     const progress = leadership.progress.get(id);
-    // A connected but silent voter would not take over, and writes would wait for it in vain.
+    // A connected but silent voter would not take over, and writes would be blocked until the transfer times out.
     if (missesHeartbeats(state, progress) || progress?.isReplaying === true) return false;
     // Under steady writes, a distant voter never has what a nearer quorum has just committed. It catches up on that
     // during the transfer.

@@ -28,7 +28,7 @@ export function replacedDiskProblem(
   membership: Membership,
   { id, incarnation }: Member,
 ): string {
-  // Only a leader can change the membership.
+  // Removing and adding the member is possible only while there is a leader.
   const remedy =
     leaderId === null
       ? 'If a majority of the voters have lost theirs, no leader can be elected: make a new cluster from a disk that is ' +

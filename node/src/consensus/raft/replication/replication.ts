@@ -37,7 +37,7 @@ function sendEntries(state: RaftState, progress: Progress, asks = false): void {
     if (!progress.probing) sendAppend(state, progress, entries);
     return;
   }
-  // If the assumption is wrong, the repair of that peer's log waits behind everything that was sent in vain.
+  // If the assumption is wrong, the repair of that peer's log waits behind all the entries that it has to refuse.
   const roomBytes = progress.mode === 'assumed' ? Math.min(maxAppendBytes, maxInflightBytes) : maxInflightBytes;
   let sent = false;
   while (progress.nextIndex <= state.log.lastIndex && progress.hasRoom(roomBytes)) {

@@ -56,8 +56,8 @@ export class Progress {
 
   /**
    * Starts sending at once. The peer voted for this leader, so its log most likely ends where the leader's did, and the
-   * first commands need not wait for its answer to the leader's own entry. This is safe: a peer whose log ends elsewhere
-   * refuses them.
+   * first commands need not wait for its answer to the leader's own entry. This is safe: a peer whose log ends
+   * elsewhere refuses them.
    */
   assumeInSync(): void {
     this.#assumedFrom = this.nextIndex;

@@ -50,7 +50,7 @@ export interface NodeIdOptions {
 
 export interface DataDirectoryOptions {
   readonly segmentBytes?: number;
-  /** By default, what the directory has, and `wal` for a new one. */
+  /** Default: the storage that the directory already has, or `wal` for a new directory. */
   readonly storage?: LocalStorageKind;
 }
 
@@ -171,7 +171,7 @@ export function resolveNodeId(ids: NodeIdOptions, directory: string, kept: Ident
   return nodeId;
 }
 
-/** Returns what the directory has, or is to have. Throws SETTINGS_INVALID if that is not the wanted storage. */
+/** Returns the kind of storage to use. Throws SETTINGS_INVALID if the directory already has another kind. */
 function resolveStorage(
   wanted: LocalStorageKind | undefined,
   directory: string,

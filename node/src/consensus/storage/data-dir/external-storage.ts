@@ -17,14 +17,14 @@ import { readMarker, removeMarker, type StorageMarker, writeMarkerIfPossible } f
 export interface ExternalStorage {
   readonly kind: ExternalStorageKind;
   readonly databaseOf: (nodeId: NodeId) => Database;
-  /** Tells an operator how to delete what the database has of this node. */
+  /** Tells an operator how to delete this node's state from the database. */
   readonly howToEmpty: (nodeId: NodeId) => string;
 }
 
 /**
- * Opens what an external database has of a node, instead of a data directory: its identity is there too, so the machine
- * needs to keep nothing. The directory, if there is one, only gets a marker. The lock of the node is that of the open
- * log. Rejects as `openDataDirectory` does, also if the directory shows that the state of the node is somewhere else.
+ * Opens a node's state in an external database instead of a data directory. The node's identity is stored there too, so
+ * the machine needs to keep nothing. The directory, if there is one, only gets a marker. The open log holds the node's
+ * lock. Rejects as `openDataDirectory` does, also if the directory shows that the state of the node is somewhere else.
  */
 export async function openExternalStorage(
   path: string | null,

@@ -17,7 +17,7 @@ export interface StorageMarker {
   readonly path: string;
   readonly nodeId: NodeId;
   readonly storage: ExternalStorageKind;
-  /** Has no password. */
+  /** Where the state is stored, without any password. */
   readonly location: string;
 }
 
@@ -49,7 +49,7 @@ export function writeMarkerIfPossible(directory: string, marker: Omit<StorageMar
   }
 }
 
-/** Removes the marker if it is that of this node. Throws DATA_DIR_UNUSABLE. */
+/** Removes the marker if it belongs to this node. Throws DATA_DIR_UNUSABLE. */
 export function removeMarker(directory: string, nodeId: NodeId): void {
   const marker = readMarker(directory);
   if (marker?.nodeId !== nodeId) return;

@@ -4,14 +4,14 @@ import { asDatabase, type Database, type KeyValueChange, type KeyValueStore } fr
 import { createFileSnapshotStore } from '../snapshot/file-snapshot-store.ts';
 import type { SnapshotStore } from '../snapshot-store.ts';
 
-/** A file is stored in pieces, so that no write delays those of the log for long. */
+/** A file is stored in pieces, so that no write delays the log's writes for long. */
 const pieceBytes = 256 * 1024;
 const filesPrefix = 'snapshot/';
 const filesEnd = 'snapshot0';
 
 /** What is stored under the name of a file. */
 interface StoredFile {
-  /** The name under which the file was created. It is a part of the keys of its pieces, and stays when it is renamed. */
+  /** The file's original name. The keys of its pieces contain it, so it survives a rename. */
   readonly id: string;
   readonly bytes: number;
 }
@@ -76,7 +76,7 @@ export class KeyValueDisk implements Disk {
   }
 }
 
-/** Is written from its start to its end, and read after a sync. */
+/** A file that is written once from start to end, and read only after a sync. */
 class KeyValueFile implements DiskFile {
   readonly #store: Database;
   readonly #key: string;
@@ -129,7 +129,7 @@ class KeyValueFile implements DiskFile {
     return Promise.resolve();
   }
 
-  /** Saves the length too, from which follows what is deleted with the file. */
+  /** Also saves the length, which determines the pieces to delete with the file. */
   async #save(start: number, piece: Uint8Array): Promise<void> {
     await this.#store.batch([
       [pieceKey(this.#id, start / pieceBytes), piece],

@@ -25,13 +25,13 @@ export interface KeyValueLogOptions {
   readonly store: KeyValueStore;
   readonly nodeId: NodeId;
   readonly incarnation: Incarnation;
-  /** Refuses to begin a new log, because this node had one and would forget its promises. */
+  /** Refuses to create a new log. Set it if this node had a log before, or the node would forget its promises. */
   readonly mustExist?: boolean;
 }
 
 /**
- * Creates a log in a key-value store. It writes all waiting batches as one batch of the store: while that becomes
- * durable, the next group forms.
+ * Creates a log in a key-value store. It combines all waiting write batches into one write to the store. While that
+ * write becomes durable, the next group forms.
  */
 export function createKeyValueLog(options: KeyValueLogOptions): LogStore {
   return new KeyValueLog(options);
@@ -44,7 +44,7 @@ export async function ensureKeyValueLog(options: KeyValueLogOptions): Promise<vo
   await log.close();
 }
 
-/** Returns whose log is in this store, which is closed before and after. Fails like `LogStore.open`. */
+/** Returns the owner of the log in this store. Opens the store and closes it again. Fails like `LogStore.open`. */
 export async function readLogOwner(store: Database): Promise<Pick<LogState, 'nodeId' | 'incarnation'> | null> {
   try {
     await store.open();

@@ -31,7 +31,7 @@ export interface KeyValueStore {
 /** A store as the library uses it: asynchronous, with a location, and opened and closed by the member. */
 export interface Database extends KeyValueStore {
   readonly location: string;
-  /** Where the log counts its writes, if the database can silently return to an earlier state. */
+  /** The file in which the log counts its writes. Set it if the database can silently roll back to an earlier state. */
   readonly writeCountFile?: string | undefined;
   open(): Promise<void>;
   get(key: string): Promise<Uint8Array | null>;
@@ -51,7 +51,7 @@ export function missingMethods(store: Partial<KeyValueStore>): readonly string[]
   return (['get', 'set', 'delete', 'batch', 'range'] as const).filter((name) => typeof store[name] !== 'function');
 }
 
-/** Adds what a store may leave out. */
+/** Fills in the optional methods and the location of a store. */
 export function asDatabase(store: KeyValueStore & Pick<Database, 'writeCountFile'>): Database {
   return {
     location: store.location ?? 'the key-value store',

@@ -1,5 +1,5 @@
 /**
- * Verifies the checksums in the files of LevelDB, for which its client has no option. Left to itself, LevelDB drops
+ * Verifies the checksums in LevelDB's files, because its client has no option for that. By default, LevelDB drops
  * damaged records of its log and deletes the file, and reads its tables unchecked, which can bring back replaced values
  * or abort the process.
  */
@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { logDamaged } from '../disk/disk-errors.ts';
 import { nodeDisk } from '../disk/node-disk.ts';
 
-/** Rejects with LOG_DAMAGED unless the files are sound, apart from what a crash or a power cut leaves unfinished. */
+/** Rejects with LOG_DAMAGED if a file is damaged. A write that a crash or a power cut interrupted is not damage. */
 export async function checkLevelFiles(directory: string): Promise<void> {
   const names = await nodeDisk.list(directory);
   const recordsIn = async (name: string): Promise<readonly Buffer[]> => {
@@ -73,7 +73,7 @@ const fieldsOf: Readonly<Record<number, string>> = {
 };
 const tags = { deletedTable: 6, newTable: 7 };
 
-/** Returns the numbers of the tables in use. Others may be unfinished, and LevelDB deletes them. */
+/** Returns the numbers of the tables in use. Other tables may be unfinished, and LevelDB deletes them. */
 function liveTables(manifest: readonly Buffer[]): ReadonlySet<number> {
   const live = new Set<number>();
   for (const edit of manifest.map((record) => new Reader(record))) {
@@ -91,7 +91,10 @@ function liveTables(manifest: readonly Buffer[]): ReadonlySet<number> {
 
 const footerBytes = 48;
 
-/** The footer points to two blocks, whose values point to all others. Each is followed by a type and a checksum. */
+/**
+ * A table's footer points to two index blocks, whose values point to all other blocks. Each block is followed by a type
+ * and a checksum.
+ */
 function checkTable(path: string, file: Buffer): void {
   const blockAt = (pointer: Reader): { readonly content: Buffer; readonly isCompressed: boolean } => {
     const start = pointer.number();
@@ -114,7 +117,7 @@ function checkTable(path: string, file: Buffer): void {
   }
 }
 
-/** Decompresses Snappy, whose elements are literal bytes or copies of earlier output. The input must be sound. */
+/** Decompresses Snappy, whose elements are literal bytes or copies of earlier output. The input must be valid. */
 function unsnappy(compressed: Buffer): Buffer {
   const input = new Reader(compressed);
   const output = Buffer.alloc(input.number());

@@ -43,7 +43,7 @@ class LevelStore implements Database {
   }
 
   async batch(changes: readonly KeyValueChange[]): Promise<void> {
-    // LevelDB would append behind the half of a failed write, where its next start finds nothing.
+    // After a partial write, LevelDB would keep appending, but its next start would drop everything after that write.
     if (this.#failure !== null) throw this.#failure;
     const operations = changes.map(([key, value]) =>
       value === null ? { type: 'del' as const, key } : { type: 'put' as const, key, value },
@@ -74,7 +74,7 @@ class LevelStore implements Database {
     throw this.#causeOf(thrown);
   };
 
-  /** LevelDB says only in a message what went wrong. */
+  /** LevelDB has no error codes for these causes, so this reads its message. */
   #causeOf(thrown: unknown): Error {
     const error = thrown as Error;
     const cause = error.cause instanceof Error ? error.cause : error;

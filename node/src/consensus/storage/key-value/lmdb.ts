@@ -81,14 +81,14 @@ class LmdbStore implements Database {
   }
 }
 
-/** Returns why a transaction failed, which the client says in a promise of its own. */
+/** Returns why a transaction failed, which the client reports in a separate promise. */
 async function causeOf(thrown: unknown): Promise<unknown> {
   const { commitError } = thrown as { readonly commitError?: Promise<never> };
   if (commitError === undefined) return thrown;
   const nextTurn = new Promise((resolve) => void setImmediate(resolve, thrown));
   const cause = await Promise.race([commitError.catch((error: unknown) => error), nextTurn]);
   const { code, message } = cause as { readonly code?: number; readonly message: string };
-  // Positive numbers are those of the system, and others those of LMDB.
+  // Positive codes are the system's errno values, and the other codes are LMDB's own.
   return code === undefined || code <= 0
     ? cause
     : Object.assign(new Error(message), { code: getSystemErrorName(-code) });

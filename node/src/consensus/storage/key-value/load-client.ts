@@ -3,10 +3,7 @@ import { TuttiError } from '../../../lib/errors.ts';
 /** The versions that tutti is tested with, as package.json has them. */
 const ranges = { lmdb: '3', 'classic-level': '3', pg: '8' } as const;
 
-/**
- * Imports the client of a database, which only those install who use it. Rejects with SETTINGS_INVALID and the command
- * that installs it.
- */
+/** Imports an optional database client. Rejects with SETTINGS_INVALID and the command that installs it. */
 export async function loadClient<Client>(
   packageName: keyof typeof ranges,
   load: () => Promise<Client>,

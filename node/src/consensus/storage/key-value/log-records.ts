@@ -14,7 +14,7 @@ const entryHeaderBytes = 9;
 /** The position in this list is what is stored. */
 const entryKinds: readonly EntryKind[] = ['noop', 'membership', 'command'];
 
-/** What is known about a log apart from its entries. It is written with each batch. */
+/** What is known about a log apart from its entries. It is written with each write batch. */
 export interface LogState {
   readonly nodeId: NodeId;
   readonly incarnation: Incarnation;
@@ -26,7 +26,7 @@ export interface LogState {
   readonly writes: number;
 }
 
-/** Earlier releases do not count their writes. They leave a count that they find as it is. */
+/** Earlier releases do not count their writes, and leave an existing count unchanged. */
 type StoredState = Omit<LogState, 'writes'> & Partial<LogState> & { readonly formatVersion: number };
 
 /** The keys sort in the order of the entries, and before `entriesEnd`. */
@@ -42,7 +42,7 @@ export function encodeEntry({ index, term, kind, data }: Entry): Uint8Array {
   return withChecksum(entryKey(index), value);
 }
 
-/** Returns what is wrong if this is not the entry with that index. */
+/** Returns the entry with this index, or a message if the value is damaged. */
 export function decodeEntry(index: number, value: Uint8Array): Entry | string {
   const content = checkedContent(entryKey(index), value);
   if (content === null) return 'it fails its checksum';
@@ -57,7 +57,7 @@ export function encodeState(state: LogState): Uint8Array {
   return withChecksum(stateKey, Buffer.concat([text, Buffer.alloc(crcBytes)]));
 }
 
-/** Returns what is wrong if the value is damaged, or the version of its format if that is not this one. */
+/** Returns the state, a message if the value is damaged, or the storage format's version if it is unsupported. */
 export function decodeState(value: Uint8Array): LogState | string | number {
   const content = checkedContent(stateKey, value);
   if (content === null) return 'it fails its checksum';

@@ -14,7 +14,7 @@ export interface ConnectionOptions {
 }
 
 /**
- * Connects to a session of the server that no other client shares. Rejects with DATA_DIR_UNUSABLE and a remedy, and with
+ * Opens a PostgreSQL session that no other client shares. Rejects with DATA_DIR_UNUSABLE and a remedy, and with
  * SETTINGS_INVALID behind a pooler that shares sessions. The caller listens for the event `error`.
  */
 export async function openSession(options: ConnectionOptions): Promise<Client> {
@@ -33,13 +33,15 @@ export async function openSession(options: ConnectionOptions): Promise<Client> {
 }
 
 /**
- * Returns the URLs to try, in order. They say what is meant in terms on which all versions of the client agree: left to
- * itself, it never encrypts by default, verifies with `prefer`, and has announced that `require` will no longer verify.
+ * Returns the URLs to try, in order. They use only TLS modes that mean the same in all versions of the `pg` client. By
+ * itself, `pg` does not encrypt by default, verifies certificates with `prefer`, and will stop verifying them with
+ * `require`.
  */
 export function urlsToTry(url: string, environment: NodeJS.ProcessEnv): readonly string[] {
   const given = new URL(url).searchParams;
   const has = (name: string): boolean => (given.get(name) ?? '') !== '';
-  // The last value of a parameter counts. The rest stays as it is, because the client has its own rules for escapes.
+  // Append the parameter, because its last value wins. The rest of the URL is not rewritten, because the client has its
+  // own rules for escapes.
   const base = url.replace(/#.*/s, '');
   const adding = (parameters: string): string => `${base}${base.includes('?') ? '&' : '?'}${parameters}`;
   const verified = 'sslmode=verify-full';
@@ -99,18 +101,21 @@ function remedyFor(error: NodeJS.ErrnoException): string {
   );
 }
 
-/** Resolves with the id of the server's process that runs the next query of this client. */
+/** Resolves with the id of the server process that runs this client's next query. */
 async function serverProcessOf(client: Client, timeoutMs: number): Promise<number> {
   const query = { text: 'SELECT pg_backend_pid() AS id', query_timeout: timeoutMs };
   return (await client.query<{ readonly id: number }>(query)).rows[0]!.id;
 }
 
-/** A pooler does not tell its mode, so this watches whether two clients that take turns keep their sessions. */
+/**
+ * A pooler does not report its mode, so this alternates queries on two clients and checks that each keeps its
+ * PostgreSQL session.
+ */
 async function isShared(client: Client, options: ConnectionOptions): Promise<boolean> {
   const own = await serverProcessOf(client, connectTimeoutMs);
-  // A pooler announces an id of its own making.
+  // A pooler reports a made-up process id, so equal ids mean a direct connection.
   if (own === (client as Client & { readonly processID: number }).processID) return false;
-  // If the second client gets no session, the pool is full although the first one is idle, so it does not share them.
+  // If the second client cannot connect, the idle first client still occupies the pool, so sessions are not shared.
   const other = await connect(options).catch(() => null);
   if (other === null) return false;
   try {

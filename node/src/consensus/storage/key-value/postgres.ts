@@ -6,9 +6,10 @@ import type { Database, KeyValueChange, KeyValuePair } from './key-value-store.t
 import { openSession } from './postgres-connection.ts';
 
 /**
- * The server takes 11 seconds to notice that a machine has vanished, and then lets another process have its node. This
- * process must have stopped by then, so it notices within 7 seconds that the server is gone. The server sends no
- * keepalives while a reply is unacknowledged; `tcp_user_timeout`, which came with PostgreSQL 12, covers that case.
+ * The server takes 11 seconds to notice that a machine has vanished, and then lets another process take the node's
+ * lock. This process must have stopped by then, so it notices within 7 seconds that the server is gone. The server
+ * sends no keepalives while a reply is unacknowledged; `tcp_user_timeout`, which came with PostgreSQL 12, covers that
+ * case.
  */
 const keepalive =
   'SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 3; ' +
@@ -46,13 +47,13 @@ export interface PostgresOptions {
   readonly url: string;
   /** Several nodes can share a table. */
   readonly nodeId: NodeId;
-  /** How long to wait for another process that has this node, 20 seconds by default. */
+  /** How long to wait for another process that holds this node's lock, 20 seconds by default. */
   readonly lockTimeoutMs?: number;
 }
 
 /**
- * Creates a store in a table of PostgreSQL. One connection holds the lock of the node and makes all of its writes, so
- * whoever has lost the lock can no longer write.
+ * Creates a store in a table of PostgreSQL. One connection holds the lock of the node and makes all of its writes, so a
+ * process that has lost the lock can no longer write.
  */
 export function createPostgresStore(options: PostgresOptions): Database {
   return new PostgresStore(options);
@@ -68,7 +69,7 @@ class PostgresStore implements Database {
   readonly #options: PostgresOptions;
   #client!: Client;
   #checks: NodeJS.Timeout | undefined;
-  /** The process of the server that holds the lock. */
+  /** The id of the server process that holds the lock. */
   #serverProcess = 0;
   #pending = 0;
   /** Settles when the latest query has ended. */
@@ -158,7 +159,7 @@ class PostgresStore implements Database {
     this.#serverProcess = (await this.#query<{ readonly id: number }>(serverProcessSql))[0]!.id;
   }
 
-  /** Creates the table if this role may, and resolves with its schema. */
+  /** Creates the table if this role is allowed to, and resolves with its schema. */
   async #findTable(): Promise<string> {
     // IF NOT EXISTS needs the right to create even if the table exists.
     if ((await this.#query(mayCreateSql)).length > 0) await this.#client.query(`${lockCreation}; ${createTable}`);
@@ -195,7 +196,7 @@ class PostgresStore implements Database {
     }
   }
 
-  /** A query that waits for the server shows the same, and the member watches how long its writes take. */
+  /** Checks the connection, unless a query is pending: that query would reveal a lost connection as well. */
   #check(): void {
     if (this.#pending > 0) return;
     const query = { text: serverProcessSql, query_timeout: checkTimeoutMs };

@@ -9,9 +9,9 @@ const countBytes = 8;
 const fileBytes = countBytes + 4;
 
 /**
- * A file beside a database that says how many writes of the log the database has acknowledged. LevelDB and LMDB take
- * damage for an interrupted write and return to an earlier state, which is consistent, so only a record outside of them
- * shows the loss.
+ * A file beside a database that says how many writes of the log the database has acknowledged. LevelDB and LMDB mistake
+ * damage for an interrupted write, and roll back to an earlier consistent state. Only a count outside the database
+ * reveals that loss.
  *
  * The file is written after the database and never synced. A power cut can therefore leave its count too low, but never
  * too high. Methods reject with the error of the system.

@@ -85,8 +85,8 @@ export interface FileEnds {
 }
 
 /**
- * Decodes both ends of a file. `start` holds its first `maxHeaderBytes` and `end` its last `endBytes`, or the whole file
- * if it is shorter.
+ * Decodes both ends of a file. `start` holds its first `maxHeaderBytes` and `end` its last `endBytes`, or the whole
+ * file if it is shorter.
  */
 export function decodeEnds(start: Buffer, end: Buffer, fileBytes: number): FileEnds | FormatProblem {
   const header = decodeHeader(start);

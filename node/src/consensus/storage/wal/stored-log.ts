@@ -8,7 +8,7 @@ function lowestTruncation(batches: readonly PersistBatch[]): number {
   return batches.reduce((lowest, { truncateFrom }) => Math.min(lowest, truncateFrom ?? Infinity), Infinity);
 }
 
-/** Knows as much of the log on disk as it takes to write a record of where it begins. */
+/** Tracks just enough about the log on disk to write a record of where the log begins. */
 export class StoredLog {
   #hardState: HardState = emptyHardState;
   #base: LogPosition = { index: 0, term: 0 };

@@ -166,18 +166,18 @@ function listenError(address: string, error: NodeJS.ErrnoException): TuttiError 
   return new TuttiError('ADDRESS_IN_USE', message, { cause: error });
 }
 
-/** The room for connections that have proven nothing, besides one for each peer. */
+/** How many unauthenticated connections may be open, in addition to one for each peer. */
 export const spareConnections = 64;
 /** A node that joins does not know yet how many members will dial it, so this many hosts count as peers. */
 export const maxUnknownHosts = 448;
 
 /**
  * Returns the connection to close if there are too many whose peers have not proven their identity. `remotes` are their
- * addresses, oldest first. All peers dial a restarted node at once, and if they had to share less room than they need,
- * each one that retries would end the handshake of another.
+ * addresses, oldest first. All peers dial a restarted node at once, so the limit must have room for all of them;
+ * otherwise each retry would end another peer's handshake.
  *
- * The choice is the oldest connection of the host with the most. A member has only one and proves itself within a few
- * round trips, so a host that blocks the port has many.
+ * It chooses the oldest connection of the host that has the most. A member has only one such connection, for a few
+ * round trips, whereas a host that floods the port has many.
  */
 export function connectionToDrop(remotes: readonly string[], expectedPeers: number): string | undefined {
   if (remotes.length <= spareConnections + expectedPeers) return undefined;

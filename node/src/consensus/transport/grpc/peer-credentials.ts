@@ -3,7 +3,7 @@ import { CallCredentials, ChannelCredentials, type experimental } from '@grpc/gr
 import type { DialTarget } from '../stream/wire.ts';
 import { secure } from '../tls/mutual-tls.ts';
 
-/** Secures the connection of a channel as all connections between nodes are, and passes its socket on. */
+/** Applies the cluster's TLS settings to a gRPC channel, and hands the channel's socket to the caller. */
 export class PeerCredentials extends ChannelCredentials {
   readonly #target: Pick<DialTarget, 'tls'>;
   readonly #onSocket: (socket: Socket) => void;

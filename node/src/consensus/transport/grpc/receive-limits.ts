@@ -16,8 +16,8 @@ const unprovenBytes = 16 * 1024;
 const maxConcurrentCalls = 4;
 
 /**
- * How many messages may arrive together before the client has proven who it is. Each open call has one. The library keeps
- * all messages of a packet, and an empty one, which takes five bytes there, takes 200 in memory.
+ * How many messages may arrive together before the client has proven who it is. Each open call has one. The library
+ * keeps all messages of a packet, and an empty one, which takes five bytes there, takes 200 in memory.
  */
 const maxUnprovenMessages = 32;
 
@@ -27,7 +27,7 @@ export class ReceiveLimits {
   #session: ServerHttp2Session | null = null;
   #messages = 0;
 
-  /** For the server. */
+  /** The options for the gRPC server. */
   readonly options: ChannelOptions = {
     // The library compares the length of each message with this value, and an object is converted to a number each
     // time. So the limit can change during a call.
@@ -40,7 +40,8 @@ export class ReceiveLimits {
 
   /** Call this before the server gets its connection. */
   applyTo(server: Server): void {
-    // The library has an option for the window of a client, but none for that of a server, nor access to its session.
+    // The library has an option for the window of a client, but none for that of a server, nor access to its HTTP/2
+    // session.
     const { http2Servers } = server as unknown as { readonly http2Servers: ReadonlyMap<Http2Server, unknown> };
     for (const http2Server of http2Servers.keys()) {
       http2Server.once('session', (session) => {
@@ -50,7 +51,7 @@ export class ReceiveLimits {
     }
   }
 
-  /** Accepts messages up to `maxFrameBytes` from now on, and more of them before the client has to wait for an answer. */
+  /** Raises the message limit to `maxFrameBytes`, and enlarges the client's flow-control window. */
   trust(): void {
     if (this.#isTrusted) return;
     this.#isTrusted = true;

@@ -12,9 +12,9 @@ import { ReceiveLimits } from './receive-limits.ts';
 const arrivalCheckMs = 50;
 
 /**
- * Serves gRPC on one accepted connection. Each connection has a server object of its own, which costs 20 µs, because the
- * library does not tell a service which connection a call belongs to, and because the limits grow once the client has
- * proven who it is.
+ * Serves gRPC on one accepted connection. Each connection has a server object of its own, which costs 20 µs, because
+ * the library does not tell a service which connection a call belongs to, and because the limits grow once the client
+ * has proven who it is.
  */
 export function serveGrpc(socket: Socket, { clock, client, services, onConnection }: AcceptOptions): void {
   const limits = new ReceiveLimits();

@@ -38,8 +38,8 @@ export class PeerTransport implements Transport {
   readonly #entries: PeerEntries<OutboundLink>;
   readonly #diallers: DiallerSet;
   /**
-   * The entries of the connected peers, so that no frame costs a search. When a peer goes down, its stream is already closed, and a list without ids no
-   * longer shows which entry was its own.
+   * The entries of the connected peers, so that no frame costs a search. When a peer goes down, its stream is already
+   * closed, and a list without ids no longer shows which entry was its own.
    */
   readonly #upAt = new Map<NodeId, PeerEntry<OutboundLink>>();
   readonly #acceptor: Acceptor;

@@ -4,7 +4,7 @@ import { importsOf, isWellKnown, pathsOfImport } from '../grpc/imports.ts';
 
 /** Reads the files of a plan from one place. Both functions resolve with null if there is no such file. */
 export interface FileReader {
-  /** May stop, or give up with `tooLarge`, once it has more than can travel with a plan. */
+  /** May stop early, or resolve with `tooLarge`, if the file is too large to be sent with a plan. */
   readonly read: (path: string) => Promise<Buffer | 'tooLarge' | null>;
   readonly summarize: (file: NamedFile) => Promise<FileSummary | null>;
   /** Whether .proto files may import files from outside the folder of the plan. */
@@ -12,8 +12,9 @@ export interface FileReader {
 }
 
 /**
- * Adds the files that a plan names to `given`, and those that they import. A file travels with the plan if there is room left for it, and is
- * summarized otherwise. Missing files are left out; they are problems of the plan. Rejects if the reader does.
+ * Returns `given` plus the files that a plan names and their imports. A file's content is included while the size limit
+ * allows it; otherwise its summary is. Missing files are left out, and validation reports them. Rejects if the reader
+ * rejects.
  */
 export async function collectFiles(
   named: readonly NamedFile[],

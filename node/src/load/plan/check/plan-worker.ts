@@ -4,7 +4,7 @@ import type { NamedFile, PlanFiles } from '../files/plan-files.ts';
 import { parsePlan } from '../parse.ts';
 import type { PlanParseResult } from '../plan.ts';
 
-/** What a `PlanChecker` asks its thread: to parse a plan, or only to list the files that it names. */
+/** A job for the thread of a `PlanChecker`: parse a plan or, with `isList`, only list the files that it names. */
 export interface PlanQuestion {
   readonly planText: string;
   readonly files?: PlanFiles;

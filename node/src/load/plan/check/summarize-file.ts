@@ -5,8 +5,8 @@ import type { FileSummary } from '../files/plan-files.ts';
 import type { DataFormat } from '../plan.ts';
 
 /**
- * Reads a large file to its end, and as test data in each of the formats. This blocks the thread for seconds, so a node
- * calls it through summary-worker.ts. Throws if the file cannot be read.
+ * Hashes a large file, and reads it as test data in each of the data formats. This blocks the thread for seconds, so a
+ * node calls it through summary-worker.ts. Throws if the file cannot be read.
  */
 export function summarizeFile(location: string, formats: readonly DataFormat[]): FileSummary {
   const hash = createHash('sha256');

@@ -11,7 +11,7 @@ export class ExpressionFailure extends Error {
   }
 }
 
-/** Most evaluations cost less than this, and never pay for a look at the clock. */
+/** Most evaluations cost less than this, and so never read the clock. */
 const firstCheckAt = 10_000;
 const checkEvery = 1_000_000;
 
@@ -41,8 +41,8 @@ export function withBudget<Result>(evaluate: () => Result): Result {
 }
 
 /**
- * Counts work, if possible before it is done. A cost of 1 stands for about a nanosecond with favourable input, and for at
- * most one allocated byte. Throws from the moment when the budget is spent.
+ * Charges `cost` to the budget; call it before the work if possible. One unit is about a nanosecond in the best case,
+ * and at most one allocated byte. Throws once the budget is spent.
  */
 export function spend(cost: number): void {
   spendWork(cost / 8, 'it');
@@ -61,7 +61,7 @@ function check(cost: number): void {
 
 const pieceLength = 65_536;
 
-/** Cuts a text between code points, so that slow work on it can be counted and ended on the way. */
+/** Cuts a text between code points, so that slow work can be counted and aborted between pieces. */
 function* piecesOf(text: string): Generator<string> {
   for (let from = 0, to = 0; from < text.length; from = to) {
     to = from + pieceLength + ((text.codePointAt(from + pieceLength - 1) ?? 0) > 0xffff ? 1 : 0);

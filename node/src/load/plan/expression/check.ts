@@ -12,12 +12,12 @@ import { methodNames } from './overloads.ts';
 import { fieldTypes } from './subject.ts';
 import { environment, literalText, usesOf, variableOf, type Call, type Reference, type Uses } from './syntax.ts';
 
-/** Where an expression stands. */
+/** The place in a plan where an expression is used. */
 export interface Place {
   readonly binding?: Binding | undefined;
-  /** What its value must be. Absent in a template. */
+  /** The type that the result must have. Absent in a template, which accepts any type. */
   readonly result?: 'bool' | 'list';
-  /** Returns the type of a variable if it always has the same. */
+  /** Returns the type of a variable if it is known before the run, and otherwise null. */
   readonly typeOf: (name: string) => 'string' | 'int' | null;
 }
 
@@ -29,7 +29,7 @@ export interface ExpressionProblem {
 
 export interface CheckedExpression {
   readonly problems: readonly ExpressionProblem[];
-  /** The variables that it reads, or only tests for being set. The caller checks that they exist. */
+  /** The variables that the expression reads, or only tests for being set. The caller checks that they exist. */
   readonly variables: readonly { readonly name: string; readonly at: number; readonly isTest: boolean }[];
 }
 
@@ -38,7 +38,7 @@ const maxLoopDepth = 2;
 /** Types are values in CEL, as in `type(x) == string`. */
 const typeNames = 'bool bytes double int list map null_type string type uint cel google optional'.split(' ');
 
-/** Checks the syntax, the functions, the types and the limits of an expression. No message quotes one of its strings. */
+/** Checks the syntax, the functions, the types and the limits of an expression. No message quotes a string literal. */
 export function checkExpression(source: string, place: Place): CheckedExpression {
   const refused = (at: number, message: string): CheckedExpression => ({ problems: [{ at, message }], variables: [] });
   if (source.length > planLimits.expressionLength)
@@ -73,7 +73,8 @@ export function checkExpression(source: string, place: Place): CheckedExpression
     return name === null || isSecretName(name) ? [] : [{ name, at: each.node.start, isTest }];
   });
   if (problems.length > 0) return { problems, variables: [] };
-  // The library writes out each type, and that of a map with maps as keys multiplies with each loop.
+  // The library builds each type's name as text. For a map whose keys are maps, the name multiplies in length with each
+  // loop, so the type check is skipped.
   const hasHugeTypes = uses.loopDepths.length > 1 && uses.keys.some(({ op }) => op !== 'value');
   return { problems: hasHugeTypes ? [] : typeProblems(source, ofVariables, place), variables };
 }
@@ -125,7 +126,7 @@ function callProblem(call: Call): string | null {
   const text = literalText((call.op === 'call' ? call.args[1] : call.args[2])[0]);
   if (name === 'fake' && !Object.hasOwn(fakeKinds, text ?? ''))
     return `fake takes one of these in quotes: ${Object.keys(fakeKinds).join(', ')}`;
-  // A duration is read with a RegExp, which a long text of the target could keep busy.
+  // Durations are parsed with a RegExp, which could block for long on a large text from the target.
   if (name === 'duration' && (text === null || text.length > 40))
     return 'duration takes only a literal text; write, for example, duration("90m")';
   const regex = name === 'matches' && text !== null ? compileRegex(text) : null;
@@ -139,7 +140,7 @@ function loopProblem({ loopDepths }: Uses): string | null {
 
 let declared: Environment | undefined;
 
-/** Tells the library the types of what tutti adds to CEL. */
+/** Returns a CEL environment that knows the types of tutti's own functions and operators. */
 function declarations(): Environment {
   if (declared !== undefined) return declared;
   declared = environment().clone();
@@ -164,7 +165,7 @@ function typeProblems(
     if (type !== null && name !== 'vars' && !checker.hasVariable(name)) checker.registerVariable(name, type);
   }
   const { type = 'dyn', error } = checker.check(source);
-  // The library stumbles over the elements of an empty list, as in `[].all(e, e > 0)`. The run checks these types.
+  // The library fails on the elements of an empty list, as in `[].all(e, e > 0)`. Those types are checked at run time.
   if (error !== undefined && !Reflect.has(error, 'summary')) return [];
   if (error !== undefined) {
     const texts = namesIn(source).variables.filter((name) => isSecretName(name) || typeOf(name) === 'string');

@@ -13,7 +13,7 @@ import {
   type Uint,
 } from './types.ts';
 
-/** Returns the text if it has the format, because JavaScript would also make numbers of "", " 1" and "0b1". */
+/** Returns the text if it matches `format`, and throws otherwise. JavaScript alone would accept "", " 1" and "0b1". */
 function checked(text: string, format: RegExp, type: string): string {
   spend(4 * text.length);
   if (!format.test(text)) throw new ExpressionFailure(`cannot convert the text to ${type}`);

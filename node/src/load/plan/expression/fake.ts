@@ -1,12 +1,13 @@
 import type { Faker } from '@faker-js/faker';
 import { requirePackage } from '../../../lib/process/require-package.ts';
 
-/** What `fake` can make up. E-mail addresses belong to domains that are reserved for examples, so nobody gets mail. */
+/** The kinds of values that `fake` generates. E-mail addresses use reserved example domains, so nobody gets mail. */
 export const fakeKinds: Readonly<Record<string, (faker: Faker) => string>> = {
   firstName: ({ person }) => person.firstName(),
   lastName: ({ person }) => person.lastName(),
   name: ({ person }) => `${person.firstName()} ${person.lastName()}`,
-  // Names alone would repeat within a few thousand iterations, and sites refuse a second account with the same one.
+  // Names alone would repeat within a few thousand iterations, and sites refuse a second account with the same
+  // username.
   username: ({ internet, string }) => internet.username() + string.alphanumeric({ length: 10, casing: 'lower' }),
   email: ({ internet, string }) =>
     internet

@@ -9,23 +9,23 @@ import { dateOf, fromUnixMs, type Time } from './time.ts';
 import { fromJson, type Overloads } from './types.ts';
 import { limited, plainValue, toJson } from './values.ts';
 
-/** What functions read besides their arguments. */
+/** The sources of randomness and time for functions such as `randomInt` and `now`. */
 export interface Surroundings {
   /** A number in [0, 1) with 53 random bits. */
   random(): number;
   unixMs(): number;
 }
 
-/** Those of the evaluation in progress. Evaluations never overlap. */
+/** The sources of the evaluation in progress. Evaluations never overlap. */
 export const current = { surroundings: null as Surroundings | null };
 const random = (): number => current.surroundings!.random();
 
 let faker: Faker | undefined;
 
-/** Loads the library of `fake` unless that has happened. */
+/** Returns the library behind `fake`, and loads it on the first call. */
 export const loadFaker = (): Faker => (faker ??= createFaker(random));
 
-/** The functions that tutti adds to CEL. The check of types reads their results from the signatures. */
+/** The functions that tutti adds to CEL. The type check takes their result types from these signatures. */
 export const extensions: Overloads = {
   'randomInt(int, int): int': randomInt,
   'randomString(int): string': (length: bigint) => randomString(length, lettersAndDigits),
@@ -56,7 +56,7 @@ export const extensions: Overloads = {
   'toJson(dyn): string': toJson,
 };
 
-/** The methods of CEL that work tutti's way: `join` takes any values, and `matches` is limited like an assertion. */
+/** CEL methods that tutti changes: `join` accepts values of any type, and `matches` has the limits of an assertion. */
 export const adaptedMethods: Overloads = {
   'list.join()': join,
   'list.join(string)': join,
@@ -90,7 +90,7 @@ const regexes = new Map<string, ReturnType<typeof compileRegex>>();
 
 function matches(text: string, source: string): boolean {
   if (regexes.size > planLimits.regexes) regexes.clear();
-  // Compiling is not counted, because that would depend on the cache. The limit on blocking applies to it.
+  // Compiling is not counted, because that would depend on the cache. The time limit (lib/work-limit.ts) still applies.
   spend(10_000 + source.length);
   const regex = regexes.get(source) ?? compileRegex(source);
   if (!regex.ok) throw new ExpressionFailure(`the argument of matches ${regex.message}`, true);
@@ -114,7 +114,7 @@ function bytesOf(value: unknown): Buffer {
   return Buffer.from(content);
 }
 
-/** Where each part of a date is in a text of ISO 8601, counted from its end. */
+/** Where each part of a date is in an ISO 8601 string, as offsets from its end. */
 const dateParts: Readonly<Record<string, readonly [from: number, to: number]>> = {
   YYYY: [-24, -20],
   yyyy: [-24, -20],

@@ -67,7 +67,7 @@ function equalAtTop(left: unknown, right: unknown): boolean | Pair {
   return { left: valuesOf(left), right: valuesOf(right), next: 0 };
 }
 
-/** Returns NaN if one of them is NaN. Beside a double, a whole number counts as the nearest double. */
+/** Returns NaN if either number is NaN. An integer is compared with a double as the nearest double. */
 function compareNumbers(left: bigint | number, right: bigint | number): number {
   if (typeof left !== typeof right) return compareNumbers(Number(left), Number(right));
   return left < right ? -1 : left > right ? 1 : left === right ? 0 : NaN;
@@ -78,7 +78,7 @@ function compareBytes(left: Uint8Array, right: Uint8Array): number {
   return Buffer.compare(left, right);
 }
 
-/** JavaScript orders by UTF-16 and CEL by code points, which differs only if both texts have characters from U+D800 on. */
+/** JavaScript orders by UTF-16 and CEL by code points. That matters only if both texts have characters >= U+D800. */
 function compareTexts(left: string, right: string): number {
   const length = Math.min(left.length, right.length) + 1;
   const [a, b] = [left.slice(0, length), right.slice(0, length)];
@@ -100,7 +100,7 @@ function compare(operator: string, left: unknown, right: unknown): number {
   throw noOverload(operator, [left, right]);
 }
 
-/** Says that an operator, a function or a method (`.name`) does not take these arguments. */
+/** Returns the failure that says that an operator, a function or a method (`.name`) does not take these arguments. */
 export function noOverload(name: string, args: readonly unknown[]): ExpressionFailure {
   const [first, ...rest] = args.map(typeOf);
   let call = `${name}(${args.map(typeOf).join(', ')})`;
@@ -138,7 +138,7 @@ export const operators: Overloads = {
   '+(int, int)': (a: bigint, b: bigint) => int(a + b),
   '-(int, int)': (a: bigint, b: bigint) => int(a - b),
   '*(int, int)': (a: bigint, b: bigint) => int(a * b),
-  // Only the least int overflows in these three. Longer numbers from JSON keep all their digits.
+  // These three overflow only for the smallest int. Integers from JSON that exceed 64 bits keep all their digits.
   '-(int)': (a: bigint) => (a === minInt ? int(-a) : -a),
   '/(int, int)': (a: bigint, b: bigint) => (a === minInt && b === -1n ? int(-a) : a / divisor(b, 'division')),
   '%(int, int)': (a: bigint, b: bigint) => (a === minInt && b === -1n ? int(-a) : a % divisor(b, 'modulo')),

@@ -14,7 +14,7 @@ const all = { ...operators, ...conversions, ...textFunctions, ...timeFunctions, 
 const overloads = Object.entries(all).map(([signature, apply]) => {
   const [, receiver, name, list] = /^(\w+(?=\.))?(.+)\((.*)\)/.exec(signature)!;
   const names = [receiver ?? '', ...list!.split(', ')].filter((each) => each !== '');
-  // `dyn` becomes undefined, which any value fits.
+  // `dyn` becomes undefined, which matches a value of any type.
   return { name: name!, parameters: names.map((each) => types.find((type) => type === each)), apply: apply as Apply };
 });
 
@@ -24,8 +24,8 @@ export const methodNames: readonly string[] = [
 ];
 
 /**
- * Returns an operator, a function or a method (`.name`) with so many arguments. It chooses the overload by their types,
- * and throws ExpressionFailure if none fits.
+ * Returns an operator, a function or a method (`.name`) that takes `count` arguments. The result chooses an overload by
+ * the types of the arguments, and throws ExpressionFailure if none fits.
  */
 export function functionOf(name: string, count: number): Apply {
   const candidates = overloads.filter((each) => each.name === name && each.parameters.length === count);

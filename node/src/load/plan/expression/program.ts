@@ -24,7 +24,7 @@ import {
 export interface Scope extends Surroundings {
   /** Returns the value of a variable for CEL, or undefined if it is not set. */
   typed(name: string): unknown;
-  /** Says that a variable is not set, and why if that is known. */
+  /** Returns a message that the variable is not set, with the reason if it is known. */
   whyUnset(name: string): string;
 }
 
@@ -38,14 +38,14 @@ export interface Program {
 
 const programs = new Map<string, Program>();
 
-/** Compiles an expression of a template, once for each text. Throws for one that validation would refuse. */
+/** Compiles an expression of a template, and caches the result. Throws if the expression is invalid. */
 export function programOf(source: string): Program {
   let program = programs.get(source);
   if (program === undefined) programs.set(source, (program = compileProgram(source)));
   return program;
 }
 
-/** Compiles an expression, which sees its subject under the name `binding`. Throws for one that validation would refuse. */
+/** Compiles an expression that refers to its subject as `binding`. Throws if the expression is invalid. */
 export function compileProgram(source: string, binding?: Binding): Program {
   const { ast } = environment().parse(source);
   const { references, calls } = usesOf(ast);
@@ -62,7 +62,7 @@ export function compileProgram(source: string, binding?: Binding): Program {
   };
 }
 
-/** Where a node stands. `locals` are the variables of the loops around it, from the outermost on. */
+/** The context of a syntax node. `locals` are the variables of the enclosing loops, outermost first. */
 interface Context {
   readonly source: string;
   readonly binding: Binding | undefined;
@@ -86,7 +86,7 @@ function compile(node: ASTNode, context: Context): Run {
     const read = compileInput(tested, context);
     if (read !== null) return (frame) => read(frame) !== undefined;
   }
-  // The default takes all other binary operators.
+  // The default case handles all other binary operators.
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check
   switch (node.op) {
     case 'value': {
@@ -154,7 +154,8 @@ function literalOf({ args: value, start, end }: ASTNode, source: string): unknow
   if (typeof value === 'number') return double(value);
   if (typeof value !== 'object' || value === null) return value;
   if (!(value instanceof Uint8Array)) return uint(value.valueOf() as bigint);
-  // The library keeps only the low byte of a character, so it gets the bytes of UTF-8 as characters.
+  // In a bytes literal, the library keeps only the low byte of each character. So it is given one character for each
+  // UTF-8 byte.
   return environment().parse(Buffer.from(source.slice(start, end)).toString('latin1')).ast.args;
 }
 
@@ -177,7 +178,7 @@ function compileSum(operands: readonly [ASTNode, ASTNode], context: Context): Ru
   };
 }
 
-/** Compiles a name, a field or an index. If its last step finds nothing, it fails if `isRequired`, or gives undefined. */
+/** Compiles a name, a field or an index. A missing last key yields undefined, or a failure if `isRequired`. */
 function compileAccess(node: ASTNode, context: Context, isRequired: boolean): Run {
   const reference = referenceOf(node);
   const path = reference === null ? null : [reference.name, ...reference.keys].join('.');
@@ -212,8 +213,8 @@ function elementOf(container: unknown, key: unknown): unknown {
 }
 
 /**
- * Compiles a reference that is exactly a variable, a type, or a field or header of the subject, and returns null for any
- * other. Values are read on demand, so an expression pays only for what it comes to use.
+ * Compiles a reference that is exactly a variable, a type, or a field or header of the subject, and returns null for
+ * any other. Values are read on demand, so an expression pays only for the values that it uses.
  */
 function compileInput(reference: Reference, { binding, locals }: Context): Run | null {
   const { name, keys } = reference;
@@ -252,7 +253,7 @@ function attempt(run: Run<boolean>, frame: Frame): boolean | ExpressionFailure {
 
 const maxRounds = 100_000;
 
-/** `slot` is the place of the loop's variable in the frame. */
+/** `slot` is the index of the loop variable in `Frame.locals`. */
 function compileLoop(name: string, range: Run, body: readonly Run[], slot: number): Run {
   const test = name === 'map' && body.length === 1 ? () => true : asBool(body[0]!);
   const itemsOf = (frame: Frame): readonly unknown[] => {

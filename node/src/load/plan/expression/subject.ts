@@ -2,18 +2,18 @@ import type { Binding } from '../kinds/kind.ts';
 import { ExpressionFailure } from './budget.ts';
 import { double, fromJson } from './types.ts';
 
-/** What a step has received: a response, an event or a message. */
+/** The response, event or message that a step has received. */
 export interface Subject {
   readonly body: string;
   /** Null if the body is not JSON. Long numbers in `exactValue` are BigInt. */
   readonly json: { readonly exactValue: unknown } | null;
   readonly response?: { readonly status: number; headers(name: string): readonly string[] };
   readonly responseMs?: number;
-  /** Where the redirects of a request ended, and the cookies that its responses set. */
+  /** The path and URL after all redirects, and the cookies that the responses have set. */
   readonly path?: string;
   readonly url?: string;
   readonly cookies?: ReadonlyMap<string, string>;
-  /** Those of a server-sent event. */
+  /** The type and the id of a server-sent event. */
   readonly type?: string;
   readonly id?: string;
 }

@@ -4,7 +4,7 @@ import { requirePackage } from '../../../lib/process/require-package.ts';
 
 let loaded: cel.Environment | undefined;
 
-/** Loads the library at the first call. It parses expressions and checks their types, but evaluates nothing. */
+/** Loads the library at the first call. tutti uses it only to parse expressions and check their types. */
 export function environment(): cel.Environment {
   return (loaded ??= new (requirePackage('@marcbachmann/cel-js') as typeof cel).Environment({
     unlistedVariablesAreDyn: true,
@@ -24,19 +24,19 @@ export interface Reference {
   readonly isTest: boolean;
 }
 
-/** What an expression uses. */
+/** The variables, calls, loops and map keys that an expression contains. */
 export interface Uses {
   readonly references: Reference[];
   readonly calls: Call[];
-  /** How deep each loop such as `map` is nested, from 1 on. */
+  /** The nesting depth of each loop such as `map`. An outermost loop has depth 1. */
   readonly loopDepths: number[];
-  /** The keys of the maps that it builds. */
+  /** The keys of all map literals. */
   readonly keys: ASTNode[];
 }
 
 export const loopNames = ['all', 'exists', 'exists_one', 'filter', 'map'];
 
-/** Returns the variable of a loop such as `map`, or null if the node is none or has the wrong number of arguments. */
+/** Returns the variable of a loop such as `map`, or null if the node is not a well-formed loop. */
 export function loopVariableOf(node: ASTNode): string | null {
   if (node.op !== 'rcall') return null;
   const [name, , args] = node.args;
@@ -82,7 +82,7 @@ export function testOf(node: ASTNode): Reference | null {
   }
   if (node.op !== 'in') return null;
   const [key, parent] = [literalText(node.args[0]), referenceOf(node.args[1])];
-  // Anything else may be a list, which the test needs whole.
+  // Any other operand may be a list, which `in` has to read in full.
   const isMap =
     parent !== null &&
     (parent.keys.length === 0
@@ -100,7 +100,7 @@ function childrenOf({ op, args }: ASTNode): readonly ASTNode[] {
   return [args as unknown].flat(2).filter((each) => typeof each === 'object') as ASTNode[];
 }
 
-/** Returns the variable that a reference reads, such as `id` or `env.TOKEN`, or null if it lacks the key that says which. */
+/** Returns the referenced variable, such as `id` or `env.TOKEN`, or null for a bare `vars`, `env` or `secret`. */
 export function variableOf({ name, keys: [key] }: Reference): string | null {
   if (name !== 'vars' && name !== 'env' && name !== 'secret') return name;
   if (key === undefined) return null;

@@ -24,7 +24,10 @@ function offsetAt(text: string, index: bigint): number {
   return offset;
 }
 
-/** JavaScript's searches can take the product of both lengths, so they look only for the beginning of a long part. */
+/**
+ * A search in JavaScript can take time proportional to the product of both lengths, so only this many characters of
+ * `part` are searched for.
+ */
 const headLength = 32;
 
 function hasAt(text: string, part: string, offset: number): boolean {
@@ -32,7 +35,7 @@ function hasAt(text: string, part: string, offset: number): boolean {
   return text.slice(offset, offset + part.length) === part;
 }
 
-/** A search can be a hundred times slower than is counted, so it stops after this many characters to be checked. */
+/** A search can be 100 times slower than its counted cost, so the budget is checked after this many characters. */
 const windowLength = 1_000_000;
 
 /** Returns the offset of `part` in `text`, or -1. Throws once the work limit is reached. */
@@ -59,7 +62,7 @@ function findLast(text: string, part: string, from = text.length): number {
   return -1;
 }
 
-/** Returns at most `limit` parts, of which the last has the rest. A negative limit is none. */
+/** Returns at most `limit` parts, the last of which holds the rest. A negative limit means no limit. */
 function split(text: string, separator: string, limit = -1n): readonly string[] {
   const max = limit < 0n ? Infinity : Number(limit);
   if (max === 0) return [];
@@ -106,7 +109,7 @@ function changeCase(text: string, change: (ascii: string) => string): string {
   return convertInPieces(text, (piece) => piece.replace(/[ -~]+/g, change));
 }
 
-/** The methods of texts, except `matches`. */
+/** The methods of strings, except `matches`. */
 export const textFunctions: Overloads = {
   'size(string)': sizeOf,
   'string.size()': sizeOf,

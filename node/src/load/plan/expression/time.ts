@@ -1,7 +1,7 @@
 import { ExpressionFailure, spend } from './budget.ts';
 import { Boxed, maxInt, minInt, type Overloads } from './types.ts';
 
-/** A timestamp in nanoseconds since 1970, or a duration in nanoseconds. Nothing here reads the zone of the machine. */
+/** A timestamp in nanoseconds since 1970, or a duration in nanoseconds. Nothing here uses the machine's time zone. */
 export type Time = Boxed<bigint>;
 
 const millisecond = 1_000_000n;
@@ -36,9 +36,9 @@ function offsetMsOf(text: string): number | null {
   return (sign === '-' ? -1000 : 1000) * (Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds));
 }
 
-/** RFC 3339, and what databases write instead: with a space, without seconds, or with a shorter offset. */
+/** RFC 3339, and the variants that databases write: with a space, without seconds, or with a shorter offset. */
 const isoTime = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(?:(:\d\d)(?:\.(\d+))?)? ?(?:Z|UTC?|GMT|(?:UTC|GMT)?([+-][\d:]+))$/i;
-/** The dates of HTTP, cookies and mail, and others that end with a time and its zone. Captures the day. */
+/** Matches the dates of HTTP, cookies and mail, and other dates that end with a time and its zone. Captures the day. */
 const otherTime =
   /^(.+) \d\d?:\d\d(?::\d\d(?:\.\d{1,3})?)?(?: [AP]M)?(?: \d{4})? ?(?:Z|UTC?|GMT|[ECMP][SD]T|(?:UTC|GMT)?[+-]\d\d(?::?\d\d)?)(?: \d{4})?$/i;
 
@@ -56,7 +56,7 @@ function parseIsoTime(text: string): Time | null {
   if (day === undefined) return null;
   const local = `${day}T${minute!}${seconds}.000Z`;
   const [date, offsetMs] = [new Date(local), offsetMsOf(offset)];
-  // JavaScript takes 30 February for a day in March.
+  // JavaScript would turn 30 February into a day in March.
   if (date.toJSON() !== local || offsetMs === null) return null;
   return timestamp(BigInt(date.getTime() - offsetMs) * millisecond + BigInt(fraction.slice(0, 9).padEnd(9, '0')));
 }
@@ -103,7 +103,7 @@ function formatOf(timeZone: string): Intl.DateTimeFormat {
   return formats.get(timeZone)!;
 }
 
-/** Returns a date whose fields in UTC are those of the time in the zone. */
+/** Returns a date that is shifted so that its UTC fields show the local time in the zone. */
 function inZone(time: Time, zone: string): Date {
   const date = dateOf(time);
   if (zone === 'UTC' || zone === '') return date;
@@ -138,7 +138,7 @@ export const timeFunctions: Overloads = {
   'duration.getHours()': ({ value }: Time) => value / units.h!,
   'duration.getMinutes()': ({ value }: Time) => value / units.m!,
   'duration.getSeconds()': ({ value }: Time) => value / second,
-  // Unlike the other three, the specification makes this a part of the duration and not all of it.
+  // The CEL specification defines this as the fraction of a second, while the other three return totals.
   'duration.getMilliseconds()': ({ value }: Time) => (value % second) / millisecond,
   ...Object.fromEntries(
     Object.entries(fields).flatMap(([name, read]) => {

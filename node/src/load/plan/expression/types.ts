@@ -1,7 +1,7 @@
 import { ExpressionFailure, spend } from './budget.ts';
 
 /**
- * The values of CEL. A string, a bool, null and a list are those of JavaScript, an int is a BigInt, and bytes are a
+ * The values of CEL. Strings, bools, null and lists are plain JavaScript values, an int is a BigInt, and bytes are a
  * Uint8Array. Parsed JSON is used as it is, however large: its objects are maps, and `fromJson` gives each number its
  * type when it is read.
  */
@@ -22,7 +22,7 @@ export const types = [
 ] as const;
 export type Type = (typeof types)[number];
 
-/** A value that JavaScript could not tell from others: a double, a uint, a type, or a time in nanoseconds. */
+/** A value whose CEL type JavaScript cannot express: a double, a uint, a type, or a time in nanoseconds. */
 export class Boxed<Content = unknown> {
   readonly type: Type;
   readonly value: Content;
@@ -58,7 +58,7 @@ export function uint(value: bigint): Uint {
 
 export const double = (value: number): Double => new Boxed('double', value);
 
-/** Gives a number of JSON its type, and returns all other values unchanged. */
+/** Converts a JSON number to an int or a double, and returns all other values unchanged. */
 export function fromJson(value: unknown): unknown {
   if (typeof value !== 'number') return value;
   return Number.isSafeInteger(value) ? BigInt(value) : double(value);
@@ -81,11 +81,11 @@ export function numberOf(value: unknown): bigint | number | null {
   return isNumber ? (value.value as bigint | number) : null;
 }
 
-/** A map that an expression has built. It finds a uint by its number, and still knows that the key is a uint. */
+/** A map that an expression has built. A uint key is stored as its number, and `typedKeys` keeps its type. */
 export class MapLiteral extends Map<unknown, unknown> {
   readonly typedKeys: unknown[] = [];
 
-  /** Throws ExpressionFailure if the key exists already, or cannot be one. */
+  /** Throws ExpressionFailure if the key exists already, or has a type that keys cannot have. */
   add(key: unknown, value: unknown): void {
     const type = typeOf(key);
     if (type !== 'string' && type !== 'int' && type !== 'uint' && type !== 'bool')
@@ -125,7 +125,7 @@ export function wholeNumberOf(value: unknown): bigint | null {
   return Number.isInteger(number) ? BigInt(number) : null;
 }
 
-/** Lists and maps are compared and written without recursion, so this is the same on every machine. */
+/** Throws if a value is nested too deeply. Its callers do not recurse, so the limit is the same on every machine. */
 export function checkDepth(depth: number): void {
   if (depth > 10_000) throw new ExpressionFailure('a value is nested more than 10000 levels deep');
 }

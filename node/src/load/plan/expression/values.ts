@@ -6,13 +6,13 @@ import { Boxed, checkDepth, fromJson, keysOf, lookUp, numberOf, typeOf, type Cel
 /** The value of a variable, as plain data. */
 export interface Value {
   readonly text: string;
-  /** Whether the text is a number, true, false, null, a list or a map in JSON, and not a text of its own. */
+  /** Whether `text` is JSON for a number, true, false, null, a list or a map. False means a plain string. */
   readonly isJson: boolean;
-  /** It was computed from a secret, and is hidden like one. */
+  /** Present if the value is a secret or was computed from a secret, so it must be masked. */
   readonly isSecret?: true;
 }
 
-/** Only a text with so many digits in a row can hold a whole number that JavaScript would round. */
+/** Returns whether the JSON may hold an integer that JavaScript would round. Such an integer has at least 16 digits. */
 export const hasLongNumber = (json: string): boolean => /\d{16}/.test(json);
 
 /** Parses JSON, with whole numbers as BigInt if some are long. Throws if the text is not JSON. */
@@ -39,7 +39,7 @@ export function typedValue(value: Value): unknown {
   return parsed.get(value);
 }
 
-/** Rows that are written in a plan keep the spelling of YAML, such as 007, which is not JSON. */
+/** Inline data rows keep their YAML spelling, such as 007, so the text may not be valid JSON. */
 function scalarOf(text: string): unknown {
   if (/^[+-]?\d{1,100}$/.test(text)) return BigInt(text);
   if (/^(?:true|false)$/i.test(text)) return text.length === 4;
@@ -47,10 +47,10 @@ function scalarOf(text: string): unknown {
   return Number.isNaN(Number(text)) ? text : fromJson(Number(text));
 }
 
-/** As much as assertions see of a body. A loop that doubles a value ends here, and not at the end of the memory. */
+/** Equals the part of a body that assertions see. It stops a loop that doubles a value before memory runs out. */
 export const maxValueLength = 10 * 1024 * 1024;
 
-/** Converts a result of CEL. Bytes become hexadecimal digits, and a time follows ISO 8601. Throws ExpressionFailure. */
+/** Converts a CEL result to plain data: bytes to hexadecimal, and a time to ISO 8601. Throws ExpressionFailure. */
 export function plainValue(typed: unknown): Value {
   const asText = textOf(typed);
   return { text: asText ?? toJson(typed), isJson: asText === null };
@@ -83,8 +83,8 @@ function scalarToJson(typed: unknown): string | null {
 }
 
 /**
- * Writes a value of CEL as JSON. Throws ExpressionFailure if JSON has no such value, and as soon as the text is too long,
- * because a short list can refer to a large value many times.
+ * Writes a value of CEL as JSON. Throws ExpressionFailure if JSON has no such value, and as soon as the text is too
+ * long, because a short list can refer to a large value many times.
  */
 export function toJson(typed: unknown): string {
   const scalar = scalarToJson(typed);
@@ -97,7 +97,7 @@ export function toJson(typed: unknown): string {
     spend(40 + 2 * text.length);
     json = limited(json + text);
   };
-  /** The lists and maps that are being written. The items of a map are its keys. */
+  /** The lists and maps that are being written. For a map, `items` holds its keys. */
   const open: { readonly map: CelMap | null; readonly items: readonly unknown[]; next: number }[] = [];
   const begin = (value: unknown): void => {
     const map = typeOf(value) === 'map' ? (value as CelMap) : null;

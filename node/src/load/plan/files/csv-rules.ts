@@ -6,7 +6,7 @@ const separators = [',', ';', '\t', '|'];
 export const declaredSeparator = (firstLine: string): string | null =>
   /^"?sep=(.)"?[^\S\n]*$/im.exec(firstLine)?.[1] ?? null;
 
-/** The first row, without what is in quotes, shows which character separates the columns. */
+/** Returns the separator that occurs most often in the first row, outside of quotes. */
 export function separatorOf(text: string): string {
   const first = text
     .trimStart()
@@ -31,7 +31,7 @@ export const unnamedCell = (cells: readonly string[], columns: readonly string[]
 /** Spreadsheets are exported with at most a few rows above the names of the columns. */
 const maxTitleRows = 5;
 
-/** `row` counts the rows below the first one, from 0 on. */
+/** Returns the message for a value whose column has no name. `row` is 0 for the first row below the header. */
 export function unnamedValue(line: number, position: number, row: number, columns: readonly string[]): string {
   const remedy = 'name the column, or put text that contains a separator in quotes';
   const withoutTitle = 'remove it, so that the names of the columns come first';

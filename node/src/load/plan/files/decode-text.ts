@@ -25,12 +25,12 @@ const isMarked = (bytes: Uint8Array): boolean => bytes[0] === 0xef || (bytes[0] 
 export function toUtf8(bytes: Buffer, encoding: string | null): ParseResult<Buffer> {
   const value = asUtf8(bytes, isMarked(bytes) ? null : encoding);
   if (value !== null) return { ok: true, value };
-  // This says what is wrong.
+  // Decode the file again to get the error message.
   const text = decodeText(bytes, encoding);
   return text.ok ? { ok: true, value: Buffer.from(text.value) } : text;
 }
 
-/** Returns why a text cannot have this encoding, or null. */
+/** Returns a message if no encoding has this name, and otherwise null. */
 export function encodingProblem(name: string): string | null {
   try {
     new TextDecoder(name);

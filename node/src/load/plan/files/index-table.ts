@@ -6,7 +6,7 @@ import { type IndexedTable, packTable, TableRows, columnsOf } from './table.ts';
 import { planLimits } from '../limits.ts';
 import { declaredSeparator, separatorOf, unnamedCell, unnamedValue, csvProblems } from './csv-rules.ts';
 
-/** Reads a large data file. The result may keep `bytes`. It is faster if the file has passed this before. */
+/** Indexes a large data file. The result may keep `bytes`. `isChecked` skips most checks for a known valid file. */
 export function indexTable(
   bytes: Buffer,
   { format, encoding }: DataFormat,
@@ -25,15 +25,15 @@ export function indexTable(
 }
 
 const [lineFeed, carriageReturn, quote] = [0x0a, 0x0d, 0x22];
-/** The first row ends within this many bytes. */
+/** The separator is detected in this many bytes at the start of the file. */
 const headBytes = 1024 * 1024;
 /** A longer row is most likely the rest of the file after a stray quotation mark. */
 const maxRowBytes = 16 * 1024 * 1024;
 
 /**
  * Reads a large CSV file in UTF-8 by the rules of `readCsv`, but keeps only its bytes and the start of each row. The
- * library cannot read a single row cheaply, and takes several times as long for a file. If the file has passed this before
- * (`isChecked`), most rows are only skipped.
+ * library cannot read a single row cheaply, and takes several times as long for a file. With `isChecked`, most rows are
+ * indexed without being parsed.
  */
 export function indexCsv(bytes: Buffer, isChecked = false): ParseResult<IndexedTable> {
   const head = bytes.toString('utf8', 0, headBytes);
@@ -94,7 +94,7 @@ function endOfRow(bytes: Buffer, start: number): number {
   return bytes.length;
 }
 
-/** Recognizes most rows that are not empty by their first character. */
+/** A quick test by the first character: true means that the row is not empty, and false that it must be parsed. */
 function beginsWithValue(bytes: Buffer, start: number, separator: string): boolean {
   const first = bytes[bytes[start] === quote ? start + 1 : start]!;
   return first > quote && first < 0x80 && first !== separator.charCodeAt(0);

@@ -7,10 +7,10 @@ import { type NamedFile, normalized } from './plan-files.ts';
 import { namedFiles } from './read-bodies.ts';
 import { formatOf } from './read-tables.ts';
 
-/** Parsing takes much longer than this search. */
+/** A quick test that saves parsing most plans. False means that the plan certainly names no file. */
 export const mayNameFiles = (planText: string): boolean => /\b(?:dataFile|bodyFile|file|proto)\b/.test(planText);
 
-/** Lists all files that the text of a plan names, each once. Returns none if the text is not valid YAML. */
+/** Lists all files that the text of a plan names, each once. Returns an empty list if the text is not valid YAML. */
 export function filesNamedIn(planText: string): readonly NamedFile[] {
   if (!mayNameFiles(planText)) return [];
   const document = readDocument(planText).document ?? readDocument(withoutLookAlikes(planText)).document;
@@ -28,6 +28,6 @@ export function filesNamedIn(planText: string): readonly NamedFile[] {
     );
     return { path, formats: [...new Map(formats.map((format) => [JSON.stringify(format), format])).values()] };
   });
-  // These come first, because they cannot be left on disk if there is no room for all.
+  // The .proto files come first, because they must be sent with the plan. Other files can stay on disk.
   return [...new Map(protos.map((file) => [JSON.stringify(file), file])).values(), ...others];
 }

@@ -4,14 +4,14 @@ import type { Finding, Path } from '../problems.ts';
 import type { ParseResult } from '../values/units.ts';
 
 /**
- * The files of a plan, by the path under which the plan or the client knows them: the content in base64 of those that
- * travel with it, and a summary of the others.
+ * The files of a plan, by the path that the plan or the client uses. A file that is sent with the plan has its content
+ * in base64. A large file stays on disk and has only a summary.
  */
 export type PlanFiles = Readonly<Record<string, string | FileSummary>>;
 
 /** All that checking a plan needs to know about a large file. */
 export interface FileSummary extends Pick<LargeFile, 'bytes' | 'sha256'> {
-  /** What it contains in each format in which the plan reads it as test data. */
+  /** The columns and the number of rows, for each data format in which the plan reads the file. */
   readonly tables: readonly (DataFormat & {
     readonly read: ParseResult<{ readonly columns: readonly string[]; readonly rowCount: number }>;
   })[];
@@ -20,9 +20,9 @@ export interface FileSummary extends Pick<LargeFile, 'bytes' | 'sha256'> {
 /** A file that a plan names. */
 export interface NamedFile {
   readonly path: string;
-  /** Empty if only requests send it. */
+  /** The data formats in which the plan reads the file. Empty if the file is not test data. */
   readonly formats: readonly DataFormat[];
-  /** Only a .proto file has these. The files that it imports belong to the plan as well. */
+  /** Present only for a .proto file. The files that it imports belong to the plan as well. */
   readonly importPaths?: readonly string[];
 }
 
@@ -45,8 +45,8 @@ export class GivenFiles {
   }
 
   /**
-   * Returns the content of the file that a plan calls `path`, or its summary and its position in `large`, or null. Clients
-   * such as curl send only the last part of a path along, so that is enough.
+   * Returns the content of the file that a plan calls `path`, or its summary and its position in `large`, or null. A
+   * file name without its folder matches too, because clients such as curl send only the name.
    */
   at(path: string): Buffer | (FileSummary & { readonly position: number }) | null {
     const file = fileAt(this.#files, path);
@@ -68,14 +68,14 @@ export function fileAt(files: PlanFiles, path: string): PlanFiles[string] | null
 /** Returns the text that stands for a file in the hash of a plan. */
 export const identityOf = (file: PlanFiles[string]): string => (typeof file === 'string' ? file : JSON.stringify(file));
 
-/** Returns the number of bytes that travel with the plan. */
+/** Returns the number of bytes that are sent with the plan. */
 export const travellingBytes = (files: PlanFiles): number =>
   Object.values(files).reduce(
     (sum, file) => sum + (typeof file === 'string' ? Buffer.byteLength(file, 'base64') : 0),
     0,
   );
 
-/** Writes a path with `/`, and without `.` and folders that it leaves again. Keeps `..` at the start. */
+/** Normalizes a path: `a\b/./c/../d` becomes `a/b/d`. A leading `..` stays. */
 export function normalized(path: string): string {
   const parts: string[] = [];
   for (const part of path.trim().replaceAll('\\', '/').split('/')) {
@@ -91,7 +91,7 @@ export function isOutside(path: string): boolean {
   return plain === '' || /^(?:\.\.(?:\/|$)|\/|[A-Za-z]:)/.test(plain) || plain.includes('\0');
 }
 
-/** Returns why so many bytes cannot travel with a plan, or null. */
+/** Returns why so many bytes cannot be sent with a plan, or null. */
 export function filesSizeProblem(bytes: number): string | null {
   if (bytes <= planLimits.filesBytes) return null;
   const limit = `${planLimits.filesBytes / 1024 / 1024} MiB`;

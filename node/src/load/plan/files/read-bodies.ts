@@ -7,7 +7,7 @@ import { type GivenFiles, missingFileAt, normalized } from './plan-files.ts';
 
 /** The files that the requests of a plan send. */
 export interface PlanBodies {
-  /** Each file once. */
+  /** Each file occurs once, even if several steps send it. */
   readonly files: readonly BodyFile[];
   /** The position in `files`, by the path in the plan. */
   readonly positions: ReadonlyMap<string, number>;

@@ -10,14 +10,14 @@ interface Line {
 }
 
 /**
- * Reads comma-separated values as spreadsheets write them. The first row that is not empty names the columns. The
- * separator is the one of a first line like `sep=;`, and otherwise the one that the first row contains most often.
- * Empty rows, and columns without name and values, are left out.
+ * Reads comma-separated values as spreadsheets write them. The first row that is not empty names the columns. A first
+ * line such as `sep=;` sets the separator; otherwise it is the one that occurs most often in the first row. Empty rows,
+ * and columns without name and values, are left out.
  */
 export function readCsv(text: string): ParseResult<ReadTable> {
   const plain = `${text.replace(/\r\n?/g, '\n')}\n`;
   const declared = declaredSeparator(plain.split('\n', 1)[0]!);
-  // The first line stays, but empty, so that messages name the right lines.
+  // Replace the `sep=` line with an empty line, so that messages have the right line numbers.
   const content = declared === null ? plain : plain.slice(plain.indexOf('\n'));
   const lines = linesOf(content, declared ?? separatorOf(content));
   if (!lines.ok) return lines;
@@ -43,7 +43,8 @@ export function readCsv(text: string): ParseResult<ReadTable> {
 }
 
 function linesOf(text: string, separator: string): ParseResult<readonly Line[]> {
-  // The library creates an error for each row that is shorter than the first, and a million stack traces take half a minute.
+  // The library creates an error for each row that is shorter than the first, and a million stack traces take half a
+  // minute.
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {

@@ -4,10 +4,7 @@ import { planLimits } from '../limits.ts';
 import { type ParseResult, refused } from '../values/units.ts';
 import { cellsProblem, columnsOf, type Cell, type ReadTable } from './table.ts';
 
-/**
- * Reads a JSON list of objects, whose keys name the columns. Numbers keep their digits. A key that an object lacks is an
- * empty text.
- */
+/** Reads a JSON list of objects as rows. Numbers keep their digits, and a missing key becomes an empty string. */
 export function readJson(text: string): ParseResult<ReadTable> {
   if (isNestedDeeper(text, planLimits.jsonDepth))
     return refused(`is nested more than ${planLimits.jsonDepth} levels deep; write fewer levels`);

@@ -14,8 +14,8 @@ export interface PlanTables {
   /** Each table once, even if several scenarios use it. */
   readonly tables: readonly DataTable[];
   /**
-   * The position in `tables` for each scenario. Undefined: the scenario has no data. Null: it has, but they cannot be
-   * read, and `findings` says why.
+   * The position in `tables` for each scenario. Undefined: the scenario has no data. Null: its data cannot be read, and
+   * `findings` says why.
    */
   readonly ofScenario: readonly (number | null | undefined)[];
   readonly findings: readonly Finding[];

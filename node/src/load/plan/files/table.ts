@@ -28,8 +28,8 @@ const escapes: Readonly<Record<string, string>> = { '\\': '\\\\', '\t': '\\t', '
 const jsonMark = '\\j';
 
 /**
- * Packs a table for the journey to the generators: one line for each row, with tabs between the cells, compressed.
- * Every message and log entry then handles a single text instead of a million values.
+ * Packs a table for sending to the generators: one line for each row, with tabs between the cells, compressed. Every
+ * message and log entry then handles a single text instead of a million values.
  */
 export function packTable(name: string, { columns, rows }: ReadTable): DataTable {
   const lines = rows.map((row) => row.map(packCell).join('\t'));
@@ -61,9 +61,7 @@ function unpackCell(packed: string): Cell {
   return { text, isJson };
 }
 
-/**
- * Converts the names of columns to names of variables. Returns an empty name for a column without one.
- */
+/** Converts column names to variable names. A column without a name keeps its empty name. */
 export function columnsOf(names: readonly string[]): ParseResult<readonly string[]> {
   if (names.length > planLimits.columns) return refused(`has more than ${planLimits.columns} columns; remove some`);
   const columns = names.map((name) => variableName(name.trim()));
@@ -72,7 +70,7 @@ export function columnsOf(names: readonly string[]): ParseResult<readonly string
   return columns.every((name) => name === '') ? refused('has no names of columns') : { ok: true, value: columns };
 }
 
-/** Short rows are filled with empty values, so a small file can stand for a table that no memory holds. */
+/** Refuses a table with too many cells. Short rows are padded, so even a small file could exhaust the memory. */
 export function cellsProblem(rows: number, columns: number): ParseFailure | null {
   if (rows * columns <= planLimits.cells) return null;
   return refused(

@@ -3,7 +3,7 @@ import { normalized } from '../files/plan-files.ts';
 /** Matches comments and strings as well, so that nothing in them is taken for an import. */
 const tokens = /\/\/.*|\/\*[^]*?(?:\*\/|$)|\bimport\s*(?:public|weak|option)?\s*["']([^"'\n]+\.proto)["']|"[^"\n]*"/g;
 
-/** Lists the files that a .proto file imports. It does not parse the file, so that collecting files needs no library. */
+/** Lists the imports of a .proto file without parsing it, so that collecting files needs no library. */
 export function importsOf(source: string): readonly string[] {
   return [...source.matchAll(tokens)].flatMap(([, name]) => name ?? []);
 }
@@ -13,7 +13,7 @@ export const isWellKnown = (name: string): boolean => /^google\/protobuf\/\w+\.p
 
 /**
  * Lists the paths at which an imported file is looked for, in order: below `importPaths`, the folder of the importing
- * file, and each folder above that up to the plan's.
+ * file, and each folder above that up to the plan's folder.
  */
 export function pathsOfImport(name: string, importer: string, importPaths: readonly string[]): readonly string[] {
   const parts = normalized(importer).split('/');

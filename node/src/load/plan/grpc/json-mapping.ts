@@ -9,7 +9,7 @@ export const isJsonObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof LosslessNumber);
 
 const subject = 'a gRPC message';
-/** What it takes to convert and encode one value. */
+/** The work units that converting and encoding one value costs. */
 const valueUnits = 40;
 
 const wrapper = /^\.google\.protobuf\.(?:Double|Float|U?Int(?:32|64)|Bool|String|Bytes)Value$/;
@@ -22,7 +22,7 @@ export const hasFieldsInJson = ({ fullName }: Type): boolean => !wrapper.test(fu
 export const messageTypeOf = ({ resolvedType }: Field): Type | null =>
   resolvedType instanceof protobuf().Type ? resolvedType : null;
 
-/** Returns the field that holds the value: that of a wrapper such as Int64Value, or else the field itself. */
+/** Returns the `value` field of a wrapper type such as Int64Value, and any other field unchanged. */
 export function unwrapped(field: Field): Field {
   const type = messageTypeOf(field);
   return type !== null && wrapper.test(type.fullName) ? type.fields['value']! : field;
@@ -48,8 +48,8 @@ export function encodeMessage(type: Type, json: unknown): Uint8Array {
 }
 
 /**
- * Returns a decoded message as JSON text. Fields with default values are included, so that assertions can expect 0, false
- * or an empty list. Throws if JSON has no form for it, as for an Any of an unknown type.
+ * Returns a decoded message as JSON text. Fields with default values are included, so that assertions can expect 0,
+ * false or an empty list. Throws if JSON has no form for it, as for an Any of an unknown type.
  */
 export function messageToJson(type: Type, message: object): string {
   return JSON.stringify(withDefaults(type, protoJson().toJson(type, message)));
@@ -67,7 +67,7 @@ const mapValues = (object: JsonObject, convert: (value: unknown, key: string) =>
 
 /**
  * Gives each value the JSON type that its field needs. A variable from a CSV file has no type of its own, and a 64-bit
- * number stays whole only as text.
+ * number keeps all its digits only as a string.
  */
 function fitMessage(type: Type, json: unknown): unknown {
   spendWork(valueUnits + type.fieldsArray.length, subject);

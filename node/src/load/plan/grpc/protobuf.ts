@@ -28,7 +28,7 @@ function withQuickAdd(loaded: typeof Protobuf): typeof Protobuf {
   return loaded;
 }
 
-/** Converts the definitions of a .proto file and its imports to the text that travels with the plan. */
+/** Converts the definitions of a .proto file and its imports to the text that is sent with the plan. */
 export const packDefinitions = (root: Protobuf.Root): string => pack(Buffer.from(JSON.stringify(root.toJSON())));
 
 export const unpackDefinitions = (packed: string): Protobuf.Root =>

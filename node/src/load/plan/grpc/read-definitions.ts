@@ -38,7 +38,7 @@ export function readDefinitions(entry: string, importPaths: readonly string[], f
       return failed(`${path} is not a valid .proto file: ${(error as Error).message}`);
     }
   }
-  // These define options, or extend messages that no file defines.
+  // Drop the unresolved extensions: they define options, or extend messages that no file defines.
   for (const extension of root.deferred.splice(0)) extension.parent!.remove(extension);
   try {
     root.resolveAll();
@@ -52,7 +52,7 @@ export function readDefinitions(entry: string, importPaths: readonly string[], f
 
 const failed = (message: string): ParseResult<Root> => ({ ok: false, message: visibleText(clip(message, 500)) });
 
-/** If a type is missing, protobufjs takes any other of the same name. Throws if a field has got one from another scope. */
+/** Throws if a field's type is from the wrong scope: protobufjs replaces a missing type with any of that name. */
 function checkScopes(namespace: NamespaceBase): void {
   const { Namespace, Type } = protobuf();
   for (const { type, resolvedType, fullName, declaringField } of namespace instanceof Type

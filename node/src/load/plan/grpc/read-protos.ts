@@ -19,7 +19,7 @@ export interface GrpcKey {
 
 /** The definitions that the gRPC steps of a plan use. */
 export interface PlanProtos {
-  /** One for each .proto file that steps name, with its imports (protobuf.ts). */
+  /** The packed definitions of each .proto file that a step names, including its imports (protobuf.ts). */
   readonly protos: readonly string[];
   /** Returns the position in `protos` for the key `grpc` of a valid plan. */
   positionOf(grpc: unknown): number;
@@ -77,7 +77,7 @@ function callFindings(root: Root, { value, path }: GrpcKey, document: PlanDocume
   return [...findings, { path: [...path, 'until'], at: 'key', message: `${name} returns no stream; remove "until"` }];
 }
 
-/** Each value is checked within its whole message, so the work is the number of values times that of the fields. */
+/** Each value is checked as part of its message, so the work is the number of values times the number of fields. */
 const maxCheckUnits = 30_000_000;
 
 function limitedFindings(type: Type, message: unknown, path: Path, document: PlanDocument): readonly Finding[] {

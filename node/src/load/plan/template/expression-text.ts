@@ -1,9 +1,9 @@
 /**
- * What can be said about an expression in CEL from its text alone. The library is not needed for this, so plans without
- * expressions, and the replicated state, never load it.
+ * Analyzes CEL expressions from their text alone, without the CEL library. So plans without expressions, and the
+ * replicated state, never load that library.
  */
 
-/** Matches a string of CEL. */
+/** Matches a CEL string literal. */
 export const celString =
   /\b[bB]?[rR](?:"""[^]*?"""|'''[^]*?'''|"[^"\n]*"|'[^'\n]*')|"""(?:[^\\]|\\[^])*?"""|'''(?:[^\\]|\\[^])*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'/;
 /** Matches the start of a loop such as `.map(item,`, and captures its variable. */
@@ -23,7 +23,7 @@ export const functionNames: readonly string[] = [
 
 const bracesAndStrings = new RegExp(`${celString.source}|[{}]`, 'g');
 
-/** Returns the position of the brace that closes the `${` at `open`, or -1 if there is none within `maxLength` characters. */
+/** Returns the position of the brace that closes the `${` at `open`, or -1 if none does within `maxLength`. */
 export function closingBrace(text: string, open: number, maxLength: number): number {
   let depth = 0;
   for (const { 0: token, index } of text.slice(open, open + maxLength + 3).matchAll(bracesAndStrings)) {

@@ -8,10 +8,10 @@ import { clip } from '../values/units.ts';
 
 /**
  * Version 0.1.0 had no variables in `customHeaders`, `bodyContains`, `bodyMatches` and JSONPaths. In these lenient
- * fields, a `${` that begins no variable is therefore text. The parser escapes it, so that all templates of a `Plan`
- * follow the same rules. Pages are full of texts such as `${user.name}`, so an expression counts as one here only if
- * it calls a function, and all its functions and variables exist. A function that came after version 0.3.0 does not
- * count, because that version sent and compared such text as it is.
+ * fields, a `${` that does not begin a variable is therefore literal text. The parser escapes it, so that all templates
+ * of a `Plan` follow the same rules. Pages are full of texts such as `${user.name}`, so `${...}` counts as an
+ * expression here only if it calls a function, and all its functions and variables exist. A function that came after
+ * version 0.3.0 does not count, because that version sent and compared such text as it is.
  */
 export type LenientSyntax = 'text' | 'regex' | 'jsonPath';
 
@@ -19,7 +19,7 @@ export type LenientSyntax = 'text' | 'regex' | 'jsonPath';
 interface Opening {
   readonly name: string | null;
   readonly following: string;
-  /** Returns whether it begins an expression with a call, whose variables all exist. */
+  /** Returns whether the `${` begins an expression that calls a function and uses only existing variables. */
   readonly isCall: (isVariable: (name: string) => boolean) => boolean;
 }
 
@@ -36,13 +36,13 @@ function openingAt(text: string, open: number, following: string, brace: string 
   return { name: brace === '' ? null : following, following, isCall };
 }
 
-/** Older nodes misread `$${` in a JSONPath, but every version reads the escapes of its strings. */
+/** Older nodes misread `$${` in a JSONPath, but every version understands a Unicode escape in a JSONPath string. */
 const escapes = { text: '$${', regex: '$${', jsonPath: '\\u0024{' } as const;
 const openings = /\$\$\{|\$\{(?=([^}$]*)(\}?))/g;
 const openingsInRegex = new RegExp(`\\\\[^]|${openings.source}`, 'g');
 const quotedStrings = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"/g;
 
-/** Escapes each `${` that `isText` chooses. A JSONPath has text only in quotes. */
+/** Escapes each `${` for which `isText` returns true. In a JSONPath, it looks only inside quotes. */
 function escapeOpenings(text: string, syntax: LenientSyntax, isText: (opening: Opening) => boolean): string {
   const escapeIn = (part: string): string =>
     part.replace(
@@ -56,8 +56,8 @@ function escapeOpenings(text: string, syntax: LenientSyntax, isText: (opening: O
 }
 
 /**
- * Escapes what is neither a variable nor probably meant as one, so that the rules for templates refuse only mistakes.
- * `names` are the variables of the scenario, also those of later steps.
+ * Escapes each `${...}` that is neither a variable nor a likely typo for a variable, so that validation refuses only
+ * real mistakes. `names` are all variables of the scenario, including those that later steps set.
  */
 export function keepOnlyLikelyVariables(text: string, syntax: LenientSyntax, names: readonly string[]): string {
   let searches = 0;
@@ -65,13 +65,13 @@ export function keepOnlyLikelyVariables(text: string, syntax: LenientSyntax, nam
   return escapeOpenings(text, syntax, ({ following, isCall }) => {
     const word = following.trim();
     if (isVariable(word) || isCall(isVariable)) return false;
-    // Searching takes time, and no more problems than this are listed.
+    // Searching for typos is slow, and validation lists no more problems than this anyway.
     if (++searches > planLimits.problems) return true;
     return !isNearMiss(word, names.slice(-planLimits.itemsPerList));
   });
 }
 
-/** Words of their own that are one letter away from a built-in name. */
+/** Ordinary words that differ from a built-in name by one letter, and are not typos. */
 const ordinaryWords = /^(?:use[ds]?|users|g?uid|uuids|iterations|timestamps)$/;
 
 function isNearMiss(word: string, names: readonly string[]): boolean {
@@ -88,7 +88,7 @@ function isNearMiss(word: string, names: readonly string[]): boolean {
 export const withoutStrayOpenings = (regex: string): string =>
   escapeOpenings(regex, 'regex', ({ name, isCall }) => (name === null || isExpression(name)) && !isCall(() => true));
 
-/** Escapes what is not a variable in the lenient fields of a plan that was just built, and warns of each such field. */
+/** Escapes literal `${` in the lenient fields of a newly built plan, and adds a warning for each such field. */
 export function withLiteralText(plan: Plan): Plan {
   const warnings = new Set<string>();
   const escaped = mapLenientFields(plan, (text, { syntax, where, isVariable }) =>
@@ -151,7 +151,7 @@ function hasOpening(text: string, syntax: LenientSyntax, matches: (opening: Open
 
 interface LenientField {
   readonly syntax: LenientSyntax;
-  /** Names the field for people. */
+  /** Names the field in warnings. */
   readonly where: string;
   readonly isVariable: (name: string) => boolean;
 }

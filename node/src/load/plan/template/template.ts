@@ -42,9 +42,9 @@ export interface TemplateProblem {
 }
 
 /**
- * Splits a template. `${...}` holds a variable or an expression, and `$${` is a literal `${`. Everything else is plain text, including
- * `$name`. The Rust tool replaces `$name` too, which turns `$id_token` into the value of `id` followed by `_token`, and
- * corrupts GraphQL queries.
+ * Splits a template into text and variables. `${...}` holds a variable or an expression, and `$${` is a literal `${`.
+ * Everything else is plain text, including `$name`. The Rust tool replaces `$name` too, which turns `$id_token` into
+ * the value of `id` followed by `_token`, and corrupts GraphQL queries.
  */
 export function scanTemplate(text: string): ScannedTemplate {
   const parts: (string | { readonly variable: string })[] = [];
@@ -92,7 +92,7 @@ export function parseTemplate(text: string): Template {
   return parts;
 }
 
-/** Lists the variables of a template, also those in its expressions, each once. */
+/** Lists each variable of a template once, including the variables in its expressions. */
 export function variablesOf(template: Template): readonly string[] {
   return [
     ...new Set(placeholdersOf(template).flatMap((text) => (isExpression(text) ? namesIn(text).variables : [text]))),
@@ -117,7 +117,7 @@ function problemOf(start: string, name: string | null): TemplateProblem | null {
 /**
  * Splits a regular expression that may contain variables, as `scanTemplate` does with other text. After a backslash, a
  * dollar sign is a character like any other: in `\$${price}`, the variable `price` follows a literal dollar sign, and
- * `\${2}` stands for two of them.
+ * `\${2}` matches two dollar signs.
  */
 export function scanRegexTemplate(text: string): ScannedTemplate {
   const pieces = text

@@ -41,7 +41,7 @@ export function responseFieldsReadIn(plan: Plan): readonly string[] {
 const expectationsOf = ({ assertions }: Step): readonly string[] =>
   assertions.flatMap((each) => (each.type === 'expression' ? [each.expect] : []));
 
-/** Lists the expressions that need no `${}`. */
+/** Lists the expressions that are written without `${}`, such as conditions. */
 function bareExpressions(plan: Plan): readonly string[] {
   return sequencesOf(plan).flatMap(({ steps, flow = [] }) => [
     ...steps.flatMap((step) => ['until' in step ? step.until : '', ...expectationsOf(step)]),
@@ -75,7 +75,7 @@ const partsOf = (text: string): Template => scanTemplate(text).parts;
 const authTemplates = (auth: Auth | undefined): readonly Template[] =>
   Object.values(auth ?? {}).flatMap((text) => (typeof text === 'string' ? [partsOf(text)] : []));
 
-/** Matches a string in a template of JSON, or a variable in place of a value, whose name it captures. */
+/** Matches a string in a JSON template, or a `${...}` that stands for a whole value, whose content it captures. */
 export const jsonTemplateToken = /"(?:[^"\\]|\\.)*"|\$\{([^}]*)\}/g;
 
 function jsonTexts(json: string): readonly string[] {

@@ -25,7 +25,7 @@ function portProblem(digits: string): string | null {
   return port >= 1 && port <= 65_535 ? null : `port ${clip(digits)} is out of range; use 1 to 65535`;
 }
 
-/** Returns why a text cannot be the plan's base URL, or null. The message quotes no URL, which may contain a password. */
+/** Returns why a text is not a valid base URL, or null. The message omits the URL, which may contain a password. */
 export function baseUrlProblem(text: string): string | null {
   const example = 'write, for example, "https://shop.example"';
   const { parts } = scanTemplate(text);
@@ -44,7 +44,7 @@ export function baseUrlProblem(text: string): string | null {
 const hasOnlySecrets = (parts: Template): boolean =>
   parts.every((part) => typeof part === 'string' || isSecretName(part.variable));
 
-/** Returns why a text cannot be the URL of a proxy, or null. Without a scheme, it is http. The message does not quote it. */
+/** Returns why a text is not a valid proxy URL, or null. The default scheme is http. The message omits the URL. */
 export function proxyProblem(text: string): string | null {
   const example = 'write, for example, "http://proxy.example:3128"';
   const { parts, problems } = scanTemplate(text);

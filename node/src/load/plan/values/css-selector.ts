@@ -3,7 +3,7 @@ import { planLimits } from '../limits.ts';
 import { scanTemplate, sampleText } from '../template/template.ts';
 import { clip } from './units.ts';
 
-/** Those that make sense in a page that nobody looks at. css-select knows them all. */
+/** The pseudo-classes that need no browser, unlike `:hover`. css-select supports them all. */
 const pseudoClasses = [
   'first-child',
   'last-child',
@@ -22,7 +22,7 @@ const withPosition = ['nth-child', 'nth-last-child', 'nth-of-type', 'nth-last-of
 const withText = ['contains', 'icontains'];
 const withSelector = ['not', 'is', 'where', 'has'];
 
-/** Returns why a text is not a CSS selector that tutti can use, or null. It may contain part of a page, so it is not quoted. */
+/** Returns why a CSS selector is unusable, or null. The message omits the selector, which may quote a page. */
 export function cssSelectorProblem(text: string): string | null {
   if (text.length > planLimits.expressionLength)
     return `is longer than ${planLimits.expressionLength} characters; write a shorter selector`;
@@ -55,5 +55,5 @@ function unknownIn(alternatives: readonly (readonly Selector[])[]): string | nul
   return null;
 }
 
-/** Such as `2`, `odd`, `3n` or `-n + 4`. */
+/** Matches a position such as `2`, `odd`, `3n` or `-n + 4`. */
 const isPosition = /^\s*(?:odd|even|[+-]?\d+|[+-]?\d*n(?:\s*[+-]\s*\d+)?)\s*$/i;

@@ -6,8 +6,8 @@ import { clip, type ParseResult, refused } from './units.ts';
 /**
  * Compiles the regular expression of an assertion or extraction. Like the Rust tool, tutti uses the RE2 dialect, which
  * has no lookaround and no backreferences, so that matching takes time linear in the size of the body. With RegExp, one
- * response from a hostile target could block a generator for hours. The message does not quote the expression, which may
- * contain part of a body.
+ * response from a hostile target could block a generator for hours. The message does not quote the expression, which
+ * may contain part of a body.
  */
 export function compileRegex(text: string): ParseResult<RE2JS> {
   if (text.length > planLimits.expressionLength) {

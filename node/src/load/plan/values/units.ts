@@ -82,8 +82,8 @@ export function shortName(name: string | null): string | null {
 }
 
 /**
- * Shortens text to its first word. If a colon, a comma or a quote is missing, a key or a short value contains what comes
- * after it too, as in `Authorization Bearer ...`.
+ * Shortens text to its first word. If a colon, a comma or a quote is missing, a key or a short value contains what
+ * comes after it too, as in `Authorization Bearer ...`.
  */
 export function clipWord(text: string): string {
   const word = /^[^\s:=,;]*/.exec(text)![0];

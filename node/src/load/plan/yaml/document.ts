@@ -79,8 +79,8 @@ function documentOf(value: unknown, reader: DocumentReader): PlanDocument {
 }
 
 /**
- * Where a value comes from, and where the values in it come from. A single map with whole paths as its keys would take
- * minutes: V8 hashes strings of more than 16,383 characters by their length alone.
+ * The YAML nodes of a value and of its children, as a tree. A single map with whole paths as its keys would take
+ * minutes, because V8 hashes strings of more than 16,383 characters by their length alone.
  */
 interface Origin {
   readonly key: Node | null;
@@ -91,7 +91,7 @@ interface Origin {
 /** Converts nodes to values: expands aliases, finds duplicate keys, and enforces the limits. */
 class DocumentReader {
   readonly findings: Finding[] = [];
-  /** Of all texts that have been read. */
+  /** The total length of all strings read so far, with aliases expanded. */
   textLength = 0;
   readonly #text: string;
   #root: Origin = { key: null, value: null, children: new Map() };

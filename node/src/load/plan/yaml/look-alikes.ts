@@ -1,5 +1,5 @@
 /**
- * Replaces what only looks like YAML: the no-break spaces of web pages, the typographic quotes of word processors, the
+ * Repairs pasted YAML. It replaces the no-break spaces of web pages, the typographic quotes of word processors, the
  * lines around code in Markdown, and lines that end in a bare CR. Changes characters only where they belong to the
  * syntax, and not inside of values. Every position in the text stays the same.
  */
@@ -23,7 +23,7 @@ const wide = '\\u00a0\\u2000-\\u200a\\u202f\\u205f\\u3000';
 const lookAlikes = new RegExp(`[${wide}“”„‘’‚]`);
 const wideSpace = new RegExp(`^[${wide}]|[${wide}]$`);
 
-/** A run is taken as a whole, because a search for its end from each of its characters could take minutes. */
+/** Matches a whole run of spaces at once. Searching for its end from each of its characters could take minutes. */
 const spaceRuns = new RegExp(`[ ${wide}]+`, 'g');
 const syntaxBefore: ReadonlySet<string | undefined> = new Set([
   undefined,
@@ -38,7 +38,7 @@ const syntaxBefore: ReadonlySet<string | undefined> = new Set([
 ]);
 const syntaxAfter: ReadonlySet<string | undefined> = new Set([undefined, '\r', '\n', '#', '}', ']']);
 
-/** Finds whole values and keys in typographic quotes. The text in them has no quotes of the same kind. */
+/** Finds whole values and keys in typographic quotes. The quoted text must not contain quotes of the same kind. */
 const quoted = (typographic: string, plain: string): RegExp =>
   new RegExp(
     `(^[ -]*|[:,] +|[{[] *)[${typographic}]([^${typographic}${plain}\\n]*)[${typographic}](?= *(?:[:,}\\]#]|\\r?$))`,

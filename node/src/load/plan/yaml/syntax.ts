@@ -51,7 +51,7 @@ function causeOf({ code, message }: Document.Parsed['errors' | 'warnings'][numbe
   return causes[code] ?? clip(message.replace(/(?<=\S): .*$/s, ''), 200);
 }
 
-/** For errors whose message quotes the text in its middle. */
+/** Replacements for parser messages that quote the plan in the middle of a sentence. */
 const causes: Readonly<Record<string, string>> = {
   BAD_DIRECTIVE: 'this is not a directive',
   BAD_DQ_ESCAPE: 'there is no such escape sequence',

@@ -19,7 +19,7 @@ import { hasMatch } from '../../../../lib/text/regex-search.ts';
 /** An assertion, ready to judge responses. */
 export interface CompiledAssertion extends Omit<Check, 'holds' | 'found'> {
   passes(view: ResponseView): boolean;
-  /** Says what a response that fails has instead, without secrets. */
+  /** Describes what a failing response contains instead of the expected value, without secrets. */
   example(view: ResponseView, mask: SecretMask): string;
 }
 
@@ -29,19 +29,19 @@ const longestQuote = 200;
 
 /** An assertion without its `not`. */
 interface Check {
-  /** What responses must keep for it. */
+  /** The parts of a response that the client must keep for this check. */
   readonly needsBody?: boolean;
   readonly neededHeaders?: readonly string[];
-  /** Returns null if it cannot be judged, which fails the assertion with and without `not`. */
+  /** Returns null if the check cannot be evaluated, which fails the assertion with and without `not`. */
   holds(view: ResponseView): boolean | null;
   /**
-   * Says what the response has, for the report. Quotes only the value that was compared, never a body, which may contain
-   * secrets. `shorten` masks a value before it cuts it.
+   * Describes what the response contains, for the report. Quotes only the value that was compared, never a body, which
+   * may contain secrets. `shorten` masks a value before it cuts it.
    */
   found(view: ResponseView, shorten: Shorten): string;
 }
 
-/** Throws for an assertion that validation would refuse. */
+/** Throws if the assertion is invalid. */
 export function compileAssertion(assertion: Assertion, binding: Binding = 'response'): CompiledAssertion {
   const check = compileCheck(assertion, binding);
   const wanted = assertion.not !== true;
@@ -102,7 +102,7 @@ function compileCheck(assertion: Assertion, binding: Binding): Check {
   }
 }
 
-/** Says what a condition found in the `fields` of a response: the path and the names of cookies, or else only its value. */
+/** Describes the path and the cookie names if the condition reads those `fields`, and otherwise its result. */
 function describeCondition(value: boolean, fields: readonly string[], view: ResponseView, shorten: Shorten): string {
   const facts: string[] = [];
   // Java servers put the value of the session cookie into the path, as in /home;jsessionid=1A2B.
@@ -137,14 +137,14 @@ function compileHeaderCheck(name: string, expected: string | null): Check {
   };
 }
 
-/** `search` returns whether the body has what is looked for, or why it cannot look. */
+/** `search` returns whether the body matches, or a message if it cannot search. */
 function bodyCheck(search: (view: ResponseView) => boolean | string): Check {
   return {
     needsBody: true,
     holds: (view) => {
       const has = search(view);
       if (typeof has === 'string') return null;
-      // It may be in the part that could not be read.
+      // If the body is incomplete, the match may be in the missing part.
       return has || (view.response.isBodyCut || view.response.bodyProblem !== null ? null : false);
     },
     found: (view) => {

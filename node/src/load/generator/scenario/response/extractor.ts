@@ -10,7 +10,7 @@ import type { ResponseView } from './response-view.ts';
 import type { Value, Variables } from '../values/variables.ts';
 import { findMatches } from '../../../../lib/text/regex-search.ts';
 
-/** Returns null if the response has no such value, and a number if that many match instead of one. */
+/** Returns the value, null if the response has none, or the number of matches if there are too many. */
 type Find = (view: ResponseView) => Value | number | null;
 
 /** Takes values from the responses of a step, and sets them as variables for later steps. */
@@ -35,14 +35,14 @@ export class Extractor {
     return this.#extractions.length === 0;
   }
 
-  /** Whether the step wants to know where a redirect leads, so that it is about the redirect itself. */
+  /** Whether the step extracts the Location header, and therefore needs the redirect response itself. */
   get takesLocation(): boolean {
     return this.neededHeaders.some((name) => name.toLowerCase() === 'location');
   }
 
   /**
-   * Returns the number of values that the response does not have. Their variables keep their earlier values. Throws if an
-   * extraction reaches a limit.
+   * Returns the number of values that the response does not have. Their variables keep their earlier values. Throws if
+   * an extraction reaches a limit.
    */
   extract(view: ResponseView, variables: Variables): number {
     let failed = 0;
@@ -57,8 +57,8 @@ export class Extractor {
 }
 
 /**
- * Says why an extraction takes no value from the response, or returns null if there simply is none. It searches again, so
- * it is too slow for every response.
+ * Returns why an extraction failed, or null if the response simply has no such value. It searches again, so it is too
+ * slow for every response.
  */
 export function whyMissing(extraction: Extraction, view: ResponseView): string | null {
   if (extraction.type !== 'jsonPath') return null;
@@ -86,7 +86,7 @@ function compileExtraction(extraction: Extraction): Find {
   }
   const { pick } = extraction;
   const takesAll = pick !== undefined && pick !== 'first';
-  // With a default, that takes the place of an empty list.
+  // `pick: all` yields an empty list if nothing matches, unless the extraction has a default.
   const isEmptyMissing = pick !== 'all' || extraction.default !== undefined;
   const choose = <Match>(
     matches: readonly Match[],
@@ -145,7 +145,7 @@ const maxMatches = 10_000;
 
 const asText = (text: string): Value => ({ text, isJson: false });
 
-/** Matches inside each other repeat the same text, so a list can be far longer than its body. */
+/** Nested matches repeat the same text, so a list can be far longer than its body. */
 const maxListLength = 64 * 1024 * 1024;
 
 function asList<Match>(matches: readonly Match[], valueOf: (match: Match) => Value): Value {

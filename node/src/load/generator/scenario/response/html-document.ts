@@ -7,7 +7,7 @@ import { spendWork, withWorkLimit } from '../../../../lib/work-limit.ts';
 const maxDepth = 512;
 const maxElements = 20_000;
 
-/** A page, parsed whatever it contains. Parsing and searching throw LimitExceeded if they take too much work. */
+/** A parsed HTML page. Any text is accepted. Parsing and searching throw LimitExceeded if they take too much work. */
 export class HtmlDocument {
   readonly #topElements: HtmlElement[];
 
@@ -58,7 +58,10 @@ export class HtmlDocument {
     return withWorkLimit(() => select.selectAll(this.#compile(selector), this.#topElements, options));
   }
 
-  /** Returns an attribute, or else the text, of the first element that matches, or of all that have it. */
+  /**
+   * Returns the attribute of the first matching element, or its text if `attribute` is null. With `takesAll`, returns a
+   * value for every match that has one.
+   */
   find(selector: string, attribute: string | null, takesAll = false): readonly string[] {
     const { select, parser, options } = libraries();
     return withWorkLimit(() => {
@@ -70,7 +73,10 @@ export class HtmlDocument {
     });
   }
 
-  /** Given a text that starts with + or ~, the library would first list the siblings of each top element. */
+  /**
+   * Compiles the selector first. Given a string that starts with + or ~, the library would list the siblings of each
+   * top-level element.
+   */
   #compile(selector: string): (element: HtmlElement) => boolean {
     const { select, options } = libraries();
     return select.compile(selector, options, this.#topElements);
@@ -89,13 +95,13 @@ function counted(node: HtmlNode): HtmlNode {
 
 /** The library reads a page only through its adapter, so that is where the work of a selector is counted. */
 function countingOptions({ DomUtils }: typeof htmlparser2): Libraries['options'] {
-  let isTurn = false;
+  let isCountedCall = false;
   return {
     adapter: {
       ...DomUtils,
       isTag(node): node is HtmlElement {
-        // Every loop over nodes asks this, and it takes less than a unit.
-        if ((isTurn = !isTurn)) spendWork(1, subject);
+        // Every loop over nodes calls this, and a call costs less than one unit, so only every second call is counted.
+        if ((isCountedCall = !isCountedCall)) spendWork(1, subject);
         return isElement(node);
       },
       getAttributeValue(element, name) {
@@ -105,7 +111,7 @@ function countingOptions({ DomUtils }: typeof htmlparser2): Libraries['options']
       },
       // oxlint-disable-next-line typescript/no-deprecated -- css-select uses it, and `:contains` must keep seeing <br> as a line break
       getText: (node) => DomUtils.getText(counted(node)),
-      // The library's takes quadratic time, and top elements never contain each other.
+      // The library's version takes quadratic time, and is not needed: top-level elements never contain each other.
       removeSubsets: (nodes) => nodes,
       prevElementSibling(node) {
         let previous = node.prev;
@@ -127,8 +133,8 @@ interface Libraries {
 let loaded: Libraries | null = null;
 
 /**
- * Loads the libraries, which takes 40 ms or more, so few plans should pay for it. Those with CSS selectors call this
- * before the run, or else their first responses would wait for it and the target would seem slow.
+ * Loads the HTML libraries on the first call, which takes 40 ms or more. Plans with CSS selectors call this before the
+ * run; otherwise their first responses would wait for it, and the target would seem slow.
  */
 export function libraries(): Libraries {
   if (loaded !== null) return loaded;

@@ -4,7 +4,7 @@ import { spendWork } from '../../../../lib/work-limit.ts';
 import { hasLongNumber, parseExactly } from '../../../plan/expression/values.ts';
 import { nodeAt, type JsonNode } from './json-path.ts';
 
-/** A JSON text, parsed. It still knows how the text writes each number, which JSON.parse forgets. */
+/** A parsed JSON text that also keeps the spelling of each number, which JSON.parse loses. */
 export class JsonDocument {
   readonly value: unknown;
   readonly #text: string;
@@ -49,13 +49,13 @@ export class JsonDocument {
     const { value } = node;
     if (typeof value === 'string') return value;
     if (typeof value === 'boolean' || value === null) return String(value);
-    // Ids are whole numbers, and a price such as 10.50 beside them is no reason to parse the text again.
+    // Ids are integers, and a price such as 10.50 elsewhere in the text is no reason to parse it again.
     if (Number.isSafeInteger(value) && (this.#hasPlainIntegers ??= !mayHideInteger.test(this.#text)))
       return JSON.stringify(value);
     if (this.#exact === undefined) this.#exact = exactly(this.#text);
     const exact = this.#exact === null ? null : nodeAt(this.#exact.value, node.path);
     if (exact === null) {
-      // JSON.stringify looks for cycles among all lists around each one, which takes quadratic time.
+      // JSON.stringify compares each list with all enclosing lists to find cycles, which takes quadratic time.
       this.#isLargeAndDeep ??= this.#text.length > 1_000_000 && isNestedDeeper(this.#text, 500);
       return this.#isLargeAndDeep ? stringify(value)! : JSON.stringify(value);
     }
@@ -65,17 +65,17 @@ export class JsonDocument {
 
 /**
  * Finds numbers that JavaScript may write differently: with an exponent, more than 15 digits, zeros at the end of a
- * fraction, or many at its start, and -0. It also finds some that it would not, which only costs time.
+ * fraction, or many at its start, and -0. False positives only cost time.
  */
 const mayChange = /\d[eE]|[\d.]{16}|\.\d*0(?!\d)|0\.0{6}|-0(?![.\d])/;
-/** Finds those of them that JavaScript may take for a whole number, such as 7.0. */
+/** Finds numbers that JavaScript may write as an integer although the text does not, such as 7.0. */
 const mayHideInteger = /\d[eE]|[\d.]{16}|\.0+(?!\d)|-0(?![.\d])/;
-/** Finds all that may change and all other fractions, in a third of the time. */
+/** A quick first test: finds all that `mayChange` finds, and all other fractions, in a third of the time. */
 const isUnusual = /\d(?:[.eE]|\d{15})|-0/;
 
 /**
- * Parses the text with exact numbers. Returns null if JavaScript keeps them all, or if the text is nested too deeply for
- * a parser that recurses.
+ * Parses the text with exact numbers. Returns null if JavaScript keeps them all, or if the text is nested too deeply
+ * for a parser that recurses.
  */
 function exactly(text: string): { readonly value: unknown } | null {
   if (!isUnusual.test(text) || !mayChange.test(text)) return null;

@@ -12,8 +12,8 @@ export interface JsonNode {
 }
 
 /**
- * Returns the nodes of a document that match, or null if the path lacks a value; `problem` of the variables says why.
- * Throws LimitExceeded if that takes too much work.
+ * Returns the nodes of a document that match, or null if a variable in the path has no usable value;
+ * `Variables.problem` then says why. Throws LimitExceeded if that takes too much work.
  */
 export type JsonPath = (document: unknown, variables: Variables) => readonly JsonNode[] | null;
 
@@ -32,7 +32,7 @@ export function compileJsonPath(text: string): JsonPath {
       if (last?.text !== rendered) last = { text: rendered, find: compileFixed(rendered) };
     } catch (error) {
       if ((error as Error).name !== 'SyntaxError') throw error;
-      // Such as an index of 1.5.
+      // A variable has made the path invalid, for example with an index of 1.5.
       return variables.refuse(template, 'does not fit its place in the JSONPath');
     }
     return last.find(document);
@@ -51,15 +51,15 @@ function compileFixed(text: string): (document: unknown) => readonly JsonNode[] 
   return (document) => withWorkLimit(() => queryJson(query.segments, document));
 }
 
-/** Says why the nodes that match are of no use, and what to do if there are too many. */
+/** Describes a JSONPath result with no match or several matches, and gives the remedy for several. */
 export const describeMatches = (count: number): string =>
   count === 0
     ? 'no such value'
     : `${count} values instead of one (narrow the JSONPath with an index or a filter, or give its extraction a "pick")`;
 
 /**
- * Puts values into a path: in quotes as text, whatever characters they contain, and elsewhere as numbers, true, false or
- * null. Returns null if a value is missing or not allowed where the path has it.
+ * Puts values into a path: in quotes as text, whatever characters they contain, and elsewhere as numbers, true, false
+ * or null. Returns null if a value is missing or not allowed where the path has it.
  */
 function render(template: Template, variables: Variables): string | null {
   let text = '';
@@ -75,7 +75,7 @@ function render(template: Template, variables: Variables): string | null {
   return text;
 }
 
-/** What the parser takes for a character. */
+/** The work units that parsing one character costs. */
 const parsingUnits = 20;
 
 const endsInQuotes = (path: string): boolean => /['"]/.test(path.replace(/'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"/g, ''));

@@ -1,7 +1,7 @@
 import type parse from 'jsonpath-rfc9535/parser';
 import { LimitExceeded, spendWork } from '../../../../lib/work-limit.ts';
 
-/** Evaluates a parsed JSONPath (RFC 9535). The library's own evaluator has no limits, and copies the path of each node. */
+/** Evaluates a parsed JSONPath (RFC 9535). The library's evaluator has no limits, and copies each node's path. */
 
 type Query = ReturnType<typeof parse>;
 type Selector = Extract<Query['segments'][number]['node'], { type: 'BracketedSelection' }>['selectors'][number];
@@ -14,7 +14,7 @@ type Key = string | number;
 
 const subject = 'a JSONPath';
 const nodeUnits = 8;
-/** Nodes keep their parents in memory. Only a path that visits the values of a body many times gets here. */
+/** Nodes keep their parents in memory. Only a path that visits the same values many times reaches this limit. */
 const maxNodes = 8_000_000;
 
 /** A value that the first `matched` segments of a path lead to. */
@@ -146,7 +146,7 @@ function valueOf(operand: Operand, current: unknown, root: unknown): unknown {
 
 /** Validation refuses `match` and `search`. An unknown function, or one with the wrong arguments, gives false. */
 function call({ name, arguments: operands }: Call, current: unknown, root: unknown): unknown {
-  // Against its types, the parser gives null for no arguments.
+  // Contrary to its type declarations, the parser returns null if there are no arguments.
   if (!Array.isArray(operands) || operands.length !== 1) return false;
   const operand = operands[0]!;
   if (name === 'count') return nodesOf(operand, current, root)?.length ?? false;

@@ -8,7 +8,7 @@ import type { Variables } from '../values/variables.ts';
 
 /**
  * Compiles a regular expression that may contain variables, whose values match literally. The result is null if a
- * variable is not set. Throws PLAN_INVALID for an expression that validation would refuse.
+ * variable is not set. Throws PLAN_INVALID if the expression is invalid.
  */
 export function compileRegexTemplate(text: string): (variables: Variables) => ParseResult<RE2JS> | null {
   const problem = regexProblem(text);
@@ -23,5 +23,5 @@ export function compileRegexTemplate(text: string): (variables: Variables) => Pa
   };
 }
 
-/** The expression is refused if a value is longer than the limit, so the rest need not be quoted. */
+/** Quotes only the start of a long value, because that already makes the expression too long to compile. */
 const quote = (value: string): string => RE2JS.quote(value.slice(0, planLimits.expressionLength + 1));

@@ -54,8 +54,9 @@ export class ResponseChecker {
   }
 
   /**
-   * Returns why the step failed, or null. A status of 400 or more, or one of gRPC other than OK, is a failure unless a statusCode assertion expects
-   * it; the Rust tool cannot expect a 404. A failure status takes precedence over failed assertions.
+   * Returns why the step failed, or null. An HTTP status of 400 or more, or a gRPC status other than OK, is a failure
+   * unless a statusCode assertion expects it; the Rust tool cannot expect a 404. A failure status takes precedence over
+   * failed assertions.
    */
   failureOf(status: number, failedAssertions: number): ErrorCategory | null {
     const failure = this.#statuses?.failureOf(status) ?? null;

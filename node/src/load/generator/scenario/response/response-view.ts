@@ -4,11 +4,11 @@ import { HtmlDocument } from './html-document.ts';
 import { JsonDocument } from './json-document.ts';
 import type { Variables } from '../values/variables.ts';
 
-/** The requests that led to a response: that of the step, and its redirects. */
+/** The requests that led to a response: the step's request and its redirects. */
 export interface RequestChain {
   /** The origin of the last request, and its path with the query. */
   readonly lastRequest: { readonly origin: { readonly id: string }; readonly path: string };
-  /** Of all responses, in order. */
+  /** The cookies of all responses, in order. */
   readonly receivedCookies: readonly ReceivedCookies[];
   /** Returns the value of a cookie that a redirect has set or the user already has, or null. */
   cookie(name: string): string | null;
@@ -36,15 +36,12 @@ export class ResponseView {
     return (this.#body ??= this.response.bodyText());
   }
 
-  /** The body as HTML, which every text is to some degree. */
+  /** The body parsed as HTML. The parser accepts any text. */
   get html(): HtmlDocument {
     return (this.#html ??= new HtmlDocument(this.body));
   }
 
-  /**
-   * Returns the value that the response gives a cookie, or else the one that the user already has for it. Null if there is
-   * none.
-   */
+  /** Returns a cookie's value from this response, or else from the user's cookies, or null. */
   cookie(name: string): string | null {
     return cookieIn(this.response.headers('set-cookie'), name) ?? this.#chain?.cookie(name) ?? null;
   }
@@ -54,7 +51,7 @@ export class ResponseView {
     return this.#chain?.lastRequest.path.split('?', 1)[0] ?? '';
   }
 
-  /** Reading it counts as reading a secret, so that no failure of an expression quotes the query. */
+  /** The final URL. Reading it counts as reading a secret, so that no failure of an expression quotes the query. */
   get url(): string {
     this.variables.secretReads++;
     const request = this.#chain?.lastRequest;
@@ -65,7 +62,7 @@ export class ResponseView {
   get cookies(): ReadonlyMap<string, string> {
     this.variables.secretReads++;
     if (this.#cookies !== null) return this.#cookies;
-    // An empty jar refuses, replaces and deletes by the same rules as that of the user.
+    // A new jar applies the same rules for refusing, replacing and deleting cookies as the user's jar.
     const jar = new CookieJar();
     for (const received of this.#chain?.receivedCookies ?? []) jar.receive(received);
     return (this.#cookies = jar.values());
@@ -78,7 +75,7 @@ export class ResponseView {
   }
 }
 
-/** Returns the value of a cookie in a list of Set-Cookie headers, of which the last one counts, or null. */
+/** Returns the value of a cookie in a list of Set-Cookie headers, or null. The last match wins. */
 export function cookieIn(headers: readonly string[], name: string): string | null {
   for (const line of headers.toReversed()) {
     const pair = line.split(';', 1)[0]!;

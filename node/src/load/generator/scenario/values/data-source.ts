@@ -9,7 +9,7 @@ import type { Variables } from './variables.ts';
 export interface DataSource {
   /** Sets the columns of a row as variables. */
   readonly setRow: (row: number, variables: Variables) => void;
-  /** Why an iteration without a row fails. */
+  /** The error message for an iteration that finds no unused row. */
   readonly noRow: string;
 }
 

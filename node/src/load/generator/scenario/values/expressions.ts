@@ -10,8 +10,8 @@ import { JsonTemplate } from './json-template.ts';
 import type { Value, Variables } from './variables.ts';
 
 /**
- * The functions here throw for an expression that validation would refuse. What they return never throws: if it fails,
- * `problem` of the variables says why.
+ * Compiles the CEL expressions of a scenario. Compiling throws if an expression is invalid. A compiled function never
+ * throws: if it fails, `Variables.problem` says why.
  */
 
 /** Compiles the expressions in the templates of a plan, so that its first requests do not wait for the libraries. */
@@ -20,14 +20,14 @@ export function prepareExpressions(plan: Plan): void {
 }
 
 export interface Condition {
-  /** What responses must keep for it. */
+  /** The parts of a response that the client must keep for this condition. */
   readonly needsBody: boolean;
   readonly neededHeaders: readonly string[];
-  /** Returns null if it fails. */
+  /** Returns null if the evaluation fails. */
   test(variables: Variables, subject?: Subject): boolean | null;
 }
 
-/** Compiles a condition, which sees its subject under the name `binding`. */
+/** Compiles a condition, which refers to its subject as `binding`. */
 export function compileCondition(source: string, binding?: Binding): Condition {
   const program = compileProgram(source, binding);
   const { needsBody, neededHeaders } = program;
@@ -43,7 +43,7 @@ function asBoolean(typed: unknown): boolean {
   return typed;
 }
 
-/** Compiles the `in` of `forEach`. The result is the first `max` elements, or null if it fails. */
+/** Compiles the `in` of `forEach`. The compiled function returns the first `max` elements, or null if it fails. */
 export function compileList(source: string, max = Infinity): (variables: Variables) => readonly Value[] | null {
   const program = compileProgram(source);
   const asList = (typed: unknown): readonly Value[] => {
@@ -58,7 +58,7 @@ export function compileList(source: string, max = Infinity): (variables: Variabl
   };
 }
 
-/** Compiles a template of JSON that stands for one value. The result is null if it fails. */
+/** Compiles a JSON template for one value. The compiled function returns null if it fails. */
 export function compileValue(json: string): (variables: Variables) => Value | null {
   const template = new JsonTemplate(json);
   return (variables) => {
@@ -70,7 +70,7 @@ export function compileValue(json: string): (variables: Variables) => Value | nu
   };
 }
 
-/** Compiles the values of `set`. The result is false if one of them fails. */
+/** Compiles the values of `set`. The compiled function assigns them, and returns false if one fails. */
 export function compileSet(values: readonly NameValue[]): (variables: Variables) => boolean {
   const compiled = values.map(({ name, value }) => ({ name, compute: compileValue(value) }));
   return (variables) => {

@@ -5,11 +5,11 @@ import { checkLength, maxBodyLength, type Value, type Variables } from './variab
 
 /** How a value is written into JSON. */
 type Place =
-  /** As part of a text. */
+  /** As part of a string. */
   | 'in text'
-  /** As a whole text, unless the variable holds a value from JSON, which keeps its type. */
+  /** As a whole string, unless the variable holds a JSON value, which keeps its type. */
   | 'text'
-  /** Like a value in YAML without quotes: numbers, true, false and null are not texts. */
+  /** Like an unquoted YAML value: numbers, true, false and null keep their types, and all else is a string. */
   | 'value';
 type Piece = string | { readonly variable: string; readonly place: Place };
 

@@ -25,8 +25,8 @@ export function alphanumericBytes(length: number, random: Random): Buffer {
 }
 
 /**
- * The random numbers of one iteration, by sfc32. Its 128 bits of state hold the whole seed and the whole number of the
- * iteration, so no two iterations have the same sequence. It is not for secrets.
+ * Generates the random numbers of one iteration with the sfc32 algorithm. Its 128 bits of state hold the whole seed and
+ * the whole number of the iteration, so no two iterations have the same sequence. It is not for secrets.
  */
 export class IterationRandom {
   readonly #state: Int32Array;

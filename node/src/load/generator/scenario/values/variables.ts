@@ -18,12 +18,12 @@ export interface NamedValue extends Value {
 export interface VariableSources {
   readonly unixMs: () => number;
   readonly uuid: () => string;
-  /** What the plan reads from this machine. Absent if that is nothing. */
+  /** The `env` and `secret` values that the plan reads. Absent if it reads none. */
   readonly secrets?: SecretValues;
   readonly runSecrets?: { holdsSecret(name: string): boolean };
-  /** Random values follow from this and the number of the iteration. */
+  /** This seed and the number of the iteration determine the random values. */
   readonly seed?: number;
-  /** What each iteration starts with: `variables` of the plan, then those of the setup. To change them, replace the list. */
+  /** The plan's `variables`, then the setup's values. The list is cached: replace it instead of changing it. */
   readonly shared?: readonly NamedValue[];
 }
 
@@ -38,14 +38,14 @@ export function checkLength(length: number, maxLength: number): void {
 }
 
 const sharedByName = new WeakMap<readonly NamedValue[], ReadonlyMap<string, Value>>();
-/** A step computes far fewer. */
+/** How many computed secrets an iteration remembers. A single step computes far fewer. */
 const maxDerivedSecrets = 100;
 
 /**
  * The variables of an iteration. The built-in ones are `timestamp` (Unix time in milliseconds, at each use),
- * `iteration` (a number that no other iteration of the run has), `user` (the number of the virtual user; in open models,
- * each arrival is a separate user), and `uuid` and `newUuid` (a new one at each use). Those that were set take
- * precedence.
+ * `iteration` (a number that no other iteration of the run has), `user` (the number of the virtual user; in open
+ * models, each arrival is a separate user), and `uuid` and `newUuid` (a new one at each use). A variable that a step or
+ * a data row has set hides a built-in one of the same name.
  */
 export class Variables implements Scope {
   iteration = 0;
@@ -54,12 +54,12 @@ export class Variables implements Scope {
   problem = '';
   /** Why the last expression failed, without the expression itself. */
   expressionProblem = '';
-  /** How often a secret has been read. What is computed while this grows is a secret too. */
+  /** Counts the reads of secrets. If it grows while a value is computed, that value is a secret too. */
   secretReads = 0;
   readonly #sources: VariableSources;
   readonly #values = new Map<string, Value>();
   #shared: ReadonlyMap<string, Value> | null = null;
-  /** What was found instead of the values that could not be extracted, where that is known. */
+  /** For each variable whose extraction failed, what the extraction found instead, if that is known. */
   readonly #problems = new Map<string, string>();
   #random: IterationRandom | null = null;
   #derivedSecrets: string[] | null = null;
@@ -89,7 +89,7 @@ export class Variables implements Scope {
     return `\${${name}} is not set${found === undefined ? '' : `, because its extraction found ${found}`}`;
   }
 
-  /** Notes that what a template has rendered cannot be used, as in "contains a line break". Returns null. */
+  /** Sets `problem` for an unusable template value, and returns null. `why` is like "contains a line break". */
   refuse(template: Template, why: string): null {
     const names = [...new Set(placeholdersOf(template))].map((text) => `\${${shown(text)}}`);
     this.problem = `the value of ${names.join(' or ')} ${why}`;
@@ -115,12 +115,12 @@ export class Variables implements Scope {
     });
   }
 
-  /** Returns all that steps or a row have set, as plain data. */
+  /** Returns the variables that steps or a data row have set, as plain data. */
   export(): readonly NamedValue[] {
     return [...this.#values].map(([name, value]) => ({ ...value, name }));
   }
 
-  /** Returns the value of what a `${...}` holds: a name or an expression. If it has none, `problem` says why. */
+  /** Returns the value of the name or expression in a `${...}`. If there is no value, `problem` says why. */
   lookUp(text: string): Value | undefined {
     const value = this.#named(text);
     if (value !== undefined) return value;
@@ -137,10 +137,7 @@ export class Variables implements Scope {
     return this.lookUp(text)?.text;
   }
 
-  /**
-   * Renders a template. Returns null if one of its values is missing, or if it exceeds a limit. `write` replaces
-   * characters of the values on the way.
-   */
+  /** Renders a template. Returns null if a value is missing or a limit is exceeded. `write` escapes each value. */
   render(template: Template, write?: (value: string) => string, maxLength = maxTextLength): string | null {
     return this.bounded(() => {
       let text = '';
@@ -156,7 +153,7 @@ export class Variables implements Scope {
     });
   }
 
-  /** Gives all templates that `render` renders one budget. Returns null if it throws ExpressionFailure, or exceeds a limit. */
+  /** Runs `render` within one work budget. Returns null if it throws ExpressionFailure or exceeds a limit. */
   bounded<Result>(render: () => Result): Result | null {
     try {
       return withBudget(render);
@@ -167,7 +164,7 @@ export class Variables implements Scope {
     }
   }
 
-  /** Evaluates the program of `source`. Returns null if it fails, or if `convert` refuses its value by ExpressionFailure. */
+  /** Evaluates the program of `source`. Returns null if it fails, or if `convert` throws ExpressionFailure. */
   evaluate<Result>(
     source: string,
     program: Program,
@@ -179,7 +176,7 @@ export class Variables implements Scope {
       return withBudget(() => convert(program.evaluate(this, subject)));
     } catch (error) {
       if (!(error instanceof ExpressionFailure)) throw error;
-      // The library quotes values, and nobody knows what this expression has made of a secret on the way.
+      // Some messages quote values, and the expression may have transformed a secret so that no mask recognizes it.
       const isSafe = reads === this.secretReads || !error.mayQuoteValues;
       const why = isSafe ? error.message : 'the reason is hidden, because it uses a secret';
       this.expressionProblem = why;
@@ -197,7 +194,7 @@ export class Variables implements Scope {
     return { text, isJson, isSecret: true };
   }
 
-  /** Makes a text one of the `secrets()` for the rest of the iteration. */
+  /** Adds a text to `secrets()` for the rest of the iteration. */
   hide(text: string): void {
     const hidden = (this.#derivedSecrets ??= []);
     if (!hidden.includes(text) && hidden.push(text) > maxDerivedSecrets) hidden.shift();

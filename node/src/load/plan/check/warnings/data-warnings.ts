@@ -18,7 +18,7 @@ function rowsThatAreNoData(plan: Plan): string[] {
   });
 }
 
-/** Names the data files whose rows are used only once and will not suffice. */
+/** Warns of data files with `strategy: unique` that have too few rows for the run. */
 function tooFewRows(plan: Plan): string[] {
   const { scenarios, tables = [] } = plan;
   return scenarios.flatMap((scenario) => {

@@ -1,6 +1,6 @@
 import type { IndexedTable } from '../../files/table.ts';
 
-/** A first or last row of a table that is most likely no data. */
+/** A first or last row of a table that is probably not data. */
 export interface OddRow {
   readonly place: 'first' | 'last';
   readonly looksLike: 'units' | 'totals' | 'a note' | 'a dividing line';
@@ -11,7 +11,7 @@ const maxSampledRows = 2_000;
 
 /**
  * Finds the units, totals and notes that spreadsheets have around their data. One unusual value is not enough, because
- * ordinary data have those too.
+ * ordinary data contain unusual values too.
  */
 export function oddRows(table: Pick<IndexedTable, 'row' | 'rowCount'>): readonly OddRow[] {
   const last = table.rowCount - 1;
@@ -35,11 +35,11 @@ export function oddRows(table: Pick<IndexedTable, 'row' | 'rowCount'>): readonly
 /** How a value differs from the others of its column. */
 interface Comparison {
   readonly value: string;
-  /** The others are all numbers, all dates or the like. */
+  /** All other values have one form: they are all numbers, all dates or the like. */
   readonly hasForm: boolean;
-  /** It is a text without that form. */
+  /** The other values have one form, and this value does not have it. */
   readonly breaksForm: boolean;
-  /** It is missing, and none of the others is. */
+  /** This value is missing, and no other value is. */
   readonly isOnlyGap: boolean;
   readonly isLabel: boolean;
   readonly isLargest: boolean;
@@ -89,7 +89,7 @@ function likenessOf(columns: readonly Comparison[], otherRows: number): OddRow['
 }
 
 const missing = /^(?:[-–—?]*|n\/?a|null|none|nan|unknown)$/i;
-/** With a sign, a currency or a unit, and with the separators of any country. */
+/** Matches a number with an optional sign, currency or percent sign, and with the separators of any country. */
 const number =
   /^[(+−-]?(?:\p{Sc}|[A-Z]{3} )?\s?[+−-]?[.,]?\d[\d.,'’\s]*(?:[eE][+-]?\d+)?\s?(?:\p{Sc}|%|[A-Z]{3})?\)?-?$/u;
 const forms = [

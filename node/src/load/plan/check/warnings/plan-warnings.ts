@@ -12,14 +12,14 @@ import { requestWarnings } from './request-warnings.ts';
 import { urlWarnings } from './url-warnings.ts';
 import { requestOf } from '../../kinds/kinds.ts';
 
-/** Returns the average time that an iteration of the plan spends between its requests, on the shortest way through its flow. */
+/** Returns the mean think time of an iteration, on the shortest way through its flow. */
 export function meanThinkMs(plan: Plan): number {
   return weightedMean(plan, journeyMs);
 }
 
 /**
- * Lists what is valid in a plan, but cannot work as its author probably means it. By default it reads only as many rows
- * of test data as a node can read without delaying its heartbeats.
+ * Lists warnings about a valid plan that will probably not work as intended. By default it reads only as many rows of
+ * test data as a node can read without delaying its heartbeats.
  */
 export function planWarnings(plan: Plan, maxRows = 10_000): readonly string[] {
   return [
@@ -54,7 +54,7 @@ function tooFewWorkers(plan: Plan): string[] {
   ];
 }
 
-/** The report says the same of the iterations that it has measured (results/report/build-rates.ts). */
+/** Warns of iterations that are too long for the run. The report has the same warning for measured iterations. */
 function longJourneys({ durationMs, scenarios, load }: Plan): string[] {
   return scenarios.flatMap((scenario) => {
     const meanMs = journeyMs(scenario);
@@ -91,7 +91,7 @@ function lastThinkMs(scenario: Scenario): number {
   return time ? (time.minMs + Math.max(time.minMs, time.maxMs)) / 2 : 0;
 }
 
-/** YAML takes these quotes for text. In other places than a path, such text may be meant. */
+/** YAML treats typographic quotes as text. Only paths get a warning, because elsewhere the quotes may be intended. */
 function typographicQuotes(plan: Plan): string[] {
   return sequencesOf(plan)
     .flatMap(({ steps }) => steps)

@@ -6,7 +6,7 @@ import { credentialHeader } from '../../../secrets/secret-mask.ts';
 import { bodyOf, requestOf } from '../../kinds/kinds.ts';
 import type { RequestSpec } from '../../kinds/kind.ts';
 
-/** Lists requests that are valid, but are not sent as people expect who come from other tools. */
+/** Warns of valid requests that are sent differently than users of other tools expect. */
 export function requestWarnings(plan: Plan): readonly string[] {
   const hasContentType = plan.headers.some(isContentType);
   return sequencesOf(plan).flatMap((sequence) =>
@@ -32,7 +32,7 @@ function unencodedBasic(name: string, { headers }: RequestSpec): string[] {
   ];
 }
 
-/** The Rust tool replaces `$name`, too. */
+/** Warns of `$name` without braces, which the Rust tool replaces and tutti does not. */
 function withoutBraces(step: Step, known: ReadonlySet<string>): string[] {
   const { path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};
   const { body } = bodyOf(step);
@@ -52,7 +52,7 @@ function withoutBraces(step: Step, known: ReadonlySet<string>): string[] {
     );
 }
 
-/** Unlike a redirect, a step keeps all general headers on its way to another host. */
+/** Warns of credentials sent to another host. Unlike a redirect, a step sends all `customHeaders` there. */
 function credentialsElsewhere(plan: Plan, step: Step): string[] {
   const [own, base] = [originOf(requestOf(step)!.path), originOf(plan.baseUrl)];
   if (own === null || own === base || !plan.headers.some(isCredential)) return [];
@@ -69,7 +69,7 @@ function credentialsElsewhere(plan: Plan, step: Step): string[] {
 
 const isCredential = ({ name }: { readonly name: string }): boolean => credentialHeader.test(name.toLowerCase());
 
-/** Returns the origin of a URL, or what stands for it if it has variables. Returns null for a relative path. */
+/** Returns the origin of a URL, as a template if it has variables. Returns null for a relative path. */
 function originOf(template: string): string | null {
   const [start, variable = ''] = /^https?:\/\/[^/?]*|^\$\{([^}]*)\}/i.exec(template) ?? [];
   if (start === undefined || (variable !== '' && !isSecretName(variable))) return null;

@@ -8,7 +8,7 @@ import { formatCount } from '../../../../lib/text/format-number.ts';
 import { requestOf } from '../../kinds/kinds.ts';
 import type { RequestSpec } from '../../kinds/kind.ts';
 
-/** What the characters of a value do in a URL, if they do not arrive as they are. */
+/** How each special character changes the meaning of a URL if it is not encoded. */
 const effects: Readonly<Record<string, string>> = {
   '&': 'begins another parameter',
   '+': 'arrives as a space',
@@ -21,14 +21,15 @@ const effects: Readonly<Record<string, string>> = {
 
 /**
  * The characters that matter at each place. Requests encode spaces and non-ASCII text themselves, and also `#` unless
- * the path is a complete URL (generator/protocols/request/target.ts). A valid escape is taken to be meant.
+ * the path is a complete URL (generator/protocols/request/target.ts). A valid escape such as %20 is assumed to be
+ * intentional.
  */
 const harmful = {
   path: { relative: /[/?]|%(?![\da-f]{2})/i, complete: /[/?#\\]|%(?![\da-f]{2})/i },
   query: { relative: /[&+]|%(?![\da-f]{2})/i, complete: /[&+#]|%(?![\da-f]{2})/i },
 } as const;
 
-/** Clients and servers resolve such a part of a path, even if it is percent-encoded. */
+/** Clients and servers resolve the path segments `.` and `..`, even if they are percent-encoded. */
 const dotSegment = /^\.\.?$/;
 
 /** A variable in the path of a step, or in its form-encoded body. */
@@ -40,8 +41,8 @@ interface Use {
 }
 
 /**
- * Lists the paths and form-encoded bodies whose meaning a value of the test data would change. It reads the first `maxRows` rows of each table,
- * and of a large file only if it is on this machine.
+ * Lists the paths and form-encoded bodies whose meaning a value of the test data would change. It reads the first
+ * `maxRows` rows of each table, and skips large files that are not on this machine.
  */
 export function urlWarnings(plan: Plan, maxRows: number): readonly string[] {
   return (plan.tables ?? []).flatMap((table, position) => {
@@ -83,8 +84,8 @@ function usesInPath(name: string, { path }: RequestSpec): readonly Use[] {
 }
 
 function usesInBody(name: string, { body, headers, withoutHeaders = [] }: RequestSpec, plan: Plan): readonly Use[] {
-  const general = withoutHeaders.includes('content-type') ? [] : plan.headers;
-  const type = [...headers, ...general].find((header) => header.name.toLowerCase() === 'content-type');
+  const planHeaders = withoutHeaders.includes('content-type') ? [] : plan.headers;
+  const type = [...headers, ...planHeaders].find((header) => header.name.toLowerCase() === 'content-type');
   if (body === null || !/^application\/x-www-form-urlencoded/i.test(type?.value ?? '')) return [];
   let before = '';
   return scanTemplate(body).parts.flatMap((part): readonly Use[] => {
@@ -95,7 +96,7 @@ function usesInBody(name: string, { body, headers, withoutHeaders = [] }: Reques
   });
 }
 
-/** Returns null for a large file that is not at hand. */
+/** Returns null for a large file that is not on this machine. */
 export function rowsOf(table: DataTable, { largeFiles }: Plan): Pick<IndexedTable, 'row'> | null {
   if (table.large === undefined) return new TableRows(table);
   const { location } = largeFiles![table.large.file]!;
@@ -104,7 +105,7 @@ export function rowsOf(table: DataTable, { largeFiles }: Plan): Pick<IndexedTabl
 }
 
 interface Harm {
-  /** From 1 on, without the row of the names. */
+  /** The number of the row. The first row below the header is 1. */
   readonly row: number;
   readonly character: string;
 }
