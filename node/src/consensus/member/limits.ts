@@ -1,8 +1,7 @@
 import type { RaftLimits } from '../raft/core.ts';
 import { queueLimitBytes } from '../storage/wal/layout.ts';
 import { maxRequestBytes } from './requests/request-client.ts';
-import { chunkBytes } from './snapshots/policy.ts';
-import type { SnapshotPolicy } from './snapshots/policy.ts';
+import { chunkBytes, type SnapshotPolicy } from './snapshots/policy.ts';
 
 type Bounds<Name extends string> = Readonly<Record<Name, readonly [least: number, most: number]>>;
 

@@ -7,13 +7,11 @@ import type { PeerFrame, PeerIdentity, PeerProblem, Transport } from '../transpo
 import { refusalOf } from './peers/unconnected-peer.ts';
 import { PeerReconciler } from './peers/peer-reconciler.ts';
 import { AppendGate } from './driver/append-gate.ts';
-import { Applier } from './driver/applier.ts';
-import type { ApplierHooks } from './driver/applier.ts';
+import { Applier, type ApplierHooks } from './driver/applier.ts';
 import { AutoTimings } from './driver/auto-timings.ts';
 import type { ClaimedClusterId } from './membership/claimed-cluster-id.ts';
 import type { Consensus } from './consensus.ts';
-import { RaftDriver } from './driver/raft-driver.ts';
-import type { RaftDriverHooks } from './driver/raft-driver.ts';
+import { RaftDriver, type RaftDriverHooks } from './driver/raft-driver.ts';
 import { TransferTracker } from './leadership/transfer-tracker.ts';
 import { LeadershipTracker } from './leadership/leadership-tracker.ts';
 import { MembershipChanges, removedError } from './membership/membership-changes.ts';

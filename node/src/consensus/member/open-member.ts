@@ -1,13 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
-import { silentLog } from '../../lib/log.ts';
-import type { Log } from '../../lib/log.ts';
+import { silentLog, type Log } from '../../lib/log.ts';
 import { nodeIdProblem } from '../../lib/text/names.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import type { LeaseOptions, RaftLimits } from '../raft/core.ts';
-import { timingProfiles } from '../raft/types.ts';
-import type { NodeId, Timings } from '../raft/types.ts';
+import { timingProfiles, type NodeId, type Timings } from '../raft/types.ts';
 import { checkStorage } from '../storage/check-storage.ts';
 import type { KeyValueStore } from '../storage/key-value/key-value-store.ts';
 import { openStorage } from '../storage/open-stores.ts';
@@ -20,8 +18,7 @@ import type { ListedPeer } from '../transport/transport.ts';
 import type { Consensus, StateMachine } from './consensus.ts';
 import { openByDiscovery } from './open-by-discovery.ts';
 import { type DirectoryMemberOptions, openInDirectory } from './open-in-directory.ts';
-import { defaultRaftLimits } from './options.ts';
-import type { ConsensusOptions } from './options.ts';
+import { defaultRaftLimits, type ConsensusOptions } from './options.ts';
 import type { SnapshotPolicy } from './snapshots/policy.ts';
 
 export interface MemberOptions<Result> {

@@ -1,7 +1,6 @@
 import type { Clock } from '../../../lib/clock.ts';
 import type { AppendRequest } from '../../raft/messages.ts';
-import { maxUnappliedBytes } from './applier.ts';
-import type { Applier } from './applier.ts';
+import { maxUnappliedBytes, type Applier } from './applier.ts';
 
 /**
  * How many bytes a full follower applies before it accepts appends again. Usually this is half the limit, because each

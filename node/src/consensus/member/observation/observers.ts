@@ -1,6 +1,5 @@
 import type { Membership, NodeId } from '../../raft/types.ts';
-import { EventNamer } from './event-names.ts';
-import type { EventName } from './event-names.ts';
+import { EventNamer, type EventName } from './event-names.ts';
 import type { ConsensusEvent } from './events.ts';
 
 /** An event as observers receive it. */

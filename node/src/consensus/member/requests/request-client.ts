@@ -1,6 +1,5 @@
 import type { Clock } from '../../../lib/clock.ts';
-import { TuttiError, errorCodes } from '../../../lib/errors.ts';
-import type { ErrorCode } from '../../../lib/errors.ts';
+import { TuttiError, errorCodes, type ErrorCode } from '../../../lib/errors.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { PeerFrame, Transport } from '../../transport/transport.ts';
 import { ConcurrencyLimit } from './concurrency-limit.ts';

@@ -1,5 +1,4 @@
-import { TuttiError } from '../../../lib/errors.ts';
-import type { ErrorCode } from '../../../lib/errors.ts';
+import { TuttiError, type ErrorCode } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { PeerFrame, PeerIdentity, Transport } from '../../transport/transport.ts';

@@ -5,8 +5,7 @@ import type { Consensus } from '../consensus.ts';
 import { mayChangeReachableLeader, reachableLeader } from '../leadership/known-leader.ts';
 import { maxOutstandingRequests, shuttingDown } from '../requests/request-client.ts';
 import type { Semaphore } from './semaphore.ts';
-import { SharedSubscription } from './shared-subscription.ts';
-import type { MemberEnd } from './shared-subscription.ts';
+import { SharedSubscription, type MemberEnd } from './shared-subscription.ts';
 import type { TurnLimiter } from './turn-limiter.ts';
 
 /**

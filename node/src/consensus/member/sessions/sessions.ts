@@ -1,22 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { systemClock } from '../../../lib/clock.ts';
+import { systemClock, type Clock } from '../../../lib/clock.ts';
 import { copyBytes } from '../../../lib/copy-bytes.ts';
 import { TuttiError } from '../../../lib/errors.ts';
-import type { Clock } from '../../../lib/clock.ts';
 import type { Consensus, StateMachine } from '../consensus.ts';
 import { shuttingDown } from '../requests/request-client.ts';
 import { piecesOf } from '../snapshots/pieces.ts';
 import { decodeEnvelope, encodeOpen, keyOf, nonceBytes } from './envelope.ts';
 import { commitByLeader, maxForwarded, sessionMethod, leaderSubscription } from './forwarding.ts';
 import { Semaphore } from './semaphore.ts';
-import { MemberEnd } from './shared-subscription.ts';
-import type { SharedSubscription } from './shared-subscription.ts';
+import { MemberEnd, type SharedSubscription } from './shared-subscription.ts';
 import { PendingBytes, Session } from './session.ts';
-import { defaultSessionLimits, SessionTable } from './table.ts';
-import { maxPartsInPiece, splitSnapshot, tableInPieces } from './table-format.ts';
-import type { DecodedSession, ResultForm } from './table-format.ts';
-import type { SessionLimits, SessionOutcome } from './table.ts';
+import { defaultSessionLimits, SessionTable, type SessionLimits, type SessionOutcome } from './table.ts';
+import { maxPartsInPiece, splitSnapshot, tableInPieces, type DecodedSession, type ResultForm } from './table-format.ts';
 import { TurnLimiter } from './turn-limiter.ts';
 
 export interface SessionOptions {

@@ -10,8 +10,7 @@ import type { Applier } from '../driver/applier.ts';
 import type { StateMachine } from '../consensus.ts';
 import type { ConsensusOptions } from '../options.ts';
 import type { MemberMonitor } from '../observation/member-monitor.ts';
-import { defaultSnapshotPolicy } from './policy.ts';
-import type { SnapshotPolicy } from './policy.ts';
+import { defaultSnapshotPolicy, type SnapshotPolicy } from './policy.ts';
 import { Snapshots } from './snapshots.ts';
 
 /** Says why a member takes no snapshots, as part of several messages. */

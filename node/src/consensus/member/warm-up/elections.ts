@@ -2,8 +2,7 @@ import type { Effects, RaftCore, RaftInput } from '../../raft/core.ts';
 import { encodeMembership } from '../../raft/state/membership.ts';
 import type { Message } from '../../raft/messages.ts';
 import { createRaft } from '../../raft/raft.ts';
-import type { Member, NodeId } from '../../raft/types.ts';
-import { timingProfiles } from '../../raft/types.ts';
+import { type Member, type NodeId, timingProfiles } from '../../raft/types.ts';
 import { decodeFrame, encodeFrame } from '../../transport/codec/codec.ts';
 import { defaultRaftLimits } from '../options.ts';
 

@@ -1,6 +1,5 @@
 import type { Log } from '../../../lib/log.ts';
-import { warmUpConnections } from './connections.ts';
-import type { CreateTransport } from './connections.ts';
+import { warmUpConnections, type CreateTransport } from './connections.ts';
 import { warmUpElections } from './elections.ts';
 
 /** Compiled code lasts for the life of the process, however many members it opens. */

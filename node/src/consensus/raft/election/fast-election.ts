@@ -1,8 +1,7 @@
 import { promisedUntilMs } from '../leadership/lease.ts';
 import { compareByPriority } from '../leadership/priority.ts';
 import { setLeader } from '../leadership/roles.ts';
-import type { RaftState } from '../state/state.ts';
-import { otherVoters } from '../state/state.ts';
+import { type RaftState, otherVoters } from '../state/state.ts';
 import type { LogPosition, NodeId } from '../types.ts';
 
 /**

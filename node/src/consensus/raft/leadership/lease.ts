@@ -1,6 +1,5 @@
 import { quorumValue } from '../state/quorum.ts';
-import type { LeaderState, RaftState } from '../state/state.ts';
-import { electorate } from '../state/state.ts';
+import { type LeaderState, type RaftState, electorate } from '../state/state.ts';
 import type { NodeId } from '../types.ts';
 
 /**

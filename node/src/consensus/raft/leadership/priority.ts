@@ -1,6 +1,5 @@
 import { missesHeartbeats } from './liveness.ts';
-import type { LeaderState, RaftState, PeerPriority } from '../state/state.ts';
-import { otherVoters } from '../state/state.ts';
+import { type LeaderState, type RaftState, type PeerPriority, otherVoters } from '../state/state.ts';
 import { startTransfer } from './transfer.ts';
 import type { NodeId } from '../types.ts';
 

@@ -1,8 +1,7 @@
 import type { NodeId, Role, Timings } from '../types.ts';
-import type { RaftState } from '../state/state.ts';
+import { type RaftState, saveHardState, slowDiskWaitMs } from '../state/state.ts';
 import { defersToOthers } from './priority.ts';
 import { leaderContact } from './liveness.ts';
-import { saveHardState, slowDiskWaitMs } from '../state/state.ts';
 
 /**
  * Restarts the election timer with a random timeout, so that two nodes seldom campaign at once (Raft paper, 5.2). The

@@ -1,8 +1,7 @@
 import { invariant } from '../../../lib/invariant.ts';
 import { endLeases } from './lease.ts';
 import { missesHeartbeats } from './liveness.ts';
-import type { LeaderState, RaftState } from '../state/state.ts';
-import { maxSlowTimeouts, send } from '../state/state.ts';
+import { type LeaderState, type RaftState, maxSlowTimeouts, send } from '../state/state.ts';
 import type { NodeId } from '../types.ts';
 
 /**

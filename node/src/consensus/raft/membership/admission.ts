@@ -3,8 +3,7 @@ import { wasRemoved } from './removed-members.ts';
 import { hasUnmetPlaceFor, isBoundVoter, mayBeMember, includesMember } from '../state/membership.ts';
 import { resumeReplication } from '../replication/leader.ts';
 import { noteFounding } from '../leadership/roles.ts';
-import type { RaftState } from '../state/state.ts';
-import { isMembershipCommitted } from '../state/state.ts';
+import { type RaftState, isMembershipCommitted } from '../state/state.ts';
 import { failTransfer } from '../leadership/transfer.ts';
 import type { Member, NodeId } from '../types.ts';
 

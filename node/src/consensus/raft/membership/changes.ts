@@ -12,8 +12,7 @@ import {
   includesMember,
 } from '../state/membership.ts';
 import { becomeFollower } from '../leadership/roles.ts';
-import type { LeaderState, RaftState } from '../state/state.ts';
-import { isMembershipCommitted } from '../state/state.ts';
+import { type LeaderState, type RaftState, isMembershipCommitted } from '../state/state.ts';
 import { startTransfer } from '../leadership/transfer.ts';
 import type { Membership, NodeId } from '../types.ts';
 

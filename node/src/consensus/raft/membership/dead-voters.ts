@@ -1,5 +1,4 @@
-import { diskTimeoutMs } from '../state/state.ts';
-import type { LeaderState, RaftState } from '../state/state.ts';
+import { diskTimeoutMs, type LeaderState, type RaftState } from '../state/state.ts';
 import { withoutUnmetFounder } from '../state/membership.ts';
 import type { Membership, NodeId } from '../types.ts';
 import { hasLivingMajority, nextMembership } from './next-membership.ts';

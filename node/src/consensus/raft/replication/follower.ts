@@ -4,8 +4,7 @@ import { promiseLease } from '../leadership/lease.ts';
 import type { AppendRequest, Heartbeat } from '../messages.ts';
 import { noteLeaderContact, noteFounding } from '../leadership/roles.ts';
 import { notePeerContact } from '../leadership/liveness.ts';
-import type { RaftState } from '../state/state.ts';
-import { append, commitTo, send, truncateFrom } from '../state/state.ts';
+import { type RaftState, append, commitTo, send, truncateFrom } from '../state/state.ts';
 import type { NodeId } from '../types.ts';
 
 export function handleHeartbeat(state: RaftState, message: Heartbeat): void {

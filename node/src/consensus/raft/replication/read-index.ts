@@ -1,8 +1,7 @@
 import { holdsLease } from '../leadership/lease.ts';
 import { quorumValue } from '../state/quorum.ts';
 import { sendHeartbeats } from './replication.ts';
-import type { LeaderState, RaftState } from '../state/state.ts';
-import { electorate } from '../state/state.ts';
+import { type LeaderState, type RaftState, electorate } from '../state/state.ts';
 
 /**
  * Serves a read without a log entry (Raft thesis, 6.4). What was committed when the read arrived is safe to read once a

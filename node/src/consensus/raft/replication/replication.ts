@@ -7,8 +7,7 @@ import { quorumValue } from '../state/quorum.ts';
 import { notePeerContact } from '../leadership/liveness.ts';
 import { needsSnapshot, startSnapshot } from './snapshots.ts';
 import { requestElectionIfCaughtUp } from '../leadership/transfer.ts';
-import type { LeaderState, RaftState } from '../state/state.ts';
-import { commitTo, electorate, send } from '../state/state.ts';
+import { type LeaderState, type RaftState, commitTo, electorate, send } from '../state/state.ts';
 import type { Entry } from '../types.ts';
 
 /**

@@ -2,8 +2,7 @@ import { invariant } from '../../../lib/invariant.ts';
 import type { RaftInput, RaftOptions, SentSnapshot } from '../core.ts';
 import { RaftLog } from '../state/log.ts';
 import type { Progress } from '../state/progress.ts';
-import type { RaftState } from '../state/state.ts';
-import { announceMembership, commitTo, saveBase, send } from '../state/state.ts';
+import { type RaftState, announceMembership, commitTo, saveBase, send } from '../state/state.ts';
 import type { HardState, NodeId, SnapshotMetadata } from '../types.ts';
 
 /**

@@ -1,7 +1,6 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import { invariant } from '../../../lib/invariant.ts';
-import { emptyHardState } from '../../raft/types.ts';
-import type { Entry, Incarnation, NodeId, PersistBatch } from '../../raft/types.ts';
+import { emptyHardState, type Entry, type Incarnation, type NodeId, type PersistBatch } from '../../raft/types.ts';
 import { dataDirUnusable, diskFailed, logDamaged, logLostEntries, otherFormat } from '../disk/disk-errors.ts';
 import type { LogStore, RecoveredLog } from '../log-store.ts';
 import { maxBatchBytes, queueLimitBytes } from '../wal/layout.ts';

@@ -1,5 +1,4 @@
-import { emptyHardState } from '../../raft/types.ts';
-import type { HardState, LogPosition, PersistBatch } from '../../raft/types.ts';
+import { emptyHardState, type HardState, type LogPosition, type PersistBatch } from '../../raft/types.ts';
 
 type RunEnd = { -readonly [name in keyof LogPosition]: LogPosition[name] };
 

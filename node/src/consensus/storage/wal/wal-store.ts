@@ -1,10 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { systemClock } from '../../../lib/clock.ts';
-import type { Clock } from '../../../lib/clock.ts';
+import { systemClock, type Clock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { invariant } from '../../../lib/invariant.ts';
-import { silentLog } from '../../../lib/log.ts';
-import type { Log } from '../../../lib/log.ts';
+import { silentLog, type Log } from '../../../lib/log.ts';
 import type { Incarnation, NodeId, PersistBatch } from '../../raft/types.ts';
 import type { Disk } from '../disk/disk.ts';
 import { diskFailed } from '../disk/disk-errors.ts';
@@ -109,7 +107,7 @@ class WalStore implements LogStore {
     const { hardState, base, entries, active, segments, begins, beginsAtBase, baseSegment } = recovery;
     this.#queue.recovered(recovery);
     for (const [at, segment] of segments.entries()) this.#retained.add(segment, beginsAtBase[at]);
-    this.#active = active ?? (await this.#beginFirst());
+    this.#active = active ?? (await this.#begin(0, { previousId: noSegment, ordinal: 1, firstSequence: 1 }));
     this.#active.fullDiskRetry = this.#fullDiskRetry;
     if (baseSegment !== null) this.#retained.release(base.index, baseSegment);
     for (const [at, { header }] of segments.entries()) this.#retained.truncated(begins[at]!, header);
@@ -204,10 +202,6 @@ class WalStore implements LogStore {
     this.#active = next;
     this.#hasRotated = true;
     this.#preallocator.prepare();
-  }
-
-  async #beginFirst(): Promise<ActiveSegment> {
-    return this.#begin(0, { previousId: noSegment, ordinal: 1, firstSequence: 1 });
   }
 
   async #beginNext(firstBytes: number, previous: ActiveSegment): Promise<ActiveSegment> {

@@ -3,13 +3,9 @@ import type { DataTable } from '../plan.ts';
 import { planLimits } from '../limits.ts';
 import { isVariableName } from '../template/template.ts';
 import { clipWord, type ParseResult, refused, type ParseFailure } from '../values/units.ts';
+import type { Value } from '../expression/values.ts';
 
-/** A value of a table. */
-export interface Cell {
-  readonly text: string;
-  /** Whether the value is a number, true, false, null, a list or an object of a JSON document. */
-  readonly isJson: boolean;
-}
+export type Cell = Pick<Value, 'text' | 'isJson'>;
 
 /** A table with its rows as they were read. */
 export interface ReadTable {

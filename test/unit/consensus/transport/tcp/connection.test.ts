@@ -5,7 +5,7 @@ import { encodeFrame } from '../../../../../node/src/consensus/transport/codec/c
 import type { WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
 import { silentAfterMs, watchLiveness } from '../../../../../node/src/consensus/transport/stream/liveness.ts';
 import { queueLimitBytes, PeerStream } from '../../../../../node/src/consensus/transport/stream/peer-stream.ts';
-import { TcpConnection } from '../../../../../node/src/consensus/transport/tcp/connection.ts';
+import { TcpConnection } from '../../../../../node/src/consensus/transport/tcp/wire.ts';
 import {
   closeMarker,
   keepalive,
