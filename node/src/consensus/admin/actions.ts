@@ -76,6 +76,6 @@ async function inTime(clock: Clock, change: (signal: AbortSignal) => Promise<voi
 /** Explains a failed promotion: the node was added all the same, and stays a learner. */
 function stillLearner(id: NodeId, thrown: unknown): unknown {
   if (!(thrown instanceof TuttiError) || thrown.code !== 'NOT_CAUGHT_UP') return thrown;
-  const message = `"${id}" was added as a learner and has no vote yet: ${thrown.message}. Repeat the request once it runs, or remove it (/nodes/remove)`;
+  const message = `"${id}" was added as a learner and has no vote yet: ${thrown.message}. Repeat the request once it is running, or remove it (/nodes/remove)`;
   return new TuttiError(thrown.code, message, { cause: thrown });
 }

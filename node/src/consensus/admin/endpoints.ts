@@ -113,14 +113,14 @@ function allowFields(body: unknown, ...names: readonly string[]): void {
   const isObject = typeof body === 'object' && !Array.isArray(body);
   if (isObject && Object.keys(body).every((name) => names.includes(name))) return;
   const allowed =
-    names.length === 0 ? 'no fields' : `no other fields than ${names.map((name) => `"${name}"`).join(', ')}`;
+    names.length === 0 ? 'no fields' : `no fields other than ${names.map((name) => `"${name}"`).join(', ')}`;
   throw new BadAdminRequest(`the body must be a JSON object with ${allowed}`);
 }
 
 function textField(body: unknown, name: string): string {
   const value = fieldsOf(body)[name];
   if (typeof value === 'string' && value !== '') return value;
-  throw new BadAdminRequest(`the body must be a JSON object with "${name}", a text that is not empty`);
+  throw new BadAdminRequest(`the body must be a JSON object with "${name}", a non-empty string`);
 }
 
 function fieldsOf(body: unknown): Readonly<Record<string, unknown>> {

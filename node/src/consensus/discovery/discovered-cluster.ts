@@ -94,7 +94,7 @@ export class DiscoveredCluster {
   async #look(): Promise<boolean | string> {
     const { listener, self } = this.#options;
     const addresses = this.#nodes.current();
-    if (addresses === null) return this.#nodes.problem() ?? 'asking discovery which nodes there are';
+    if (addresses === null) return this.#nodes.problem() ?? 'asking discovery for the list of nodes';
     const { member, silent, listsSelf } = await survey(self, addresses, listener.identify);
     if (member !== null) return true;
     if (silent.length > 0) return `waiting for ${silent.join(', ')}, which may know of a cluster`;

@@ -82,7 +82,9 @@ describe('a member with a store of its own', () => {
     await stop(first);
 
     await expect(open('a', list, 'grpc')).rejects.toThrow('pass that store as `storage`');
-    await expect(open('a', list, 'grpc', undefined, { storage: fiveMethods() })).rejects.toThrow('has nothing of node');
+    await expect(open('a', list, 'grpc', undefined, { storage: fiveMethods() })).rejects.toThrow(
+      'has no state for node',
+    );
     await open('a', list, 'grpc', undefined, { storage });
     const { consensus, ledger } = await leader();
     expect(consensus.status().snapshotIndex).toBeGreaterThan(0);

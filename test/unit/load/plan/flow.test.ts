@@ -138,7 +138,7 @@ describe('problems', () => {
 
   it.each([
     [[using('${randomint(1, 2)}')], 'there is no function "randomint"; did you mean randomInt?'],
-    [[using('${randomInt(1)}')], 'the types do not fit'],
+    [[using('${randomInt(1)}')], 'the types do not match'],
     [[using('${user +}')], 'is not a valid expression'],
     [[using('${fake("mail")}')], 'fake takes one of these in quotes: firstName'],
     [[using('${env[uuid]}')], 'env takes only a literal name'],
@@ -148,7 +148,7 @@ describe('problems', () => {
     [[using('${response.status}')], 'there is no response here'],
     [[header, using('${page + 1}')], 'page is text, and int(page) is its number'],
     [[header, using('${size(my-page)}')], "write vars['my-page']"],
-    [[expecting('response.status == "200"')], 'the types do not fit'],
+    [[expecting('response.status == "200"')], 'the types do not match'],
     [[expecting('response.code == 200')], 'response has no field "code"; use response.status'],
     [[expecting('response.body.id == 1')], 'response.body is a text; for its JSON, write response.json'],
     [[`{ if: user > 1, then: [{ ${get} }] }`], 'did you mean "steps"?'],

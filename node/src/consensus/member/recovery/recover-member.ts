@@ -106,7 +106,7 @@ async function withPostgres<T>({ id: nodeId, postgresUrl: url }: PostgresMember,
   const owner = await readLogOwner(database);
   if (owner !== null) return withDatabase(database, owner, (files) => use(files, null));
   const remedy = 'name a survivor; SELECT DISTINCT node FROM tutti_storage lists the nodes there';
-  throw new TuttiError('DATA_DIR_UNUSABLE', `${database.location} has nothing of node "${nodeId}": ${remedy}`);
+  throw new TuttiError('DATA_DIR_UNUSABLE', `${database.location} has no state for node "${nodeId}": ${remedy}`);
 }
 
 async function withDatabase<T>(

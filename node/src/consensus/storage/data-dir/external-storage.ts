@@ -71,7 +71,7 @@ async function findIncarnation(store: Database, nodeId: NodeId, marker: StorageM
   if (marker !== null) {
     throw new TuttiError(
       'DATA_DIR_UNUSABLE',
-      `${store.location} has nothing of node "${nodeId}", but ${marker.path} says that its state is in ` +
+      `${store.location} has no state for node "${nodeId}", but ${marker.path} says that its state is in ` +
         `${marker.location}: use the database that has it. If the state is gone for good, ${lostDiskRemedy}`,
     );
   }

@@ -106,7 +106,7 @@ export function logDamaged(path: string, offset: number, what: string): TuttiErr
   return new TuttiError(
     'LOG_DAMAGED',
     `the log is damaged: ${path}, offset ${offset}: ${what}. This node does not start, because it may ` +
-      `have promised what was there. Repair the disk so that it returns the latest data; an older copy lacks promises. Otherwise, ${lostDiskRemedy}`,
+      `have acknowledged the damaged data. Repair the disk so that it returns the latest data; an older copy lacks acknowledged data. Otherwise, ${lostDiskRemedy}`,
   );
 }
 

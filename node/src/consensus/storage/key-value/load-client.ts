@@ -15,7 +15,7 @@ export async function loadClient<Client>(
     const isMissing = code === 'ERR_MODULE_NOT_FOUND' && message.includes(`'${packageName}'`);
     const why = isMissing
       ? `this storage needs the package ${packageName}; install it beside tutti: npm install ${packageName}@${ranges[packageName]}`
-      : `the package ${packageName} does not load: ${message}`;
+      : `the package ${packageName} could not be loaded: ${message}`;
     throw new TuttiError('SETTINGS_INVALID', why, { cause: thrown });
   }
 }

@@ -19,7 +19,8 @@ const checkTimeoutMs = 5_000;
 /** Long enough for a node to replace one whose machine has vanished. */
 const lockTimeoutMs = 20_000;
 const pageRows = 256;
-const sessionChanged = 'the session that held the lock is gone; is PgBouncer in transaction mode in between?';
+const sessionChanged =
+  'the session that held the lock is gone; does the connection go through PgBouncer in transaction mode?';
 
 /** The members that create the table at the same time wait for each other. */
 const lockCreation = "SELECT pg_advisory_xact_lock(hashtextextended('tutti_storage', 0))";
@@ -152,7 +153,7 @@ class PostgresStore implements Database {
     await this.#client.query(`SET lock_timeout = ${this.#options.lockTimeoutMs ?? lockTimeoutMs}`);
     await this.#client.query(lockSql, [`${schema}/${this.#options.nodeId}`]).catch((error: unknown) => {
       if ((error as { readonly code?: string }).code !== '55P03') throw error;
-      const remedy = 'end the other one, or give each node its own CLUSTER_NODE_ID';
+      const remedy = 'stop that process, or give each node its own CLUSTER_NODE_ID';
       throw new TuttiError('DATA_DIR_UNUSABLE', `${this.location} is in use by another process: ${remedy}`);
     });
     await this.#client.query('SET lock_timeout = 0');

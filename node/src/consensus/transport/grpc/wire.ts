@@ -1,18 +1,11 @@
-import {
-  type Wire,
-  type DialTarget,
-  type FrameConnection,
-  maxUnprovenFrameBytes,
-  type AcceptOptions,
-} from '../stream/wire.ts';
-import type { Socket } from 'node:net';
-import { isIPv6 } from 'node:net';
-import { type ChannelOptions, Client } from '@grpc/grpc-js';
+import { isIPv6, type Socket } from 'node:net';
+import { type ChannelOptions, Client, Server, ServerCredentials, type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { pingIntervalMs } from '../stream/liveness.ts';
+import type { AcceptOptions, DialTarget, FrameConnection, Wire } from '../stream/wire.ts';
+import { maxUnprovenFrameBytes } from '../stream/wire.ts';
 import { GrpcConnection } from './connection.ts';
 import { PeerCredentials } from './peer-credentials.ts';
-import { asReceived, connectPath, toBuffer, windowBytes, peerService } from './peer-service.ts';
-import { Server, ServerCredentials, type ServerDuplexStream, status } from '@grpc/grpc-js';
+import { asReceived, connectPath, peerService, toBuffer, windowBytes } from './peer-service.ts';
 import { ReceiveLimits } from './receive-limits.ts';
 
 /** gRPC: each connection between nodes carries one stream of proto/tutti/peer/v1/peer.proto. */
@@ -96,7 +89,7 @@ function serveGrpc(socket: Socket, { clock, client, services, onConnection }: Ac
       }
       hasPeerStream = true;
       const release = (): void => undefined;
-      const connection = new GrpcConnection(stream, { clock, arrivalCheckMs: arrivalCheckMs, trust, release });
+      const connection = new GrpcConnection(stream, { clock, arrivalCheckMs, trust, release });
       connection.onSocket(socket);
       onConnection(connection);
     },

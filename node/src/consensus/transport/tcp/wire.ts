@@ -1,15 +1,10 @@
-import {
-  type Wire,
-  type ConnectionHandlers,
-  type EndCause,
-  type FrameConnection,
-  FramingError,
-} from '../stream/wire.ts';
-import { secure } from '../tls/mutual-tls.ts';
-import { firstByte, closeMarker, FrameReader, lengthBytes, lengthOf, preambleBytes } from './framing.ts';
 import type { Socket } from 'node:net';
 import { classifyError } from '../stream/connection-error.ts';
 import { FrameWriter } from '../stream/frame-writer.ts';
+import type { ConnectionHandlers, EndCause, FrameConnection, Wire } from '../stream/wire.ts';
+import { FramingError } from '../stream/wire.ts';
+import { secure } from '../tls/mutual-tls.ts';
+import { closeMarker, firstByte, FrameReader, lengthBytes, lengthOf, preambleBytes } from './framing.ts';
 
 const alpnProtocol = 'tutti-peer';
 
@@ -17,14 +12,14 @@ const alpnProtocol = 'tutti-peer';
 export const tcpWire: Wire = {
   name: 'plain TCP',
   setting: 'tcp',
-  firstByte: firstByte,
+  firstByte,
   alpnProtocol,
   initiate: (socket, { tls }) => new TcpConnection(tls === null ? socket : secure(socket, tls, alpnProtocol)),
   accept: (socket, { onConnection }) => onConnection(new TcpConnection(socket)),
 };
 
 /** Either end of a TCP or TLS connection that carries a preamble and then frames, each preceded by its length. */
-class TcpConnection implements FrameConnection {
+export class TcpConnection implements FrameConnection {
   readonly #socket: Socket;
   readonly #reader: FrameReader;
   #handlers: ConnectionHandlers | null = null;

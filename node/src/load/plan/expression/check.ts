@@ -47,7 +47,7 @@ export function checkExpression(source: string, place: Place): CheckedExpression
       `is longer than ${planLimits.expressionLength} characters; compute parts of it in a step with "set"`,
     );
   const code = source.replace(new RegExp(celString, 'g'), (text) => '"'.repeat(text.length));
-  if (code.includes('${')) return refused(code.indexOf('${'), 'is an expression already; write variables without ${}');
+  if (code.includes('${')) return refused(code.indexOf('${'), 'is already an expression; write variables without ${}');
   if (code.includes('//'))
     return refused(code.indexOf('//'), 'has a comment; write it in YAML, after #, and put a URL in quotes');
   let root: ASTNode;
@@ -175,7 +175,9 @@ function typeProblems(
         : texts.length > 0
           ? `${texts[0]!} is text, and int(${texts[0]!}) is its number`
           : 'check the arguments, or convert a value with int(), double(), string() or hex()';
-    return [{ at: error.range?.start ?? 0, message: `the types do not fit (${clip(error.summary, 120)}); ${remedy}` }];
+    return [
+      { at: error.range?.start ?? 0, message: `the types do not match (${clip(error.summary, 120)}); ${remedy}` },
+    ];
   }
   if (result === undefined || type === 'dyn' || type.startsWith(result)) return [];
   const remedy =

@@ -107,7 +107,7 @@ export function noOverload(name: string, args: readonly unknown[]): ExpressionFa
   if (name.startsWith('.')) call = `${first!}${name}(${rest.join(', ')})`;
   else if (/^(?:\W+|in)$/.test(name) && rest.length === 1) call = `${first!} ${name} ${rest[0]!}`;
   return new ExpressionFailure(
-    `the types do not fit (no such overload: ${call}); convert a value with int(), double() or string()`,
+    `the types do not match (no such overload: ${call}); convert a value with int(), double() or string()`,
   );
 }
 

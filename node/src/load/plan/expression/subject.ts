@@ -52,7 +52,7 @@ export function fieldReader(field: string): (subject: Subject) => unknown {
       return (subject) => subject[field] ?? '';
     case 'json':
       return ({ json }) => {
-        if (json === null) throw new ExpressionFailure('what was received is not JSON');
+        if (json === null) throw new ExpressionFailure('the received data is not JSON');
         return fromJson(json.exactValue);
       };
     default:

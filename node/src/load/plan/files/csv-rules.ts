@@ -19,7 +19,7 @@ export function separatorOf(text: string): string {
 /** What both readers say about a file that they refuse. */
 export const csvProblems = {
   noHeader: 'is empty; the first row must name the columns',
-  noRows: 'has no rows below the names of its columns',
+  noRows: 'has no rows below its header',
   strayQuote: (line: number): string =>
     `has a quotation mark in line ${line} that does not enclose a whole value; put the value in quotes and double each quotation mark in it`,
 };
@@ -37,7 +37,7 @@ export function unnamedValue(line: number, position: number, row: number, column
   const withoutTitle = 'remove it, so that the names of the columns come first';
   const isEarly = row < maxTitleRows;
   if (isEarly && columns.filter((name) => name !== '').length === 1)
-    return `seems to begin with a title, because its first row has one value and line ${line} has more; ${withoutTitle}; if it is no title, ${remedy}`;
+    return `seems to begin with a title, because its first row has one value and line ${line} has more; ${withoutTitle}; if it is not a title, ${remedy}`;
   const problem = `has a value in line ${line}, column ${position + 1}, which has no name in the first row; ${remedy}`;
   return isEarly ? `${problem}; if the first row is a title, ${withoutTitle}` : problem;
 }

@@ -95,7 +95,7 @@ export function isOutside(path: string): boolean {
 export function filesSizeProblem(bytes: number): string | null {
   if (bytes <= planLimits.filesBytes) return null;
   const limit = `${planLimits.filesBytes / 1024 / 1024} MiB`;
-  return `the files that are sent with the plan have more than ${limit} in all; ${largeFilesRemedy}`;
+  return `the files that are sent with the plan have more than ${limit} in total; ${largeFilesRemedy}`;
 }
 
 export const largeFilesRemedy = 'leave out the large ones, and put them into CLUSTER_FILES_DIR on every node';

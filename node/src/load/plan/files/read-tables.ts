@@ -120,7 +120,7 @@ function largeTable(
   { format, encoding }: DataFormat,
 ): ParseResult<DataTable> {
   const read = tables.find((each) => each.format === format && each.encoding === encoding)?.read;
-  if (read === undefined) return refused('was not read in this format; start the command again');
+  if (read === undefined) return refused('was not read in this format; run the command again');
   if (!read.ok) return read;
   return { ok: true, value: { name, ...read.value, rows: '', large: { file: position, format, encoding } } };
 }

@@ -63,7 +63,7 @@ export function columnsOf(names: readonly string[]): ParseResult<readonly string
   const columns = names.map((name) => variableName(name.trim()));
   const twice = columns.find((name, index) => name !== '' && columns.indexOf(name) !== index);
   if (twice !== undefined) return refused(`has two columns for \${${clipWord(twice)}}; rename one of them`);
-  return columns.every((name) => name === '') ? refused('has no names of columns') : { ok: true, value: columns };
+  return columns.every((name) => name === '') ? refused('has no column names') : { ok: true, value: columns };
 }
 
 /** Refuses a table with too many cells. Short rows are padded, so even a small file could exhaust the memory. */

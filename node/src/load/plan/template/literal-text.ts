@@ -107,10 +107,10 @@ function literalWarning(where: string, name: string | null): string {
     return `${where} calls ${newer}, which is not available there, so it stays text; compute the value in a step with "set" and use its variable, or write $\${ for the text`;
   // Anything but a name may be part of a secret.
   if (name === null || !isVariableName(name))
-    return `${where} has a "\${" that begins no variable, so it stays text; if that is meant, write $\${ (here, an expression must call a function, as in \${string(n + 1)})`;
+    return `${where} has a "\${" that does not begin a variable, so it stays text; if that is intended, write $\${ (here, an expression must call a function, as in \${string(n + 1)})`;
   const shown = clip(name);
   const remedy = /^[A-Z][A-Z0-9_]+$/.test(name) ? `for an environment variable, write \${env.${shown}}; ` : '';
-  return `${where} has \${${shown}}, which is not a variable, so it stays text; ${remedy}if that is meant, write $\${${shown}}`;
+  return `${where} has \${${shown}}, which is not a variable, so it stays text; ${remedy}if that is intended, write $\${${shown}}`;
 }
 
 /** Returns whether a lenient field has a variable or an escape, which version 0.1.0 would both take literally. */

@@ -33,7 +33,7 @@ export function baseUrlProblem(text: string): string | null {
     if (hasOnlySecrets(parts)) return null;
     return `baseUrl can only contain variables such as \${env.TARGET}; ${example}, and put others in the path`;
   }
-  if (text.includes('${')) return `baseUrl contains a "\${" that is no variable; ${example}`;
+  if (text.includes('${')) return `baseUrl contains a "\${" that does not begin a variable; ${example}`;
   const problem = absoluteUrlProblem(text);
   if (problem !== null) return `${problem}; ${example}`;
   if (/[?#]/.test(text))

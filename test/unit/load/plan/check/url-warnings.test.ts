@@ -45,7 +45,7 @@ describe('tutti validate warns of test data', () => {
 
   it('with the row and the remedy, but without the value', () => {
     expect(urlWarnings(planWith('path: "/t/${v}?q=${v}"', 'a&100%'), Infinity)).toEqual([
-      '"Step 1" puts ${v} into its URL as it is, but row 2 of the data of scenario 1 has a "%", which begins an escape; unless that is meant, percent-encode the values in the data ("%" is %25)',
+      '"Step 1" puts ${v} into its URL as it is, but row 2 of the data of scenario 1 has a "%", which begins an escape; unless that is intended, percent-encode the values in the data ("%" is %25)',
       '"Step 1" puts ${v} into its URL as it is, but row 2 of the data of scenario 1 has a "&", which begins another parameter; move the parameter from "path" to "queryParams", which encodes its value',
     ]);
   });

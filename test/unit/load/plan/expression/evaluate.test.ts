@@ -66,7 +66,7 @@ describe('a template', () => {
     ['${vars.other}', '${other} is not set'],
     ['${odd.missing}', 'there is no odd.missing'],
     ['${ids[2]}', 'index out of bounds'],
-    ['${tag + n}', 'the types do not fit (no such overload: string + int); convert a value'],
+    ['${tag + n}', 'the types do not match (no such overload: string + int); convert a value'],
     ['${n / 0}', 'division by zero'],
     ['${price / 0}', 'its value is not a text, a finite number'],
     ['${randomElement([])}', 'there is nothing to choose from'],

@@ -81,7 +81,7 @@ it('reads data written in the plan', () => {
 
 it.each([
   ['', 'is empty; the first row must name the columns'],
-  ['name\n', 'has no rows below the names of its columns'],
+  ['name\n', 'has no rows below its header'],
   [
     'List of users,\nname,password\nann,secret\n',
     'seems to begin with a title, because its first row has one value and line 2 has more; remove it',

@@ -69,7 +69,7 @@ describe('in the fields that version 0.1.0 took literally', () => {
   it('the remedy of the warning gives the same plan without it', () => {
     const { warnings, ...plan } = planOf(withHeaders('"X: ${API_KEY}, Y: ${token}"'));
     expect(warnings).toEqual([
-      'X in customHeaders has ${API_KEY}, which is not a variable, so it stays text; for an environment variable, write ${env.API_KEY}; if that is meant, write $${API_KEY}',
+      'X in customHeaders has ${API_KEY}, which is not a variable, so it stays text; for an environment variable, write ${env.API_KEY}; if that is intended, write $${API_KEY}',
     ]);
     expect(planOf(withHeaders('"X: $${API_KEY}, Y: ${token}"'))).toEqual(plan);
   });

@@ -68,7 +68,7 @@ describe('a step', () => {
     ['path: "https://cdn.example/", headers: {Authorization: null}', null],
     ['path: "https://cdn.example/", headers: {Authorization: a}', null],
   ])('that takes credentials to another origin gets a warning: %s', (request, verb) => {
-    const warning = `"Step 1" ${verb} Authorization of customHeaders to another origin than that of baseUrl; write "headers: { Authorization: null }" in its request, or, if that is meant, repeat the value there`;
+    const warning = `"Step 1" ${verb} Authorization of customHeaders to a different origin than baseUrl; write "headers: { Authorization: null }" in its request, or, if that is intended, repeat the value there`;
     expect(requestWarnings(planOf(planWith('{Authorization: a, X: b}', request)))).toEqual(
       verb === null ? [] : [warning],
     );

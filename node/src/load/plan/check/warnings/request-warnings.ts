@@ -63,7 +63,7 @@ function credentialsElsewhere(plan: Plan, step: Step): string[] {
   const verb = `${own}${base}`.includes('${') ? 'may send' : 'sends';
   const without = names.map((name) => `${name}: null`).join(', ');
   return [
-    `"${step.name}" ${verb} ${names.join(', ')} of customHeaders to another origin than that of baseUrl; write "headers: { ${without} }" in its request, or, if that is meant, repeat the value there`,
+    `"${step.name}" ${verb} ${names.join(', ')} of customHeaders to a different origin than baseUrl; write "headers: { ${without} }" in its request, or, if that is intended, repeat the value there`,
   ];
 }
 

@@ -138,7 +138,7 @@ function describeHarm({ step, variable, place }: Use, table: DataTable, harm: Ha
   if (harm === undefined) return [];
   const { row, character } = harm;
   const remedy = {
-    path: `unless that is meant, percent-encode the values in the data ("${character}" is ${encodeURIComponent(character)})`,
+    path: `unless that is intended, percent-encode the values in the data ("${character}" is ${encodeURIComponent(character)})`,
     segment: 'remove that row, or send the value in "queryParams"',
     query: 'move the parameter from "path" to "queryParams", which encodes its value',
     body: 'write the fields under "form" instead of "body", which encodes their values',
