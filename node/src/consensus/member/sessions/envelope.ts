@@ -1,10 +1,5 @@
+import { afterSessionMagic, sessionMagic } from './magic-bytes.ts';
 import type { SessionLimits } from './table.ts';
-
-/**
- * Everything that sessions write begins with these bytes, in the log and in snapshots. Everything else belongs to the
- * state machine. Neither UTF-8 text nor a protocol buffer can begin with 0xff, and the other bytes are random.
- */
-export const sessionMagic = Buffer.from('ff7c1ea95bd3f046', 'hex');
 
 /**
  * What a session adds to a command in the log, after the magic bytes. Kind 1 opens a session: a nonce and the limits.
@@ -75,10 +70,4 @@ export function decodeEnvelope(data: Uint8Array): SessionEnvelope | null {
 /** Identifies a command, or the opening of a session: the same for all its copies in the log, and for nothing else. */
 export function keyOf(envelope: SessionEnvelope): string {
   return envelope.kind === 'open' ? envelope.nonce : `${envelope.session}/${envelope.sequence}`;
-}
-
-/** Returns what follows the magic bytes, or null if they are missing. */
-export function afterSessionMagic(bytes: Uint8Array): Buffer | null {
-  const whole = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  return whole.subarray(0, sessionMagic.length).equals(sessionMagic) ? whole.subarray(sessionMagic.length) : null;
 }

@@ -1,7 +1,7 @@
 import { copyBytes } from '../../../lib/copy-bytes.ts';
 import { invariant } from '../../../lib/invariant.ts';
 import { assertBytes } from '../operations/check-bytes.ts';
-import { afterSessionMagic, sessionMagic } from './envelope.ts';
+import { afterSessionMagic, sessionMagic } from './magic-bytes.ts';
 
 /** How a snapshot stores a result, for clients that repeat their command: `decode` returns what `encode` was given. */
 export interface ResultForm<Result> {
