@@ -69,7 +69,7 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
   let line: ProgressLine | undefined;
   onStopRequest({
     stop: () => {
-      line?.say('stopping: waiting for requests in flight (repeat to stop immediately and discard the answer)');
+      line?.say('stopping: waiting for requests in flight (repeat to stop immediately and discard the result)');
       stop.abort();
     },
     giveUp: () => {
@@ -81,15 +81,15 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
     delay(ms, undefined, { signal }).catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
-  const answer = await runSearch(loaded, limits, { run, pause, signal, newLine: () => (line = progressLine(options)) });
+  const result = await runSearch(loaded, limits, { run, pause, signal, newLine: () => (line = progressLine(options)) });
 
-  if (json) printJson(answer, true);
-  else console.log(`\n${renderCapacityText(answer, textOptionsFor(process.stdout))}`);
+  if (json) printJson(result, true);
+  else console.log(`\n${renderCapacityText(result, textOptionsFor(process.stdout))}`);
   await forEachTarget(out, 'OUTPUT_FAILED', async (target, name) => {
-    await target.write(fileOf(answer, name));
-    printNote(`answer written to ${name}`);
+    await target.write(fileOf(result, name));
+    printNote(`result written to ${name}`);
   });
-  process.exitCode = exitCodeOfOutcome[answer.outcome];
+  process.exitCode = exitCodeOfOutcome[result.outcome];
 }
 
 const invalid = (message: string): TuttiError => new TuttiError('SETTINGS_INVALID', message);
@@ -109,8 +109,8 @@ export function limitsOf(
   return { minPerSecond, maxPerSecond: max, durationMs };
 }
 
-function fileOf(answer: Capacity, name: string): string {
+function fileOf(result: Capacity, name: string): string {
   const format = formatOfName(name);
-  if (format === 'html') return renderCapacityHtml(answer);
-  return format === 'md' ? renderCapacityMarkdown(answer) : `${visibleJson(JSON.stringify(answer, null, 2))}\n`;
+  if (format === 'html') return renderCapacityHtml(result);
+  return format === 'md' ? renderCapacityMarkdown(result) : `${visibleJson(JSON.stringify(result, null, 2))}\n`;
 }

@@ -27,5 +27,5 @@ export function addCapacityCommand(program: Command): void {
     )
     .action(async (file: string, options: CapacityOptions) => (await import('./capacity.ts')).capacity(file, options));
   addClusterOptions(addBaselineOption(addTargetOptions(command)));
-  addOutOption(command, '', 'write the answer to this file or gs:// object: .html, .md or .json; may be repeated');
+  addOutOption(command, '', 'write the result to this file or gs:// object: .html, .md or .json; may be repeated');
 }

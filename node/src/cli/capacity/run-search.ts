@@ -24,12 +24,12 @@ export interface SearchEffects {
   readonly signal: AbortSignal;
 }
 
-/** Makes the runs that the search asks for. Rejects if the first cannot be made; a later error ends it with what is known. */
+/** Runs a search. Rejects if the first run cannot start. A later error ends the search with the results so far. */
 export async function runSearch(loaded: LoadedPlan, limits: SearchLimits, effects: SearchEffects): Promise<Capacity> {
   const runs: SearchRun[] = [];
   const fromMs = warmUpMs(loaded.plan, limits.durationMs);
   let thresholds: readonly Threshold[] | undefined;
-  const answer = (conclusion: Conclusion): Capacity => ({
+  const resultOf = (conclusion: Conclusion): Capacity => ({
     schema: 'tutti.capacity/1',
     planName: loaded.plan.metadata.name,
     target: new ValueMask().url(loaded.plan.baseUrl),
@@ -57,9 +57,9 @@ export async function runSearch(loaded: LoadedPlan, limits: SearchLimits, effect
   };
   for (;;) {
     const next = nextOf(limits, runs);
-    if ('outcome' in next) return answer(next);
+    if ('outcome' in next) return resultOf(next);
     await effects.pause(next.pauseMs);
-    if (effects.signal.aborted) return answer(concluded(runs, 'stopped'));
+    if (effects.signal.aborted) return resultOf(concluded(runs, 'stopped'));
     const line = effects.newLine();
     try {
       line.say(
@@ -72,7 +72,7 @@ export async function runSearch(loaded: LoadedPlan, limits: SearchLimits, effect
     } catch (thrown) {
       const { code, message } = TuttiError.from(thrown);
       if (runs.length === 0 || code === 'INTERNAL') throw thrown;
-      return answer(concluded(runs, 'aborted', message.replaceAll(/\s*\n\s*/g, ' ')));
+      return resultOf(concluded(runs, 'aborted', message.replaceAll(/\s*\n\s*/g, ' ')));
     } finally {
       line.end();
     }

@@ -8,15 +8,16 @@ import type { PlannedRun } from '../../load/judge/capacity/capacity.ts';
 import { applyOverrides, withValue } from '../plan/apply-overrides.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';
 
-/** Turns a plan into those of the runs of a search. They are text, so that the nodes of a cluster get ordinary plans. */
+// Derives the plan for each run of a search. These plans are YAML text, so that the nodes of a cluster get ordinary
+// plans.
 
-/** Returns the longest time that an iteration thinks, in whole seconds. Loops count once. */
+/** Returns the longest total think time of an iteration, rounded up to whole seconds. Loops count once. */
 export function thinkTimeMs({ scenarios }: Plan): number {
   const times = scenarios.map(({ steps }) => steps.reduce((sum, { thinkTime }) => sum + (thinkTime?.maxMs ?? 0), 0));
   return Math.ceil(Math.max(...times) / 1_000) * 1_000;
 }
 
-/** Returns how much of the start of each run is not typical of its rate, in whole seconds. */
+/** Returns the warm-up of each run, which is not typical of the run's rate. Rounds down to whole seconds. */
 export const warmUpMs = (plan: Plan, durationMs: number): number =>
   Math.floor(Math.min(durationMs / 2, Math.max(durationMs / 5, thinkTimeMs(plan))) / 1_000) * 1_000;
 
@@ -35,8 +36,8 @@ export function notesOn(plan: Plan): readonly string[] {
   const { load, standby, setup, teardown, thresholds = [] } = plan;
   return [
     load.model === 'concurrent' && "the search uses rates instead of the plan's users",
-    load.iterations !== undefined && 'the search ignores load.iterations: each rate is tested for a time',
-    ownLimitOf(plan) !== null && `config.workers keeps every run to ${plan.workers} iterations in flight`,
+    load.iterations !== undefined && 'the search ignores load.iterations: each rate is tested for a fixed duration',
+    ownLimitOf(plan) !== null && `config.workers limits every run to ${plan.workers} iterations in flight`,
     standby !== undefined && 'no standby load is sent, so that the target can recover',
     (setup ?? teardown) !== undefined && 'setup and teardown are repeated for every run of the search',
     ...thresholds.map((each) =>
@@ -48,7 +49,7 @@ export function notesOn(plan: Plan): readonly string[] {
   ].filter((note) => note !== false);
 }
 
-/** Returns the plan of the run with this number. Rejects with PLAN_INVALID or SETTINGS_INVALID if the plan cannot take it. */
+/** Returns the plan for one run of the search. Rejects with PLAN_INVALID or SETTINGS_INVALID if it is not valid. */
 export async function planFor(
   loaded: LoadedPlan,
   { purpose, ratePerSecond, durationMs }: PlannedRun,
@@ -57,7 +58,8 @@ export async function planFor(
   const { metadata, largeFiles } = loaded.plan;
   let { text } = applyOverrides(loaded.text, { rate: ratePerSecond, duration: `${durationMs}ms` });
   const thresholds = purpose === 'probe' ? [] : thresholdsFor(loaded.plan, text, fromMs);
-  // The default limit would drop the iterations of a plan with long think times. An overloaded run is stopped instead.
+  // Raise the in-flight limit, because the default would drop iterations of a plan with long think times. The search
+  // stops an overloaded run instead.
   const workers = Math.min(planLimits.workers, Math.ceil((ratePerSecond * durationMs) / 1_000) + 100);
   text = withValue(text, ['config', 'workers'], ownLimitOf(loaded.plan) ?? workers);
   text = withValue(text, ['load', 'iterations']);
@@ -68,7 +70,10 @@ export async function planFor(
   return { ...loaded, text, plan: { ...plan, ...(largeFiles && { largeFiles }) } };
 }
 
-/** Returns the thresholds as the text has them. A time window belongs to the plan's own load, so only a late start remains. */
+/**
+ * Returns the thresholds in their YAML form, adapted to a run of the search. Their time windows were written for the
+ * plan's own load, so `to` is removed and `from` becomes the end of the warm-up.
+ */
 function thresholdsFor({ thresholds = [], baselineThresholds = [] }: Plan, text: string, fromMs: number): object[] {
   const written = listAt(readDocument(text).document?.value, 'thresholds').filter((_, index) =>
     baselineThresholds.every(({ position }) => position !== index),

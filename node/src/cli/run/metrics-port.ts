@@ -23,9 +23,8 @@ interface MetricsPort {
 }
 
 /**
- * Serves GET /metrics on the only port that a standalone run opens. `hostNames` are accepted in the Host header, in
- * addition to the names of this machine. With a `token`, requests need it. Rejects with ADDRESS_IN_USE or
- * SETTINGS_INVALID.
+ * Serves GET /metrics during a standalone run. The Host header must be a name of this machine or one of `hostNames`. If
+ * `token` is set, requests must send it. Rejects with ADDRESS_IN_USE or SETTINGS_INVALID.
  */
 export async function openMetricsPort(
   address: { readonly host: string; readonly port: number },

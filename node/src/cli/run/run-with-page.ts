@@ -6,15 +6,15 @@ import { visibleLines } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import type { Log } from '../../lib/log.ts';
 import { PlanChecker } from '../../load/plan/check/plan-checker.ts';
-import type { ReadSecrets } from '../../load/run/read-secrets.ts';
+import { withSecretCheck, type ReadSecrets } from '../../load/run/read-secrets.ts';
 import { LocalRuns, type LocalPlan, type LocalRunsOptions } from '../../server/standalone/local-runs.ts';
 import { startPageServer } from '../../server/standalone/page-server.ts';
 import { printNote } from '../output.ts';
 import { ownHistory } from '../results/own-history.ts';
 
 /**
- * Carries out `tutti run --open`: serves the live page, runs the plan, and then those that the page submits, until
- * `signal` is aborted. Rejects if the first run fails, as the command does without a page.
+ * Implements `tutti run --open`. Serves the live page, runs the first plan, and then runs the plans that the page
+ * submits, until `signal` is aborted. Rejects if the first run fails, as the command does without a page.
  */
 export async function runWithPage(
   first: LocalPlan,
@@ -29,11 +29,7 @@ export async function runWithPage(
   const { execute, log, readSecrets, signal } = options;
   const checker = new PlanChecker({ clock: systemClock });
   const runs = new LocalRuns({
-    async checkPlan(...given) {
-      const plan = await checker.check(...given);
-      await readSecrets(plan);
-      return plan;
-    },
+    checkPlan: withSecretCheck((...given) => checker.check(...given), readSecrets),
     async execute(...given) {
       await execute(...given);
       if (!signal.aborted) printNote(`the page stays at ${page.url} and can start another run; press Ctrl-C to end`);

@@ -62,7 +62,7 @@ export function addRunCommands(program: Command): void {
   addPlanOptions(validateCommand);
 }
 
-/** Throws SETTINGS_INVALID, also for the settings of a cluster's node. */
+/** Reads the settings. Throws SETTINGS_INVALID if they are invalid, or if they configure a cluster node. */
 function settingsFor(options: RunOptions): ReturnType<typeof readSettings> {
   const settings = readSettings(process.env, {
     ...(options.generators === undefined ? {} : { generators: options.generators }),
@@ -87,7 +87,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
   const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
   const { GeneratorLauncher } = await import('../../load/run/generators/generator-launcher.ts');
   const launcher = new GeneratorLauncher({ log, niceCommand: null });
-  // Generators take as long to load their code as this process takes for the rest of its own.
+  // Start the generators now, so that they load their code while this process loads the rest of its own.
   launcher.startAhead(settings.generators);
   const loaded = await withBaseline(await loadPlanOrUrl(file, options), options);
   const { secretReader } = await import('../../load/run/read-secrets.ts');
@@ -96,7 +96,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
   await checkOutputFiles(options.out);
   const { runStandalone } = await import('../../load/run/standalone.ts');
   const { tryMetricsPort } = await import('./metrics-port.ts');
-  /** Null between the runs of a page. */
+  /** Null while no run is in progress, which happens with --open. */
   let line: ProgressLine | null = null;
   let isWriting = false;
   const stop = new AbortController();
@@ -150,7 +150,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
       await printReport(report, { ...options, plan: { text }, forTerminal });
     } finally {
       isWriting = false;
-      // This comes last, so that the files of --out get the space on the disk first.
+      // Save to the history last, so that the files of --out get the disk space first.
       if (options.history) await (await import('../results/own-history.ts')).keepRun(report, settings);
     }
     process.exitCode = exitCodeOf(report);

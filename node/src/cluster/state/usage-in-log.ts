@@ -4,10 +4,10 @@ import { byUsageField, type NodeUsage, stallFields, stallUsage, usageFields } fr
 import type { Command } from './commands.ts';
 
 /**
- * Every run has usage, so a format for it would bar the way back to an older version after the first run. The log
- * therefore has it in the only place where older versions ignore what they do not know: inside the measurements. The
- * first scenario of a command gets `usage`, with an element for each interval: null, or the values of `usageFields`.
- * After a stall, those of `stallFields` follow.
+ * Every run reports usage. If usage needed a new log format, you could not downgrade after the first run. So the log
+ * stores usage in the only place where older versions ignore unknown fields: inside the measurements. The first
+ * scenario of a command gets a field `usage`, with one element per interval. An element is null, or lists the values of
+ * `usageFields`, followed by the values of `stallFields` if the target stalled.
  */
 const packed = z.object({ usage: z.array(z.array(z.int().nonnegative()).min(usageFields.length).nullable()) });
 
@@ -21,7 +21,7 @@ const usageOf = (values: readonly number[]): NodeUsage => ({
   ...stallUsage((_field, position) => values[usageFields.length + position]),
 });
 
-/** Returns the command as the log has it. */
+/** Moves the usage of a command's intervals to the place where the log stores it. */
 export function packUsage(command: Command): Command {
   if (command.kind !== 'countIntervals' || command.intervals.every(({ usage }) => usage === undefined)) return command;
   const [region, ...regions] = command.regions;
@@ -36,7 +36,7 @@ export function packUsage(command: Command): Command {
   };
 }
 
-/** Gives the intervals of a command from the log their usage back. */
+/** The inverse of `packUsage`. */
 export function unpackUsage(command: Command): Command {
   if (command.kind !== 'countIntervals') return command;
   const carrier: unknown = command.regions[0]?.measurements[0];

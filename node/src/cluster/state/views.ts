@@ -41,7 +41,7 @@ export function reportInput(run: Run, isConnected: IsConnected = everyone): Repo
   });
 }
 
-/** Returns what the page and the terminal draw. The parameters are those of `runProgress`. */
+/** Returns what the page and the terminal draw. It takes the same parameters as `runProgress`. */
 export function liveRun(run: Run, elapsedMs: number, isConnected: IsConnected): LiveRun {
   const progress = runProgress(run, elapsedMs, isConnected);
   return buildLiveRun(reportInput(run, isConnected), progress, currentTerms(run), termsOf(run.plan));
@@ -113,8 +113,8 @@ export function countedSeconds({ agents }: Run): number {
 }
 
 /**
- * Returns one of the run's time series with an element for each second. If its steps are wider, the seconds of a step
- * share its count as evenly as whole numbers allow.
+ * Expands a time series of the run to one element per second. If an element of the series covers several seconds, its
+ * count is spread over them as evenly as whole numbers allow.
  */
 function perSecond(run: Run, series: readonly number[]): readonly number[] {
   const { secondsPerStep } = run;
@@ -129,7 +129,7 @@ function perSecond(run: Run, series: readonly number[]): readonly number[] {
   return spread;
 }
 
-/** Returns every agent that reported intervals and every one that was lost without reporting any. */
+/** Returns the agents that reported intervals, and the agents that were lost before they reported any. */
 function reportNodes(run: Run): readonly ReportNode[] {
   const lost = new Map<string, LostSpan>(
     'lostSpans' in run.phase ? run.phase.lostSpans.map((span) => [agentKey(span.agent), span]) : [],
@@ -150,7 +150,7 @@ function reportNode(run: Run, progress: AgentProgress, span: LostSpan | null): R
   const { agent, intervals, lastInterval, final, books, inFlight, start, usage } = progress;
   const isAborted = run.phase.name === 'aborted';
   const incomplete = isAborted ? 'aborted' : span === null ? 'running' : 'lost';
-  // The duration of a fixed number of iterations is only a cap, so no load was planned until then.
+  // With a fixed number of iterations, the duration is only a cap, so the planned load ends at the horizon.
   const capMs = run.plan.load.iterations === undefined ? Infinity : run.horizonMs;
   return {
     ...agent,
@@ -169,10 +169,7 @@ function reportNode(run: Run, progress: AgentProgress, span: LostSpan | null): R
   };
 }
 
-/**
- * Returns the progress of a run. `elapsedMs` is the run time as the answering node knows it, or 0 before the start. For
- * `isConnected`, see `reportInput`.
- */
+/** Returns the progress of a run. `elapsedMs` is 0 before the start. For `isConnected`, see `reportInput`. */
 export function runProgress(run: Run, elapsedMs: number, isConnected: IsConnected = everyone): RunProgress {
   const nodesFiring = firingAgents(run, isOver(run.phase) ? everyone : isConnected).length;
   const standby = standbyOf(run);
@@ -203,10 +200,7 @@ function firingAgents(run: Run, isConnected: IsConnected): readonly string[] {
   return (run.tables.at(-1)?.slots ?? []).filter(isConnected);
 }
 
-/**
- * Returns the last step of the time series that every active agent has reported. For a later one, the figures of some
- * agents are still missing.
- */
+/** Returns the index of the last element of the time series that every active agent has reported in full. */
 function lastWholeStep(run: Run): number {
   const assigned = assignedNow(run);
   const firing = run.agents.filter((progress) => !progress.final && assigned.has(agentKey(progress.agent)));
@@ -218,7 +212,7 @@ function lastWholeStep(run: Run): number {
   return Math.floor(seconds / run.secondsPerStep) - 1;
 }
 
-/** Lists each agent that was expected, joined later or reported intervals, once. */
+/** Lists the agents that were expected, joined later or reported intervals, without duplicates. */
 function progressNodes(run: Run): RunProgress['nodes'] {
   const acknowledged = run.acknowledgements.filter((each) => each.outcome.ok).map((each) => each.agent);
   const agents = [...run.expected, ...acknowledged, ...run.agents.map((progress) => progress.agent)];

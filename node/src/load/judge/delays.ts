@@ -13,11 +13,14 @@ import {
   type VerdictInput,
 } from './verdict-input.ts';
 
-/** One pause of the machine exceeds `maxLateShare` in a short run. Up to this share, what counts is the effect. */
+/**
+ * In a short run, one pause of the machine exceeds `maxLateShare`. Up to this higher share, late requests count against
+ * the run only if they affect its results.
+ */
 const maxHarmlessLateShare = 0.05;
 
 export interface JudgedDelays {
-  /** Whether requests were sent late, or responses read late, through the fault of the generators and to an effect. */
+  /** Whether the generators sent requests late (`isLate`) or read responses late (`isReadLate`) enough to matter. */
   readonly isLate: boolean;
   readonly isReadLate: boolean;
   readonly reasons: readonly string[];
@@ -25,7 +28,7 @@ export interface JudgedDelays {
   readonly notes: readonly string[];
 }
 
-/** Sorts late requests and responses into those that a stall of the target caused, harmless ones, and the others. */
+/** Classifies late requests and responses: caused by a stall of the target, harmless, or the generators' fault. */
 export function judgeDelays(judged: VerdictInput): JudgedDelays {
   const { late, books, allSteps, thresholds } = judged;
   const [stallLate, stallShed] = [afterStall(judged, 'lateAfterStall'), afterStall(judged, 'shedAfterStall')];
@@ -38,7 +41,7 @@ export function judgeDelays(judged: VerdictInput): JudgedDelays {
     isLate && `${ofAll(sent, late.of)} requests were sent more than ${lateAboveMs} ms after their planned start`,
     isReadLate &&
       `${ofAll(read, late.of)} responses may have waited more than ${lateAboveMs} ms for a busy generator to ` +
-        'read them, so the target may be faster than the times say',
+        'read them, so the target may be faster than the times suggest',
   ].filter((text) => text !== false);
   const isHarmless =
     weighsDelays(judged) &&
@@ -71,7 +74,7 @@ function stallText({ late, books, allSteps }: VerdictInput, lateRequests: number
     shed > 0 && `${ofAll(shed, plannedOf(books))} planned iterations were dropped`,
   ];
   return (
-    'the target stalled first, so that each request needed a new connection, and these could not be opened as fast: ' +
+    'the target stalled first, so each request needed a new connection, and connections could not be opened fast enough: ' +
     effects.filter((effect) => effect !== false).join(', and ')
   );
 }

@@ -4,10 +4,8 @@ import type { ThresholdReport } from '../result/schema/report.ts';
 import type { Sample } from './thresholds/sample.ts';
 import { quantileOf } from './thresholds/judge.ts';
 
-/**
- * Tells whether late requests matter to a run's figures. Histograms do not show which times are theirs, so this assumes
- * the worst: they are the slowest.
- */
+// Decides whether late requests affect a run's figures. A histogram does not show which times belong to the late
+// requests, so this assumes the worst case: that they are the slowest.
 
 const maxChange = 0.05;
 /** Timers are no more exact than this. */
@@ -42,7 +40,7 @@ export function changesOutcome({ sent, read, longestMs }: Delays, judged: Judged
   const { actual, passed } = judged.report;
   if (actual === null) return false;
   if (isCountStatistic(statistic)) {
-    // A late request may have missed the time that a rate is about.
+    // A late request may have begun just after the time window that the rate covers.
     const highest = actual * (1 + sent / Math.max(1, judged.sample.matching));
     return statistic === 'perSecond' && passed === false && actual <= limit && limit <= highest && sent > 0;
   }
@@ -56,7 +54,7 @@ export function changesOutcome({ sent, read, longestMs }: Delays, judged: Judged
   );
 }
 
-/** Returns how low a statistic could be if `count` of the times had not been up to `eachMs` too long. */
+/** Returns how low a statistic could have been if `count` of the times were each too long by up to `eachMs`. */
 function lowestWithout(
   count: number,
   eachMs: number,

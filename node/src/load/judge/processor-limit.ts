@@ -6,7 +6,7 @@ const maxSaturatedShare = 0.1;
 const minSaturatedMs = 1_500;
 /** Above this share of a core, a generator's own queue begins to show in the response times. */
 const comfortableShare = 0.75;
-/** The JSON result has the usage of all nodes. */
+/** The verdict names only this many nodes. The JSON result has the usage of all nodes. */
 const maxNodesNamed = 3;
 
 export interface ProcessorInput {
@@ -18,7 +18,7 @@ export interface ProcessorInput {
   readonly isUnpaced: boolean;
 }
 
-/** Names the nodes whose processor limited the load, and how many cores would have done. Empty if there are none. */
+/** Names the nodes whose processor limited the load, and how many cores they needed. Empty if there are none. */
 export function processorReasons({ nodes, fellBehind, isUnpaced }: ProcessorInput): readonly string[] {
   const limited = nodes
     .filter(({ usage }) => isOftenSaturated(usage) || (fellBehind && usage.saturatedMs > 0))
@@ -43,7 +43,7 @@ const unpacedRemedy =
 function remedyFor({ peakDemandMs, cpuMs, elapsedMs, generators }: NodeUsage): string {
   const usedCores = (cpuMs / Math.max(1, elapsedMs)) * generators;
   const cores = Math.max(Math.ceil(peakDemandMs / 1_000 / comfortableShare), Math.floor(usedCores) + 1);
-  const enough = `${formatCounted(cores, 'core')} would have done`;
+  const enough = `${formatCounted(cores, 'core')} would have been enough`;
   return cores > generators
     ? `${enough}; add cores or machines, and run a generator on each core (GENERATORS was ${formatCount(generators)})`
     : `${enough}, if nothing else had used ${cores === 1 ? 'it' : 'them'} (the generators got ${usedCores.toFixed(1)} on average)`;

@@ -6,10 +6,7 @@ import type { RunReport } from '../result/schema/report.ts';
  */
 const minSucceededShare = 0.01;
 
-/**
- * Returns whether nearly no iteration succeeded, among those that ended. The verdict does not show this, because it
- * judges the load, not the target.
- */
+/** Returns whether almost all finished iterations failed. The verdict ignores this, because it judges only the load. */
 export function isTotalFailure({ totals: { iterations, failedIterations } }: Pick<RunReport, 'totals'>): boolean {
   return iterations - failedIterations < iterations * minSucceededShare;
 }

@@ -5,36 +5,43 @@ import type { NodeUsage, UsageSoFar } from '../measure/node-usage.ts';
 import type { IterationReport, NodeReport, RunReport } from '../result/schema/report.ts';
 import type { JudgedThreshold } from './late-effect.ts';
 
-/**
- * Most people read no percentile above the 99th, and that still describes the target if fewer requests than this are
- * late.
- */
+/** If a smaller share of the requests is late, p99 still describes the target. Few people look beyond p99. */
 export const maxLateShare = 0.01;
 /**
- * Applies to planned arrivals, to the users' time, and to responses. With a lower limit, a single pause of the machine
- * would make a good run degraded.
+ * The share of the planned arrivals, the users' time or the responses that may be missing. With a lower limit, a single
+ * pause of the machine would make a good run degraded.
  */
 export const maxMissingShare = 0.001;
 
-/** A node that has had a share of the load of a run in progress, and whose measurements have stopped arriving. */
+/** A node that has sent load in the current run, and whose measurements have stopped arriving. */
 export interface OutOfContact {
   readonly node: string;
   readonly sinceMs: number;
 }
 
-export interface VerdictInput {
+/** The state of a run, as far as the verdict needs it. */
+export interface RunState {
   readonly run: RunReport['run'];
+  /** Whether the run has no cluster. */
   readonly isStandalone?: boolean;
-  readonly hasThinkTime: boolean;
+  /** Whether all measurements have arrived. The counts must then add up. */
   readonly settled: boolean;
+  /** Whether the run was aborted before its start. All planned iterations then count as not fired. */
   readonly neverBegan: boolean;
+  /** The number of connected nodes that send load. Null if no run is in progress, or if the number is unknown. */
   readonly nodesFiring: number | null;
+  /** Their losses are known only at the end of the run, but until then the verdict must not be "valid". */
   readonly outOfContact?: readonly OutOfContact[];
+  readonly withoutMajority: RunReport['withoutMajority'];
+}
+
+export interface VerdictInput extends RunState {
+  readonly hasThinkTime: boolean;
   readonly books: IterationReport;
   readonly late: { readonly requests: number; readonly of: number };
   /** The measurements of all steps together. */
   readonly allSteps: StepMeasurements;
-  /** Their response times, with the waits of the requests that got no answer. */
+  /** The response times of all steps, including the wait times of requests that got no response. */
   readonly responseUs: Histogram;
   readonly thresholds: readonly JudgedThreshold[];
   /** Requests that failed because the generating machine lacked a resource. */
@@ -45,13 +52,15 @@ export interface VerdictInput {
     readonly inFlight: number;
     readonly usage?: UsageSoFar;
   })[];
-  readonly withoutMajority: RunReport['withoutMajority'];
 }
 
-/** A node also reports its last run after an upgrade, so runs by earlier rules are judged as they were then. */
+/**
+ * Returns whether the verdict weighs the cause and effect of delays. It does not for earlier counting rules, so that
+ * the verdict of a node's last run stays the same after an upgrade.
+ */
 export const weighsDelays = ({ run }: VerdictInput): boolean => (run.rules ?? 1) >= 3;
 
-/** Returns the usage of each node, with how a sentence refers to the node. */
+/** Returns the usage of each node, with the name to use for it in a sentence. */
 export function usagesOf(judged: VerdictInput): readonly { readonly name: string; readonly usage: NodeUsage }[] {
   return judged.nodes.flatMap(({ node, usage }) =>
     usage === undefined ? [] : [{ name: judged.isStandalone ? 'this machine' : `node ${node}`, usage: usage.total }],
@@ -67,22 +76,22 @@ export const afterStall = (judged: VerdictInput, field: 'lateAfterStall' | 'shed
 export const longestLoopDelayMs = (judged: VerdictInput): number =>
   Math.max(0, ...usagesOf(judged).map(({ usage }) => usage.maxLoopDelayUs / 1_000));
 
-/** If two causes of drops exceed the limit together, at least one of them exceeds half of it. */
+/**
+ * Returns whether the verdict should name a cause that dropped this many iterations. There are two causes, so if the
+ * total exceeds the limit, at least one cause exceeds half of it.
+ */
 export function isCauseOfDrops(judged: VerdictInput, dropped: number): boolean {
   return judged.books.dropped > mayBeMissing(judged) && dropped > mayBeMissing(judged) / 2;
 }
 
 export const ofAll = (part: number, whole: number): string => `${formatCount(part)} of ${formatCount(whole)}`;
 
-/**
- * Returns the number of planned iterations. A closed model plans none, so this is the number of iterations that it
- * accounted for.
- */
+/** Returns the number of planned iterations. A closed model plans none, so it gets the sum of its counts. */
 export function plannedOf(books: IterationReport): number {
   return books.planned ?? books.fired + books.dropped + books.notFired + books.lost;
 }
 
-/** Returns how many planned iterations need not start in a valid run. A plan with a fixed number means all of them. */
+/** Returns how many planned iterations may be missing from a valid run. With a fixed number of iterations, none may. */
 export function mayBeMissing({ run, books }: VerdictInput): number {
   return run.plannedIterations === undefined ? plannedOf(books) * maxMissingShare : 0;
 }

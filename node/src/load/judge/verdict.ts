@@ -87,7 +87,7 @@ function limitedReasons(
   return { reasons: all, isOnlyInFlight: hitInFlightLimit && all.length === 1 };
 }
 
-/** Says why generators fell behind that were never saturated for a whole second. The result is never empty. */
+/** Returns at least one reason why generators fell behind although they were never saturated for a whole second. */
 function briefCauses(judged: VerdictInput): readonly string[] {
   const { phasesUs, failedPhasesUs } = judged.allSteps;
   const blocked = [phasesUs, failedPhasesUs].reduce(
@@ -100,17 +100,17 @@ function briefCauses(judged: VerdictInput): readonly string[] {
     blocked > afterStall(judged, 'lateAfterStall') &&
       'requests needed new connections faster than a generator could open them (begin with a ramp, or add cores)',
     pauseMs > lateAboveMs / 2 &&
-      `a generator on ${paused!.name} stood still for up to ${formatMs(pauseMs)}, because the machine was paused ` +
+      `a generator on ${paused!.name} was blocked for up to ${formatMs(pauseMs)}, because the machine was paused ` +
         'or busy with other programs, or because a request or a response took that long to process',
   ].filter((cause) => cause !== false);
   return causes.length > 0
     ? causes
-    : ['for moments, the generators had more work than processor time (add cores, or spread the load more evenly)'];
+    : ['at times, the generators had more work than processor time (add cores, or spread the load more evenly)'];
 }
 
 /**
- * Returns whether the machines themselves kept load from starting in time: there is no cluster, or it had a majority
- * throughout and each node that missed some was overloaded.
+ * Returns whether overloaded machines are the reason that load did not start in time. That is the case without a
+ * cluster, or if the cluster always had a majority and every node that missed load was overloaded.
  */
 function isHeldByOverload({ isStandalone = false, nodes, withoutMajority }: VerdictInput): boolean {
   const held = nodes.filter(({ books }) => books.notFired + books.heldUserMs > 0);
@@ -119,14 +119,14 @@ function isHeldByOverload({ isStandalone = false, nodes, withoutMajority }: Verd
   return isStandalone || (withoutMajority.length === 0 && areOverloaded);
 }
 
-/** Tells of load that could not start in time. */
+/** Describes the load that could not start in time. */
 function heldReasons(judged: VerdictInput): readonly string[] {
-  const { books, nodes, withoutMajority, isStandalone = false } = judged;
+  const { books, withoutMajority, isStandalone = false } = judged;
   const why = isHeldByOverload(judged)
     ? `because ${isStandalone ? 'this machine was paused or' : 'these nodes were'} overloaded`
     : `because ${withoutMajority.length > 0 ? 'there was no majority, or because ' : ''}a node was out of contact or joined late`;
   const where = (count: 'notFired' | 'heldUserMs', written: (amount: number) => string): string =>
-    isStandalone ? '' : ` (${byNode(nodes, (node) => node.books[count], written)})`;
+    isStandalone ? '' : byNode(judged, count, written);
   const reasons: string[] = [];
   if (books.notFired > mayBeMissing(judged))
     reasons.push(
@@ -145,7 +145,7 @@ function missingReasons(judged: VerdictInput): readonly string[] {
   const { run, settled, nodesFiring, outOfContact = [], books, nodes, withoutMajority, unsent = 0 } = judged;
   const reasons: string[] = [];
   if (run.state === 'aborted') reasons.push(`the run was aborted: ${abortReason(run)}`);
-  if (nodesFiring === 0) reasons.push('no node is sending load: all nodes that should are disconnected');
+  if (nodesFiring === 0) reasons.push('no node is sending load: all nodes with a share of the load are disconnected');
   for (const { node, sinceMs } of nodesFiring === 0 ? [] : outOfContact)
     reasons.push(`contact with node ${node} was lost: its measurements end at ${inSeconds(sinceMs)}`);
   reasons.push(...majorityReasons(run, withoutMajority));
@@ -189,7 +189,7 @@ function missingReasons(judged: VerdictInput): readonly string[] {
   return reasons;
 }
 
-/** The first few are enough to explain the problem. The JSON result lists them all. */
+/** The first few spans without a majority are enough to explain the problem. The JSON result lists them all. */
 const maxSpansNamed = 3;
 
 function majorityReasons(run: RunReport['run'], spans: RunReport['withoutMajority']): readonly string[] {
@@ -206,16 +206,12 @@ function majorityReasons(run: RunReport['run'], spans: RunReport['withoutMajorit
   return more > 0 ? [...named, `this happened ${formatCounted(more, 'more time')}`] : named;
 }
 
-/** Lists each node with its amount, in descending order, and omits nodes with an amount of 0. */
-function byNode(
-  nodes: VerdictInput['nodes'],
-  of: (node: VerdictInput['nodes'][number]) => number,
-  written: (amount: number) => string,
-): string {
+/** Lists each node with this count, in descending order, and omits the nodes whose count is 0. */
+function byNode({ nodes }: VerdictInput, count: 'notFired' | 'heldUserMs', format: (amount: number) => string): string {
   const sums = new Map<string, number>();
-  for (const node of nodes) sums.set(node.node, (sums.get(node.node) ?? 0) + of(node));
+  for (const { node, books } of nodes) sums.set(node, (sums.get(node) ?? 0) + books[count]);
   const found = [...sums].filter(([, amount]) => amount > 0).sort(([, a], [, b]) => b - a);
-  return found.map(([node, amount]) => `${node}: ${written(amount)}`).join(', ');
+  return ` (${found.map(([node, amount]) => `${node}: ${format(amount)}`).join(', ')})`;
 }
 
 function inSeconds(ms: number): string {

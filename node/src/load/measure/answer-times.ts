@@ -15,7 +15,10 @@ export function addTimes(into: Times, from: Times): void {
 
 const failedKinds = 1_000;
 
-/** Returns the kind of an answer: its status and outcome as one number, which is lower for those that succeeded. */
+/**
+ * Combines the status and the outcome of a response into one number, its kind. A successful 200 has the kind 200, and a
+ * 200 that failed an assertion has the kind 1200.
+ */
 export const kindOf = (status: number, hasFailed: boolean): number => (hasFailed ? failedKinds + status : status);
 export const statusOfKind = (kind: number): number => kind % failedKinds;
 export const isFailedKind = (kind: number): boolean => kind >= failedKinds;
@@ -23,17 +26,18 @@ export const isFailedKind = (kind: number): boolean => kind >= failedKinds;
 type Extremes = [minResponseUs: number, maxResponseUs: number, minServiceUs: number, maxServiceUs: number];
 
 /**
- * Splits the times of a step's responses by their kind. Nearly all are of one kind, so the lowest has no histograms: it
- * is what the others leave of `all`, the times of all responses. This keeps the split almost free for the leader.
+ * Splits the times of a step's responses by kind (see `kindOf`). Nearly all responses are of the lowest kind, so that
+ * kind has no histograms: its times are `all`, the times of all responses, minus the times of the other kinds. This
+ * makes the split almost free for the leader.
  */
 export class AnswerTimes {
-  /** Infinity while there is none. */
+  /** Infinity until the first response is recorded. */
   lowestKind = Infinity;
-  /** Those of the lowest kind. */
+  /** The shortest and longest times of the lowest kind. */
   extremes: Extremes = [Infinity, 0, Infinity, 0];
   readonly others = new Map<number, Times>();
 
-  /** Records a response, also in `all`. */
+  /** Records a response here and in `all`. */
   record(all: Times, kind: number, responseUs: number, serviceUs: number): void {
     if (kind < this.lowestKind) this.#lower(all, kind);
     const response = wholeOf(responseUs);
@@ -46,7 +50,7 @@ export class AnswerTimes {
     times.serviceUs.record(service);
   }
 
-  /** Adds the responses of another step, also to `all`. */
+  /** Adds the responses of another step here and to `all`. */
   add(all: Times, from: AnswerTimes, allFrom: Times): void {
     if (from.lowestKind < this.lowestKind) this.#lower(all, from.lowestKind);
     if (from.lowestKind === this.lowestKind) this.#widen(...from.extremes);
@@ -63,7 +67,7 @@ export class AnswerTimes {
     return chosen;
   }
 
-  /** Leaves `all` to the caller. */
+  /** The caller must reset `all` itself. */
   reset(): void {
     this.lowestKind = Infinity;
     this.extremes = [Infinity, 0, Infinity, 0];

@@ -5,8 +5,8 @@ import { count, record, unreadable } from './encoding/unchecked.ts';
 export type Progress = 'begun' | 'ended' | 'succeeded' | 'failed';
 
 /**
- * A number is the code of a status. The passes through a group are counted in its scenario, with its position. `cutShort`
- * counts the streams and feeds that were alive at the end of the run.
+ * A numeric key is a status code. A scenario counts the passes through a group with the group's position as a suffix,
+ * as in `begun0`. `cutShort` counts the streams and feeds that were still alive at the end of the run.
  */
 export type TallyKey = Progress | `${Progress}${number}` | 'events' | 'cutShort' | ErrorCategory | number;
 
@@ -15,9 +15,9 @@ export type Tally = Map<TallyKey, number>;
 /** A step or a scenario, with the counts from which rates are computed. */
 export interface HasTallies {
   /**
-   * What began while the load was on, whenever it ended. The `from` and `to` of thresholds on rates divide a run into
-   * segments, and the key is the first second of the segment in which something began. Undefined before the third rules
-   * (`RunReport.run.rules`).
+   * Counts the requests or iterations that began while the load was on, no matter when they ended. The `from` and `to`
+   * of rate thresholds divide a run into segments, and the key is the first second of the segment in which they began.
+   * Undefined before version 3 of the counting rules (`RunReport.run.rules`).
    */
   duringLoad?: Map<number, Tally> | undefined;
 }
@@ -29,7 +29,7 @@ export interface EncodedTallies {
 /** The first second of a segment, or null for the time after the load. */
 export type Segment = number | null;
 
-/** Counts something that began in this segment, unless that was after the load. */
+/** Counts a request or an iteration that began in this segment. Does nothing if it began after the load. */
 export function tally(into: HasTallies, segment: Segment, key: TallyKey, amount = 1): void {
   if (segment === null) return;
   const segments = (into.duringLoad ??= new Map<number, Tally>());
@@ -44,7 +44,7 @@ export function addTallies(into: HasTallies, { duringLoad }: HasTallies): void {
   for (const [segment, counts] of duringLoad) for (const [key, amount] of counts) tally(into, segment, key, amount);
 }
 
-/** Adds up what began in a time window, by default during the whole load. */
+/** Adds up the tallies of a time window, by default of the whole load. */
 export function talliedIn(
   { duringLoad }: HasTallies,
   { fromMs = 0, toMs = Infinity }: { readonly fromMs?: number; readonly toMs?: number } = {},

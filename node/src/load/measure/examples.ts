@@ -1,7 +1,7 @@
 import { errorCategories } from '../plan/error-categories.ts';
 import type { RequestExample } from '../result/schema/report.ts';
 
-/** For each cause of a step, and for its slowest requests. */
+/** A step keeps this many examples for each cause of failure, and this many of its slowest requests. */
 export const maxExamples = 3;
 export const maxBodyLength = 200;
 
@@ -9,7 +9,7 @@ type Examples = readonly RequestExample[];
 
 export const noExamples: Examples = [];
 
-/** The text decides last, so that the same examples remain whatever the order of additions. */
+/** Ties are broken by the JSON text, so that the order of merging does not affect which examples remain. */
 function earliestFirst(one: RequestExample, other: RequestExample): number {
   if (one.atMs !== other.atMs) return one.atMs - other.atMs;
   return JSON.stringify(one) < JSON.stringify(other) ? -1 : 1;
@@ -23,7 +23,7 @@ export function slowestOf(some: Examples, others: Examples): Examples {
     .slice(0, maxExamples);
 }
 
-/** Returns the earliest failures of each cause in both lists. The first of each status comes before any repetition. */
+/** Returns the earliest failures of each cause in both lists. Prefers a new status to a repeated status. */
 export function failuresOf(some: Examples, others: Examples): Examples {
   if (others.length === 0) return some;
   const all = [...some, ...others].sort(earliestFirst);
@@ -34,7 +34,7 @@ export function failuresOf(some: Examples, others: Examples): Examples {
   });
 }
 
-/** Returns whether a later failure would get into `known`. This is quick, because every failure asks it. */
+/** Returns whether `failuresOf` would add a later failure to `known`. Every failure calls this, so it must be fast. */
 export function addsToFailures(known: Examples, error: RequestExample['error'], status: number | undefined): boolean {
   let count = 0;
   let isNew = true;

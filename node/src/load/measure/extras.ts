@@ -17,7 +17,7 @@ export interface Extras {
   readonly timesUs: Map<ExtraTime, Map<number, Histogram>>;
 }
 
-/** A step or a scenario. It gets its extras with the first value, so that other plans pay nothing for them. */
+/** A step or a scenario. `extras` is created with the first value, so plans without extras pay nothing for them. */
 export interface HasExtras {
   extras?: Extras | undefined;
 }
@@ -48,7 +48,7 @@ export function extraCounts({ extras }: HasExtras, name: ExtraCounter): readonly
   return [...(extras?.counts.get(name) ?? [])].sort(([one], [other]) => one - other);
 }
 
-/** Returns an empty histogram if nothing was recorded. Do not change the result. */
+/** Returns the recorded times, or an empty histogram if there are none. Do not modify the result. */
 export function extraTimes({ extras }: HasExtras, name: ExtraTime, key = 0): Histogram {
   return extras?.timesUs.get(name)?.get(key) ?? new Histogram();
 }
@@ -81,7 +81,7 @@ export function encodeExtras({ extras }: HasExtras): { readonly extras?: Encoded
     }),
   ].filter(([, byKey]) => byKey.length > 0);
   if (tables.length === 0) return {};
-  // An object lists whole numbers as keys in ascending order, whatever was added first.
+  // JavaScript orders integer keys ascending, so the order of insertion does not matter.
   return {
     extras: Object.fromEntries(tables.map(([name, byKey]) => [name, Object.fromEntries<number | string>(byKey)])),
   };

@@ -23,7 +23,7 @@ export interface ScenarioMeasurements extends HasExtras, HasTallies {
   /** The number of iterations in which every step succeeded. */
   succeeded: number;
   failed: number;
-  /** Iterations in flight at the end that the target had not left waiting. Kept from the third rules on. */
+  /** Iterations that the end of the run cut short through no fault of the target. Counted if `run.rules` is 3. */
   cutShort: number;
   /** The durations of finished iterations, including think time. */
   readonly durationUs: Histogram;
@@ -33,36 +33,36 @@ export interface ScenarioMeasurements extends HasExtras, HasTallies {
 /** A number of up to five digits, or a name of up to 32 letters, digits and `_` that begins with a letter. */
 export type Status = number | string;
 
-/** What runs keep from the second rules on (`RunReport.run.rules`). Without it, the rest is what the first rules count. */
+/** The measurements that version 2 of the counting rules added (`RunReport.run.rules`). */
 export interface StepDetails {
   /** Steps that could not be built. `failed` and `errors` include them, and `requests` does not. */
   notBuilt: number;
   /** Splits `responseUs` and `serviceUs` by status and outcome. */
   readonly answers: AnswerTimes;
-  /** The waits of requests that timed out, or were still unanswered at the end. Null if there are none. */
+  /** Wait times of the requests that timed out, or were still open at the end of the run. Null if there are none. */
   unanswered: Times | null;
-  /** The waits of requests that failed without a response, but neither at once nor by a timeout. Null if there are none. */
+  /** Wait times of the requests that failed without a response, except timeouts and immediate failures. */
   broken: Times | null;
   /**
-   * For each request that stayed unanswered through the time to finish, how long its iteration had taken. `requests`,
-   * `failed` and `errors` include them as timeouts, but their iterations have not ended.
+   * For each request that was abandoned when the time to finish ran out, how long its iteration had taken. `requests`,
+   * `failed` and `errors` count these requests as timeouts, but their iterations have not ended.
    */
   givenUpUs: Histogram | null;
   /** The durations of the iterations that failed at this step. They are part of the scenario's `durationUs`. */
   failedIterationsUs: Histogram | null;
-  /** By the limit of a threshold in microseconds, how many requests were seen waiting beyond it. */
+  /** How many requests were seen waiting longer than a threshold's limit. The key is that limit in microseconds. */
   overdue: Map<number, number> | null;
   /**
-   * Counts once more the requests that hung beyond the time window in which they began, by the second of the last `from` or
-   * `to` before their start. Only thresholds need them.
+   * A second record of the requests that began in a threshold's time window and hung beyond its end. The key is the
+   * second of the last `from` or `to` before a request began. Only thresholds need this.
    */
   stragglers: Map<number, StepMeasurements> | null;
-  /** How long those of `waiting` had waited that had done so for over a second. Only the timeline needs it. */
+  /** Wait times of the requests that have been open for more than a second. Only the timeline needs them. */
   longWaitsUs: SparseHistogram | null;
-  /** In the order of `phases`, for the requests that succeeded, and for the other ones that have a time. */
+  /** Times in the order of `phases`: here for successful requests, and below for failed requests that have a time. */
   readonly phasesUs: (SparseHistogram | undefined)[];
   readonly failedPhasesUs: (SparseHistogram | undefined)[];
-  /** The phase in which each of `broken` ended. `failedPhasesUs` has only those that it completed. */
+  /** The phase in which each request in `broken` broke off. Its completed phases are in `failedPhasesUs`. */
   readonly brokenPhasesUs: (SparseHistogram | undefined)[];
   examples: readonly RequestExample[];
   slowest: readonly RequestExample[];
@@ -73,15 +73,12 @@ export interface StepMeasurements extends StepCounts, StepDetails, HasExtras, Ha
   requests: number;
   /** Requests that failed, for one of the causes in `errorCategories`. */
   failed: number;
-  /**
-   * Requests that were sent and had not ended when the interval did. Added up over several intervals, it is roughly the
-   * seconds spent waiting.
-   */
+  /** Requests still open at the end of the interval. Summed over intervals, this is roughly the seconds waited. */
   waiting: number;
   /** Responses by status. */
   readonly statuses: Map<Status, number>;
   readonly errors: Map<ErrorCategory, number>;
-  /** Why one of the requests failed, in words, for the categories that may have several reasons. */
+  /** One example of the reason, in words, for each category that can have several reasons. */
   readonly errorReasons: Map<ErrorCategory, string>;
   assertionsPassed: number;
   assertionsFailed: number;
@@ -122,9 +119,9 @@ export interface IterationCounts {
   answered: number;
   failed: number;
   /**
-   * The time, in whole milliseconds and added up over all users, for which users of a closed model were ready but held
-   * back (beyond the horizon or before the node joined). It is in neither equation, because the number of iterations
-   * that did not start in this time is unknown.
+   * How long the users of a closed model were ready but held back (beyond the horizon, or before the node joined), in
+   * whole milliseconds and summed over all users. Neither equation includes it, because the number of iterations that
+   * did not start in this time is unknown.
    */
   heldUserMs: number;
 }
@@ -139,7 +136,7 @@ export const zeroCounts = (): IterationCounts => ({
   heldUserMs: 0,
 });
 
-/** The measurements of one second of a run, from a generator or from a node that merged those of its generators. */
+/** The measurements of one second of a run, from one generator, or merged from all generators of a node. */
 export interface Interval {
   /** The second of the run, counted from 0. It accounts for the arrivals planned in [number, number + 1) s. */
   readonly number: number;
@@ -149,11 +146,11 @@ export interface Interval {
   /** The iterations in flight at the end of the interval. */
   readonly inFlight: number;
   readonly measurements: Measurements;
-  /** Absent from older nodes. In the interval of a node, it is a `NodeUsage`. */
+  /** Older nodes omit it. In the interval of a node, this is a `NodeUsage`. */
   readonly usage?: Usage;
 }
 
-/** The JSON form of `Measurements`, with histograms as text (results/encode-histogram.ts). */
+/** The JSON form of `Measurements`, with histograms as text (see `encodeHistogram`). */
 export type EncodedMeasurements = readonly EncodedScenario[];
 export interface EncodedScenario extends EncodedTallies {
   readonly ok: number;
@@ -164,10 +161,10 @@ export interface EncodedScenario extends EncodedTallies {
   /** Omitted if empty. */
   readonly extras?: EncodedExtras;
 }
-/** Each is omitted if it is empty. */
+/** The JSON form of `StepDetails`. Each field is omitted if it is empty. */
 export interface EncodedDetails {
   readonly notBuilt?: number;
-  /** The lowest kind. If there are others, also its extremes, and the response and service times of each. */
+  /** The lowest kind of `AnswerTimes`. If there are other kinds, its extremes and their times follow. */
   readonly answers?: readonly [
     kind: number,
     extremes?: readonly number[],

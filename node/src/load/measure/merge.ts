@@ -66,14 +66,14 @@ export function createStep(): StepMeasurements {
     longWaitsUs: null,
     examples: noExamples,
     slowest: noExamples,
-    // These come last, so that the fields that every request changes stay inside the object.
+    // These fields come last, so that V8 stores the fields that every request changes inside the object itself.
     ...noCounts,
     extras: undefined,
     duringLoad: undefined,
   };
 }
 
-/** Leaves `waiting` as it is, because those requests go on waiting in the next interval. */
+/** Clears the measurements for the next interval. Keeps `waiting`, because those requests are still open. */
 export function clearMeasurements({ scenarios }: Measurements): void {
   for (const scenario of scenarios) {
     scenario.succeeded = scenario.failed = scenario.cutShort = 0;
@@ -95,10 +95,7 @@ export function clearMeasurements({ scenarios }: Measurements): void {
   }
 }
 
-/**
- * Returns whether both have the same number of scenarios, with the same number of steps in each. Only then can one be
- * added to the other.
- */
+/** Returns whether both have the same numbers of scenarios and steps, so that their measurements can be added. */
 export function sameShape(a: MeasuredPlan, b: MeasuredPlan): boolean {
   return (
     a.scenarios.length === b.scenarios.length &&
@@ -129,14 +126,14 @@ export function addStep(into: StepMeasurements, from: StepMeasurements): void {
   for (const [error, count] of from.errors) into.errors.set(error, (into.errors.get(error) ?? 0) + count);
   for (const [error, reason] of from.errorReasons) {
     const known = into.errorReasons.get(error);
-    // Whatever the order of additions, the same reason remains.
+    // Keep the reason that sorts first, so that the order of merging does not matter.
     if (known === undefined || reason < known) into.errorReasons.set(error, reason);
   }
   for (const [index, { count, example }] of from.failedAssertions) {
     const known = into.failedAssertions.get(index);
     into.failedAssertions.set(index, {
       count: count + (known?.count ?? 0),
-      // Whatever the order of additions, the same example remains.
+      // Keep the example that sorts first, so that the order of merging does not matter.
       example: known === undefined || example < known.example ? example : known.example,
     });
   }
@@ -162,7 +159,7 @@ function addPhases(into: StepMeasurements['phasesUs'], from: StepMeasurements['p
   from.forEach((us, phase) => us && (into[phase] ??= new SparseHistogram()).add(us));
 }
 
-/** Returns the phases of the requests of either outcome, without `brokenPhasesUs`. */
+/** Merges the phases of successful and failed requests. Leaves out `brokenPhasesUs`. */
 export function allPhasesOf({ phasesUs, failedPhasesUs }: StepMeasurements): Readonly<StepMeasurements['phasesUs']> {
   if (failedPhasesUs.length === 0) return phasesUs;
   const all: StepMeasurements['phasesUs'] = [];

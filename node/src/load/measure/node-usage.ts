@@ -1,25 +1,25 @@
 import type { UsageReport } from '../result/schema/report.ts';
 import type { StallUsage, Usage } from './usage.ts';
 
-/** The usage of the generators of a node, with what their sums no longer tell. */
+/** The combined usage of a node's generators, plus the values that cannot be derived from the sums. */
 export interface NodeUsage extends Usage {
   readonly generators: number;
   /** The highest `demandMs` of one second. */
   readonly peakDemandMs: number;
 }
 
-/** What is kept of a node's usage during a run. */
+/** The usage of a node that a run keeps. */
 export interface UsageSoFar {
   readonly total: NodeUsage;
-  /** That of the last interval in which time passed. */
+  /** The usage in the last interval that lasted longer than 0 ms. */
   readonly latest: NodeUsage;
 }
 
 type UsageField = Exclude<keyof NodeUsage, keyof StallUsage>;
 
 /**
- * How the values of a field combine. A `level` adds up over the generators of one second, and its maximum counts over
- * time. The log lists the values in this order, followed by those of `stallFields`.
+ * How the values of a field are combined. A `level` is summed over the generators within one second, and then takes its
+ * maximum over time. The log lists the values in this order, followed by the values of `stallFields`.
  */
 const kinds = {
   elapsedMs: 'sum',
@@ -56,9 +56,9 @@ export function stallUsage(valueOf: (field: keyof StallUsage, position: number) 
   return Object.fromEntries(entries.filter(([, value]) => value > 0));
 }
 
-/** Completes the usage of one generator in one interval. That of a node stays as it is. */
+/** Converts one generator's usage in one interval to a `NodeUsage`. Leaves a node's usage unchanged. */
 export function asNodeUsage(usage: Usage): NodeUsage {
-  // A generator that was held up reports several seconds at once. A short last interval is too noisy to scale up.
+  // A blocked generator reports several seconds at once, so scale down. A short last interval is too noisy to scale up.
   const peakDemandMs = Math.round((usage.demandMs * 1_000) / Math.max(1_000, usage.elapsedMs));
   return { generators: 1, peakDemandMs, ...usage };
 }
@@ -78,7 +78,7 @@ export function usageOfSecond(parts: readonly { readonly usage?: Usage }[]): Nod
   return all.length === 0 ? undefined : all.reduce((sum, usage) => combine(sum, usage, 'sum'));
 }
 
-/** Returns a node's usage with that of its next interval, if the interval has any. */
+/** Adds the usage of a node's next interval, if the interval has any. */
 export function withUsage(before: UsageSoFar | undefined, next: Usage | undefined): UsageSoFar | undefined {
   if (next === undefined) return before;
   const usage = asNodeUsage(next);

@@ -1,7 +1,7 @@
 interface StepCounter {
   /** Without this, the encoded form omits the counter if it is zero. */
   readonly isAlwaysEncoded?: true;
-  /** For what explains other errors but is no failed request itself. Tables show `brief` if there is one. */
+  /** Marks a counter that explains other errors, but does not count failed requests itself. Tables prefer `brief`. */
   readonly loss?: { readonly what: string; readonly meaning: string; readonly brief?: string };
 }
 
@@ -10,7 +10,7 @@ const counters = {
     isAlwaysEncoded: true,
     loss: { what: 'not extracted', meaning: 'the response had no such value, or several for a JSONPath' },
   },
-  /** Requests that were sent again because the target had closed the kept-alive connection. They count as one. */
+  /** Requests sent again because the target had closed the kept-alive connection. `requests` counts them once. */
   resent: {},
   /** Redirects that were followed. `requests` and `statuses` count only the last response of each request. */
   redirects: {},
@@ -25,7 +25,7 @@ const counters = {
   },
 } satisfies Record<string, StepCounter>;
 
-/** What a step counts beside its requests. Measurements, their JSON and the report have each under this name. */
+/** The counters that every step has besides its requests. Measurements and reports use the same names. */
 export type StepCounts = { [Name in keyof typeof counters]: number };
 
 /** In the order of the JSON. */

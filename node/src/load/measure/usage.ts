@@ -5,7 +5,7 @@
 export const lateAboveMs = 100;
 
 /**
- * What generators used of their machine during an interval. All values are whole numbers. Times are added up over the
+ * The resources that generators used during an interval. All values are whole numbers. Times are summed over the
  * generators, so two busy generators use 2,000 ms of processor time a second.
  */
 export interface Usage extends StallUsage {
@@ -13,33 +13,31 @@ export interface Usage extends StallUsage {
   readonly elapsedMs: number;
   /** Processor time, in user and kernel mode. */
   readonly cpuMs: number;
-  /** The time in which a generator had more work than it could do, so that it delayed the load or held it down. */
+  /** The time in which a generator had more work than it could do, so that it sent the load late or sent less. */
   readonly saturatedMs: number;
-  /**
-   * The processor time that the whole planned load would have taken. Equal to `cpuMs` unless a generator was saturated.
-   */
+  /** The processor time that the whole planned load would take. Equals `cpuMs` unless a generator was saturated. */
   readonly demandMs: number;
   /** How long due work waited for the event loop: the sum of the samples, their number, and the longest. */
   readonly loopDelayUs: number;
   readonly loopSamples: number;
   readonly maxLoopDelayUs: number;
-  /** Responses that may have lain unread for more than `lateAboveMs`, which then counts as their service time. */
+  /** Responses that may have waited more than `lateAboveMs` to be read, which inflates their service time. */
   readonly readLate: number;
-  /** The dropped arrivals that a generator was too far behind to send. The others met the limit of iterations in flight. */
+  /** Arrivals dropped because a generator was too far behind, and not because of the limit on iterations in flight. */
   readonly shed: number;
-  /** In the last interval, the virtual users that a generator never got to start. */
+  /** The virtual users that a generator never managed to start. Only the last interval reports them. */
   readonly usersNotStarted: number;
-  /** Requests that had to wait for a connection, because the machine had no file descriptor or port for another. */
+  /** Requests that waited for a connection, because the machine had run out of file descriptors or ports. */
   readonly waitedForSocket: number;
-  /** Connections that were established. The first interval includes those that were opened before the start. */
+  /** Connections that were established. The first interval includes the connections opened before the start. */
   readonly connectionsOpened: number;
   /** The most connections that were open at once. */
   readonly mostConnections: number;
 }
 
 /**
- * What a generator missed only because its target had stalled first, so that each arrival needed a new connection. A value
- * of 0 is omitted, and nodes of earlier releases have none.
+ * The delays and drops that a stalled target caused: during a stall, each arrival needs a new connection. Values of 0
+ * are omitted, and nodes of earlier releases omit all of these fields.
  */
 export interface StallUsage {
   /** Requests that were sent more than `lateAboveMs` late. */

@@ -10,7 +10,7 @@ import type { KeptRun } from './schema/kept-run-shape.ts';
 
 export type { KeptRun };
 
-/** The answer to `GET /runs`, and what `tutti runs --json` prints. */
+/** The response to `GET /runs`, and the output of `tutti runs --json`. */
 export interface RunList {
   /** The newest comes first. */
   readonly runs: readonly KeptRun[];
@@ -20,13 +20,13 @@ export interface RunList {
 
 const maxStepsInOutline = 10;
 
-/** Identifies a plan without a name. Its hash would not do, because the limits from each baseline change its text. */
+/** Identifies an unnamed plan by its steps. Its hash would not work, because each baseline changes the plan's text. */
 const outlineOf = (report: RunReport): readonly string[] =>
   stepsOf(report)
     .slice(0, maxStepsInOutline)
     .map(({ scenario, name }) => `${scenario}/${name}`);
 
-/** `fallbackAt` is the time of a run that never started. */
+/** Summarizes a run for a list. `fallbackAt` is the time to show if the run never started. */
 export function summarize(report: RunReport, key: string, fallbackAt: string): KeptRun {
   const { run, totals } = report;
   const { outcome, tone, reason } = headlineOf(report);
@@ -51,15 +51,15 @@ export function summarize(report: RunReport, key: string, fallbackAt: string): K
 export const newestFirst = (runs: readonly KeptRun[]): readonly KeptRun[] =>
   runs.toSorted((one, other) => Date.parse(other.at) - Date.parse(one.at));
 
-/** Returns what people can type to get this run of the list: its id, or its key if other runs have the same id. */
+/** Returns the name that selects this run on the command line: its id, or its key if other runs have the same id. */
 export const nameOf = (run: KeptRun, runs: readonly KeptRun[]): string =>
   run.key.startsWith('gs://') || runs.some(({ id, key }) => id === run.id && key !== run.key) ? run.key : run.id;
 
 const maxRunsNamed = 5;
 
 /**
- * Returns the run with this key, else the newest with this id, else the one whose id begins with the name, with or without
- * `run-`. Returns null if there is none. Throws RUN_NOT_FOUND if the name begins several ids.
+ * Finds a run by its key, else the newest run with this id, else a run whose id begins with the name (with or without
+ * `run-`). Returns null if none matches. Throws RUN_NOT_FOUND if several ids begin with the name.
  */
 export function findRun(runs: readonly KeptRun[], name: string): KeptRun | null {
   const exact = runs.find(({ key }) => key === name) ?? runs.find(({ id }) => id === name);
@@ -74,10 +74,10 @@ export function findRun(runs: readonly KeptRun[], name: string): KeptRun | null 
   );
 }
 
-/** Runs that describe the same test, the oldest first. */
+/** Runs of the same test, oldest first. */
 export type Trend = readonly [KeptRun, KeptRun, ...KeptRun[]];
 
-/** Returns a trend for each test that has at least two runs with responses. That of the newest run comes first. */
+/** Returns a trend for each test that has at least two runs with responses. The most recently run test comes first. */
 export function trendsOf(runs: readonly KeptRun[]): readonly Trend[] {
   const bySeries = new Map<string, readonly KeptRun[]>();
   for (const run of runs)

@@ -1,19 +1,14 @@
-import type { LoadCurve, Plan } from '../plan/plan.ts';
+import type { Plan } from '../plan/plan.ts';
 import { describeThreshold } from '../plan/thresholds.ts';
 import { buildReport, type ReportInput } from './build/build-report.ts';
 import { heldLoadOf } from '../judge/capacity/held-load.ts';
 import type { LiveRun, RunProgress } from './progress.ts';
 import type { RunEvent } from './schema/report.ts';
 import { recentPeriod, withTimelines } from './build/periods.ts';
-
-/** The load in force. */
-interface Terms extends Pick<Plan, 'workers' | 'durationMs'> {
-  readonly ratePerSecond: number | null;
-  readonly curve?: LoadCurve;
-}
+import type { LoadTerms } from '../schedule/types.ts';
 
 /** Returns what the page and the terminal draw. Standalone runs and clusters both use this. */
-export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: Terms, planned: Terms): LiveRun {
+export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: LoadTerms, planned: LoadTerms): LiveRun {
   const { ratePerSecond, workers, durationMs, curve } = terms;
   const users = ratePerSecond === null ? workers : null;
   const hasCurve = curve !== undefined;
@@ -25,7 +20,7 @@ export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: T
   const regions = whole.regions.map((region) => ({ ...region, scenarios: [] }));
   const report = { ...whole, regions, firedPerSecond: [], endedPerSecond: [] };
   if (settled) {
-    // The rate that held depends on the timelines of the steps.
+    // The highest sustained rate is computed from the timelines of the steps.
     const held = heldLoadOf(input, withTimelines(whole, timeline, Infinity));
     return { progress, report: { ...report, ...held }, load, recentSteps: [], recentRegions: [] };
   }
@@ -35,7 +30,7 @@ export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: T
     report,
     load,
     recentSteps: plan.scenarios.map(({ steps }) =>
-      // A single step has no series of its own.
+      // If the plan has only one step, that step uses the series of the run.
       steps.map(() => recentPeriod(timeline.steps[position++] ?? timeline.run, reportedSeconds)),
     ),
     recentRegions: regions.map(({ region }) =>

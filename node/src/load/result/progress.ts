@@ -20,13 +20,7 @@ export interface RunProgress {
   readonly percent: number;
   /** Present while the setup or the teardown runs. */
   readonly stage?: 'setup' | 'teardown';
-  readonly iterations: {
-    readonly fired: number;
-    readonly answered: number;
-    readonly failed: number;
-    readonly dropped: number;
-    readonly inFlight: number;
-  };
+  readonly iterations: Readonly<Record<'fired' | 'answered' | 'failed' | 'dropped' | 'inFlight', number>>;
   readonly requests: number;
   readonly failedRequests: number;
   /** The rate in the last second counted. 0 if no node that could send load is connected. */
@@ -46,7 +40,7 @@ export interface RunProgress {
     readonly lastInterval: number;
     readonly inStripes: boolean;
   }[];
-  /** The figures of now. Absent before the first second is counted, after the run, and from older nodes. */
+  /** The live figures. Absent before the first second is counted, after the run, and from older nodes. */
   readonly recent?: RecentFigures;
   /** What the run waits for in the state `draining`, besides `iterations.inFlight`. Absent from older nodes. */
   readonly draining?: {
@@ -58,11 +52,11 @@ export interface RunProgress {
 }
 
 /**
- * The last five seconds that all nodes have reported, or fewer at the start. `inFlight` and `waiting` are not averages
- * here, but the numbers at the end of the last second.
+ * The figures of the last five seconds that all nodes have reported, or of fewer seconds at the start. `inFlight` and
+ * `waiting` are not averages here, but the numbers at the end of the last second.
  */
 export interface RecentFigures extends RunPeriod {
-  /** For how long requests have been waiting without a single response, in whole seconds. 0 while the target answers. */
+  /** How long requests have been waiting without any response, rounded to seconds. 0 while the target responds. */
   readonly silentMs: number;
 }
 
@@ -70,15 +64,16 @@ export interface RecentFigures extends RunPeriod {
 export interface LiveRun {
   readonly progress: RunProgress;
   /**
-   * The result so far, without what is large and not drawn: the timelines of steps and regions, the scenarios of
-   * regions, `firedPerSecond` and `endedPerSecond`. Its timeline ends with the last second that all nodes have reported.
+   * The result so far. It omits the large fields that nothing draws: the timelines of steps and regions, the scenarios
+   * of regions, `firedPerSecond` and `endedPerSecond`. Its timeline ends with the last second that all nodes have
+   * reported.
    */
   readonly report: RunReport;
   /** The last seconds of each step, by scenario and step in the order of the plan. Empty after the run. */
   readonly recentSteps: readonly (readonly (Period | null)[])[];
   /** The last seconds of each region, in the order of `report.regions`. Empty after the run. */
   readonly recentRegions: readonly (Period | null)[];
-  /** The load in force. If it follows a curve, these are its highest values. */
+  /** The current load. If the load follows a curve, these are the highest values of the curve. */
   readonly load: {
     /** Iterations per second. Null for a closed model. */
     readonly ratePerSecond: number | null;
@@ -86,26 +81,26 @@ export interface LiveRun {
     readonly users: number | null;
     readonly durationMs: number;
     readonly hasCurve: boolean;
-    /** Whether the rate or the users are those of the plan. Missing in the answers of earlier releases. */
+    /** Whether the rate or the number of users is still as in the plan. Earlier releases omit this field. */
     readonly isAsPlanned?: boolean;
   };
 }
 
-/** The answer to `GET /live`. A node answers from its own replica, so it answers at once, even without a leader. */
+/** The response to `GET /live`. A node builds it from its own replica, so it does not need a leader. */
 export interface LiveView {
-  /** The node that answers. */
+  /** The responding node. */
   readonly nodeId: string;
-  /** Whether `tutti run --open` answers. It has no members and no leader. */
+  /** Whether the server is `tutti run --open`, which has no members and no leader. */
   readonly isStandalone: boolean;
   /** Whether requests that change something need the API token. */
   readonly needsToken: boolean;
   /** Null while the node knows no leader. The run may then be out of date. */
   readonly leaderId: string | null;
-  /** The members of the cluster, including the node that answers. */
+  /** The members of the cluster, including the responding node. */
   readonly members: readonly {
     readonly id: string;
     readonly region: string | null;
-    /** The origin of its API and page, such as `http://10.0.0.2:8080`. Null if unknown, and for the node that answers. */
+    /** The origin of its API and page, as in `http://10.0.0.2:8080`. Null if unknown, and for the responding node. */
     readonly url: string | null;
     readonly connected: boolean;
   }[];

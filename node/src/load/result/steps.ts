@@ -3,7 +3,7 @@ import { formatCount } from '../../lib/text/format-number.ts';
 
 interface Named {
   readonly scenario: string;
-  /** The name, after that of the scenario if the plan has several. */
+  /** The name, prefixed with the scenario's name if the plan has several scenarios. */
   readonly title: string;
 }
 
@@ -41,3 +41,12 @@ export const statusesText = (statuses: StepReport['statuses']): string =>
   Object.entries(statuses)
     .map(([status, count]) => `${status} × ${formatCount(count)}`)
     .join(', ');
+
+/** Replaces each step of the scenarios. `position` counts the steps of all scenarios, in the order of the plan. */
+export function mapSteps(
+  scenarios: readonly ScenarioReport[],
+  change: (step: StepReport, position: number) => StepReport,
+): readonly ScenarioReport[] {
+  let position = 0;
+  return scenarios.map((scenario) => ({ ...scenario, steps: scenario.steps.map((step) => change(step, position++)) }));
+}

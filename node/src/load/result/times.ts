@@ -2,19 +2,19 @@ import { hasLoadRates } from './rates.ts';
 import type { Breakdown, Percentiles, Rank, RunReport } from './schema/report.ts';
 import { formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
 
-/** Response times and shares of failures in words that do not flatter the target. */
+// Formats response times and failure rates, and marks the values that would make the target look better than it is.
 
 export type Times = Omit<Percentiles, 'p999'>;
 export type TimeName = Exclude<Rank, 'p999'> | 'mean';
 
-/** Returns whether the value includes requests without an answer, which might have taken any longer time. */
+/** Returns whether the value is a lower bound, because it includes requests that got no response. */
 export const isLowerBound = ({ unanswered = 0, atLeast = [] }: Times, name: TimeName): boolean =>
   name === 'mean' ? unanswered > 0 : atLeast.includes(name);
 
 /** Formats a time, or a lower bound as "≥ 2.00 s". */
 export const formatBound = (ms: number, isAtLeast = false): string => `${isAtLeast ? '≥ ' : ''}${formatMs(ms)}`;
 
-/** Formats a percentile, which does not exist without requests. */
+/** Formats a percentile, or returns "-" if there were no requests. */
 export const formatTime = (times: Times | null | undefined, name: TimeName): string =>
   times == null || times.count === 0 ? '-' : formatBound(times[name], isLowerBound(times, name));
 
@@ -32,13 +32,13 @@ interface Attempts {
   readonly notBuilt?: number | undefined;
 }
 
-/** Returns what failures are a share of: a step that could not be built has failed, but it is no request. */
+/** Returns the denominator of the failure rate: the requests, plus the steps that could not be built. */
 export const attemptsOf = ({ requests, notBuilt = 0 }: Attempts): number => requests + notBuilt;
 
 export const failedShare = (counts: Attempts & { readonly failed: number }): string =>
   formatShare(counts.failed, attemptsOf(counts));
 
-/** Smaller differences are within what two samples of the same times show. */
+/** Smaller differences are just sampling noise. */
 const minRatio = 1.25;
 const minDifferenceMs = 1;
 
@@ -55,21 +55,19 @@ export function differingOutcomes({
     return high > low * minRatio && high - low > minDifferenceMs;
   };
   if (!differs('p50') && !differs('p95')) return [];
-  // A refused request, for one, has no time, so this row may count fewer than have failed.
+  // Some failed requests have no time, for example after a refused connection, so this row may count fewer than failed.
   return [
     ['succeeded', succeeded],
     [failed.count < failures - notBuilt ? 'failed, with a time' : 'failed', failed],
   ];
 }
 
-/** Says what the response times include as a lower bound, and what they leave out. These belong next to the percentiles. */
+/** Returns the notes to show next to the percentiles: which times are lower bounds, and which requests are left out. */
 export function timeNotes(report: RunReport): readonly string[] {
   const { unanswered = 0 } = report.totals.response;
   const missing = missingTimes(report);
   return [
-    ...(unanswered > 0
-      ? [`≥ is a lower bound: ${formatCounted(unanswered, 'request')} waited in vain for an answer.`]
-      : []),
+    ...(unanswered > 0 ? [`≥ is a lower bound: ${formatCounted(unanswered, 'request')} got no response.`] : []),
     ...(missing.length > 0 ? [`Not included in these times: ${missing.join(', ')}.`] : []),
     ...(hasInflatedRates(report)
       ? ['The rates are too high: by the rules of an earlier release, they include requests after the end of the load.']
@@ -77,7 +75,7 @@ export function timeNotes(report: RunReport): readonly string[] {
   ];
 }
 
-/** Returns whether a run by earlier rules has more than 5 % of its requests after the second that follows its load. */
+/** Returns whether earlier counting rules inflate the rates, because over 5 % of the requests came after the load. */
 function hasInflatedRates({ run, totals, timeline = [] }: RunReport): boolean {
   const later = timeline.filter(({ fromMs }) => fromMs >= run.durationMs + 1_000);
   return !hasLoadRates(run) && later.reduce((sum, { requests }) => sum + requests, 0) > totals.requests * 0.05;
@@ -86,18 +84,19 @@ function hasInflatedRates({ run, totals, timeline = [] }: RunReport): boolean {
 function missingTimes({ run, totals, books, nodes, scenarios }: RunReport): readonly string[] {
   const { requests, response, errors } = totals;
   const notBuilt = totals.notBuilt ?? errors.template_error ?? 0;
-  // Their responses may have arrived, but the lost node cannot report them, so they do not count against the target.
+  // These iterations do not count against the target: their responses may have arrived after the node was lost.
   const whenLost = nodes
     .filter(({ state }) => state === 'lost')
     .reduce((sum, node) => sum + node.books.fired - node.books.answered - node.books.failed, 0);
-  // By the first rules, no request without a response has a time, and a step that was not built is a request.
+  // Under version 1 of the counting rules, a request without a response has no time, and a step that could not be built
+  // counts as a request.
   const hasFirstRules = run.rules === undefined;
   // A step that expects no response, such as one that only sends a message, succeeds without a time.
   const untimed = scenarios
     .flatMap(({ steps }) => steps)
     .reduce((sum, step) => sum + (step.response.count === 0 ? attemptsOf(step) - step.failed : 0), 0);
   const failed = Math.max(0, requests - response.count - untimed - (hasFirstRules ? notBuilt : 0));
-  // While the run is in progress, these are simply in flight.
+  // While the run is in progress, unanswered iterations are simply in flight.
   const atEnd = hasFirstRules && run.ended !== null ? books.unanswered - whenLost : 0;
   const parts = [
     [failed, 'request', 'that failed without a response'],

@@ -5,17 +5,17 @@ import { sequencesOf } from '../plan/flow.ts';
 import type { Plan } from '../plan/plan.ts';
 import { requestOf } from '../plan/kinds/kinds.ts';
 
-/** An audience for which plans may get an identity token, and the only origin to which they may send it. */
+/** An audience for which plans may get an identity token, and the only origin to which they may send that token. */
 export interface GoogleAudience {
   readonly audience: string;
   readonly origin: string;
 }
 
-/** Google's tokens last an hour. The clock of this machine may be wrong, so it is trusted only within these limits. */
+/** Google's tokens last an hour. This machine's clock may be wrong, so a token's lifetime is clamped to this range. */
 const minLifetimeMs = 10_000;
 const maxLifetimeMs = 3_600_000;
 
-/** Gets an identity token of this machine for the target of a plan, if its operator allows that. Never rejects. */
+/** Gets this machine's identity token for the plan's target, if PLAN_GOOGLE_AUDIENCES allows it. Never rejects. */
 export async function fetchIdentityToken(
   audience: string,
   plan: Plan,
@@ -26,24 +26,24 @@ export async function fetchIdentityToken(
   const askedMs = monotonicMs();
   try {
     const token = await Promise.race([askGoogle(audience), setTimeout(plan.timeoutMs, null, { ref: false })]);
-    if (token === null) throw new Error(`no answer within ${plan.timeoutMs} ms`);
+    if (token === null) throw new Error(`no response within ${plan.timeoutMs} ms`);
     const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as { exp: number };
     return tokenOf(token, askedMs, Math.min(maxLifetimeMs, Math.max(minLifetimeMs, exp * 1_000 - Date.now() || 0)));
   } catch (error) {
-    const cause = error instanceof SyntaxError ? 'the answer is not a token' : (error as Error).message;
+    const cause = error instanceof SyntaxError ? 'the response is not a token' : (error as Error).message;
     const remedy = 'run on Google Cloud with a service account, or set GOOGLE_APPLICATION_CREDENTIALS';
     return { ok: false, reason: `no identity token from Google: ${cause}; ${remedy}` };
   }
 }
 
-/** Anyone who has the token can act as this machine, so a plan must not be able to send it to a server of its choice. */
+/** The token lets its holder act as this machine, so a plan must not be able to send it to just any server. */
 function refusalOf(audience: string, plan: Plan, allowed: readonly GoogleAudience[]): string | null {
   const { origin, protocol } = new URL(plan.baseUrl);
   if (!allowed.some((each) => each.audience === audience && each.origin === origin)) {
     const entry = URL.parse(audience)?.origin === origin ? audience : `${audience}=${origin}`;
     return `this machine does not give plans an identity token for ${audience} at ${origin}; add ${entry} to PLAN_GOOGLE_AUDIENCES`;
   }
-  // One front end serves all of Cloud Run, and chooses the service by this header.
+  // All Cloud Run services share one front end, which routes by the Host header.
   const headers = [
     ...plan.headers,
     ...sequencesOf(plan).flatMap(({ steps }) => steps.flatMap((step) => requestOf(step)?.headers ?? [])),
@@ -52,7 +52,7 @@ function refusalOf(audience: string, plan: Plan, allowed: readonly GoogleAudienc
     return 'a plan with an identity token must not set the Host header';
   const isDiverted = plan.resolve !== null || plan.proxy !== undefined;
   return isDiverted && (protocol !== 'https:' || plan.skipTlsVerify)
-    ? 'an identity token goes to another address or through a proxy only over https, and without skipTlsVerify'
+    ? 'with config.resolveTargetAddr or a proxy, an identity token is sent only over https and without skipTlsVerify'
     : null;
 }
 

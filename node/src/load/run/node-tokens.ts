@@ -7,6 +7,7 @@ import { fetchIdentityToken, type GoogleAudience } from './google-token.ts';
 
 /** The settings of a machine that apply to tokens. */
 export interface TokenSettings {
+  /** The addresses of this machine to connect from. If there are none, the system chooses. */
   readonly sourceAddresses?: readonly string[];
   readonly allowMetadataAddresses?: boolean;
   readonly googleAudiences?: readonly GoogleAudience[];
@@ -18,11 +19,11 @@ export class NodeTokens {
   readonly #plan: Plan;
   readonly #settings: TokenSettings;
   readonly #platform: HttpPlatform;
-  /** By whether the token server is the target, which alone is known to speak the plan's version of HTTP. */
+  /** The key says whether the token server is the target. Only the target is known to speak the plan's HTTP version. */
   readonly #oauth = new Map<boolean, Promise<OAuthClient>>();
   #isClosed = false;
 
-  /** The plan must have its base URL and its proxy filled in. Tests replace the network by `platform`. */
+  /** The plan's base URL and proxy must already be filled in. Tests pass `platform` to replace the network. */
   constructor(plan: Plan, settings: TokenSettings, platform: HttpPlatform = {}) {
     this.#platform = platform;
     this.#plan = plan;
@@ -30,10 +31,10 @@ export class NodeTokens {
     this.get = new TokenCache((request) => this.#fetch(request), monotonicMs).get;
   }
 
-  /** Fetches that are under way may never end. */
+  /** Closes the HTTP clients. A fetch that is in progress may then never settle. */
   close(): void {
     this.#isClosed = true;
-    // If a client could not be opened, the fetch that needed it has said why.
+    // If a client could not be opened, the fetch that needed it has already reported the error.
     for (const opened of this.#oauth.values()) opened.then((oauth) => oauth.close()).catch(() => undefined);
   }
 
@@ -55,7 +56,7 @@ export class NodeTokens {
     }
   }
 
-  /** Most nodes never need an HTTP client of their own, so it is loaded only now. */
+  /** Loads the HTTP client on demand, because most nodes never need it. */
   async #openOAuth(isTarget: boolean): Promise<OAuthClient> {
     const [{ OAuthClient }, { HttpClient }, { systemNetwork }] = await Promise.all([
       import('../generator/auth/oauth2.ts'),
@@ -64,7 +65,8 @@ export class NodeTokens {
     ]);
     const { sourceAddresses = [], allowMetadataAddresses = false } = this.#settings;
     const { httpVersion, ...plan } = this.#plan;
-    // A server may close an idle connection just as it is reused, and a POST is not sent again.
+    // Use a new connection each time: a server may close an idle connection just as it is reused, and a POST is not
+    // retried.
     const settings = { ...plan, ...(isTarget && httpVersion && { httpVersion }), connections: 'perRequest' } as const;
     return new OAuthClient(
       new HttpClient(settings, { network: systemNetwork(sourceAddresses), allowMetadataAddresses, ...this.#platform }),

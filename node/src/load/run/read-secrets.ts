@@ -8,13 +8,16 @@ import { secretFilesOf } from '../../settings/own-secrets.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { secretsIn, type SecretValues } from '../plan/secrets.ts';
 
-/** Returns what a plan needs from this machine. Rejects with NOT_SET_UP, which names each missing value and its setting. */
+/**
+ * Reads the secrets and environment variables that a plan uses. Rejects with NOT_SET_UP, and a message that names each
+ * missing value and the setting that provides it.
+ */
 export type ReadSecrets = (plan: Plan) => Promise<SecretValues>;
 
 interface SecretSources {
   readonly settings: Settings;
   readonly environment: Environment;
-  /** What the messages call this machine. */
+  /** Returns the name of this machine in error messages. */
   readonly machine: () => string;
 }
 
@@ -37,8 +40,8 @@ export async function readSecretValues(names: readonly string[], sources: Secret
 }
 
 /**
- * Makes the check of a plan also reject with NOT_SET_UP if this machine lacks a value that the plan reads, so that the
- * plan is refused before any node sends a request.
+ * Wraps a plan check so that it also rejects with NOT_SET_UP if this machine lacks a value that the plan reads. The
+ * plan is then refused before any node sends a request.
  */
 export function withSecretCheck(check: CheckPlan, readSecrets: ReadSecrets): CheckPlan {
   return async (...plan) => {
@@ -62,7 +65,8 @@ async function variable(name: string, { settings, environment }: SecretSources):
 
 async function secret(name: string, { settings }: SecretSources): Promise<Found> {
   const { planSecretsDir: directory } = settings;
-  if (directory === null) return { problem: `PLAN_SECRETS_DIR is not set; it names the folder with the file ${name}` };
+  if (directory === null)
+    return { problem: `PLAN_SECRETS_DIR is not set; set it to the folder that contains the file ${name}` };
   return file(name, directory, 'PLAN_SECRETS_DIR', settings);
 }
 

@@ -11,9 +11,9 @@ import { readingTimeMs, seedOf, type Generators } from './generators/generators.
 import type { StandaloneOptions } from './standalone-options.ts';
 import { standaloneNode, type RunStatus, type StandaloneResult } from './standalone-result.ts';
 
-/** The time allowed for starting the generators and resolving host names. A slower machine could not keep a schedule. */
+/** The time allowed for starting the generators and resolving names. A slower machine could not keep a schedule. */
 const prepareTimeoutMs = 30_000;
-/** The time between the order to start and the start. A generator that reads the order late still fires all arrivals. */
+/** Generators get the order to start this much in advance. If one reads it late, it still fires all its arrivals. */
 const startLeadMs = 25;
 /**
  * How far ahead the generators may fire, as in a cluster. If this process pauses, they stop. A stop takes effect at the

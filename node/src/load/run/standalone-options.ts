@@ -10,28 +10,25 @@ import type { CreateGenerators } from './generators/generators.ts';
 import type { TokenSettings } from './node-tokens.ts';
 import type { ReadSecrets } from './read-secrets.ts';
 
-export interface StandaloneOptions extends Pick<TokenSettings, 'googleAudiences'> {
+export interface StandaloneOptions extends TokenSettings {
   readonly plan: Plan;
   readonly planText: string;
   /** The files that came with the plan. */
   readonly files?: PlanFiles;
   /** The maximum number of generator processes. A plan with fewer users gets fewer. */
   readonly generators: number;
-  /** Has the generators that have started ahead, if there are any. */
+  /** Provides the generator processes that were started in advance, if there are any. */
   readonly launcher?: GeneratorLauncher;
-  /** The addresses of this machine from which generators connect. If there are none, the system chooses. */
-  readonly sourceAddresses?: readonly string[];
-  readonly allowMetadataAddresses?: boolean;
   /** Starts serving metrics from `report` for the duration of the run. Resolves with null if it serves none. */
   readonly serveMetrics?: (report: () => RunReport) => Promise<{ close(): Promise<void> } | null>;
-  /** `live` builds a report, so call it only to draw one. */
+  /** `live` builds a whole report, so call it only if you display the result. */
   readonly onProgress: (progress: RunProgress, live: () => LiveRun) => void;
-  /** Called before anything else happens, with what the live page needs. */
+  /** Called first, with the controls that the live page needs. */
   readonly onCreated?: (run: RunControls) => void;
   /** Aborting this signal stops the run gracefully. The report shows that the run was stopped. */
   readonly signal: AbortSignal;
   readonly log: Log;
-  /** Not needed for plans that read nothing from this machine. */
+  /** Required only if the plan uses secrets or environment variables. */
   readonly readSecrets?: ReadSecrets;
   readonly clock?: Clock;
   /** The wall clock, for the start time in the report. */
@@ -39,11 +36,11 @@ export interface StandaloneOptions extends Pick<TokenSettings, 'googleAudiences'
   readonly createGenerators?: CreateGenerators;
 }
 
-/** Shows and changes a standalone run. The functions that read also work after its end. */
+/** Reads and changes a standalone run. The functions that read also work after the run has ended. */
 export interface RunControls {
   readonly id: string;
   report(): RunReport;
-  /** Has the bodies of examples even without `config.showBodies`, so it must go nowhere else. */
+  /** Includes response bodies in the examples even without `config.showBodies`, so use it only for the terminal. */
   reportForTerminal(): RunReport;
   live(): LiveRun;
   /** Changes the load from the horizon on. Fails like `RunService.changeLoad`, and with BUSY before the start. */

@@ -41,7 +41,7 @@ export class StandaloneResult {
   hasFailed = false;
   /** The hooks that have begun. */
   readonly hooks: Partial<Record<Hook, HookReport>> = {};
-  /** With the duration and the rate as they were changed. */
+  /** The plan, including any changes to its duration and rate. */
   #plan: Plan;
   #tables: readonly StripeTable[];
   #timeline = emptyTimeline;
@@ -59,12 +59,12 @@ export class StandaloneResult {
   #lastInterval = -1;
   #intervals = 0;
   #isFinal = false;
-  /** The part of a fixed number of iterations that no generator holds. */
+  /** With a fixed number of iterations, the iterations that no generator holds. */
   #undealt: readonly Block[];
 
   constructor(plan: Plan, runInfo: { readonly id: string; readonly planHash: string }) {
     this.#plan = plan;
-    // Only the rows of unique data depend on whether more tables follow, and `changeLoad` refuses such plans.
+    // `isLast` affects only how the rows of unique data are divided, and `changeLoad` refuses such plans.
     this.#tables = [{ fromMs: 0, slots: [standaloneNode], isLast: true }];
     this.#runInfo = runInfo;
     this.#undealt = blocksToDeal(plan.load);
@@ -76,7 +76,7 @@ export class StandaloneResult {
     return this.#tables;
   }
 
-  /** With the changes so far. */
+  /** The load, including the changes so far. */
   get load(): Plan['load'] {
     return this.#plan.load;
   }
@@ -85,7 +85,7 @@ export class StandaloneResult {
     return termsAt(this.#plan, this.#tables, this.#tables.length - 1);
   }
 
-  /** Adds a stripe table with the new load. Throws PLAN_INVALID if the run cannot have it. */
+  /** Adds a stripe table with the new load. Throws PLAN_INVALID if this run does not allow the change. */
   changeLoad(change: LoadChange, fromMs: number): void {
     const plan = this.#plan;
     const terms = changedTerms(this.terms, change, fromMs);
@@ -93,7 +93,10 @@ export class StandaloneResult {
     if (text === null) return;
     const hasUniqueRows = plan.scenarios.some(({ data }) => data?.strategy === 'unique');
     if (plan.load.model === 'concurrent' && plan.load.iterations === undefined && hasUniqueRows)
-      throw new TuttiError('PLAN_INVALID', 'the load cannot change: the rows of unique data are already shared out');
+      throw new TuttiError(
+        'PLAN_INVALID',
+        'the load cannot change: the rows of unique data are already divided among the users',
+      );
     if (this.#tables.length > maxLoadChanges)
       throw new TuttiError('PLAN_INVALID', `the load has already changed ${maxLoadChanges} times, the maximum`);
     this.#tables = [...this.#tables, { fromMs, slots: [standaloneNode], terms }];
@@ -101,7 +104,7 @@ export class StandaloneResult {
     this.#loadEvents.push({ atMs: fromMs, kind: 'loadChanged', text });
   }
 
-  /** Answers the request of the generators. Returns the run time of the last iteration's end once all have ended. */
+  /** Deals iterations to the generators. Returns the run time at which the last iteration ended, or null until then. */
   deal(dispenser: IterationDispenser): number | null {
     const request = dispenser.nextRequest();
     if (request === null) return null;
@@ -115,7 +118,7 @@ export class StandaloneResult {
     this.#startedAtUnixMs = startedAtUnixMs;
   }
 
-  /** Records how late a generator passed the start. The report shows the largest value. */
+  /** Records how late a generator started. The report shows the largest value. */
   started(lateMs: number): void {
     this.#startedLateMs = Math.max(this.#startedLateMs ?? 0, lateMs);
   }
@@ -140,7 +143,7 @@ export class StandaloneResult {
     this.#endedPerSecond[interval.number]! += interval.books.answered + interval.books.failed;
   }
 
-  /** Returns the position of a threshold that the run does not meet and that should stop it, or null. */
+  /** Returns the position of a failed threshold that should stop the run, or null. */
   thresholdToStopAt(): number | null {
     return thresholdToStopAt(this.#plan, this.#regions(), (this.#lastInterval + 1) * 1_000);
   }
@@ -203,7 +206,8 @@ export class StandaloneResult {
 
   #planned(state: RunStatus['state'], endMs: number): number | null {
     const { durationMs, load } = this.#plan;
-    // If the generators fail, the rest of a fixed number is lost, however long it would have taken.
+    // If the generators fail, all remaining iterations of a fixed number count as lost, however long they would have
+    // taken.
     if (load.iterations !== undefined && this.hasFailed)
       return load.model === 'rps' ? arrivalsBefore(load, durationMs) : load.iterations;
     if (load.model === 'rps') return arrivalsBefore(load, endMs);
@@ -212,8 +216,8 @@ export class StandaloneResult {
   }
 
   /**
-   * If there is no final interval, the generators have died, and the remaining arrivals count as lost, like those of a
-   * lost node.
+   * Describes this machine as the only node. If a finished run has no final interval, its generators have died, and the
+   * remaining arrivals count as lost.
    */
   #node(state: RunStatus['state'], endMs: number): ReportNode {
     const isLost = state === 'finished' && !this.#isFinal;

@@ -17,9 +17,9 @@ export interface LocalPlan {
 
 export interface LocalRunsOptions {
   readonly checkPlan: CheckPlan;
-  /** Runs the plan to its end, and calls `onCreated` before it first waits. Aborting `signal` stops the run. */
+  /** Runs the plan to its end. Must call `onCreated` synchronously. Aborting `signal` stops the run. */
   readonly execute: (plan: LocalPlan, signal: AbortSignal, onCreated: (run: RunControls) => void) => Promise<void>;
-  /** Called if a submitted run fails, since its client has had its answer by then. */
+  /** Called if a submitted run fails, because the client has already received its response by then. */
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -29,7 +29,7 @@ interface LocalRun {
   readonly stop: AbortController;
 }
 
-/** The runs of `tutti run --open`: one after the other on this machine, with the same API as those of a cluster. */
+/** Manages the runs of `tutti run --open`, one at a time, behind the same API as the runs of a cluster. */
 export class LocalRuns implements RunService {
   readonly #options: LocalRunsOptions;
   /** By submission id. */
@@ -47,7 +47,7 @@ export class LocalRuns implements RunService {
 
   /** Runs a plan to its end, and rejects if `execute` does. Throws RUN_IN_PROGRESS or SHUTTING_DOWN. */
   run(plan: LocalPlan): Promise<void> {
-    if (this.#isClosed) throw new TuttiError('SHUTTING_DOWN', 'tutti run is ending');
+    if (this.#isClosed) throw new TuttiError('SHUTTING_DOWN', 'tutti run is shutting down');
     if (this.#running !== null)
       throw new TuttiError(
         'RUN_IN_PROGRESS',
@@ -72,7 +72,7 @@ export class LocalRuns implements RunService {
   async submit(submission: Parameters<RunService['submit']>[0]): Promise<Submitted> {
     const { planText, fileName, files: sent, submissionId } = submission;
     const { plan, files } = await this.#check(planText, fileName, sent);
-    // The page offers a new run as soon as the last one has its result, which is before its reports are written.
+    // The page offers a new run as soon as the last run has a result, so wait until that run's reports are written.
     const last = this.live();
     if (last !== null && !isStoppable(last.progress)) await this.#running;
     const hash = planHash(planText, files);
@@ -128,7 +128,10 @@ export class LocalRuns implements RunService {
     const largeFiles = plan.largeFiles?.map(({ path, sha256 }) => {
       const known = this.#first?.plan.largeFiles?.find((file) => file.sha256 === sha256);
       if (known !== undefined) return known;
-      throw new TuttiError('PLAN_INVALID', `${path} is too large to travel with the plan; start it with tutti run`);
+      throw new TuttiError(
+        'PLAN_INVALID',
+        `${path} is too large to send with the plan; start this plan with tutti run`,
+      );
     });
     return { plan: largeFiles === undefined ? plan : { ...plan, largeFiles }, text, ...(files && { files }) };
   }

@@ -16,7 +16,7 @@ import { pageRoutes } from '../page/routes.ts';
 import type { LocalRuns } from './local-runs.ts';
 
 const host = '127.0.0.1';
-/** Always the same if it is free, so that it can be forwarded by SSH. */
+/** The page uses this port whenever it is free, so that you can forward it over SSH. */
 const usualPort = 8089;
 
 export interface PageServer {
@@ -26,9 +26,9 @@ export interface PageServer {
 }
 
 /**
- * Serves the live page of `tutti run --open` on loopback. Other users of the machine can reach that too, so changes need
- * a token that only this process prints, and with `protectsReading` so does reading.
- * Rejects with SETTINGS_INVALID if it cannot listen.
+ * Serves the live page of `tutti run --open` on loopback. Other users of the machine can reach loopback too, so changes
+ * need a token that only this process prints. With `protectsReading`, reading needs the token as well. Rejects with
+ * SETTINGS_INVALID if it cannot listen.
  */
 export async function startPageServer(
   runs: LocalRuns,
@@ -51,7 +51,7 @@ export async function startPageServer(
         historyRoutes(scope, history);
         done();
       });
-      // The token is known only to the owner of the plan here, so the editor may have it with its secrets.
+      // Only the plan's owner knows the token, so the editor may get the plan with its secrets.
       server.get('/plan/text', { onRequest: authorizing(guard), config: taking('run_id') }, (request, reply) => {
         const plan = runs.plan();
         if (plan === null) throw new TuttiError('RUN_NOT_FOUND', 'there has been no run yet');

@@ -102,8 +102,8 @@ it.each<[RegExp, Partial<Given>]>([
   [/^the processor was the limit on node a/, { usage: { saturatedMs: 1_000 } }],
   [/ran out of open files or ports/, { usage: { waitedForSocket: 20 } }],
   [/^requests needed new connections faster/, { blocked: 20 }],
-  [/^a generator on node a stood still for up to 320 ms/, { usage: { maxLoopDelayUs: 320_000 } }],
-  [/^for moments, the generators had more work/, {}],
+  [/^a generator on node a was blocked for up to 320 ms/, { usage: { maxLoopDelayUs: 320_000 } }],
+  [/^at times, the generators had more work/, {}],
 ])('late requests that void a run have a cause: %s', (cause, given) => {
   expect(reportOf({ requests: 100, sentLate: 20, ...given }).verdict.reasons).toEqual([
     '20 of 100 requests were sent more than 100 ms after their planned start',

@@ -83,13 +83,17 @@ describe('the verdict', () => {
   it('says how many cores the hardest second needed', () => {
     expect(reportOf(used([busy, busy, busy], 2)).verdict).toEqual({
       kind: 'generator-limited',
-      reasons: [expect.stringMatching(/on node a.*15\.0 % of the time: 6 cores would have done.*GENERATORS was 2/)],
+      reasons: [
+        expect.stringMatching(/on node a.*15\.0 % of the time: 6 cores would have been enough.*GENERATORS was 2/),
+      ],
     });
   });
 
   it('does not advise more generators if they had to share their cores', () => {
     const starved = { cpuMs: 300, saturatedMs: 1_000, demandMs: 600 };
-    expect(reasonsOf(used([starved, starved, starved], 4))).toContain('4 cores would have done, if nothing else');
+    expect(reasonsOf(used([starved, starved, starved], 4))).toContain(
+      '4 cores would have been enough, if nothing else',
+    );
   });
 
   it('names no number of cores for users without think time', () => {

@@ -1,18 +1,18 @@
 import type { Percentiles } from '../../result/schema/report.ts';
 
-/** What a search may do. Rates are iterations per second. */
+/** The limits of a search. Rates are iterations per second. */
 export interface SearchLimits {
   readonly minPerSecond: number;
   readonly maxPerSecond: number;
   readonly durationMs: number;
 }
 
-/** A run that the search asks for. A `probe` is a short one at the lowest rate, to see whether the target has recovered. */
+/** A run that the search asks for. A `probe` is a short run at the lowest rate that checks for recovery. */
 export interface PlannedRun {
   readonly purpose: 'search' | 'confirm' | 'probe';
   readonly ratePerSecond: number;
   readonly durationMs: number;
-  /** The time without load before it. */
+  /** The time without load before the run. */
   readonly pauseMs: number;
 }
 
@@ -21,12 +21,12 @@ export interface SearchRun extends PlannedRun {
   readonly runId: string;
   /**
    * - held, failed: the target held the rate, or did not. A probe holds if the target has recovered.
-   * - generators, workers: the rate was not sent, because of the generators or of the plan's limit on iterations in flight.
+   * - generators, workers: the rate was not sent, because of the generators or the plan's in-flight limit.
    * - lost: load or measurements are missing, so the run has to be repeated.
    * - stopped, aborted: the search cannot go on.
    */
   readonly result: 'held' | 'failed' | 'generators' | 'workers' | 'lost' | 'stopped' | 'aborted';
-  /** Why it did not hold, as a clause such as "response times kept growing". */
+  /** Why the rate did not hold, as a clause such as "response times kept growing". */
   readonly reason: string | null;
   /** For how long the load was sent. An overloaded run ends before `durationMs`. */
   readonly sentMs: number;
@@ -40,8 +40,8 @@ export interface Conclusion {
   /**
    * - found: `held` is confirmed, and the target failed at `limit`, at most 5 % above it.
    * - max: the highest allowed rate held. none: the lowest rate failed.
-   * - notRecovered, unstable: the target stayed slow after an overload, or its answers kept contradicting each other.
-   * - The others are the results of the run that ended the search.
+   * - notRecovered, unstable: the target stayed slow after an overload, or the runs kept contradicting each other.
+   * - Any other value is the result of the run that ended the search.
    */
   readonly outcome:
     | 'found'
@@ -50,11 +50,11 @@ export interface Conclusion {
     | 'notRecovered'
     | 'unstable'
     | Exclude<SearchRun['result'], 'held' | 'failed'>;
-  /** Why the search ended before its time. */
+  /** Why the search ended early. */
   readonly reason: string | null;
   /** The run at the highest rate that held. */
   readonly held: SearchRun | null;
-  /** The run at the lowest rate that did not. */
+  /** The run at the lowest rate that did not hold. */
   readonly limit: SearchRun | null;
 }
 
@@ -65,6 +65,6 @@ export interface Capacity extends Conclusion, SearchLimits {
   readonly target: string;
   /** The thresholds that each run had to meet. */
   readonly thresholds: readonly string[];
-  /** In the order of time. */
+  /** In chronological order. */
   readonly runs: readonly SearchRun[];
 }

@@ -28,7 +28,7 @@ interface Judged {
 
 /** Returns the highest rate that held, if the run has ended, its load grew, and it was long enough to tell. */
 export function heldLoadOf(input: ReportInput, timelines: Timelines): Pick<RunReport, 'held'> {
-  // The first rules leave out the requests without an answer, which are the sign of overload.
+  // Version 1 of the counting rules leaves out the requests that got no response, which are the sign of overload.
   if (!input.settled || input.run.rules === undefined || !grows(input)) return {};
   const windows = windowsOf(input.run.durationMs).flatMap((window) => judge(input, timelines, window));
   let best: Judged | undefined;
@@ -40,7 +40,7 @@ export function heldLoadOf(input: ReportInput, timelines: Timelines): Pick<RunRe
     isRecovering =
       window.overload !== null || (isRecovering && last !== undefined && isSlowerThan(window.meanMs, last.meanMs));
     if (isRecovering) {
-      // Users that wait for a slow target start fewer iterations, so only their number shows that the load is no lower.
+      // Compare virtual users by their number and not by their rate, because a slow target lowers their rate.
       if (best === undefined || loadOf(window, input) >= loadOf(best, input)) limit ??= window.overload ?? undefined;
       continue;
     }
@@ -84,7 +84,7 @@ function judge(input: ReportInput, timelines: Timelines, window: Window): readon
   const overload =
     overloadIn(timelines, window, allowedFailedShare(thresholds)) ??
     (failed === undefined ? null : { cause: 'threshold' as const, text: `${describeThreshold(failed)} failed` });
-  // An overload shows only after a second or two, and the median leaves those out.
+  // An overload takes a second or two to show. The median keeps those seconds from raising the rate.
   const ratePerSecond = medianOf(periods.map(({ started, fromMs, toMs }) => (started * 1_000) / (toMs - fromMs)));
   return [{ periods, ratePerSecond, overload, meanMs: whole.response.mean }];
 }
@@ -96,7 +96,10 @@ function merged(series: readonly Series[], { fromMs, toMs }: Window): Period | n
 
 const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const;
 
-/** Judges the upper limits that a timeline has the figures for: of response times, and of the share of failed requests. */
+/**
+ * Returns whether a threshold fails in this window. A timeline has the figures only for upper limits on response times
+ * and on the share of failed requests, so other thresholds never fail here.
+ */
 function fails(threshold: Threshold, { plan, timeline }: ReportInput, window: Window): boolean {
   const { metric, statistic, limit, scenario, step, region, status, outcome, fromMs = 0, toMs = Infinity } = threshold;
   if (!isUpperLimit(threshold) || (region ?? status ?? outcome) !== undefined) return false;
@@ -117,7 +120,8 @@ function fails(threshold: Threshold, { plan, timeline }: ReportInput, window: Wi
 function figuresOf(window: Judged, { users }: ReportInput, { timeline = [] }: Timelines): HeldLoad {
   const { periods, ratePerSecond } = window;
   const toMs = periods.at(-1)!.toMs;
-  // Both are too low: up to the window, requests are still to come, and after it, failures cut iterations short.
+  // Estimate the requests per iteration in two ways, and take the higher. Both are too low: the count up to the window
+  // misses requests that are still to come, and the whole run includes iterations that failures cut short.
   const perIteration = Math.max(
     ...[within(timeline, { fromMs: 0, toMs }), timeline].map(
       (part) => sumOf(part, ({ requests }) => requests) / sumOf(part, ({ started }) => started),

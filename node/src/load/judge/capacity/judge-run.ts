@@ -11,16 +11,16 @@ import { allowedFailedShare, failuresIn, growth, isSlowerThan, overloadIn } from
 /** What the runs of a search are judged by, besides their own reports. */
 export interface Criteria {
   readonly thresholds: readonly Threshold[];
-  /** The start of a run that says nothing about growth, because connections open and iterations reach their later steps. */
+  /** Growth during the warm-up is ignored, because connections are still opening and iterations have just begun. */
   readonly warmUpMs: number;
-  /** The first run that held. It shows how the target answers when it is well. */
+  /** The first run that held. It shows how the target responds when it is healthy. */
   readonly usual: SearchRun | undefined;
 }
 
-/** An overload ends a run early if each of the last seconds shows it. */
+/** A run is stopped early if this many seconds in a row show an overload. */
 const evidentSeconds = 3;
 const evidentFailedShare = 0.1;
-/** The growth of response times in a second, at 5 % more load than the target can serve. */
+/** How much response times grow per second if the load is 5 % more than the target can serve. */
 const evidentRiseMs = 50;
 
 /** Returns the overload that a run in progress already shows beyond doubt, so that more load would only do harm. */
@@ -29,14 +29,14 @@ export function evidentOverload({ timeline = [] }: RunReport, { thresholds, usua
   const share = Math.max(evidentFailedShare, 2 * allowedFailedShare(thresholds));
   if (latest.length === evidentSeconds && latest.every((period) => failuresIn([period], share) !== null))
     return failuresIn(latest, share);
-  // Until its first answers arrive, a slow target looks like one whose times grow.
+  // Until its first responses arrive, a slow target looks as if its response times were growing.
   const means = timeline.slice(-evidentSeconds - 1).map(({ response }) => response.mean);
   if (usual === undefined || means.length <= evidentSeconds || !isSlowerThan(means.at(-1)!, usual.response.p99))
     return null;
   return means.slice(1).every((ms, at) => ms >= means[at]! + evidentRiseMs) ? growth : null;
 }
 
-/** Says what a run showed. `stoppedFor` is the evident overload for which the search ended it, if it did. */
+/** Judges one run of a search. `stoppedFor` is the overload for which the search stopped the run early, or null. */
 export function judgeRun(
   planned: PlannedRun,
   report: RunReport,
@@ -48,7 +48,8 @@ export function judgeRun(
     flawOf(report, stoppedFor) ??
     (planned.purpose === 'probe' ? recoveryOf(report, criteria) : resultOf(report, criteria, stoppedFor));
   const { response, service } = totals;
-  // This is the rate once the journeys are under way. The run's own rate includes its start, when few of them are.
+  // This is the steady rate. The report's own rate is lower, because at the start few iterations have reached their
+  // later steps.
   const requestsPerSecond = perSecondOf(totals.requests, run);
   const figures = { sentMs: run.durationMs, requestsPerSecond, failedShare: failedShareOf(report), response, service };
   return { ...planned, runId: run.id, result, reason, ...figures };
@@ -64,7 +65,7 @@ function flawOf(report: RunReport, stoppedFor: Overload | null): Result | null {
   if (run.ended === 'stopped' && stoppedFor === null && !thresholds.some(({ stoppedRun }) => stoppedRun))
     return ['stopped'];
   if (run.state === 'aborted') return [setup?.state === 'failed' ? 'aborted' : 'lost', run.ended ?? undefined];
-  // A run is also degraded if its target hangs, which is a finding.
+  // A hanging target also makes a run degraded, but that run is a valid finding and must not count as lost.
   const isMissing = books.lost + books.notFired > 0 || nodes.some(({ lost }) => lost !== null);
   if (verdict.kind === 'degraded' && isMissing) return ['lost', verdict.reasons[0]];
   const teardown = teardownFailure(report);
@@ -78,7 +79,7 @@ function flawOf(report: RunReport, stoppedFor: Overload | null): Result | null {
   ];
 }
 
-/** A probe uses service times, which a generator that starts late does not change. */
+/** Judges a probe by its service times, because a late generator does not affect them. */
 function recoveryOf(report: RunReport, { thresholds, usual }: Criteria): Result {
   const failures = failuresIn(report.timeline ?? [], allowedFailedShare(thresholds));
   if (failures !== null) return ['failed', failures.text];
@@ -104,7 +105,7 @@ function resultOf(report: RunReport, criteria: Criteria, stoppedFor: Overload | 
   // An overloaded target also fills the limit on iterations in flight, and makes generators open many connections.
   const targetFailures = totals.failedRequests - (totals.errors.local_error ?? 0);
   const usualMs = criteria.usual?.service.p95 ?? Infinity;
-  // A generator may read responses as late as it sends requests.
+  // Subtract the lateness, because a generator that sends requests late may read responses just as late.
   const isSlow = isSlowerThan(totals.service.p90 - totals.lateness.max, usualMs);
   if (reason !== undefined && (isSlow || targetFailures > attemptsOf(totals) * allowed)) return ['failed', reason];
   return [verdict.limitedBy === undefined ? 'generators' : 'workers', verdict.reasons[0]];

@@ -3,16 +3,14 @@ import type { Overload, Period, RunPeriod, RunReport } from '../../result/schema
 import { formatShare } from '../../../lib/text/format-number.ts';
 import { attemptsOf } from '../../result/times.ts';
 
-/**
- * What it means that a rate holds (docs/reference/capacity.md). The search and runs with a growing load share this
- * rule.
- */
+// Decides whether the target sustains ("holds") a rate, as described in docs/reference/capacity.md. The capacity search
+// and runs with a growing load share this rule.
 
 const defaultFailedShare = 0.01;
 const maxDroppedShare = 0.01;
 /** At 2 % more load than a target can serve, its response times grow by 2 % of the time that passes. */
 const minSlope = 0.02;
-/** The times of a slow target vary by more than that slope. */
+/** The times must also rise by this fraction, because a slow target's times vary by more than `minSlope`. */
 const minRise = 0.2;
 /** Three of four pairs of periods must show a rise, so that one slow second is no trend. */
 const minRisingPairs = 0.75;
@@ -31,7 +29,7 @@ export const within = <Each extends Window>(periods: readonly Each[] = [], { fro
 export const sumOf = <Each>(all: readonly Each[], of: (each: Each) => number): number =>
   all.reduce((sum, each) => sum + of(each), 0);
 
-/** Of an even number of values, this is the lower one in the middle. */
+/** For an even number of values, returns the lower of the two middle values. */
 export const medianOf = (values: readonly number[]): number =>
   values.toSorted((one, other) => one - other)[Math.floor((values.length - 1) / 2)]!;
 
@@ -47,13 +45,13 @@ export function allowedFailedShare(thresholds: readonly Threshold[] = []): numbe
   return own.length === 0 ? defaultFailedShare : Math.min(...own.map(({ limit }) => limit));
 }
 
-/** Returns why the target did not hold the load in a part of a run, or null if it did. The caller judges the thresholds. */
+/** Returns why the target did not hold the load in a window of a run, or null if it did. Does not check thresholds. */
 export function overloadIn(run: Timelines, window: Window, failedShare: number): Overload | null {
   const periods = within(run.timeline, window);
   return failuresIn(periods, failedShare) ?? growthIn(run, window) ?? dropsIn(periods);
 }
 
-/** A single failure among a few requests is no evidence. */
+/** Returns an overload if too many requests failed. A single failure among several requests is not enough. */
 export function failuresIn(periods: readonly Period[], allowedShare: number): Overload | null {
   const [failed, attempts] = [sumOf(periods, (period) => period.failed), sumOf(periods, attemptsOf)];
   if (failed <= attempts * allowedShare || (failed === 1 && attempts > 1)) return null;
@@ -79,7 +77,7 @@ function growthIn({ scenarios, timeline }: Timelines, window: Window): Overload 
   return (steps.length > 0 ? steps : [timed(timeline)]).some(keepsGrowing) ? growth : null;
 }
 
-/** Judges the medians by the slopes between all pairs of periods (Theil–Sen), which outliers do not move. */
+/** Fits a trend to the median response times with the Theil–Sen estimator, which is robust against outliers. */
 function keepsGrowing(periods: readonly Period[]): boolean {
   if (periods.length < minPeriods) return false;
   const slopes = periods.flatMap((later, at) =>
@@ -94,5 +92,5 @@ function keepsGrowing(periods: readonly Period[]): boolean {
   );
 }
 
-/** Returns whether a time is clearly above what is usual. The margin is for targets that answer within the noise of a machine. */
+/** Returns whether a time is clearly above the usual time. The extra 10 ms allow for noise with a fast target. */
 export const isSlowerThan = (ms: number, usualMs: number): boolean => ms > usualMs * 1.5 + 10;

@@ -8,13 +8,13 @@ const probePausesMs = [0, 1_000, 2_000, 4_000, 8_000, 15_000, 30_000, 30_000];
 const maxLostInARow = 3;
 /** Doubling through all allowed rates and narrowing down takes fewer runs than this. */
 const maxRuns = 50;
-/** If narrowing down only ever moves up towards a failure, that failure may have been chance. */
+/** A failed rate is retried if this many runs in a row hold just below it, because it may have failed by chance. */
 const heldBeforeRetry = 3;
 
 /** Rates have three digits, so that people can read and repeat them. */
 const rounded = (rate: number): number => Number(rate.toPrecision(3));
 
-/** Returns the run to make after these, or the conclusion if there is none. It never asks for more than the maximum. */
+/** Returns the next run of the search, or the conclusion if the search is over. Never exceeds the maximum rate. */
 export function nextOf(limits: SearchLimits, runs: readonly SearchRun[]): PlannedRun | Conclusion {
   const { minPerSecond, maxPerSecond, durationMs } = limits;
   const search = (ratePerSecond: number): PlannedRun => ({ purpose: 'search', ratePerSecond, durationMs, pauseMs: 0 });
@@ -28,7 +28,7 @@ export function nextOf(limits: SearchLimits, runs: readonly SearchRun[]): Planne
   if (lostInARow >= maxLostInARow) return concluded(runs, 'lost', lastLoad.reason);
   const isFirstAt = ({ ratePerSecond }: SearchRun): boolean =>
     loads.filter((run) => run.ratePerSecond === ratePerSecond && run.result !== 'lost').length === 1;
-  // A generator also falls behind if its machine pauses for a moment.
+  // Repeat a lost run. Also repeat a generator-limited run once, because a brief pause of the machine can cause it.
   const isRepeated = lastLoad.result === 'lost' || (lastLoad.result === 'generators' && isFirstAt(lastLoad));
   if (held === null && !isRepeated) return concluded(runs, outcomeAt(limit!, 'none'));
   if (loads.length >= maxRuns) return concluded(runs, 'unstable');
@@ -62,7 +62,7 @@ export function concluded(
 const outcomeAt = ({ result }: SearchRun, ifFailed: 'found' | 'none'): Conclusion['outcome'] =>
   result === 'generators' || result === 'workers' ? result : ifFailed;
 
-/** Returns the last run at each rate that says something about that rate, from the lowest rate to the highest. */
+/** Returns the last conclusive run at each rate, from the lowest rate to the highest. */
 export function decisiveRuns(runs: readonly SearchRun[]): readonly SearchRun[] {
   const decisive = runs.filter(
     ({ purpose, result }) => purpose !== 'probe' && result !== 'lost' && result !== 'stopped' && result !== 'aborted',

@@ -8,7 +8,7 @@ import { type Estimate, estimate, type Measured } from './judge-change.ts';
 import { areRatesComparable, circumstancesOf, obstaclesOf, runNames, sides } from './obstacles.ts';
 import { mergeBuckets } from '../../measure/histogram/log-histogram.ts';
 
-/** The accepted probability that noise is called a change anywhere in a comparison. All its tests share it equally. */
+/** The accepted probability of a false positive anywhere in a comparison. It is split equally among all tests. */
 const risk = 0.05;
 const maxStepsNamed = 5;
 
@@ -16,9 +16,7 @@ interface Row extends Both<Measured> {
   readonly title: string;
 }
 
-/**
- * Says what changed from one run to the next, and which changes stand out from the noise (docs/reference/compare.md).
- */
+/** Compares two runs, and says which changes stand out from the noise (docs/reference/compare.md). */
 export function compareRuns(before: RunReport, after: RunReport): Comparison {
   const runs = { before, after };
   const { rows, unmatched } = matchSteps(runs);
@@ -70,16 +68,16 @@ function whyNotJudged(runs: Both<RunReport>): string {
   return `an earlier release measured ${older.join(' and ')}, without the details that tell a change from noise`;
 }
 
-/** Pairs the steps by their names. `unmatched` are notes about the others. */
+/** Pairs the steps of both runs by name. `unmatched` has notes about the steps that only one run has. */
 function matchSteps(runs: Both<RunReport>): { readonly rows: readonly Row[]; readonly unmatched: readonly string[] } {
-  // A plan with a single scenario may rename it, and stays comparable.
+  // If both plans have only one scenario, its name is ignored, so renaming it keeps the runs comparable.
   const isByScenario = sides.some((side) => runs[side].scenarios.length > 1);
   const steps = both((side) => byName(runs[side], isByScenario));
   const measured = (side: keyof Both<unknown>, step: NamedStep): Measured => ({
     ...step,
     durationMs: runs[side].run.durationMs,
     attempts: attemptsOf(step),
-    // A single step has no batches of its own.
+    // If the plan has only one step, that step uses the comparison batches of the run.
     batches: steps[side].size === 1 ? runs[side].totals.batches : step.batches,
   });
   const rows = [...steps.after]
@@ -91,7 +89,7 @@ function matchSteps(runs: Both<RunReport>): { readonly rows: readonly Row[]; rea
     const more = own.length > named.length ? `, and ${formatCount(own.length - named.length)} more` : '';
     return own.length === 0 ? [] : [`steps that only ${runNames[side]} has: ${named.join(', ')}${more}`];
   });
-  // The times of all steps would change with the steps that they include.
+  // The row "All steps" is meaningful only if both runs have the same steps.
   if (rows.length < 2 || unmatched.length > 0) return { rows, unmatched };
   const all = both((side) => {
     const { totals, run } = runs[side];

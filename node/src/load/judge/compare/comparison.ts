@@ -4,17 +4,18 @@ import type { ComparisonBatch, RunReport } from '../../result/schema/report.ts';
 export interface Comparison {
   readonly schema: 'tutti.comparison/1';
   /**
-   * `worse` if any figure is, else `better` if any is. `unclear`: no change stands out from the noise. `notJudged`: the
-   * results lack what it takes to tell. `notComparable`: the figures do not describe the same test.
+   * `worse` if any figure got worse, else `better` if any got better. `unclear` means that no change stands out from
+   * the noise, `notJudged` that the results have too little data, and `notComparable` that the runs are not the same
+   * test.
    */
   readonly outcome: 'worse' | 'better' | 'unclear' | 'notJudged' | 'notComparable';
   readonly before: RunReport['run'];
   readonly after: RunReport['run'];
   /** Why the runs cannot be compared, as sentences without a full stop. */
   readonly obstacles: readonly string[];
-  /** What else a reader should know, in the same form. */
+  /** Further remarks, in the same form as `obstacles`. */
   readonly notes: readonly string[];
-  /** The steps that both runs have, in the order of the later plan. If there are several, all steps together come last. */
+  /** The steps that both runs have, in the order of the later plan. If there are several, "All steps" comes last. */
   readonly steps: readonly ComparedStep[];
 }
 
@@ -29,7 +30,7 @@ export interface Both<Value> {
 
 /** `failed` is the share of failed requests, as a fraction of 1. */
 export interface ComparedStep extends Readonly<Record<ComparedFigure, Change>> {
-  /** The name of the step, after that of its scenario if the plan has several, or "All steps". */
+  /** The name of the step, prefixed with the scenario's name if the plan has several scenarios. Or "All steps". */
   readonly title: string;
   readonly requestsPerSecond: Both<number>;
   /** Present if the two rates were counted by different rules (`RunReport.run.rules`). */
@@ -40,11 +41,11 @@ export interface ComparedStep extends Readonly<Record<ComparedFigure, Change>> {
 
 /** `before` and `after` are null if nothing was measured. */
 export interface Change extends Both<number | null> {
-  /** The values that are lower bounds, because requests got no answer. Omitted if none is. */
+  /** The values that are lower bounds, because requests got no response. Omitted if there are none. */
   readonly atLeast?: readonly (keyof Both<unknown>)[];
   /** For a time, relative to `before`: 0.2 is 20 % slower. For a share, the difference. */
   readonly change: number | null;
-  /** The range of changes that noise could have turned into this one. Null if the figure is not judged. */
+  /** The confidence interval of the change. Null if the figure is not judged. */
   readonly interval: readonly [low: number, high: number] | null;
   readonly judgement: 'worse' | 'better' | 'unclear' | null;
 }

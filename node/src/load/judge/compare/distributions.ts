@@ -2,7 +2,7 @@ import { bucketsPerOctave } from '../../measure/histogram/log-histogram.ts';
 import type { Both, ComparedStep } from './comparison.ts';
 import { sum } from './statistics.ts';
 
-/** More bins would mostly draw the chance of single requests. */
+/** More bins would mostly show the noise of single requests. */
 const maxBins = 48;
 
 /** The share of each run's response times that lie in a range, as a fraction of 1. */
@@ -11,7 +11,7 @@ export interface SharedBin extends Both<number> {
   readonly toMs: number;
 }
 
-/** Puts the response times of both runs into the same adjacent bins of a logarithmic scale. Empty if they are unknown. */
+/** Puts the response times of both runs into the same logarithmic bins. Returns no bins if the times are unknown. */
 export function distributionsOf({ times }: ComparedStep): readonly SharedBin[] {
   if (times === undefined) return [];
   const filled = [times.before, times.after].filter(({ counts }) => sum(counts) > 0);

@@ -1,35 +1,31 @@
-import type { ComparisonBatch, DuringLoad, Percentiles } from '../../result/schema/report.ts';
+import type { ComparisonBatch, StepReport } from '../../result/schema/report.ts';
 import { isLowerBound } from '../../result/times.ts';
 import type { Both, Change, ComparedFigure } from './comparison.ts';
 import { type BatchPair, criticalT, logQuantile, standardError, sum } from './statistics.ts';
 
-/** With fewer pairs of batches that have requests, nothing is known about the noise. */
+/** The noise cannot be estimated from fewer pairs of non-empty batches than this. */
 const minPairs = 5;
-/** A percentile is judged only if so many requests of each run lie beyond it. */
+/** A percentile is judged only if at least this many requests of each run lie above it. */
 const minBeyond = 10;
-/** Neighbouring batches still share some drift, so they agree better than independent ones would. */
+/** Widens the standard error, because neighbouring batches share some drift and so are not independent. */
 const driftAllowance = 1.2;
-/** Smaller changes matter to nobody, however certain they are. */
+/** Smaller changes are irrelevant, even if they are statistically significant. */
 const minChangeMs = 0.5;
 const minChangeInShare = 0.001;
 
 const quantiles = { p50: 0.5, p95: 0.95, p99: 0.99 } as const;
 
 /** The requests of a step, or of all steps. */
-export interface Measured {
-  readonly duringLoad?: DuringLoad;
+export interface Measured extends Pick<StepReport, 'duringLoad' | 'requests' | 'failed' | 'response'> {
   readonly durationMs: number;
-  readonly requests: number;
   readonly attempts: number;
-  readonly failed: number;
-  readonly response: Percentiles;
   readonly batches?: readonly ComparisonBatch[] | undefined;
 }
 
-/** A change whose judgement waits until the number of all tests is known. */
+/** A change that can be judged only once the total number of tests is known. */
 export interface Estimate {
   readonly unjudged: Change;
-  /** Takes the accepted probability of calling noise a change. Null if the results do not allow a judgement. */
+  /** `risk` is the accepted probability of a false positive. Null if the results do not allow a judgement. */
   readonly judge: ((risk: number) => Change) | null;
 }
 
@@ -58,13 +54,13 @@ function estimateTime(runs: Both<Measured>, name: keyof typeof quantiles): Estim
   const unjudged = { ...values, change: after / before - 1, interval: null, judgement: null };
   const pairs = pairsOf(runs, ({ counts }) => sum(counts) > 0);
   const beyond = Math.round(Math.min(runs.before.response.count, runs.after.response.count) * (1 - q));
-  // A lower bound may really be any longer, so it cannot be the faster one of the two.
+  // The true value of a lower bound may be much higher, so a lower bound cannot count as the faster of the two.
   const isOpen = atLeast.includes(after > before ? 'before' : 'after');
   if (pairs.length < minPairs || beyond < minBeyond || isOpen) return { unjudged, judge: null };
   const judge = (risk: number): Change => {
     const error = driftAllowance * standardError(pairs, (batches) => logQuantile(batches, q));
-    const reach = Math.max(criticalT(pairs.length - 1, risk) * error, Math.log1p(leastReach(runs)));
-    const interval = [(after / before) * Math.exp(-reach) - 1, (after / before) * Math.exp(reach) - 1] as const;
+    const halfWidth = Math.max(criticalT(pairs.length - 1, risk) * error, Math.log1p(minHalfWidth(runs)));
+    const interval = [(after / before) * Math.exp(-halfWidth) - 1, (after / before) * Math.exp(halfWidth) - 1] as const;
     const matters = Math.abs(after - before) >= minChangeMs;
     return { ...unjudged, interval, judgement: matters ? judgementOf(interval) : 'unclear' };
   };
@@ -72,10 +68,10 @@ function estimateTime(runs: Both<Measured>, name: keyof typeof quantiles): Estim
 }
 
 /**
- * A drift that is slower than a run does not show in its batches. So an interval reaches at least 10 % to each side for
- * runs of up to a minute, and 5 % from four minutes on.
+ * Returns the minimum half-width of a confidence interval, because drift that is slower than a run does not show in its
+ * batches. It is 10 % for runs of up to a minute, and falls to 5 % at four minutes.
  */
-function leastReach({ before, after }: Both<Measured>): number {
+function minHalfWidth({ before, after }: Both<Measured>): number {
   const minutes = Math.min(before.durationMs, after.durationMs) / 60_000;
   return 0.1 / Math.sqrt(Math.min(4, Math.max(1, minutes)));
 }
@@ -93,10 +89,10 @@ function estimateFailures(runs: Both<Measured>): Estimate {
       pairs,
       (all) => sum(all.map(({ failed }) => failed)) / sum(all.map(({ attempts }) => attempts)),
     );
-    // A few failures may spread evenly by chance, and are still no more certain than independent ones.
+    // A few failures may be spread evenly by chance, so use at least the binomial standard error.
     const variances = [runs.before, runs.after].map((run) => (shareOf(run)! * (1 - shareOf(run)!)) / run.attempts);
-    const reach = criticalT(pairs.length - 1, risk) * Math.max(ofBatches, Math.sqrt(sum(variances)));
-    const interval = [Math.max(-before!, change - reach), Math.min(1 - before!, change + reach)] as const;
+    const halfWidth = criticalT(pairs.length - 1, risk) * Math.max(ofBatches, Math.sqrt(sum(variances)));
+    const interval = [Math.max(-before!, change - halfWidth), Math.min(1 - before!, change + halfWidth)] as const;
     return {
       ...unjudged,
       interval,

@@ -7,7 +7,7 @@ import type { Both } from './comparison.ts';
 export const runNames = { before: 'the first run', after: 'the second run' } as const;
 export const sides = ['before', 'after'] as const;
 
-/** The number of arrivals is whole, and a stop falls anywhere between two of them. */
+/** Equal loads can differ slightly, because arrivals are whole numbers and a stop can fall between two of them. */
 const loadTolerance = 0.02;
 
 /** Returns why two runs do not describe the same test, as sentences without a full stop. */
@@ -20,7 +20,7 @@ export function obstaclesOf(runs: Both<RunReport>): readonly string[] {
   return [...doubts, ...(difference === null ? [] : [`the load differs: ${difference}`])];
 }
 
-/** Says why the figures of a run do not describe its planned load, in words that follow its name. Null if they do. */
+/** Says why a run did not send its planned load, as a phrase to follow "the first run". Returns null if it did. */
 export function doubtAbout(report: RunReport): string | null {
   const { run, verdict } = report;
   if (run.ended === null) return 'had not ended when its result was saved';
@@ -32,7 +32,8 @@ export function doubtAbout(report: RunReport): string | null {
 export function loadDifference({ before, after }: Both<RunReport>): string | null {
   const [one, other] = [before.run.load, after.run.load];
   if (one !== undefined && other !== undefined && one !== other) return `${one}, then ${other}`;
-  // The words leave out the shape of a curve and changes during the run, and the first release has none.
+  // Compare the averages too: `run.load` omits the shape of a curve and changes during the run, and release 0.1.0 lacks
+  // it.
   const [first, second] = [meanLoad(before), meanLoad(after)];
   if (first === null || second === null) return null;
   const tolerance = Math.max(first.amount * loadTolerance, first.step, second.step);
@@ -40,7 +41,7 @@ export function loadDifference({ before, after }: Both<RunReport>): string | nul
   return `on average ${[first, second].map(({ amount, unit }) => `${formatRate(amount)} ${unit}`).join(', then ')}`;
 }
 
-/** `step` is what one more iteration would add. */
+/** Returns the average load. `step` is how much one more iteration would raise it. */
 function meanLoad({ run: { durationMs }, books }: RunReport): { amount: number; step: number; unit: string } | null {
   if (durationMs === 0) return null;
   if (books.plannedUserMs !== null) return { amount: books.plannedUserMs / durationMs, step: 0, unit: 'users' };
@@ -50,26 +51,22 @@ function meanLoad({ run: { durationMs }, books }: RunReport): { amount: number; 
 
 /** Returns the differences that leave two runs comparable, but may explain a change. */
 export function circumstancesOf({ before, after }: Both<RunReport>): readonly string[] {
-  const differing = (what: string, of: (report: RunReport) => string | undefined): readonly string[] => {
+  const differing = (what: string, of: (report: RunReport) => string | undefined): string | false => {
     const [one, other] = [of(before), of(after)];
-    return one === undefined || other === undefined || one === other ? [] : [`${what}: ${one}, then ${other}`];
+    return one !== undefined && other !== undefined && one !== other && `${what}: ${one}, then ${other}`;
   };
   return [
-    ...(before.run.id === after.run.id ? ['both results are of the same run'] : []),
-    ...differing('the target differs', ({ run }) => run.target),
-    ...differing('the duration differs', ({ run }) =>
+    before.run.id === after.run.id && 'both results are of the same run',
+    differing('the target differs', ({ run }) => run.target),
+    differing('the duration differs', ({ run }) =>
       run.plannedIterations ? formatCounted(run.plannedIterations, 'iteration') : formatRunTime(run.durationMs),
     ),
-    ...differing('the regions differ', ({ regions }) => regions.map(({ region }) => region).join(' and ')),
-    ...((before.run.rules === undefined) === (after.run.rules === undefined)
-      ? []
-      : ['one run was counted by the rules of an earlier release, so its times leave out requests without an answer']),
-    ...(areRatesComparable({ before, after })
-      ? []
-      : [
-          'the rates are not compared, because those of an earlier release include what began after the end of the load',
-        ]),
-  ];
+    differing('the regions differ', ({ regions }) => regions.map(({ region }) => region).join(' and ')),
+    (before.run.rules === undefined) !== (after.run.rules === undefined) &&
+      'one run was counted by the rules of an earlier release, so its times leave out unanswered requests',
+    !areRatesComparable({ before, after }) &&
+      'the rates are not compared, because an earlier release also counted requests that began after the load',
+  ].filter((note) => note !== false);
 }
 
 export const areRatesComparable = ({ before, after }: Both<RunReport>): boolean =>

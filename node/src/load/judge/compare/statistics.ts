@@ -1,14 +1,14 @@
 import type { ComparisonBatch } from '../../result/schema/report.ts';
 import { bucketsPerOctave, mergeBuckets } from '../../measure/histogram/log-histogram.ts';
 
-/** The method is in docs/reference/compare.md. */
+// docs/reference/compare.md describes the method.
 
-/** The same part of both runs. Pairs cancel what the runs have in common, such as a warm-up or a ramp. */
+/** The comparison batches at the same position in both runs. Pairing cancels shared effects such as a warm-up. */
 export type BatchPair = readonly [before: ComparisonBatch, after: ComparisonBatch];
 
 /**
- * Estimates the standard error of the difference in a figure by the block jackknife: it leaves out one pair of batches at
- * a time, and sees how far the difference moves. A batch stays whole, so its requests need not be independent.
+ * Estimates the standard error of a figure's difference with the block jackknife: it leaves out one pair of batches at
+ * a time, and measures how far the difference moves. Batches stay whole, so their requests need not be independent.
  */
 export function standardError(
   pairs: readonly BatchPair[],
@@ -24,7 +24,7 @@ export function standardError(
 
 export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
-/** Returns the natural logarithm of a quantile of the response times. It is interpolated, so that small moves show. */
+/** Returns the natural logarithm of a response time quantile. It interpolates, so that small changes show. */
 export function logQuantile(batches: readonly ComparisonBatch[], q: number): number {
   const { first, counts } = mergeBuckets(batches);
   let rank = q * sum(counts);
@@ -33,7 +33,7 @@ export function logQuantile(batches: readonly ComparisonBatch[], q: number): num
   return ((first + at + rank / counts[at]!) / bucketsPerOctave) * Math.LN2;
 }
 
-/** Returns the value that Student's t with these degrees of freedom exceeds, on either side, with the given probability. */
+/** Returns the two-sided critical value of Student's t for these degrees of freedom and this probability. */
 export function criticalT(degrees: number, probability: number): number {
   let [low, high] = [0, Math.PI / 2];
   for (let round = 0; round < 50; round++) {

@@ -26,7 +26,7 @@ export const meaningsWithGrpc = {
   server_error: 'the target responded with status 5xx, or with a gRPC status that blames the server',
 };
 
-/** Returns the meanings of errors, which mention gRPC only for a step that has its statuses. */
+/** Returns the meaning of each error category. The texts mention gRPC only if one of the steps has gRPC statuses. */
 export const meaningsFor = (...steps: readonly StepReport[]): Readonly<Record<ErrorCategory, string>> =>
   steps.some(({ statuses }) => Object.keys(statuses).some((status) => Number.isNaN(Number(status))))
     ? meaningsWithGrpc

@@ -11,11 +11,11 @@ const maxAcceptedShare = 0.01;
 export interface FailedRequests {
   /** Such as "135 of 280 requests failed (48.2 %), most often in step Log in, and no threshold judges that". */
   readonly text: string;
-  /** Whether they are few, and a threshold judges them. */
+  /** Whether few requests failed, and a threshold covers them. */
   readonly isAccepted: boolean;
 }
 
-/** Says how many requests failed, and where: a run can pass with many. Returns null if none did. */
+/** Says how many requests failed and where, because a run can pass despite failures. Null if none failed. */
 export function failedRequests(report: RunReport): FailedRequests | null {
   const { failedRequests: failed, notBuilt = 0 } = report.totals;
   if (failed === 0) return null;
@@ -38,7 +38,7 @@ function placeOfFailures(report: RunReport): readonly string[] {
   return [`${next.failed === 0 ? 'all' : 'most often'} in step ${worst.title}`];
 }
 
-/** Says that nearly no iteration succeeded, with the most frequent cause. Returns null otherwise. */
+/** If almost all iterations failed, says so and names the most frequent cause. Returns null otherwise. */
 export function totalFailure(report: RunReport): string | null {
   if (!isTotalFailure(report)) return null;
   const { failedRequests: failed, iterations, failedIterations, errors } = report.totals;
@@ -51,7 +51,7 @@ export function totalFailure(report: RunReport): string | null {
   return `${what}${most === undefined ? '' : `, mostly because of ${most[0]}: ${meaningsIn(report)[most[0]]}`}`;
 }
 
-/** Returns whether a threshold about failures covers a step that has some, or null if an earlier release does not say. */
+/** Returns whether a threshold on failures covers a step that has failures, or null if the result is too old to say. */
 function areFailuresJudged({ run, thresholds = [] }: RunReport): boolean | null {
   if (thresholds.some(({ judgesFailures, passed }) => judgesFailures && (passed !== null || run.ended === null)))
     return true;

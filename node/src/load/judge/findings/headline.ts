@@ -9,15 +9,15 @@ import { stallsText } from './stalls.ts';
 import { flatteredThresholds, thresholdFailure } from './thresholds.ts';
 import { isDoubtful, runTimeText } from './verdict-text.ts';
 
-/** How a run went. The texts contain names from the plan, so the caller escapes them for its medium. */
+/** How a run went. The texts contain names from the plan, so the caller must escape them for its output format. */
 export interface Headline {
-  /** Such as "Failed" or "Passed with failures". It begins with Passed or Completed if and only if the exit code is 0. */
+  /** For example, "Failed" or "Passed with failures". Begins with Passed or Completed exactly if the exit code is 0. */
   readonly outcome: string;
   /** Why, such as "1 of 2 thresholds failed". */
   readonly reason: string;
-  /** The only colour above the figures. */
+  /** Selects the colour of the headline, which is the only coloured text above the figures. */
   readonly tone: 'good' | 'warning' | 'bad' | 'neutral';
-  /** What else went wrong, and the highest rate that held, as sentences without a full stop. */
+  /** Further problems, and the highest sustained rate, as sentences without a full stop. */
   readonly notes: readonly string[];
 }
 

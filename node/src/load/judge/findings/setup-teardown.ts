@@ -2,13 +2,13 @@ import type { RunProgress } from '../../result/progress.ts';
 import type { HookReport, RunReport } from '../../result/schema/report.ts';
 import { formatCount, formatCounted, formatMs } from '../../../lib/text/format-number.ts';
 
-/** The setup, the teardown and a fixed number of iterations in words. */
+// Describes the setup, the teardown and a fixed number of iterations in words.
 
 /** Says how the setup and the teardown went, if the plan has them. */
 export function hookFacts(report: RunReport): readonly (readonly [label: string, text: string])[] {
   return (['setup', 'teardown'] as const).flatMap((name) => {
-    const once = report[name];
-    return once === undefined ? [] : [[name, describeHook(once)] as const];
+    const hook = report[name];
+    return hook === undefined ? [] : [[name, describeHook(hook)] as const];
   });
 }
 

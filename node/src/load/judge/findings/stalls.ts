@@ -11,14 +11,14 @@ const lengthOf = ({ fromMs, toMs }: Stall): number => toMs - fromMs;
 export const stallText = (stall: Stall): string =>
   `the target stalled for ${formatRunTime(lengthOf(stall))}, and requests waited up to ${formatMs(stall.longestWaitMs)}`;
 
-/** The charts mark all stalls, but more than these would bury the other events. */
-const maxStallsTold = 10;
+/** The charts mark all stalls, but listing more than this many would bury the other events. */
+const maxStallsListed = 10;
 
-/** Returns the events and the longest stalls, in the order of time. */
+/** Returns the events and the longest stalls, in chronological order. */
 export function eventsOf({ events = [], stalls = [] }: RunReport): readonly TimelineEvent[] {
-  const longest = stalls.toSorted((one, other) => lengthOf(other) - lengthOf(one)).slice(0, maxStallsTold);
-  const told = longest.map((stall): TimelineEvent => ({ atMs: stall.fromMs, kind: 'stall', text: stallText(stall) }));
-  return [...events, ...told].sort((one, other) => one.atMs - other.atMs);
+  const longest = stalls.toSorted((one, other) => lengthOf(other) - lengthOf(one)).slice(0, maxStallsListed);
+  const listed = longest.map((stall): TimelineEvent => ({ atMs: stall.fromMs, kind: 'stall', text: stallText(stall) }));
+  return [...events, ...listed].sort((one, other) => one.atMs - other.atMs);
 }
 
 /** Returns for how long the target stalled in a span of run time, by default the whole run. */
@@ -29,7 +29,7 @@ export function stalledMs({ stalls = [] }: RunReport, { fromMs, toMs } = { fromM
   );
 }
 
-/** Sums up the stalls of a run. Returns null if there were none. */
+/** Summarizes the stalls of a run. Returns null if there were none. */
 export function stallsText(report: RunReport): string | null {
   const { stalls = [] } = report;
   if (stalls.length === 0) return null;

@@ -17,9 +17,9 @@ export function flatteredThresholds({ thresholds = [] }: RunReport): string | nu
   return `${formatCounted(count, 'threshold')} ${count === 1 ? 'passes' : 'pass'} only thanks to failed requests`;
 }
 
-/** Explains an outcome that the measured value alone does not. Returns null if there is nothing to explain. */
+/** Explains a threshold's outcome if the measured value alone does not. Returns null otherwise. */
 export function caveatOf({ withoutFailed, atLeast, actual, unit, limit, passed }: ThresholdReport): string | null {
-  if (atLeast && passed === false && actual !== null && actual <= limit) return 'because requests got no answer';
+  if (atLeast && passed === false && actual !== null && actual <= limit) return 'because requests got no response';
   if (withoutFailed === undefined) return null;
   const alone = describeActual({ unit, passed, actual: withoutFailed });
   return `only thanks to failed requests: ${withoutFailed === null ? 'none succeeded' : `${alone} without them`}`;

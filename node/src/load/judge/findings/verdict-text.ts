@@ -2,8 +2,8 @@ import type { RunReport, Verdict } from '../../result/schema/report.ts';
 import { formatRunTime } from '../../../lib/text/format-number.ts';
 
 /**
- * How far the measurements can be trusted, in words. It says nothing about the target, so it has no colour of its own. The
- * texts contain names, so the caller escapes them for its medium.
+ * The verdict in words. It describes the measurements and not the target, so it has no colour of its own. The texts
+ * contain names, so the caller must escape them for its output format.
  */
 export interface VerdictText {
   /** In capitals, such as "VALID" or "DEGRADED, AND STOPPED at 5.4 s of 20.0 s". */
@@ -53,7 +53,7 @@ const meanings = {
 } as const satisfies Record<Verdict['kind'], string>;
 
 const limits = {
-  inFlight: 'the target answers too slowly for this rate, or workers is too low',
+  inFlight: 'the target responds too slowly for this rate, or workers is too low',
   stall: 'a stall of the target kept the load from being sent as planned',
 } as const satisfies Record<NonNullable<Verdict['limitedBy']>, string>;
 

@@ -21,16 +21,13 @@ export interface BaselineValue {
 }
 
 /** Returns the warning for a plan that runs without a baseline, or nothing if it needs none. */
-export function skippedBaselines({
-  baselineThresholds: { length } = [],
-}: Pick<Plan, 'baselineThresholds'>): readonly string[] {
-  if (length === 0) return [];
-  return [
-    `skipping ${formatCounted(length, 'threshold')} with a baseline, unless tutti run, submit or capacity gets --baseline`,
-  ];
+export function skippedBaselines({ baselineThresholds = [] }: Pick<Plan, 'baselineThresholds'>): readonly string[] {
+  if (baselineThresholds.length === 0) return [];
+  const skipped = formatCounted(baselineThresholds.length, 'threshold');
+  return [`skipping ${skipped} with a baseline, unless tutti run, submit or capacity gets --baseline`];
 }
 
-/** Returns the limit of a threshold. It is rounded in favour of the run, because plans have only whole milliseconds. */
+/** Computes a limit from its baseline value. Rounds in favour of the run, because plans have whole milliseconds. */
 export function limitFrom(threshold: BaselineThreshold, value: number): number {
   const { statistic, baseline } = threshold;
   const scale = isCountStatistic(statistic) ? 1e6 : 1;
@@ -40,7 +37,7 @@ export function limitFrom(threshold: BaselineThreshold, value: number): number {
   return statistic === 'share' ? Math.min(1, limit) : limit;
 }
 
-/** Finds the figure of a threshold in a saved result. Returns why it is not there otherwise. */
+/** Looks up a threshold's figure in a saved result. If the result lacks the figure, returns the reason as text. */
 export function baselineValue(threshold: BaselineThreshold, report: RunReport): BaselineValue | string {
   const { statistic, region, scenario } = threshold;
   const inRegion = region === undefined ? report : report.regions.find((each) => each.region === region);
@@ -53,10 +50,8 @@ export function baselineValue(threshold: BaselineThreshold, report: RunReport): 
   if (statistic === 'perSecond' && !hasLoadRates(report.run))
     return 'the baseline has the rates of an earlier release, which include what began after the end of the load';
   const counts = chosenCounts(threshold, scenarios);
-  const [matching, all] = [
-    counts.reduce((sum, [each]) => sum + each, 0),
-    counts.reduce((sum, [, each]) => sum + each, 0),
-  ];
+  const matching = counts.reduce((sum, [each]) => sum + each, 0);
+  const all = counts.reduce((sum, [, each]) => sum + each, 0);
   if (all === 0) return nothing;
   if (statistic === 'perSecond')
     return { value: perSecondOf(chosenDuringLoad(threshold, scenarios), report.run), isLowerBound: false };
@@ -159,7 +154,7 @@ const withStatus = (status: ExpectedStatus, statuses: StepReport['statuses']): n
 const namedSteps = ({ step }: BaselineThreshold, { steps }: ScenarioReport): ScenarioReport['steps'] =>
   steps.filter(({ name }) => (step ?? name) === name);
 
-/** A step comes before a group of the same name. */
+/** A step takes precedence over a group of the same name. */
 const namedGroups = (threshold: BaselineThreshold, scenario: ScenarioReport): NonNullable<ScenarioReport['groups']> =>
   namedSteps(threshold, scenario).length > 0
     ? []

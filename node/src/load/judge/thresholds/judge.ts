@@ -13,11 +13,14 @@ import type { ThresholdReport } from '../../result/schema/report.ts';
 import { addSample, createSample, type JudgedPlan, type Sample } from './sample.ts';
 import { samplesOf, type MeasuredRegion } from './windows.ts';
 
-/** Percentiles of fewer seconds would mostly show the connections being opened. */
+/** A threshold cannot stop a run sooner, because the first seconds mostly show the cost of opening connections. */
 const minMeasuredMs = 5_000;
-/** With more unanswered requests than this, the mean says nothing. With none allowed, one in a million would fail it. */
+/**
+ * If a larger share of the requests got no response, the mean is meaningless and fails. The limit is not 0, because
+ * then one request in a million would fail the threshold.
+ */
 const maxUnansweredInMean = 0.01;
-/** OK in gRPC, and all that is no error in HTTP. */
+/** The gRPC status OK, and the HTTP statuses that are not errors. */
 const healthyStatuses = [
   { from: 0, to: 0 },
   { from: 100, to: 399 },
@@ -32,14 +35,14 @@ export interface JudgedRun {
   readonly stoppedBy?: number;
 }
 
-/** Judges every threshold by its sample. A threshold without any measurements fails, but not before the run has ended. */
+/** Judges every threshold by its sample. A threshold without measurements fails, but only once the run has ended. */
 export function judgeThresholds(
   { thresholds = [] }: Pick<JudgedPlan, 'thresholds'>,
   samples: readonly Sample[],
   { durationMs, settled, stoppedBy }: JudgedRun,
 ): readonly ThresholdReport[] {
   return thresholds.map((threshold, index): ThresholdReport => {
-    const { fromMs = 0, toMs = Infinity, limit } = threshold;
+    const { fromMs = 0, toMs = Infinity, limit, statistic } = threshold;
     const lengthMs = Math.min(toMs, durationMs) - fromMs;
     const sample = settled ? samples[index]! : withWaiting(threshold, samples[index]!);
     const actual = lengthMs > 0 ? valueOf(threshold, sample, lengthMs) : null;
@@ -49,11 +52,11 @@ export function judgeThresholds(
       : actual !== null &&
         (durationMs >= toMs || !isKnownOnlyAtEnd(threshold)) &&
         !isUndecided(threshold, sample, lengthMs);
-    // In the last seconds, the value may have recovered.
+    // A threshold that stopped the run has failed, even if its value recovered in the last seconds.
     const passed = hasStopped ? false : isJudged ? passes(threshold, sample, actual) : null;
     return {
       text: describeThreshold(threshold),
-      unit: unitOf(threshold),
+      unit: isCountStatistic(statistic) ? statistic : 'ms',
       limit,
       actual,
       ...(actual !== null && isAtLeast(threshold, sample) && { atLeast: true }),
@@ -94,10 +97,10 @@ export function thresholdToStopAt(
   return failed === -1 ? null : failed;
 }
 
-/** Adds the requests that still wait beyond the limit, as lower bounds. */
+/** Adds the open requests that have already waited longer than the limit. Their times count as lower bounds. */
 function withWaiting({ limit }: Threshold, sample: Sample): Sample {
   if (sample.overdue === 0) return sample;
-  // A little less, so that the bucket of the limit itself is included.
+  // Slightly below the limit, so that the count includes the bucket that contains the limit.
   const belowUs = limit * 990;
   const waiting = sample.overdue - sample.timesUs.countAbove(belowUs) - sample.brokenUs.countAbove(belowUs);
   if (waiting <= 0) return sample;
@@ -120,16 +123,9 @@ function isDue(threshold: Threshold, measuredMs: number): boolean {
   return !isKnownOnlyAtEnd(threshold) && measuredMs - fromMs >= minMeasuredMs;
 }
 
-function unitOf({ statistic }: Threshold): ThresholdReport['unit'] {
-  return isCountStatistic(statistic) ? statistic : 'ms';
-}
-
 /** Returns the value in the unit of the limit, or null if nothing was measured. */
-function valueOf(
-  { statistic }: Threshold,
-  { matching, all, timesUs, brokenUs }: Sample,
-  lengthMs: number,
-): number | null {
+function valueOf({ statistic }: Threshold, sample: Sample, lengthMs: number): number | null {
+  const { matching, all, timesUs, brokenUs } = sample;
   if (!isCountStatistic(statistic)) return timeOf(statistic, timesUs, brokenUs);
   if (all === 0) return null;
   if (statistic === 'count') return matching;
@@ -146,10 +142,10 @@ export function quantileOf(statistic: Exclude<TimeStatistic, 'mean'>): number {
   return statistic === 'min' ? 0 : statistic === 'max' ? 1 : Number(statistic.slice(1)) / 100;
 }
 
-/** `toleratedShare` of the times in a mean may be lower bounds. */
+/** Returns whether the value is a lower bound. A mean tolerates unanswered requests up to `toleratedShare`. */
 function isAtLeast({ statistic, outcome }: Threshold, { timesUs, unanswered }: Sample, toleratedShare = 0): boolean {
   if (isCountStatistic(statistic)) return false;
-  // All connections broke, so nobody knows how long an answer takes.
+  // All connections broke, so the time of a response is unknown.
   if (timesUs.count === 0) return outcome !== 'failed';
   if (statistic === 'mean') return unanswered > timesUs.count * toleratedShare;
   return isLowerBound(quantileOf(statistic), timesUs.count, unanswered);
@@ -160,13 +156,13 @@ function passes(threshold: Threshold, sample: Sample, actual: number | null): bo
   return holds(threshold, actual) && !(isUpperLimit(threshold) && isAtLeast(threshold, sample, maxUnansweredInMean));
 }
 
-/** Returns whether a healthy run may have nothing that the threshold is about: no failure, or no new connection. */
+/** Returns whether a healthy run may have no times for this threshold, for example because nothing failed. */
 function mayHaveNoTimes({ metric, status, outcome }: Threshold): boolean {
   if (metric === 'lookup' || metric === 'connect' || metric === 'tls') return true;
   return outcome === 'failed' || (status !== undefined && !canBothAccept(status, healthyStatuses));
 }
 
-/** Tells if the successful requests alone would fail a threshold that has passed. */
+/** Returns the field `withoutFailed` if a threshold that passed would fail for the successful requests alone. */
 function withoutFailed(threshold: Threshold, { timesUs, failedUs }: Sample): Pick<ThresholdReport, 'withoutFailed'> {
   const { statistic } = threshold;
   if (failedUs.count === 0 || isCountStatistic(statistic) || !isUpperLimit(threshold)) return {};

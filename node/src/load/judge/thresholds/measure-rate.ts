@@ -4,11 +4,14 @@ import { type Progress, type Tally, talliedIn } from '../../measure/during-load.
 import type { Measurements } from '../../measure/measurements.ts';
 import type { JudgedPlan, Sample } from './sample.ts';
 
-/** Returns whether the threshold is judged by what began in its window. Before the third rules, no threshold is. */
+/**
+ * Returns whether the threshold counts requests or iterations by when they began, instead of when they ended. Rates do
+ * so from version 3 of the counting rules on.
+ */
 export const countsBeginnings = ({ statistic }: Threshold, { scenarios }: Measurements): boolean =>
   statistic === 'perSecond' && scenarios.some(({ duringLoad }) => duringLoad !== undefined);
 
-/** Adds what began in the window of the threshold while the load was on. The measurements may be of any second. */
+/** Adds the requests or iterations that began in the threshold's window while the load was on, whenever they ended. */
 export function measureRate(
   into: Sample,
   threshold: Threshold,
@@ -23,7 +26,7 @@ export function measureRate(
       return add(into, threshold, counts);
     const named = scenario.steps.filter((_, at) => (threshold.step ?? steps[at]!.name) === steps[at]!.name);
     for (const step of named) add(into, threshold, talliedIn(step, threshold));
-    // A step comes before a group of the same name.
+    // A step takes precedence over a group of the same name.
     const group = named.length > 0 ? -1 : groups.findIndex((each) => each.name === threshold.step);
     if (group >= 0) add(into, threshold, counts, group);
     // If a step was not reached while the load was on, its rate is 0, which an upper limit accepts.

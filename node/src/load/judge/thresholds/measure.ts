@@ -11,7 +11,7 @@ import { phases } from '../../measure/phases.ts';
 import { statusCode } from '../../measure/statuses.ts';
 import type { JudgedPlan, Sample } from './sample.ts';
 
-/** Adds the part of the measurements that the threshold is about. It may contain any region and time. */
+/** Adds the measurements that the threshold selects to a sample. The caller filters by region and time window. */
 export function measure(
   into: Sample,
   threshold: Threshold,
@@ -25,13 +25,13 @@ export function measure(
     scenario.steps.forEach((step, position) => {
       if (threshold.step === undefined || threshold.step === steps[position]!.name) addRequests(into, threshold, step);
     });
-    // A step comes before a group of the same name.
+    // A step takes precedence over a group of the same name.
     if (steps.some((step) => step.name === threshold.step)) return;
     groups.forEach((group, position) => group.name === threshold.step && addGroup(into, threshold, scenario, position));
   });
 }
 
-/** Adds the requests that began in the time window of the threshold and ended after it, and the iterations that they failed. */
+/** Adds the requests that began in the threshold's window and ended after it, and the iterations that they failed. */
 export function measureStragglers(
   into: Sample,
   threshold: Threshold,
@@ -39,7 +39,7 @@ export function measureStragglers(
   measurements: Measurements,
 ): void {
   const { metric, statistic, fromMs = 0, toMs = Infinity } = threshold;
-  // What ended too late must not help to reach a rate.
+  // A request that ended too late must not help to reach a minimum count or rate.
   if (isCountStatistic(statistic) && statistic !== 'share' && !isUpperLimit(threshold)) return;
   if (metric === 'lateness' || !measurements.scenarios.some(({ steps }) => steps.some((step) => step.stragglers)))
     return;
@@ -56,13 +56,13 @@ export function measureStragglers(
   measure(into, threshold, plan, { scenarios });
 }
 
-/** Returns false if the threshold is about requests. An iteration whose request was given up counts as failed. */
+/** Returns false if the threshold is about requests. An iteration whose request was abandoned counts as failed. */
 function addIterations(into: Sample, threshold: Threshold, scenario: ScenarioMeasurements): boolean {
   const { metric } = threshold;
   const { succeeded, failed, durationUs, steps } = scenario;
   if (metric !== 'iterations' && metric !== 'failedIterations' && metric !== 'iterationDuration') return false;
   const givenUp = steps.reduce((sum, { givenUpUs }) => sum + (givenUpUs?.count ?? 0), 0);
-  // What the end of the run has only cut short has not failed.
+  // An iteration that the end of the run cut short has not failed.
   into.all += succeeded + failed + givenUp + (metric === 'failedIterations' ? scenario.cutShort : 0);
   if (metric !== 'iterationDuration') {
     into.matching += metric === 'iterations' ? succeeded + failed : failed + givenUp;
@@ -72,7 +72,7 @@ function addIterations(into: Sample, threshold: Threshold, scenario: ScenarioMea
   for (const step of steps) {
     if (step.givenUpUs !== null) for (const us of [into.timesUs, into.failedUs]) us.add(step.givenUpUs);
     if (step.failedIterationsUs !== null) into.failedUs.add(step.failedIterationsUs);
-    // By the first rules, a timeout makes no lower bound.
+    // Under version 1 of the counting rules, `unanswered` is null, and a timeout does not count as a lower bound.
     if (step.unanswered !== null) into.unanswered += step.errors.get('timeout_error') ?? 0;
     addOverdue(into, threshold, step);
   }
@@ -80,12 +80,8 @@ function addIterations(into: Sample, threshold: Threshold, scenario: ScenarioMea
 }
 
 /** Each pass through a group counts like a request, and its total time like a response time. */
-function addGroup(
-  into: Sample,
-  { metric, outcome }: Threshold,
-  scenario: ScenarioMeasurements,
-  position: number,
-): void {
+function addGroup(into: Sample, threshold: Threshold, scenario: ScenarioMeasurements, position: number): void {
+  const { metric, outcome } = threshold;
   for (const each of outcomes) {
     const us = extraTimes(scenario, `${each}Groups`, position);
     const isChosen = each === (metric === 'failedRequests' ? 'failed' : (outcome ?? each));
@@ -95,13 +91,6 @@ function addGroup(
     into.timesUs.add(us);
     if (each === 'failed' && outcome === undefined) into.failedUs.add(us);
   }
-}
-
-function addFirstEvents(into: Sample, step: StepMeasurements): void {
-  const waitsUs = extraTimes(step, 'noFirstEvent');
-  into.timesUs.add(extraTimes(step, 'firstEvent'));
-  into.timesUs.add(waitsUs);
-  into.unanswered += waitsUs.count;
 }
 
 function addOverdue(into: Sample, threshold: Threshold, { overdue }: StepMeasurements): void {
@@ -126,12 +115,13 @@ function addRequests(into: Sample, threshold: Threshold, step: StepMeasurements)
     case 'download':
       return addPhase(into, step, phases.indexOf(threshold.metric));
     case 'firstEvent':
-      return addFirstEvents(into, step);
+      into.unanswered += extraTimes(step, 'noFirstEvent').count;
+      into.timesUs.add(extraTimes(step, 'noFirstEvent'));
+      return into.timesUs.add(extraTimes(step, 'firstEvent'));
     case 'eventGap':
       return into.timesUs.add(extraTimes(step, 'eventGap'));
     case 'lateness':
-      into.timesUs.add(step.latenessUs);
-      return;
+      return into.timesUs.add(step.latenessUs);
     case 'failedRequests':
       into.all += talliedIn(step).get('cutShort') ?? 0;
       into.matching += step.failed;
@@ -146,7 +136,7 @@ function addRequests(into: Sample, threshold: Threshold, step: StepMeasurements)
   }
 }
 
-/** Requests without an answer have no status, and count as failed. */
+/** Adds the times of the selected requests. A request that got no response has no status, and counts as failed. */
 function addChosenTimes(into: Sample, { status, outcome }: Threshold, step: StepMeasurements, time: keyof Times): void {
   const { answers, unanswered, broken } = step;
   const choosesAll = status === undefined && outcome === undefined;

@@ -4,32 +4,35 @@ import { Histogram } from '../../measure/histogram/histogram.ts';
 import { count, histogram, list, unreadable } from '../../measure/encoding/unchecked.ts';
 
 /**
- * What a threshold is judged by. Like measurements, samples are added up, so that the result of a cluster does not
- * depend on who measured what.
+ * The data by which a threshold is judged. Like measurements, samples can be added up, so the result of a cluster does
+ * not depend on which node measured what.
  */
 export interface Sample {
-  /** The requests or iterations that the threshold counts. If it chooses among times, the responses to choose from. */
+  /** The requests or iterations that the threshold counts. For times with a filter, the responses before filtering. */
   matching: number;
   /** All requests or iterations of the same scenarios, steps, regions and time. */
   all: number;
   /** Empty for a threshold on counts. */
   readonly timesUs: Histogram;
-  /** How many of the times are the waits of requests without an answer. */
+  /** How many of the times belong to requests that got no response. */
   unanswered: number;
-  /** The times that belong to failed requests, if the threshold is about those of all requests. */
+  /** The times of failed requests. Collected only if the threshold covers the times of all requests. */
   readonly failedUs: Histogram;
-  /** The waits of requests whose connection broke. They are not among the times, because they may only make a value worse. */
+  /** Wait times of the requests whose connection broke. They count only where they make a value worse. */
   readonly brokenUs: Histogram;
-  /** How many requests were seen waiting beyond the limit. Those that have ended since are also among the times. */
+  /** How many requests were seen waiting beyond the limit. Once such a request ends, it is also in `timesUs`. */
   overdue: number;
   /**
-   * For a rate of certain outcomes, how many more requests or iterations have begun than ended. They may still match. In
-   * the sample of a single second, this can be negative.
+   * For a rate with a filter on outcomes, the requests or iterations that began minus those that ended. They may still
+   * match the filter. In the sample of a single second, this can be negative.
    */
   pending: number;
 }
 
-/** The JSON form of a sample. Equal samples have equal text. The last five are omitted if all are empty, and `pending` if it is 0. */
+/**
+ * The JSON form of a sample. Equal samples have equal text. The optional elements are omitted if they are all empty,
+ * and `pending` is also omitted if it is 0.
+ */
 export type EncodedSample = readonly [
   matching: number,
   all: number,
@@ -82,7 +85,7 @@ export function encodeSample(sample: Sample): EncodedSample {
   return pending === 0 ? longer : [...longer, pending];
 }
 
-/** Decodes what `encodeSample` returned. The input may come from the network, so this throws INTERNAL for the rest. */
+/** Decodes what `encodeSample` returned. Throws INTERNAL for invalid input, which may come from the network. */
 export function decodeSample(encoded: unknown): Sample {
   const at = 'the sample of a threshold';
   const parts = list(encoded, at);

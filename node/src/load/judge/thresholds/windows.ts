@@ -4,13 +4,13 @@ import { countsBeginnings, measureRate } from './measure-rate.ts';
 import { measure, measureStragglers } from './measure.ts';
 import { addSample, createSample, type JudgedPlan, type Sample } from './sample.ts';
 
-/** The measurements of a region, or of one batch of them. */
+/** The measurements of a region, for the whole run or for one interval batch. */
 export interface MeasuredRegion {
   readonly region: string;
   readonly measurements: Measurements;
   /**
-   * One for each threshold with a time window, in the order of the plan. They are collected second by second, because
-   * `measurements` no longer show when something was measured. Omitted if there are none.
+   * A sample for each threshold with a time window, in the order of the plan. The samples are collected second by
+   * second, because `measurements` does not record when a request ended. Omitted if there are none.
    */
   readonly windows?: readonly Sample[];
 }
@@ -23,7 +23,10 @@ export function createWindows({ thresholds = [] }: Pick<JudgedPlan, 'thresholds'
   return windowed.length === 0 ? undefined : windowed.map(createSample);
 }
 
-/** Adds the measurements of one second of the run to the windows that are open then, and what began earlier to earlier ones. */
+/**
+ * Adds one second of measurements to the windows that are open in that second. A request that began in an earlier
+ * window is also added to that window.
+ */
 export function addToWindows(
   windows: readonly Sample[] | undefined,
   plan: JudgedPlan,
@@ -39,7 +42,7 @@ export function addToWindows(
   });
 }
 
-/** Returns what each threshold is judged by. */
+/** Returns the sample by which each threshold is judged. */
 export function samplesOf(plan: JudgedPlan, regions: readonly MeasuredRegion[]): readonly Sample[] {
   let window = 0;
   return (plan.thresholds ?? []).map((threshold) => {

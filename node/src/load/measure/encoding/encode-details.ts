@@ -7,7 +7,7 @@ import type { RequestExample } from '../../result/schema/report.ts';
 import { SparseHistogram } from '../histogram/sparse-histogram.ts';
 import { count, histogram, list, record, unreadable, type Unchecked } from './unchecked.ts';
 
-/** Leaves `stragglers`, which are whole steps, to the caller. So does `decodeDetails`. */
+/** Like `decodeDetails`, this leaves `stragglers` to the caller, because stragglers are whole steps. */
 export function encodeDetails(step: StepDetails): EncodedDetails {
   const { notBuilt, answers, unanswered, longWaitsUs, phasesUs, examples, slowest } = step;
   const { broken, givenUpUs, failedIterationsUs, overdue, failedPhasesUs, brokenPhasesUs } = step;
@@ -34,7 +34,7 @@ function encodePhases(phasesUs: StepDetails['phasesUs']): NonNullable<EncodedDet
 
 function encodeAnswers({ lowestKind, extremes, others }: AnswerTimes): NonNullable<EncodedDetails['answers']> {
   if (others.size === 0) return [lowestKind];
-  // An object lists such keys in ascending order, whatever was added first.
+  // JavaScript orders integer keys ascending, so the order of insertion does not matter.
   return [lowestKind, [...extremes], Object.fromEntries([...others].map(([kind, each]) => [kind, encodeTimes(each)]))];
 }
 

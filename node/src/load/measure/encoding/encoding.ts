@@ -22,9 +22,7 @@ import { stepCounters, stepCounts } from '../step-counters.ts';
 import { count, histogram, list, record, unreadable, type Unchecked } from './unchecked.ts';
 import { noUsage, type Usage } from '../usage.ts';
 
-/**
- * Encodes measurements so that equal ones have equal JSON text: keys have a fixed order, whatever was counted first.
- */
+/** Encodes measurements with their keys in a fixed order, so that equal measurements have equal JSON text. */
 export function encodeMeasurements(measurements: Measurements): EncodedMeasurements {
   return measurements.scenarios.map((scenario) => ({
     ok: scenario.succeeded,
@@ -76,14 +74,14 @@ function inOrder<Value>(byError: ReadonlyMap<ErrorCategory, Value>): Partial<Rec
   );
 }
 
-/** An object lists such keys in ascending order, whatever was added first. */
+/** JavaScript orders integer keys ascending, so the order of insertion does not matter. */
 function encodeFailed(failed: StepMeasurements['failedAssertions']): NonNullable<EncodedStep['failedAssertions']> {
   return Object.fromEntries([...failed].map(([index, { count, example }]) => [index, [count, example]]));
 }
 
 /**
  * Decodes what `encodeMeasurements` returned. The input comes from the network, so this throws INTERNAL with the
- * position of the first error. It leaves out what a version with these `rules` does not know.
+ * position of the first error. Ignores the fields that this version of the counting `rules` does not have.
  */
 export function decodeMeasurements(encoded: unknown, rules: 1 | 2 | 3 = 3): Measurements {
   return {

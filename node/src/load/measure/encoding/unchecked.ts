@@ -2,7 +2,8 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { decodeHistogram } from './encode-histogram.ts';
 import type { Histogram } from '../histogram/histogram.ts';
 
-// These read the parts of encoded measurements. Each throws INTERNAL with the position `at` if its value is invalid.
+// These functions read parts of encoded measurements. If a value is invalid, they throw INTERNAL with the position
+// `at`.
 
 /** A value whose fields still need to be checked when they are read. */
 export type Unchecked<Shape> = { readonly [Field in keyof Shape]?: unknown };

@@ -9,10 +9,7 @@ const subBuckets = 1 << mantissaBits;
 const subBucketMask = subBuckets - 1;
 /** 2^36 µs is 19 hours. Larger values are recorded as 2^36. */
 const maxExponent = 36;
-/**
- * One octave for the values below 256, and one for each power of two from there on, including that of the largest
- * value.
- */
+/** One octave for the values below 256, and one for each power of two from there up to `maxRecordable`. */
 const octaveCount = maxExponent - mantissaBits + 2;
 export const bucketCount = octaveCount * subBuckets;
 export const maxRecordable = 2 ** maxExponent;
@@ -34,7 +31,7 @@ export interface BucketCount {
  */
 export class Histogram {
   #octaves: (Float64Array | undefined)[] = [];
-  /** A bit for each octave whose counts another histogram may use, too. They are copied before they are changed. */
+  /** A bit for each octave whose counts may be shared with another histogram. Shared counts are copied on write. */
   #shared = 0;
   count = 0;
   sum = 0;
@@ -53,8 +50,9 @@ export class Histogram {
   }
 
   /**
-   * A histogram may be added to itself, which doubles it. Octaves that only the other one has are shared instead of
-   * copied: every member adds up hundreds of large histograms each second, on the thread that sends its heartbeats.
+   * Adds the values of `other`, which may be this histogram itself. Octaves that only `other` has are shared instead of
+   * copied, because every member adds up hundreds of large histograms each second, on the thread that sends its
+   * heartbeats.
    */
   add(other: Histogram): void {
     if (other.count === 0) return;
@@ -77,8 +75,8 @@ export class Histogram {
   }
 
   /**
-   * Returns the values that are not in `part`, which must have only values of this histogram. Counts cannot tell the
-   * smallest and the largest of the rest, so these are as exact as a quantile unless `range` gives them.
+   * Returns this histogram minus `part`, which must be a subset of it. The minimum and maximum of the remainder are
+   * only as accurate as a quantile, unless `range` provides them.
    */
   without(part: Histogram, range?: Pick<Histogram, 'min' | 'max'>): Histogram {
     const rest = new Histogram();
@@ -104,8 +102,9 @@ export class Histogram {
   }
 
   /**
-   * Returns several quantiles, given in ascending order. A report of a large plan needs ten thousand of them, on the
-   * thread that also sends the leader's heartbeats, so this goes through the buckets once, and without their iterator.
+   * Returns several quantiles, which must be given in ascending order. The report of a large plan needs ten thousand
+   * quantiles, on the thread that also sends the leader's heartbeats. So this makes one pass, and avoids the slow
+   * iterator.
    */
   quantiles(ascending: readonly number[]): readonly number[] {
     for (const q of ascending) invariant(q >= 0 && q <= 1, `quantile ${q} lies outside 0..1`);
@@ -157,7 +156,7 @@ export class Histogram {
     this.max = 0;
   }
 
-  /** Returns the counts of an octave for a change that no other histogram must see. */
+  /** Returns the counts of an octave for writing, and copies them first if they are shared. */
   #changeable(octave: number): Float64Array {
     const counts = this.#octaves[octave];
     if (counts === undefined) return (this.#octaves[octave] = new Float64Array(subBuckets));
@@ -182,7 +181,7 @@ export class Histogram {
     }
   }
 
-  /** Like `buckets`, but several times as fast, for what every member does with each step in each second. */
+  /** Like `buckets`, but several times as fast. Every member calls it for each step in each second. */
   forEachBucket(visit: (bucket: number, count: number) => void): void {
     this.#octaves.forEach((counts, octave) => {
       if (counts === undefined) return;
@@ -191,7 +190,7 @@ export class Histogram {
     });
   }
 
-  /** Restores a histogram from its `buckets` and exact values (results/encode-histogram.ts). */
+  /** Restores a histogram from its `buckets` and exact values (see `decodeHistogram`). */
   static of(
     buckets: readonly BucketCount[],
     exact: { readonly sum: number; readonly min: number; readonly max: number },
@@ -215,13 +214,13 @@ export class Histogram {
   }
 }
 
-/** Returns a value as histograms record it. */
+/** Rounds and clamps a value as a histogram does when it records the value. */
 export function wholeOf(value: number): number {
   invariant(value === value, 'NaN is not a duration');
   return value > maxRecordable ? maxRecordable : value > 0 ? Math.round(value) : 0;
 }
 
-/** Returns the values of both, and changes neither. The result may be one of them. */
+/** Merges two histograms without changing them. The result may be `one` itself. */
 export function together(one: Histogram, other: Histogram): Histogram {
   if (other.count === 0) return one;
   const both = new Histogram();
@@ -230,7 +229,10 @@ export function together(one: Histogram, other: Histogram): Histogram {
   return both;
 }
 
-/** Returns whether a quantile lies among the `unanswered` of `count` values, each of which may really be any larger. */
+/**
+ * Returns whether a quantile of `count` values is only a lower bound. This assumes that the `unanswered` requests would
+ * have been the slowest. For example, p99 is a lower bound if 2 of 100 requests got no response.
+ */
 export const isLowerBound = (q: number, count: number, unanswered: number): boolean =>
   unanswered > 0 && Math.max(1, Math.ceil(q * count)) > count - unanswered;
 

@@ -2,7 +2,7 @@ import { bucketCount, bucketOf, middleOf, type Histogram } from './histogram.ts'
 import { lowerBounds } from './percentiles.ts';
 import type { Bins, Period } from '../../result/schema/report.ts';
 
-/** The middle of such a bucket is within 2.2 % of each of its values. */
+/** At this resolution, the middle of a bucket is within 2.2 % of each value in the bucket. */
 export const bucketsPerOctave = 16;
 /** The bins of a report are a quarter of an octave wide. */
 const bucketsPerBin = bucketsPerOctave / 4;
@@ -23,12 +23,12 @@ type Buckets = Pick<LogHistogram, 'first' | 'counts'>;
 
 export const emptyLogHistogram: LogHistogram = { first: 0, counts: [], sum: 0, min: 0, max: 0 };
 
-/** The bucket here for each bucket of `Histogram`. */
+/** Maps each bucket of a `Histogram` to a bucket of a `LogHistogram`. */
 const coarseBuckets = Uint16Array.from({ length: bucketCount }, (_, bucket) =>
   Math.floor(bucketsPerOctave * Math.log2(Math.max(1, middleOf(bucket)))),
 );
 
-/** Returns the bucket here of a whole number of microseconds. */
+/** Returns the bucket of a `LogHistogram` for a whole number of microseconds. */
 export const coarseBucketOf = (whole: number): number => coarseBuckets[bucketOf(whole)]!;
 export const coarseMiddleOf = (bucket: number): number => 2 ** ((bucket + 0.5) / bucketsPerOctave);
 export const countOf = ({ counts }: LogHistogram): number => counts.reduce((total, each) => total + each, 0);
@@ -60,7 +60,7 @@ export function mergeBuckets(histograms: readonly Buckets[]): Buckets {
   return { first, counts };
 }
 
-/** Adds up the counts, so the result does not depend on the order or on what was merged before. */
+/** Merges histograms. The result does not depend on their order or grouping. */
 export function mergeHistograms(histograms: readonly LogHistogram[]): LogHistogram {
   const filled = histograms.filter(({ counts }) => counts.length > 0);
   if (filled.length <= 1) return filled[0] ?? emptyLogHistogram;
@@ -72,7 +72,10 @@ export function mergeHistograms(histograms: readonly LogHistogram[]): LogHistogr
   };
 }
 
-/** Returns the percentiles by nearest rank, in milliseconds with three decimals. `unanswered` of the values are waits. */
+/**
+ * Returns nearest-rank percentiles, in milliseconds with three decimals. `unanswered` says how many of the values are
+ * wait times of requests that got no response.
+ */
 export function percentilesOf(histogram: LogHistogram, unanswered = 0): Period['response'] {
   const { first, counts, sum, min, max } = histogram;
   const count = countOf(histogram);

@@ -5,8 +5,8 @@ const quantiles = { min: 0, p50: 0.5, p90: 0.9, p95: 0.95, p99: 0.99, p999: 0.99
 const allRanks = Object.keys(quantiles) as readonly Rank[];
 
 /**
- * Returns the percentiles of times in microseconds, together with the waits of requests that got no answer, and with
- * those of requests whose connection broke, as far as they make a value worse.
+ * Returns percentiles in milliseconds. They include the wait times of unanswered requests. The wait times of requests
+ * whose connection broke count only where they make a value worse.
  */
 export function percentiles(answeredUs: Histogram, unansweredUs?: Histogram, brokenUs?: Histogram): Percentiles {
   const us = unansweredUs === undefined ? answeredUs : together(answeredUs, unansweredUs);
@@ -30,8 +30,8 @@ export function percentiles(answeredUs: Histogram, unansweredUs?: Histogram, bro
 }
 
 /**
- * Returns quantiles of `us`, each together with those of `brokenUs` that lie above it. The shorter ones would make a target
- * look the faster, the more connections it resets.
+ * Returns quantiles of `us`. Each quantile also counts the values of `brokenUs` that lie above it. Counting the shorter
+ * values too would make a target look faster the more connections it resets.
  */
 export function quantilesWith(
   us: Histogram,
@@ -49,7 +49,7 @@ export function quantilesWith(
   });
 }
 
-/** Returns the mean of `us`, together with `brokenUs` unless that lowers it. */
+/** Returns the mean of `us` and `brokenUs`, or the mean of `us` alone if that is higher. */
 export function meanWith(us: Histogram, brokenUs: Histogram | undefined): number {
   if (brokenUs === undefined) return us.mean;
   return Math.max(us.count === 0 ? 0 : us.mean, (us.sum + brokenUs.sum) / (us.count + brokenUs.count));

@@ -1,22 +1,22 @@
 import { Histogram, wholeOf } from './histogram.ts';
 import { coarseBucketOf, coarseMiddleOf, emptyLogHistogram, type LogHistogram } from './log-histogram.ts';
 
-/** The numbers before the buckets in the encoded form. */
+/** How many numbers precede the buckets in the encoded form. */
 const headLength = 5;
 const lastBucket = coarseBucketOf(wholeOf(Infinity));
 
 /**
- * A histogram of microseconds with the wide buckets of a timeline. Every step has one for each phase, so it takes memory
- * and time only for the buckets in use, and none for zeros, which most values of most phases are.
+ * A histogram of microseconds with the wide buckets of `LogHistogram`. Every step has one for each phase, so it must be
+ * cheap: it stores only the buckets in use. Zeros, the most common value of most phases, take no bucket.
  */
 export class SparseHistogram {
   count = 0;
-  /** How many of the values are lower bounds, because the request was given up. */
+  /** How many of the values are lower bounds, because the request was abandoned. */
   unanswered = 0;
   sum = 0;
   min = Infinity;
   max = 0;
-  /** Leaves out the zeros. */
+  /** The counts by bucket. Values of 0 are not stored here. */
   #buckets: Map<number, number> | null = null;
 
   record(us: number): void {
@@ -66,7 +66,10 @@ export class SparseHistogram {
     return histogram;
   }
 
-  /** Returns count, unanswered, sum, min and max, and for each bucket its distance from the previous one and its count. */
+  /**
+   * Returns count, unanswered, sum, min and max, followed by two numbers per bucket: its distance from the previous
+   * bucket, and its count.
+   */
   encode(): readonly number[] {
     const encoded = [this.count, this.unanswered, this.sum, this.min, this.max];
     let previous = -1;
@@ -77,7 +80,7 @@ export class SparseHistogram {
     return encoded;
   }
 
-  /** Decodes what `encode` returned for a histogram that is not empty. Returns null for anything else. */
+  /** Decodes a non-empty histogram from the result of `encode`. Returns null for any other input. */
   static decode(encoded: unknown): SparseHistogram | null {
     if (!Array.isArray(encoded) || encoded.length < headLength || encoded.length % 2 === 0) return null;
     if (!encoded.every((each) => Number.isSafeInteger(each) && each >= 0)) return null;

@@ -7,9 +7,9 @@ import {
   type LogHistogram,
 } from '../histogram/log-histogram.ts';
 
-/** What a span shows of a stall, before the spans around it and the usual times are known. */
+/** A possible stall, judged from one span alone. `stallsOf` checks it against other spans and the usual times. */
 export interface SpanStall extends Stall {
-  /** If no new request got stuck, but none was answered either: when the last of the stuck requests was sent. */
+  /** When the last stuck request was sent. Present if the span has neither responses nor newly stuck requests. */
   readonly lastSentMs?: number;
 }
 
@@ -25,7 +25,7 @@ interface Waits {
   readonly stall?: SpanStall;
 }
 
-/** The spans of a step, and what a quick response of it took in the whole run. */
+/** The spans of a step, and its usual response time (p25 of the whole run). */
 export interface StepWaits {
   readonly series: readonly Waits[];
   readonly usualMs: number;
@@ -34,7 +34,7 @@ export interface StepWaits {
 const minStuckShare = 0.1;
 /** A step that always takes seconds is slow, but does not stall. */
 const minTimesUsual = 3;
-/** Waits are looked at once a second, so shorter stalls and gaps between them cannot be told. */
+/** Wait times are sampled once a second, so shorter stalls and shorter gaps between stalls cannot be detected. */
 const resolutionMs = 1_000;
 
 interface Bucket {
@@ -47,7 +47,10 @@ interface Bucket {
 const overdueAfterUs = ({ responseUs }: Waits): number => Math.max(1e6, responseUs.max);
 const countIn = (buckets: readonly Bucket[]): number => buckets.reduce((sum, { count }) => sum + count, 0);
 
-/** Returns the overdue waits at the end of a span, the shortest first, and those that became overdue in its last second. */
+/**
+ * Returns the wait times of the requests that are overdue at the end of a span, shortest first. `fresh` has only the
+ * requests that became overdue in the span's last second.
+ */
 function overdueIn(span: Waits): { readonly all: readonly Bucket[]; readonly fresh: readonly Bucket[] } {
   const { first, counts, min, max } = span.longWaitsUs ?? emptyLogHistogram;
   const all = counts.flatMap((count, at) => {
@@ -58,9 +61,9 @@ function overdueIn(span: Waits): { readonly all: readonly Bucket[]; readonly fre
 }
 
 /**
- * Returns the waits that count among the times of a span: those that were given up, and the longest overdue ones.
- * Requests that hang pile up, and stay after the target has recovered. So beside responses, only as many count as got
- * stuck in a time of the span's length.
+ * Returns the wait times that count towards a span's percentiles: the abandoned requests, and the longest overdue
+ * requests. Hung requests pile up, and remain after the target has recovered. So a second that also has responses
+ * counts only as many overdue requests as became overdue in it.
  */
 export function stuckIn(span: Waits): LogHistogram {
   const { from, to, responseUs, unansweredUs = emptyLogHistogram, longWaitsUs } = span;
@@ -79,8 +82,9 @@ export function stuckIn(span: Waits): LogHistogram {
 }
 
 /**
- * Returns the stall that a span shows, if there is one: the time in which the requests were sent that have newly got
- * stuck, or the span itself if nothing was answered. A wider span has kept what its seconds showed.
+ * Returns the stall in a span, if there is one. The stall covers the time in which the newly stuck requests were sent.
+ * If there are only older stuck requests and no responses, it covers the whole span. A span of several seconds returns
+ * the stall that was stored when its seconds were merged.
  */
 export function stallIn(span: Waits): SpanStall | undefined {
   const { from, to, responseUs, unansweredUs, longWaitsUs = emptyLogHistogram } = span;
@@ -89,7 +93,7 @@ export function stallIn(span: Waits): SpanStall | undefined {
   const timeoutUs = unansweredUs?.max ?? 0;
   const longestWaitMs = Math.max(longWaitsUs.max, timeoutUs) / 1_000;
   const beforeEnd = (us: number): number => Math.max(0, Math.round(to * 1_000 - us / 1_000));
-  // With a longer timeout, these requests have been counted when they became overdue.
+  // If the timeout is longer, the requests that timed out were already counted when they became overdue.
   const timedOut = timeoutUs < overdueAfterUs(span) + 1e6 ? (span.errors.timeout_error ?? 0) : 0;
   const stuck = countIn(fresh) + timedOut;
   const answered = countOf(responseUs);
@@ -118,8 +122,8 @@ export function joinStalls(one: SpanStall, other: SpanStall): SpanStall {
 }
 
 /**
- * Returns the stalls up to `endMs`, the end of the load: the times in which the run as a whole was stuck, and some step
- * for much longer than is usual for it.
+ * Returns the stalls up to `endMs`, the end of the load. During a stall, the run as a whole is stuck, and at least one
+ * step waits much longer than it usually does.
  */
 export function stallsOf(run: readonly Waits[], steps: readonly StepWaits[], endMs: number): readonly Stall[] {
   const ofRun = stallsIn({ series: run, usualMs: 0 }, endMs);
@@ -137,15 +141,15 @@ export function stallsOf(run: readonly Waits[], steps: readonly StepWaits[], end
 
 function stallsIn({ series, usualMs }: StepWaits, endMs: number): readonly Stall[] {
   const found: Stall[] = [];
-  /** A request that was sent at this time or later has been answered. */
+  /** A request that was sent at this time or later has received a response. */
   let answeredMs = -Infinity;
   for (const span of series) {
-    // After the load, no new answers stand beside the few requests that hang.
+    // After the load there are no new responses, so even a few hung requests would look like a stall.
     if (span.from * 1_000 >= endMs) break;
     const stall = stallIn(span);
-    // Silence says nothing if the target has answered a later request since: the other users may just be thinking.
+    // Silence is no stall if the target has since responded to a later request. The other users may just be thinking.
     const isOver = (stall?.lastSentMs ?? Infinity) + resolutionMs < answeredMs;
-    // Usual waits must not become the start of a stall that follows them.
+    // Skip normal wait times, so that they do not count as the start of a stall that follows them.
     if (stall !== undefined && !isOver && stall.longestWaitMs > usualMs * 1.5) found.push(stall);
     if (span.responseUs.counts.length > 0) answeredMs = span.from * 1_000 - span.responseUs.min / 1_000;
   }

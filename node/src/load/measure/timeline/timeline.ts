@@ -12,9 +12,9 @@ import { gauges, timelineCounters, type TimelineCounter } from '../kinds/kinds.t
 
 /** The most spans in a series. A run of up to ten minutes keeps every second. */
 const maxSpans = 600;
-/** The series of all steps share this many spans, and so do those of all regions. */
+/** The series of all steps share this many spans. The series of all regions share the same number again. */
 const sharedSpans = 2_400;
-/** Half of them are the latest seconds, which the figures of now need. */
+/** The fewest spans that a series is limited to. Half of them hold the latest seconds, which the live figures need. */
 const minSpans = 12;
 const kindCounts = [...timelineCounters, ...gauges];
 
@@ -27,14 +27,14 @@ export interface Span extends Readonly<KindCounts> {
   readonly to: number;
   readonly requests: number;
   readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;
-  /** Added up over the ends of the seconds, like `inFlight`. */
+  /** The sum, over the seconds of the span, of the requests waiting at the end of each second. */
   readonly waiting: number;
   readonly responseUs: LogHistogram;
-  /** These are omitted if they are empty. `longWaitsUs` are those at the end of the last second. */
+  /** The optional fields are omitted if they are empty. `longWaitsUs` describes the end of the span's last second. */
   readonly notBuilt?: number;
   readonly unansweredUs?: LogHistogram;
   readonly longWaitsUs?: LogHistogram;
-  /** Only in a span of several seconds, which could not tell otherwise. */
+  /** Present only in a span of several seconds, whose merged figures no longer reveal the stall. */
   readonly stall?: SpanStall;
   /** Only in the series of the whole run. */
   readonly iterations?: SpanIterations;
@@ -46,12 +46,12 @@ export interface SpanIterations {
   readonly inFlight: number;
 }
 
-/** Spans in the order of time: one for each of the latest seconds, and wider ones before them. */
+/** Spans in chronological order: one for each of the latest seconds, and wider spans before them. */
 export type Series = readonly Span[];
 
 /**
- * The measurements of a run over time, in a bounded size however long the run is. It is plain JSON and never changes,
- * and it does not depend on the order in which the seconds of the nodes were added.
+ * The measurements of a run over time. Its size is bounded, however long the run is. It is plain, immutable JSON, and
+ * does not depend on the order in which the nodes reported their seconds.
  */
 export interface Timeline {
   readonly run: Series;
@@ -71,7 +71,7 @@ export interface MeasuredSecond {
   readonly iterations: SpanIterations;
 }
 
-/** Returns the timeline with these measurements. Keeps no reference to them. */
+/** Returns a new timeline that includes these measurements. Keeps no reference to them. */
 export function withSecond(timeline: Timeline, { second, region, measurements, iterations }: MeasuredSecond): Timeline {
   const ofSteps = measurements.scenarios.flatMap(({ steps }) => steps.map((step) => spanOf(step, second)));
   const whole = mergeSpans(ofSteps);
@@ -93,7 +93,7 @@ export function withSecond(timeline: Timeline, { second, region, measurements, i
   };
 }
 
-/** Returns one span for the time of all the given ones, of which there must be at least one. */
+/** Merges one or more spans into a span that covers them all. */
 export function mergeSpans(spans: readonly Span[]): Span {
   if (spans.length === 1) return spans[0]!;
   const sum = (of: (span: Span) => number | undefined): number =>
@@ -151,8 +151,8 @@ function insert(series: Series, span: Span): Series {
 }
 
 /**
- * Merges spans until at most `limit` are left, for a run that has lasted `seconds`. The older ones are as wide as a
- * power of two and begin at a multiple of it, so a span never has to be split when they become wider.
+ * Merges spans until at most `limit` are left, for a run that has lasted `seconds`. The width of the older spans is a
+ * power of two, and each begins at a multiple of that width. So a span never has to be split when the width doubles.
  */
 function compact(series: Series, seconds: number, limit: number): Series {
   const latest = Math.max(minSpans / 2, Math.floor(limit / 5));

@@ -9,12 +9,12 @@ import type { Breakdown, Percentiles, PhaseReport } from '../schema/report.ts';
 import { SparseHistogram } from '../../measure/histogram/sparse-histogram.ts';
 import { percentilesOf } from '../../measure/histogram/log-histogram.ts';
 
-/** Returns the response times, with the waits of the requests that got no answer. Do not change the result. */
+/** Returns the response times, including the wait times of requests that got no response. Do not modify the result. */
 export function responseTimesOf({ responseUs, unanswered, broken }: StepMeasurements): Histogram {
   return [unanswered, broken].reduce((us, waits) => (waits === null ? us : together(us, waits.responseUs)), responseUs);
 }
 
-/** Returns the percentiles of the response times or of the service times, with the waits that count among them. */
+/** Returns the percentiles of a step's response times or service times, including requests that got no response. */
 export function percentilesOfStep(step: StepMeasurements, time: keyof Times): Percentiles {
   return percentiles(step[time], step.unanswered?.[time], step.broken?.[time]);
 }
@@ -34,7 +34,7 @@ export function responseProgress(
   return { responseMsP50: p50, responseMsP99: p99, ...(atLeast && { responseAtLeast: atLeast }) };
 }
 
-/** Returns nothing for the measurements of a run with the first rules. */
+/** Returns the times by outcome and by phase. Under version 1 of the counting rules, the result is empty. */
 export function breakdownOf(step: StepMeasurements): Breakdown {
   const { notBuilt, answers, unanswered, broken, responseUs } = step;
   const failedUs = answers.of(step, isFailedKind).responseUs;

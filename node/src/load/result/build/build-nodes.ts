@@ -4,13 +4,6 @@ import { usageReport } from '../../measure/node-usage.ts';
 import type { IterationReport, NodeReport, RunReport } from '../schema/report.ts';
 import type { ReportInput, ReportNode } from './report-input.ts';
 
-export const nodesOf = ({ nodes, run, plan, reportedSeconds }: ReportInput): readonly NodeReport[] =>
-  nodes.map((node) => ({
-    ...nodeOf(node, run.durationMs),
-    ...lostRowsOf(node, plan),
-    ...usageOf(node, reportedSeconds),
-  }));
-
 /**
  * Adds up the iterations of all nodes. `unanswered` is counted separately instead of being derived from the other
  * counts, so that counting errors show up.
@@ -62,10 +55,12 @@ function lostRowsOf({ lost }: ReportNode, plan: ReportInput['plan']): Pick<NodeR
   return files.length === 0 ? {} : { lostRows: files.map(({ name }) => ({ file: name, atMost: lost.arrivals })) };
 }
 
-function nodeOf(node: ReportNode, durationMs: number): NodeReport {
-  const { session, region, intervals, lastInterval, state, lost, clockErrorMs, startedLateMs, books } = node;
-  const untilMs = Math.min(durationMs, (lastInterval + 1) * 1_000);
-  const fromMs = Math.min(durationMs, (lastInterval + 1 - intervals) * 1_000);
-  const countedMs = untilMs - fromMs;
-  return { node: node.node, session, region, intervals, countedMs, state, lost, clockErrorMs, startedLateMs, books };
+export function nodesOf({ nodes, run: { durationMs }, plan, reportedSeconds }: ReportInput): readonly NodeReport[] {
+  return nodes.map((each) => {
+    const { node, session, region, intervals, lastInterval, state, lost, clockErrorMs, startedLateMs, books } = each;
+    const fromMs = Math.min(durationMs, (lastInterval + 1 - intervals) * 1_000);
+    const countedMs = Math.min(durationMs, (lastInterval + 1) * 1_000) - fromMs;
+    const figures = { node, session, region, intervals, countedMs, state, lost, clockErrorMs, startedLateMs, books };
+    return { ...figures, ...lostRowsOf(each, plan), ...usageOf(each, reportedSeconds) };
+  });
 }

@@ -4,7 +4,7 @@ import type { DuringLoad, RunReport, ScenarioReport } from '../schema/report.ts'
 import { statusName } from '../../measure/statuses.ts';
 import type { ReportInput } from './report-input.ts';
 
-/** Reports what a step, a scenario or the group at this position began while the load was on, if the run counts that. */
+/** Returns the field `duringLoad` of a step, a scenario, or one of the scenario's groups, if the run counts it. */
 export function duringLoadOf(measured: HasTallies, group?: number): { readonly duringLoad?: DuringLoad } {
   if (measured.duringLoad === undefined) return {};
   const counts = talliedIn(measured);
@@ -28,7 +28,7 @@ export function duringLoadOf(measured: HasTallies, group?: number): { readonly d
   };
 }
 
-/** Names the scenarios whose iterations take more than half of the run, so that their load is not steady for most of it. */
+/** Names the scenarios whose iterations take more than half of the run, so that their load never becomes steady. */
 export function tooShortFor(
   { plan, run, settled, users }: ReportInput,
   scenarios: readonly ScenarioReport[],
@@ -37,7 +37,7 @@ export function tooShortFor(
   const names = scenarios.flatMap(({ name, duration, duringLoad, steps }, index) => {
     if (duringLoad === undefined) return [];
     const isLong = duration.p50 > run.durationMs / 2 || duration.count < duringLoad.begun / 2;
-    // If no request was left for the time after the load, only users who think would have had another rate in a longer run.
+    // A longer run would have had another rate only if requests began after the load, or if users had long think times.
     const wentOn = steps.some((step) => step.requests > (step.duringLoad?.begun ?? 0));
     const thinkMs = plan.scenarios[index]!.steps.reduce(
       (sum, { thinkTime }) => sum + (thinkTime ? (thinkTime.minMs + thinkTime.maxMs) / 2 : 0),

@@ -21,10 +21,10 @@ export type { ReportInput, ReportNode } from './report-input.ts';
 
 /** Builds the report. Throws an InvariantViolation if the measurements do not have the shape of the plan. */
 export function buildReport(input: ReportInput): RunReport {
-  const { iterations, allSteps, usualMs, samples, scenarios, regions } = summaryOf(input);
+  const { allSteps, usualMs, samples, scenarios, regions } = summaryOf(input);
   const seconds = shownSeconds(input);
   const timed = withTimelines({ scenarios, regions }, input.timeline, seconds);
-  const totals = { ...totalsOf(iterations, allSteps, input.run.durationMs), ...connectionsOf(input) };
+  const totals = { ...totalsOf(scenarios, allSteps, input.run.durationMs), ...connectionsOf(input) };
   const figures = { totals, scenarios: timed.scenarios };
   const stalls = stallsUntil(seconds, input, usualMs);
   const books = iterationsOf(input);
@@ -79,9 +79,10 @@ function stallsUntil(seconds: number, { timeline, run }: ReportInput, usualMs: r
   return stallsOf(shown(timeline.run), steps, run.durationMs);
 }
 
-/** Leaves out the scenarios with unique data, whose rows may run out as planned. */
+/** Counts the iterations whose first request could not be built, except where unique data may have run out. */
 function unsentIterations({ nodes, plan, run }: ReportInput, scenarios: RunReport['scenarios']): number {
-  // A result that only nodes of earlier releases measured keeps its verdict. Those report no usage.
+  // If only nodes of earlier releases measured the run, it keeps the verdict that they gave. These nodes report no
+  // usage.
   if (run.rules === undefined && nodes.every(({ usage }) => usage === undefined)) return 0;
   return scenarios
     .filter((_scenario, index) => plan.scenarios[index]!.data?.strategy !== 'unique')
@@ -99,7 +100,7 @@ function judgesFailures(threshold: Threshold, scenarios: RunReport['scenarios'])
   );
 }
 
-/** The last interval of a node begins at the end of the load, and mostly has nothing in it. */
+/** Returns how many seconds the timeline shows. It omits the empty seconds after the end of the load. */
 function shownSeconds({ reportedSeconds, run, settled, timeline }: ReportInput): number {
   if (!settled) return reportedSeconds;
   const last = timeline.run.findLast(
@@ -108,18 +109,17 @@ function shownSeconds({ reportedSeconds, run, settled, timeline }: ReportInput):
   return last?.to ?? 0;
 }
 
-/** What depends on the plan and the measurements alone. */
+/** The parts of a report that depend only on the plan and the measurements. */
 interface Summary extends Pick<RunReport, 'scenarios' | 'regions'> {
   readonly plan: ReportInput['plan'];
   readonly hasBodies: boolean;
-  readonly iterations: { readonly succeeded: number; readonly failed: number };
   readonly allSteps: StepMeasurements;
-  /** For each step, the time within which the quickest quarter of its responses arrived. */
+  /** The p25 response time of each step. */
   readonly usualMs: readonly number[];
   readonly samples: readonly Sample[];
 }
 
-/** A run is often asked for its report several times before there are new measurements, and after its end for good. */
+/** A cache, because a report is often requested several times before new measurements arrive. */
 const summaries = new WeakMap<ReportInput['regions'], Summary>();
 
 function summaryOf({ plan, regions, run }: ReportInput): Summary {
@@ -136,15 +136,11 @@ function summaryOf({ plan, regions, run }: ReportInput): Summary {
   }));
   const counted = byRegion.length === 1 ? byRegion[0]!.scenarios : scenariosOf(plan, whole);
   const scenarios = withExamples(counted, whole, hasBodies);
-  const iterations = {
-    succeeded: whole.scenarios.reduce((sum, scenario) => sum + scenario.succeeded, 0),
-    failed: whole.scenarios.reduce((sum, scenario) => sum + scenario.failed, 0),
-  };
   const samples = samplesOf(plan, regions);
   const usualMs = whole.scenarios.flatMap(({ steps }) =>
     steps.map(({ responseUs }) => (responseUs.count === 0 ? 0 : responseUs.quantile(0.25) / 1_000)),
   );
-  const summary = { plan, hasBodies, iterations, allSteps, usualMs, samples, scenarios, regions: byRegion };
+  const summary = { plan, hasBodies, allSteps, usualMs, samples, scenarios, regions: byRegion };
   summaries.set(regions, summary);
   return summary;
 }

@@ -30,9 +30,10 @@ import type { ReportedStep, ReportInput } from './report-input.ts';
 import { extraCount, extraCounts, extraTimes } from '../../measure/extras.ts';
 import { together } from '../../measure/histogram/histogram.ts';
 import { featuresOfKinds } from '../../measure/kinds/kinds.ts';
+import { mapSteps } from '../steps.ts';
 
 export function totalsOf(
-  { succeeded, failed }: Pick<ScenarioReport, 'succeeded' | 'failed'>,
+  scenarios: readonly ScenarioReport[],
   allSteps: StepMeasurements,
   durationMs: number,
 ): RunReport['totals'] {
@@ -42,8 +43,8 @@ export function totalsOf(
     failedRequests: allSteps.failed,
     requestsPerSecond: requestRateOf({ requests: allSteps.requests, ...duringLoad }, { durationMs }),
     ...duringLoad,
-    iterations: succeeded + failed,
-    failedIterations: failed,
+    iterations: scenarios.reduce((sum, { succeeded, failed }) => sum + succeeded + failed, 0),
+    failedIterations: scenarios.reduce((sum, { failed }) => sum + failed, 0),
     resent: allSteps.resent,
     redirects: allSteps.redirects,
     bytesSent: allSteps.bytesSent,
@@ -85,17 +86,15 @@ export function withExamples(
   measurements: Measurements,
   hasBodies: boolean,
 ): readonly ScenarioReport[] {
-  return scenarios.map((scenario, index) => ({
-    ...scenario,
-    steps: scenario.steps.map((step, position) => {
-      const { examples, slowest } = measurements.scenarios[index]!.steps[position]!;
-      return {
-        ...step,
-        ...(examples.length > 0 && { examples: (hasBodies ? examples : withoutBodies(examples)).map(withStatusName) }),
-        ...(slowest.length > 0 && { slowest: slowest.map(withStatusName) }),
-      };
-    }),
-  }));
+  const measured = measurements.scenarios.flatMap(({ steps }) => steps);
+  return mapSteps(scenarios, (step, position) => {
+    const { examples, slowest } = measured[position]!;
+    return {
+      ...step,
+      ...(examples.length > 0 && { examples: (hasBodies ? examples : withoutBodies(examples)).map(withStatusName) }),
+      ...(slowest.length > 0 && { slowest: slowest.map(withStatusName) }),
+    };
+  });
 }
 
 function withStatusName(example: RequestExample): RequestExample {

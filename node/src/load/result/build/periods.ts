@@ -5,17 +5,18 @@ import { stuckIn } from '../../measure/timeline/stalls.ts';
 import { mergeSpans, type Series, type Span, type Timeline } from '../../measure/timeline/timeline.ts';
 import { gauges, timelineCounters } from '../../measure/kinds/kinds.ts';
 import { countsOf } from '../../measure/measurements.ts';
+import { mapSteps } from '../steps.ts';
 
 /** Long enough for steady percentiles, and short enough to show a change at once. */
 const recentSeconds = 5;
 
-/** Nearly all spans of a report were in the one before, a second earlier. */
+/** Caches, because a report shares nearly all of its spans with the report of a second earlier. */
 const periods = new WeakMap<Span, Period>();
 const runPeriods = new WeakMap<Span, RunPeriod>();
 
 type Parts = Pick<RunReport, 'scenarios' | 'regions'>;
 
-/** Returns these parts of a report with their timelines, and that of the run, up to the second `until`. */
+/** Adds timelines to the scenarios and regions, and builds the run's timeline. All end before the second `until`. */
 export function withTimelines(
   { scenarios, regions }: Parts,
   timeline: Timeline,
@@ -25,12 +26,8 @@ export function withTimelines(
   const withSeries = <Part extends object>(part: Part, series: Series | undefined): Part =>
     series === undefined ? part : { ...part, timeline: shown(series).map(periodOf) };
   const ofRegions = new Map(regions.length > 1 ? timeline.regions.map(({ region, series }) => [region, series]) : []);
-  let position = 0;
   return {
-    scenarios: scenarios.map((scenario) => ({
-      ...scenario,
-      steps: scenario.steps.map((step) => withSeries(step, timeline.steps[position++])),
-    })),
+    scenarios: mapSteps(scenarios, (step, position) => withSeries(step, timeline.steps[position])),
     regions: regions.map((each) => withSeries(each, ofRegions.get(each.region))),
     timeline: shown(timeline.run).map(runPeriodOf),
   };
@@ -74,7 +71,7 @@ function runPeriodOf(span: Span): RunPeriod {
 
 const perSecond = (sum: number, { from, to }: Span): number => Math.round((100 * sum) / (to - from)) / 100;
 
-/** Returns the last seconds before `until`, with the requests waiting at their end. Null if none was measured. */
+/** Merges the last few seconds before `until`. `waiting` is the number at their end. Null if none was measured. */
 export function recentPeriod(series: Series, until: number): Period | null {
   const spans = recentSpans(series, until);
   return spans.length === 0 ? null : { ...periodOf(mergeSpans(spans)), waiting: spans.at(-1)!.waiting };
@@ -94,8 +91,9 @@ function recentSpans(series: Series, until: number): Series {
 }
 
 /**
- * A second is silent only if requests were waiting both at its start and at its end. Otherwise the load may merely have
- * paused, or the only request was sent just before the end. The events of a stream count as responses.
+ * Returns how long the target has been silent. A second is silent only if requests were waiting both at its start and
+ * at its end. Otherwise the load may merely have paused, or the only request was sent just before the end. The events
+ * of a stream count as responses.
  */
 function silentMs(series: Series, last: number): number {
   const isSilent = (at: number): boolean =>
@@ -109,26 +107,20 @@ function silentMs(series: Series, last: number): number {
   return first > last ? 0 : (series[last]!.to - series[first]!.from) * 1_000;
 }
 
-/** Fewer would estimate the noise too roughly, and shorter ones would be too much like their neighbours. */
+/** Fewer batches would give too rough an estimate of the noise, and shorter batches would be too correlated. */
 const batchCount = 8;
 
 type Figures = Pick<RunReport, 'totals' | 'scenarios'>;
 
-/** Adds the batches of the run and of each step. */
+/** Adds the comparison batches of the run and of each step. */
 export function withBatches({ totals, scenarios }: Figures, timeline: Timeline, durationMs: number): Figures {
   const withOwn = <Part extends object>(part: Part, series: Series = []): Part =>
     series.length === 0 || durationMs === 0 ? part : { ...part, batches: batchesOf(series, durationMs) };
-  let position = 0;
-  return {
-    totals: withOwn(totals, timeline.run),
-    scenarios: scenarios.map((scenario) => ({
-      ...scenario,
-      steps: scenario.steps.map((step) => withOwn(step, timeline.steps[position++])),
-    })),
-  };
+  const withSteps = mapSteps(scenarios, (step, position) => withOwn(step, timeline.steps[position]));
+  return { totals: withOwn(totals, timeline.run), scenarios: withSteps };
 }
 
-/** A span belongs to the batch in which its middle lies, and what ended after the load to the last one. */
+/** A span belongs to the batch that contains its midpoint. Spans after the end of the load belong to the last batch. */
 function batchesOf(series: Series, durationMs: number): readonly ComparisonBatch[] {
   const batchOf = ({ from, to }: Span): number =>
     Math.min(batchCount - 1, Math.floor(((from + to) * 500 * batchCount) / durationMs));

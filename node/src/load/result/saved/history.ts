@@ -19,25 +19,25 @@ export interface HistoryLimits {
 }
 
 const mib = 1024 * 1024;
-/** A node's log is on the same disk, and needs the last of the space more than the history does. */
+/** The history leaves this much disk space free, because a node's log is on the same disk and is more important. */
 const reservedMib = 256;
 const [resultEnd, summaryEnd] = ['.json.gz', '.summary'];
 /** Only files with such names are ever listed or deleted. */
 const ownName = /^(\d{4}-\d\d-\d\dT\d{6}\.\d{3}Z-[\w-]*)(\.json\.gz|\.summary|\.[\da-f-]{36}\.tmp)$/;
-/** No other process is still writing a file of this age. */
+/** A temporary or orphaned file of this age is safe to delete, because no process is still writing it. */
 const abandonedMs = 3_600_000;
 
 /** `bytes` is the size of the result file. It lets a list notice that the file was truncated. */
 const summaryShape = z.object({ bytes: z.number(), run: keptRunShape });
 
 /**
- * The last results in a folder: each as KEY.json.gz, with what a list says about it in KEY.summary. Each file appears whole
- * or not at all, and there is no index, so several processes can share the folder without a lock.
+ * Stores the latest results in a folder. Each run has its result in KEY.json.gz and its entry for lists in KEY.summary.
+ * Files are written atomically and there is no index, so several processes can share the folder without a lock.
  */
 export class History {
   readonly folder: string;
   readonly #limits: HistoryLimits;
-  /** Settles when all results that this process has begun to keep are written. */
+  /** Settles when all pending writes of this process have ended. */
   #writing: Promise<unknown> = Promise.resolve();
 
   constructor(folder: string, limits: HistoryLimits = { historyMaxRuns: 0, historyMaxMib: 0 }) {
@@ -46,8 +46,8 @@ export class History {
   }
 
   /**
-   * Keeps a result under this id and time, and deletes the oldest ones beyond the limits. Does not call `report` if the run is kept already or is
-   * too old to be. Rejects with OUTPUT_FAILED.
+   * Saves a result under this id and time, and deletes the oldest results beyond the limits. Does not call `report` if
+   * the run is already saved, or is too old to keep. Rejects with OUTPUT_FAILED.
    */
   keep(id: string, atUnixMs: number, report: () => RunReport): Promise<void> {
     const time = new Date(atUnixMs).toISOString().replaceAll(':', '');
@@ -60,12 +60,12 @@ export class History {
     });
   }
 
-  /** Resolves when the results that this process has begun to keep are written, or have failed. */
+  /** Resolves when all pending writes of this process have succeeded or failed. */
   async settled(): Promise<void> {
     await this.#writing;
   }
 
-  /** Never rejects: what cannot be read is among the `problems`. */
+  /** Lists the saved runs. Never rejects: unreadable files are reported in `problems`. */
   async list(): Promise<RunList> {
     await this.#writing;
     const [runs, problems]: [KeptRun[], string[]] = [[], []];
@@ -89,7 +89,7 @@ export class History {
     return readResult(await this.#bytesOf(key), this.#path(key));
   }
 
-  /** Like `open`, but returns the JSON, which only the checksum of gzip has checked. Parsing it would hold up a node. */
+  /** Like `open`, but does not parse the JSON, because that would block a node. Only gzip's checksum verifies it. */
   async json(key: string): Promise<Uint8Array> {
     const bytes = await this.#bytesOf(key);
     const json = await decompress(bytes, this.#path(key));
@@ -108,7 +108,7 @@ export class History {
     });
   }
 
-  /** The newest come first. */
+  /** Returns the names of the history's files, newest first. */
   async #names(): Promise<readonly string[]> {
     const names = await readdir(this.folder).catch((error: unknown) => {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
@@ -120,7 +120,7 @@ export class History {
       .reverse();
   }
 
-  /** A summary only saves time. If it is missing or damaged, or its result has changed, the result is read instead. */
+  /** The summary file is only a cache. If it is missing, damaged or out of date, this reads the result instead. */
   async #summaryOf(key: string): Promise<KeptRun> {
     const saved = await readFile(this.#path(key, summaryEnd), 'utf8')
       .then((json) => summaryShape.parse(JSON.parse(json)))
@@ -133,7 +133,7 @@ export class History {
     const { historyMaxRuns, historyMaxMib } = this.#limits;
     if (historyMaxRuns === 0) return;
     const keys = keysIn(await this.#names());
-    // A node that restarts passes the runs in its log again.
+    // A node that restarts replays its log, and so tries to save old runs again.
     if (keys.includes(key) || keys.filter((other) => other > key).length >= historyMaxRuns) return;
     const report = build();
     const result = await promisify(gzip)(await jsonInSlices(report));

@@ -11,13 +11,13 @@ import { resultShape } from '../schema/result-shape.ts';
 const schema = 'tutti.report/1';
 const remedy = 'save one with --out result.json';
 
-/** Returns the error for a result that cannot be used. `problem` follows its name and a colon. */
+/** Returns the error for an unusable result. Its message is "name: problem". */
 export const unreadableResult = (name: string, problem: string, cause?: unknown): TuttiError =>
   new TuttiError('RESULT_UNREADABLE', visibleText(`${name}: ${problem}`), { cause });
 
 /**
- * Reads the JSON result of this or an earlier release, in UTF-8 or UTF-16, compressed with gzip or not. Rejects with
- * RESULT_UNREADABLE, and a message that begins with `name`, if it is damaged or something else.
+ * Reads a JSON result of this or an earlier release, in UTF-8 or UTF-16, with or without gzip. Rejects with
+ * RESULT_UNREADABLE if the data is damaged or is not a result. The message begins with `name`.
  */
 export async function readResult(bytes: Uint8Array, name: string): Promise<RunReport> {
   const content = parse(decode(await decompress(bytes, name), name), name) as { readonly schema?: unknown } | null;

@@ -3,13 +3,13 @@ import type { RunReport } from '../schema/report.ts';
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-/** Far more than any result has. */
+/** Far larger than any real result. */
 export const maxResultBytes = 256 * 1024 * 1024;
 
 /** About a millisecond of work. */
 const sliceLength = 30_000;
 
-/** The lists that make a report large. Each of their elements is small, or consists of such lists. */
+/** The lists that make a report large. Each of their elements is small, or contains such lists itself. */
 const longLists: ReadonlySet<string> = new Set([
   'scenarios',
   'regions',
@@ -21,7 +21,7 @@ const longLists: ReadonlySet<string> = new Set([
   'endedPerSecond',
 ]);
 
-/** Returns the report as indented JSON, in memory of its own. Lets other work run between the slices. */
+/** Returns the report as indented JSON, in a buffer that shares no memory. Yields to the event loop between slices. */
 export async function jsonInSlices(report: RunReport): Promise<Buffer> {
   const slices: Buffer[] = [];
   let text = '';

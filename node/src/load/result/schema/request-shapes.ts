@@ -78,7 +78,7 @@ const breakdown = object({
    * share of failures is failed / (requests + notBuilt). Omitted if there are none.
    */
   notBuilt: optional(amount),
-  /** The response times by outcome. Unanswered requests count as failed. Omitted if `response` has no failed request. */
+  /** The response times by outcome, where unanswered requests are failed. Omitted if no failed request has a time. */
   outcomes: optional(object(each(percentiles, 'succeeded', 'failed'))),
   /** Where the time went. Omits the phases that no request had. */
   phases: optional(z.partialRecord(openEnum<Phase>(), phase)),

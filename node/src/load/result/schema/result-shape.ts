@@ -10,7 +10,7 @@ const run = object({
   ...each(text.nullable(), 'planName', 'tenant', 'startedAt'),
   /** Why the run ended: completed, stopped, or the reason for an abort. Null while it is in progress. */
   ended: text.nullable(),
-  /** How long the load was on: until the end of the plan, or until the stop. During the run, the time measured so far. */
+  /** The time until the end of the plan, or until the stop. During the run, the time measured so far. */
   durationMs: runMs,
   /** The duration of the whole plan, even if the run ended earlier. */
   plannedDurationMs: runMs,
@@ -79,8 +79,8 @@ const threshold = object({
    */
   atLeast: optional(z.literal(true)),
   /**
-   * Present if the threshold passes only thanks to failed requests. This is the value for the successful requests alone,
-   * or null if none succeeded.
+   * Present if the threshold passes only thanks to failed requests. This is the value for the successful requests
+   * alone, or null if none succeeded.
    */
   withoutFailed: optional(z.number().nullable()),
   /** Null if there is nothing to judge, because the run has not reached the time window or ended before it. */
