@@ -44,8 +44,6 @@ export interface VerdictInput extends RunState {
   /** The response times of all steps, including the wait times of requests that got no response. */
   readonly responseUs: Histogram;
   readonly thresholds: readonly JudgedThreshold[];
-  /** Requests that failed because the generating machine lacked a resource. */
-  readonly localErrors: { readonly requests: number; readonly of: number };
   /** Iterations whose first request could not be built. The target cannot have caused that. */
   readonly unsent?: number;
   readonly nodes: readonly (Pick<NodeReport, 'node' | 'state' | 'lost' | 'books'> & {

@@ -46,7 +46,8 @@ function limitedReasons(
   judged: VerdictInput,
   { isLate, isReadLate, reasons }: JudgedDelays,
 ): { readonly reasons: readonly string[]; readonly isOnlyInFlight: boolean } {
-  const { books, localErrors, hasThinkTime } = judged;
+  const { books, allSteps, hasThinkTime } = judged;
+  const localErrors = allSteps.errors.get('local_error') ?? 0;
   const nodes = usagesOf(judged).map(({ name, usage }) => {
     const excusedMs = weighsDelays(judged) ? (usage.saturatedAfterStallMs ?? 0) : 0;
     return { name, usage: { ...usage, saturatedMs: usage.saturatedMs - excusedMs } };
@@ -69,8 +70,8 @@ function limitedReasons(
   const hitInFlightLimit = isCauseOfDrops(judged, books.dropped - allShed);
   const all = [
     ...reasons,
-    localErrors.requests > localErrors.of * maxMissingShare &&
-      `${ofAll(localErrors.requests, localErrors.of)} requests failed because a generating machine ran out of ` +
+    localErrors > allSteps.requests * maxMissingShare &&
+      `${ofAll(localErrors, allSteps.requests)} requests failed because a generating machine ran out of ` +
         'sockets, ports or memory (raise ulimit -n, or use more machines)',
     hasShed && `${ofAll(shed, due)} planned iterations were dropped because the generators could not keep up`,
     hitInFlightLimit &&

@@ -97,7 +97,7 @@ export class StandaloneLoad {
     this.#generators.setTables(this.#result.tables);
     this.#extendHorizon();
     this.#generators.start(startMs);
-    this.#result.planStart((this.#options.unixMs ?? Date.now)() + startLeadMs);
+    this.#result.startedAtUnixMs = (this.#options.unixMs ?? Date.now)() + startLeadMs;
     this.#planEnd();
     return startMs;
   }

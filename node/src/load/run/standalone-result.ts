@@ -39,6 +39,7 @@ export const standaloneNode = 'standalone';
 export class StandaloneResult {
   /** Whether every generator failed before the load had ended. */
   hasFailed = false;
+  startedAtUnixMs: number | null = null;
   /** The hooks that have begun. */
   readonly hooks: Partial<Record<Hook, HookReport>> = {};
   /** The plan, including any changes to its duration and rate. */
@@ -52,7 +53,6 @@ export class StandaloneResult {
   readonly #counts = zeroCounts();
   readonly #firedPerSecond: number[] = [];
   readonly #endedPerSecond: number[] = [];
-  #startedAtUnixMs: number | null = null;
   #startedLateMs: number | null = null;
   #usage: UsageSoFar | undefined;
   #inFlight = 0;
@@ -114,10 +114,6 @@ export class StandaloneResult {
     return request.isIdle && head.length + rest.length === 0 ? request.lastEndMs : null;
   }
 
-  planStart(startedAtUnixMs: number): void {
-    this.#startedAtUnixMs = startedAtUnixMs;
-  }
-
   /** Records how late a generator started. The report shows the largest value. */
   started(lateMs: number): void {
     this.#startedLateMs = Math.max(this.#startedLateMs ?? 0, lateMs);
@@ -161,7 +157,7 @@ export class StandaloneResult {
       ended: state === 'finished' || state === 'aborted' ? ended : null,
       plan: this.#plan,
       rules: 3,
-      startedAtUnixMs: this.#startedAtUnixMs,
+      startedAtUnixMs: this.startedAtUnixMs,
       tables: this.#tables,
       hooks: this.hooks,
       stoppedBy,

@@ -112,7 +112,12 @@ describe('encoded measurements', () => {
         } = given.scenarios[0]!.steps[0]!;
         expect(back.scenarios[0]!.steps[0]).toMatchObject(counted);
         const [ours, theirs] = [back.scenarios[0]!.durationUs, given.scenarios[0]!.durationUs];
-        expect([...ours.buckets()]).toEqual([...theirs.buckets()]);
+        const [ourBuckets, theirBuckets] = [ours, theirs].map((histogram) => {
+          const buckets: [bucket: number, count: number][] = [];
+          histogram.forEachBucket((...bucket) => buckets.push(bucket));
+          return buckets;
+        });
+        expect(ourBuckets).toEqual(theirBuckets);
         expect([ours.count, ours.sum, ours.min, ours.max]).toEqual([theirs.count, theirs.sum, theirs.min, theirs.max]);
       }),
     );

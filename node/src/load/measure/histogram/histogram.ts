@@ -87,7 +87,8 @@ export class Histogram {
     );
     rest.count -= part.count;
     rest.sum -= part.sum;
-    const middles = range === undefined ? [...rest.buckets()].map(({ bucket }) => middleOf(bucket)) : [];
+    const middles: number[] = [];
+    if (range === undefined) rest.forEachBucket((bucket) => middles.push(middleOf(bucket)));
     rest.min = range?.min ?? Math.max(this.min, middles[0] ?? 0);
     rest.max = range?.max ?? Math.min(this.max, middles.at(-1) ?? 0);
     return rest;
@@ -103,8 +104,7 @@ export class Histogram {
 
   /**
    * Returns several quantiles, which must be given in ascending order. The report of a large plan needs ten thousand
-   * quantiles, on the thread that also sends the leader's heartbeats. So this makes one pass, and avoids the slow
-   * iterator.
+   * quantiles, on the thread that also sends the leader's heartbeats. So this makes only one pass over the buckets.
    */
   quantiles(ascending: readonly number[]): readonly number[] {
     for (const q of ascending) invariant(q >= 0 && q <= 1, `quantile ${q} lies outside 0..1`);
@@ -139,7 +139,7 @@ export class Histogram {
   countAbove(value: number): number {
     const limit = bucketOf(Math.min(maxRecordable, Math.max(0, Math.floor(value))));
     let above = 0;
-    for (const { bucket, count } of this.buckets()) if (bucket > limit) above += count;
+    this.forEachBucket((bucket, count) => (above += bucket > limit ? count : 0));
     return above;
   }
 
@@ -169,19 +169,7 @@ export class Histogram {
     return (this.#shared & (1 << octave)) !== 0;
   }
 
-  /** Iterates over the buckets that are not empty, in ascending order. */
-  *buckets(): IterableIterator<BucketCount> {
-    for (let octave = 0; octave < this.#octaves.length; octave++) {
-      const counts = this.#octaves[octave];
-      if (counts === undefined) continue;
-      for (let sub = 0; sub < subBuckets; sub++) {
-        const count = counts[sub]!;
-        if (count > 0) yield { bucket: (octave << mantissaBits) + sub, count };
-      }
-    }
-  }
-
-  /** Like `buckets`, but several times as fast. Every member calls it for each step in each second. */
+  /** Visits the non-empty buckets in ascending order. An iterator would be several times slower. */
   forEachBucket(visit: (bucket: number, count: number) => void): void {
     this.#octaves.forEach((counts, octave) => {
       if (counts === undefined) return;
@@ -190,7 +178,7 @@ export class Histogram {
     });
   }
 
-  /** Restores a histogram from its `buckets` and exact values (see `decodeHistogram`). */
+  /** Restores a histogram from its buckets and exact values (see `decodeHistogram`). */
   static of(
     buckets: readonly BucketCount[],
     exact: { readonly sum: number; readonly min: number; readonly max: number },

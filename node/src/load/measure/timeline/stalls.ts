@@ -6,6 +6,7 @@ import {
   mergeHistograms,
   type LogHistogram,
 } from '../histogram/log-histogram.ts';
+import type { ErrorCategory } from '../../plan/error-categories.ts';
 
 /** A possible stall, judged from one span alone. `stallsOf` checks it against other spans and the usual times. */
 export interface SpanStall extends Stall {
@@ -14,14 +15,17 @@ export interface SpanStall extends Stall {
 }
 
 /** The part of a `Span` that tells whether requests were stuck. */
-interface Waits {
+export interface Waits {
   readonly from: number;
   readonly to: number;
-  readonly errors: { readonly timeout_error?: number };
+  readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;
+  /** The sum, over the seconds of the span, of the requests waiting at the end of each second. */
   readonly waiting: number;
   readonly responseUs: LogHistogram;
+  /** The optional fields are omitted if they are empty. `longWaitsUs` describes the end of the span's last second. */
   readonly unansweredUs?: LogHistogram;
   readonly longWaitsUs?: LogHistogram;
+  /** Present only in a span of several seconds, whose merged figures no longer reveal the stall. */
   readonly stall?: SpanStall;
 }
 

@@ -1,13 +1,7 @@
 import { extraCount } from '../extras.ts';
-import {
-  errorCategories,
-  type ErrorCategory,
-  type Measurements,
-  type StepMeasurements,
-  countsOf,
-} from '../measurements.ts';
-import { coarsen, mergeHistograms, type LogHistogram } from '../histogram/log-histogram.ts';
-import { joinStalls, stallIn, type SpanStall } from './stalls.ts';
+import { errorCategories, type Measurements, type StepMeasurements, countsOf } from '../measurements.ts';
+import { coarsen, mergeHistograms } from '../histogram/log-histogram.ts';
+import { joinStalls, stallIn, type Waits } from './stalls.ts';
 import { gauges, timelineCounters, type TimelineCounter } from '../kinds/kinds.ts';
 
 /** The most spans in a series. A run of up to ten minutes keeps every second. */
@@ -22,20 +16,10 @@ const kindCounts = [...timelineCounters, ...gauges];
 type KindCounts = Partial<Record<TimelineCounter, number>>;
 
 /** The measurements from the seconds [from, to) of a run. */
-export interface Span extends Readonly<KindCounts> {
-  readonly from: number;
-  readonly to: number;
+export interface Span extends Waits, Readonly<KindCounts> {
   readonly requests: number;
-  readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;
-  /** The sum, over the seconds of the span, of the requests waiting at the end of each second. */
-  readonly waiting: number;
-  readonly responseUs: LogHistogram;
-  /** The optional fields are omitted if they are empty. `longWaitsUs` describes the end of the span's last second. */
+  /** Omitted if it is 0. */
   readonly notBuilt?: number;
-  readonly unansweredUs?: LogHistogram;
-  readonly longWaitsUs?: LogHistogram;
-  /** Present only in a span of several seconds, whose merged figures no longer reveal the stall. */
-  readonly stall?: SpanStall;
   /** Only in the series of the whole run. */
   readonly iterations?: SpanIterations;
 }

@@ -28,7 +28,6 @@ export function buildReport(input: ReportInput): RunReport {
   const figures = { totals, scenarios: timed.scenarios };
   const stalls = stallsUntil(seconds, input, usualMs);
   const books = iterationsOf(input);
-  const localErrors = { requests: allSteps.errors.get('local_error') ?? 0, of: allSteps.requests };
   const late = { requests: allSteps.latenessUs.countAbove(lateAboveMs * 1_000), of: allSteps.latenessUs.count };
   const hasThinkTime = input.plan.scenarios.some(({ steps }) => steps.some(({ thinkTime }) => thinkTime));
   const thresholds = judgeThresholds(input.plan, samples, { ...input, durationMs: input.run.durationMs }).map(
@@ -44,7 +43,6 @@ export function buildReport(input: ReportInput): RunReport {
       allSteps,
       responseUs: responseTimesOf(allSteps),
       thresholds,
-      localErrors,
       hasThinkTime,
       unsent: unsentIterations(input, scenarios),
     }),
