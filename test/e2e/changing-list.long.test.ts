@@ -92,7 +92,7 @@ const said = (id: string, words: string): Promise<unknown> =>
 it('a cluster grows from three nodes to four and a learner, and shrinks again, during a run, as the lists of its machines change', async () => {
   setList('abc', listOf('abc'));
   for (const id of 'abc') start(id);
-  await said('a', 'waiting to learn who founds');
+  await said('a', 'waiting for the list of founders');
   founders = `${listOf('abc')}\n`;
   const founded = await formed('abc');
   await cluster.submit(recorder.plan('10m', ratePerSecond), 'changing');

@@ -16,10 +16,10 @@ export interface ApiServerParts {
   readonly log: Log;
 }
 
-/** What supervisors ask needs no token. */
+/** The routes that supervisors poll need no token. */
 const open: ReadonlySet<string | undefined> = new Set(['/health', '/ready']);
 
-/** Adds what the nodes ask of the api-server, and what `tutti scale` and `tutti restart` tell it. */
+/** Adds the api-server's routes, which the nodes, `tutti scale` and `tutti restart` call. */
 export function apiServerRoutes(
   server: FastifyInstance,
   { desired, provider, guard, unixMs, log }: ApiServerParts,
@@ -63,7 +63,7 @@ export function apiServerRoutes(
   });
 }
 
-/** `now` is the time of this machine, so a client's clock need not be right. */
+/** `runningSince: "now"` means this machine's time, so the client's clock need not be right. */
 function changeIn(body: unknown, nowMs: number, most: number): ReturnType<typeof readChange> {
   const isNow = (body as { readonly runningSince?: unknown } | null | undefined)?.runningSince === 'now';
   const change = isNow ? { ...(body as object), runningSince: new Date(nowMs).toISOString() } : body;
@@ -81,13 +81,13 @@ function countIn(body: unknown, most: number): number {
   throw badRequest(`send {"numDesiredHosts": N}, with N from 1 to ${most}`);
 }
 
-/** Longer than an election, and than the nodes of a cluster take to start one after the other. */
+/** Longer than an election takes, and longer than it takes to start all nodes one after the other. */
 const warnAfterMs = 30_000;
 
 /** What to do under `tutti api-server` if the disks of a majority are lost. */
 const remedy =
   '`tutti status` says why. If a majority has lost its disks, no new host can be admitted: stop this api-server, and ' +
-  'make a new cluster from a disk that is left with `tutti recover` (docs/reference/self-healing.md, "Lost disks")';
+  'use `tutti recover` to make a new cluster from a remaining disk (docs/reference/self-healing.md, "Lost disks")';
 
 /**
  * Warns when the nodes run but have no leader. The api-server never calls them, but all of them ask for the hosts, and
@@ -96,7 +96,7 @@ const remedy =
 export class LeaderWatch {
   readonly #nowMs: () => number;
   readonly #log: Log;
-  /** When a node first asked after the last leader had. */
+  /** The time of the first request from a node since the last request from a leader. */
   #sinceMs: number | null = null;
   #hasWarned = false;
 

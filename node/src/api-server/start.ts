@@ -25,12 +25,12 @@ import { isLoopback } from '../lib/net/loopback.ts';
 
 export interface ApiServerOptions {
   readonly settings: Settings;
-  /** What the nodes get, with the settings that were given as flags. */
+  /** The environment for the nodes, including the settings that were given as flags. */
   readonly environment: Environment;
   readonly log: Log;
   /** The command that runs a node. */
   readonly command?: readonly string[];
-  /** By default, that of the provider. */
+  /** Defaults to the provider's own limits. */
   readonly patience?: Patience;
 }
 
@@ -75,7 +75,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<Running
       apiServerRoutes(routes, { desired, provider, guard, unixMs, log }),
     );
     opened.push(() => server.close());
-    // The nodes may still ask something while they stop.
+    // The server closes after the nodes, because they may still send requests while they stop.
     opened.push(() => provider.close());
     await provider.start(desired.current.numberReplicas);
     return { url, close: () => closeAll(opened) };

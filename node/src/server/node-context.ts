@@ -43,14 +43,14 @@ export interface NodeContext {
   readonly token: () => string | null;
   readonly checkPlan: CheckPlan;
   readonly readSecrets: ReadSecrets;
-  /** Null: the API speaks plain HTTP. */
+  /** Null if the API uses plain HTTP. */
   readonly apiCertificate: ApiCertificate | null;
   readonly hooks: NodeHooks;
   readonly directory: DataDirectory;
-  /** Null: plans arrive only through the API. */
+  /** Null if plans arrive only through the API. */
   readonly source: OpenedSource | null;
   readonly files: NodeFiles;
-  /** Null: results stay in the cluster. */
+  /** Null if results stay in the cluster. */
   readonly writeResult: WriteResult | null;
   readonly history: History;
   readonly self: AgentRef;
@@ -80,7 +80,7 @@ export interface ClusterBootstrap {
   readonly apiAddress: string;
   /** Called in the turn of the event loop in which the consensus was opened, before it emits events. */
   readonly onConsensus: (consensus: Consensus<CommandResult>) => void;
-  /** Called once everything between the consensus and the API is open. Returns the function that closes what it starts. */
+  /** Called once the coordinator and the agent are running. Returns a function to call at shutdown. */
   readonly onMember?: (member: DiscoveredMember) => Close;
   /** Whether the consensus ended with this error because this node left the cluster on request. */
   readonly isExpected: (error: unknown) => boolean;

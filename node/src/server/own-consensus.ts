@@ -88,7 +88,7 @@ function checkNodeId(id: string): void {
 export function timingsOf({ timings, heartbeatMs, electionTimeoutMs }: Settings): Timings | 'auto' {
   if (timings === 'auto') return 'auto';
   if (timings !== 'custom') return timingProfiles[timings];
-  // Settings that have `custom` without both values were refused earlier.
+  // `checkNodeSettings` has made sure that `custom` comes with both values.
   const custom = customTimings(heartbeatMs ?? 0, electionTimeoutMs?.from ?? 0, electionTimeoutMs?.to ?? undefined);
   const problem = timingsProblem(custom);
   if (problem === null) return custom;

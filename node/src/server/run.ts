@@ -17,7 +17,7 @@ const permanentErrors: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['PLAN_INVALI
 
 /**
  * `tutti node`: logs the warnings about its settings, and runs a node until it fails or is stopped. A requested stop
- * exits with code 0, and a requested restart with 134, which supervisors answer by starting the node again.
+ * exits with code 0, and a requested restart with 134, which tells supervisors to start the node again.
  */
 export async function runNode(settings: Settings, warnings: readonly string[]): Promise<void> {
   const about = { fields: (): object => ({}) };
@@ -27,7 +27,7 @@ export async function runNode(settings: Settings, warnings: readonly string[]): 
   let exitCode: ExitCode = exitCodes.ok;
   let isEnding = false;
   const isRestarting = (): boolean => exitCode === exitCodes.restart;
-  /** The first reason counts, but a restart gives way to a stop and to a failure. */
+  /** The first exit code wins, except that a stop or a failure overrides a restart. */
   const end = (code: ExitCode): void => {
     if (!isEnding || isRestarting()) exitCode = code;
     isEnding = true;
@@ -42,7 +42,7 @@ export async function runNode(settings: Settings, warnings: readonly string[]): 
       stopping.abort();
     },
     restart: (signal) => {
-      log.info({ signal }, 'stopping, to be started again');
+      log.info({ signal }, 'stopping for a restart');
       end(exitCodes.restart);
       stopping.abort();
     },

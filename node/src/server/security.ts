@@ -47,17 +47,20 @@ export function peerSecurity(settings: Settings): PeerSecurity {
   return { secret, tls: keys.source, keys };
 }
 
-/** Reads the keys with which the API speaks HTTPS, or returns null. Throws SETTINGS_INVALID if they do not match. */
+/** Reads the API's keys for HTTPS, or returns null if none are set. Throws SETTINGS_INVALID if they do not match. */
 export function apiSecurity({ apiTlsCertFile: cert, apiTlsKeyFile: key }: Settings): ApiKeys | null {
   return cert === null || key === null ? null : new ApiKeys({ cert, key });
 }
 
-/** Returns warnings about secrets that others could read. They stop no node, because an operator may accept that. */
+/**
+ * Returns warnings about secrets that others could read. They do not stop the node, because an operator may accept the
+ * risk.
+ */
 export function exposureWarnings(settings: Settings): readonly string[] {
   const { healthAddress, apiAuthToken, apiTlsCertFile } = settings;
   const isInClear = apiAuthToken !== null && apiTlsCertFile === null && !isLoopback(healthAddress.host);
   const inClear =
-    'CLUSTER_HEALTH_ADDR: the API token and the plans cross the network in clear, so anyone on the way can read them; ' +
+    'CLUSTER_HEALTH_ADDR: the API token and the plans cross the network unencrypted, so others can read them; ' +
     'set API_TLS_CERT_FILE and API_TLS_KEY_FILE';
   return [...(isInClear ? [inClear] : []), ...exposedFiles(settings)];
 }

@@ -21,8 +21,8 @@ import { TuttiError } from '../lib/errors.ts';
 export type OpenMethod = (own: OwnRegistration) => DiscoveryMethod;
 
 /**
- * Starts a node that has to find its cluster first, and resolves with host:port of its API. The API opens first, because
- * Consul's health check and operators use it before the node is a member.
+ * Starts a node that has to find its cluster first, and resolves with host:port of its API. The API opens first,
+ * because Consul's health check and operators use it before the node is a member.
  */
 export async function startByDiscovery(
   node: NodeContext,

@@ -17,8 +17,8 @@ import type { Log } from '../lib/log.ts';
 import { type Situation, wantedAdmissions } from '../consensus/discovery/membership/admissions.ts';
 
 /**
- * Starts a node that is listed in CLUSTER_NODES, and resolves with host:port of its API. The voters found the cluster at
- * once; a learner waits until they admit it.
+ * Starts a node that is listed in CLUSTER_NODES, and resolves with host:port of its API. The voters found the cluster
+ * at once; a learner waits until they admit it.
  */
 export async function startFromList(node: NodeContext, list: ClusterNodes): Promise<string> {
   const { settings, hooks, directory, opened } = node;
@@ -84,8 +84,8 @@ function admitLearners(node: NodeContext, own: ListedPeer, list: MemberList, con
 }
 
 /**
- * Gives a vote back to each member that had one until its disk was given up by `tutti recover`, once it has returned
- * with a new disk. With a static list nothing else would. Returns the function that stops this.
+ * Makes a former voter a voter again when it returns with a new disk, after `tutti recover` has dropped its old disk.
+ * With a static list, nothing else would promote it. Returns the function that stops this.
  */
 function promoteReturningVoters(consensus: Consensus<unknown>, ownAddress: string, log: Log): () => void {
   const decide = (situation: Situation): ReturnType<typeof wantedAdmissions> => {

@@ -27,6 +27,8 @@ const newRunId = (): string => `run-${randomBytes(5).toString('hex')}`;
 
 /**
  * Opens the consensus and everything that depends on it. Returns the backend through which the API serves this member.
+ * At shutdown, the order is the reverse: stop delivering plans and writing results, hand over the leadership, stop the
+ * coordinator and the agent, leave the cluster if configured, and close the consensus.
  */
 export async function startMember(node: NodeContext, cluster: ClusterBootstrap): Promise<ApiBackend> {
   const { settings, hooks, checkPlan, readSecrets, source, files, writeResult, self, opened } = node;
@@ -79,8 +81,8 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
   });
   opened.push(() => runtime.close());
   if (cluster.onMember !== undefined) opened.push(cluster.onMember({ consensus, runtime, state }));
-  // Registered twice, because `opened` is closed in reverse: this one hands over when the node begins to stop, and the
-  // one above does so again in case the node has regained leadership.
+  // `handOver` is in `opened` twice. This entry runs early in the shutdown. The earlier entry runs right before the
+  // consensus closes, in case the node has become the leader again.
   opened.push(handOver);
 
   if (writeResult !== null) {
@@ -99,8 +101,9 @@ function currentRunId({ run }: ClusterState): string | undefined {
 }
 
 /**
- * Returns a replica that also puts each run that ends into the node's history. It looks after every command, because a
- * node that catches up applies several runs in one go. A failure is logged, and costs only that entry of the history.
+ * Returns a replica that also records each finished run in the node's history. It checks after every command, because a
+ * node that catches up applies several runs at once. If a run cannot be recorded, the failure is logged and the node
+ * continues.
  */
 function recordingHistory(replicated: ReplicatedState, history: History, log: Log): ReplicatedState {
   const { stateMachine } = replicated;

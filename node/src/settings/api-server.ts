@@ -35,7 +35,7 @@ export const apiServerSettings = {
     'API_SERVER_PROVIDER',
     oneOf(['process', 'docker', 'gce']).default('process'),
     'process',
-    'For `tutti api-server`: what runs the nodes. process: processes on this machine. docker: containers; run the api-server in one too. gce: instances of Google Compute Engine; run the api-server in their network.',
+    'For `tutti api-server`: how the nodes are run. process: as processes on this machine. docker: as containers; run the api-server in a container too. gce: as instances of Google Compute Engine; run the api-server in their network.',
     'provider',
   ),
   hostsClusterName: setting(
@@ -48,7 +48,7 @@ export const apiServerSettings = {
       .nullable()
       .default(null),
     'the project of docker compose, else tutti',
-    'The first part of the names of the nodes’ containers or instances, and the value of their label tutti.cluster (tutti-cluster on Google Cloud). Only those are ever touched. For API_SERVER_PROVIDER=docker and gce.',
+    'The name prefix of the nodes’ containers or instances, and the value of their label tutti.cluster (tutti-cluster on Google Cloud). The api-server touches only containers and instances with this label. For API_SERVER_PROVIDER=docker and gce.',
     'cluster-name',
   ),
   dockerImage: setting(
@@ -61,7 +61,7 @@ export const apiServerSettings = {
   dockerNetworks: setting(
     'API_SERVER_DOCKER_NETWORKS',
     names.nullable().default(null),
-    'those of the api-server’s own container',
+    'the networks of the api-server’s own container',
     `The networks of the nodes, separated by commas. ${forDocker}`,
     'docker-networks',
   ),
@@ -69,7 +69,7 @@ export const apiServerSettings = {
     'API_SERVER_DOCKER_LABELS',
     labels.default({}),
     'none',
-    `Further labels of the containers and volumes: name=value,... ${forDocker}`,
+    `Additional labels for the containers and volumes: name=value,... ${forDocker}`,
     'docker-labels',
   ),
   gceProject: setting(
@@ -83,27 +83,27 @@ export const apiServerSettings = {
     'API_SERVER_GCE_ZONE',
     text.nullable().default(null),
     'none (required)',
-    `Their zone, such as europe-west1-b. ${forGce}`,
+    `The zone of the nodes’ instances, such as europe-west1-b. ${forGce}`,
     'gce-zone',
   ),
   gceTemplate: setting(
     'API_SERVER_GCE_TEMPLATE',
     text.nullable().default(null),
     'none (required)',
-    `The instance template of the nodes: its name or, if it is regional or of another project, its selfLink. ${forGce}`,
+    `The instance template of the nodes: its name or, if it is regional or belongs to another project, its selfLink. ${forGce}`,
     'gce-template',
   ),
   gceEndpoint: setting(
     'GOOGLE_COMPUTE_CUSTOM_ENDPOINT',
     httpUrl.nullable().default(null),
     'https://compute.googleapis.com/compute/v1/',
-    `The address of the Compute Engine API up to the version, for an emulator or a private endpoint. An address with http:// gets no token. \`scripts/cloud\` reads this variable too. ${forGce}`,
+    `The base URL of the Compute Engine API, including the version, for an emulator or a private endpoint. An address with http:// gets no token. \`scripts/cloud\` reads this variable too. ${forGce}`,
     null,
   ),
   desiredStateFile: optional(
     'API_SERVER_DESIRED_STATE',
     text,
-    'For `tutti api-server`: a JSON or YAML file with numberReplicas, runningSince or both, which it reads again when it changes.',
+    'For `tutti api-server`: a JSON or YAML file with numberReplicas, runningSince or both. The api-server reloads the file when it changes.',
     'desired-state',
   ),
   firstClusterPort: setting(

@@ -33,7 +33,7 @@ export const consulSettings = {
     'CLUSTER_ON_RELOAD',
     oneOf(['refuse', 'next']).nullable().default(null),
     'refuse',
-    'What happens if more than the load of a plan changes at its source during a run. refuse: the new plan is not run. next: it runs once the current run has ended.',
+    'What happens if the plan changes at its source during a run, and the change affects more than the load. refuse: the new plan is not run. next: it runs once the current run has ended.',
   ),
   // Consul's own variables may be set for other programs, so they have no flags.
   consulHttpAddress: optional(

@@ -49,7 +49,7 @@ export const discoverySettings = {
   minPeers: optional(
     'CLUSTER_MIN_PEERS',
     wholeNumber(0, 999),
-    `The same as CLUSTER_EXPECT_NODES, but without this node: how many others it waits for. ${forRegistries}`,
+    `How many other nodes this node waits for before they create the cluster: CLUSTER_EXPECT_NODES minus one. ${forRegistries}`,
   ),
   serviceName: setting(
     'CONSUL_SERVICE_NAME',
@@ -75,14 +75,14 @@ export const discoverySettings = {
     'HOST_NAME',
     text.nullable().default(null),
     'the address of this node',
-    'This node as host or host:port, under which the api-server names it. For DISCOVERY_MODE=api-server.',
+    'The host or host:port by which the api-server knows this node. For DISCOVERY_MODE=api-server.',
   ),
   bootstrapHost: toggle(
     'BOOTSTRAP_HOST',
-    'Whether this node founds the cluster if none of the other hosts knows one. Set it on one host only. For DISCOVERY_MODE=api-server.',
+    'Whether this node founds the cluster if no other host belongs to a cluster yet. Set it on one host only. For DISCOVERY_MODE=api-server.',
   ),
   leaveOnStop: toggle(
     'CLUSTER_LEAVE_ON_STOP',
-    'Whether a node leaves the cluster for good when SIGINT or SIGTERM stops it. It rejoins as a new member when it starts again. The last member stays one, except with DISCOVERY_MODE=consul or gcs, where the cluster ends with it. No effect with DISCOVERY_MODE=static, because most members of a fixed list could not rejoin.',
+    'Whether a node leaves the cluster for good when SIGINT or SIGTERM stops it. It rejoins as a new member when it starts again. The last member does not leave, except with DISCOVERY_MODE=consul or gcs, where its leaving ends the cluster. No effect with DISCOVERY_MODE=static, because most members of a fixed list could not rejoin.',
   ),
 } satisfies Record<string, Setting>;

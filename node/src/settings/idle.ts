@@ -6,13 +6,13 @@ interface Use<Name extends SettingName> {
   /** Completes "has no effect unless ...". */
   readonly when: string;
   readonly isMet: boolean;
-  /** Settings whose value is null or false unless somebody asks for something. */
+  /** Settings whose value is null or false unless the operator sets them. */
   readonly names: readonly Name[];
 }
 
 /**
- * Returns a warning for each setting of a node that has no effect with the others, with the reason and the remedy. These
- * do not stop a node, because operators export one block of variables for all modes.
+ * Returns a warning for each setting of a node that has no effect with the others, with the reason and the remedy.
+ * These do not stop a node, because operators export one block of variables for all modes.
  */
 export function idleSettings(read: Settings, environment: Environment): readonly string[] {
   const ignored = ignoredVariables.flatMap(({ names, why }) => {
@@ -25,7 +25,7 @@ export function idleSettings(read: Settings, environment: Environment): readonly
   return [...(isDisabled ? [disabled] : []), ...withoutEffect(read, usesOf(read)), ...ignored];
 }
 
-/** Returns the same warnings for the settings of `tutti credentials sync`. */
+/** Like `idleSettings`, for the settings of `tutti credentials sync`. */
 export const idleCredentialsSettings = (
   read: Pick<Settings, 'secretManagerApiEndpoint' | 'secretManagerApiEndpointAuth'>,
 ): readonly string[] =>
@@ -51,7 +51,7 @@ function withoutEffect<Name extends SettingName>(
   return uses.flatMap(({ when, isMet, names }) =>
     names
       .filter((name) => !isMet && read[name] !== null && read[name] !== false)
-      .map((name) => `${settings[name].env}: has no effect unless ${when}; change that, or unset this`),
+      .map((name) => `${settings[name].env}: has no effect unless ${when}; change that setting, or unset this one`),
   );
 }
 

@@ -17,7 +17,7 @@ export const planSourceSettings = {
   filesDirectory: optional(
     'CLUSTER_FILES_DIR',
     text,
-    'A folder with files for plans, above all those too large to travel with a plan. The node looks there after the folder or bucket of its plan source. Every client that may submit a plan can use all files in it.',
+    'A folder with files for plans, especially files that are too large to submit with a plan. The node searches it after the folder or bucket of its plan source. Every client that may submit a plan can use all files in it.',
   ),
   planMinNodes: setting(
     'PLAN_MIN_NODES',
@@ -77,6 +77,6 @@ export const planSecretsSettings = {
     'PLAN_GOOGLE_AUDIENCES',
     audiences.default([]),
     'none',
-    'The audiences for which plans may use an identity token of this machine (auth: google): URL,... If the target has another origin than its audience, write AUDIENCE=URL.',
+    'The audiences for which plans may use this machine’s identity token (auth: google): URL,... If the target’s origin differs from its audience, write AUDIENCE=URL.',
   ),
 } satisfies Record<string, Setting>;

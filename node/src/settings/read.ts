@@ -25,7 +25,7 @@ export function readSettings(environment: Environment, flags: Flags = {}): Setti
   const parsed = readEach(names, environment, flags, problems) as Settings;
   if (problems.length > 0) throw invalid(problems);
   const own = parsed.planEnvironment.find((name) => names.some((each) => settings[each].env === name));
-  if (own !== undefined) problems.push(`PLAN_ENV: ${own} is a setting of tutti, and plans must not read those`);
+  if (own !== undefined) problems.push(`PLAN_ENV: ${own} is a setting of tutti, which plans must not read`);
   const withSecrets = {
     ...parsed,
     secret: fromFile('CLUSTER_SECRET', parsed.secret, parsed.secretFile, problems),
@@ -95,7 +95,9 @@ export function checkNodeSettings(read: Settings, environment: Environment): rea
     problems.push('CLUSTER_POSTGRES_URL: required when CLUSTER_STORAGE is postgres');
   // With the default storage, a node whose state is on that server would start as a new one.
   if (read.postgresUrl !== null && read.storage === 'wal' && (environment.CLUSTER_STORAGE ?? '') === '')
-    problems.push('CLUSTER_POSTGRES_URL: needs CLUSTER_STORAGE=postgres; set that, or leave it out');
+    problems.push(
+      'CLUSTER_POSTGRES_URL: needs CLUSTER_STORAGE=postgres; set CLUSTER_STORAGE, or unset CLUSTER_POSTGRES_URL',
+    );
   const tls = [read.tlsCertFile, read.tlsKeyFile, read.tlsCaFile];
   if (tls.some((file) => file !== null) && tls.includes(null)) {
     problems.push('CLUSTER_TLS_CERT_FILE, CLUSTER_TLS_KEY_FILE, CLUSTER_TLS_CA_FILE: set all three or none');
@@ -108,7 +110,7 @@ export function checkNodeSettings(read: Settings, environment: Environment): rea
 }
 
 const withoutToken =
-  'HEALTH_AUTH_ENABLED: there is no token that readers could send; set API_AUTH_TOKEN or API_AUTH_TOKEN_FILE, or unset this';
+  'HEALTH_AUTH_ENABLED: requires a token; set API_AUTH_TOKEN or API_AUTH_TOKEN_FILE, or unset HEALTH_AUTH_ENABLED';
 
 /** Returns the token that reading needs, or null if it needs none. Throws SETTINGS_INVALID if that token is missing. */
 export function readingToken({ healthAuthEnabled, apiAuthToken }: Settings): string | null {
@@ -186,7 +188,9 @@ const problemsOf = {
   consul: foundersProblems,
   gcs: (read: Settings) => [
     ...(read.gcsDiscoveryBucket === null
-      ? ['GCS_DISCOVERY_BUCKET: required when DISCOVERY_MODE is gcs: the bucket in which the nodes meet']
+      ? [
+          'GCS_DISCOVERY_BUCKET: required when DISCOVERY_MODE is gcs: the bucket through which the nodes find each other',
+        ]
       : []),
     ...foundersProblems(read),
   ],

@@ -91,7 +91,7 @@ export const settings = {
     'DISCOVERY_MODE',
     oneOf(['static', 'consul', 'gcs', 'gce', 'api-server']).default('static'),
     'static',
-    'How the nodes find each other. static: the list in CLUSTER_NODES. consul: through Consul; needs CLUSTER_EXPECT_NODES. gcs: through a bucket; needs GCS_DISCOVERY_BUCKET and CLUSTER_EXPECT_NODES. gce: the list in the machine’s attribute cluster-nodes, which may change at any time; needs CLUSTER_FOUNDERS. api-server: through `tutti api-server`, which also keeps the number of nodes; needs API_SERVER_BASE_URL.',
+    'How the nodes find each other. static: the list in CLUSTER_NODES. consul: through Consul; needs CLUSTER_EXPECT_NODES. gcs: through a bucket; needs GCS_DISCOVERY_BUCKET and CLUSTER_EXPECT_NODES. gce: the list in the machine’s attribute cluster-nodes, which may change at any time; needs CLUSTER_FOUNDERS. api-server: through `tutti api-server`, which also maintains the number of nodes; needs API_SERVER_BASE_URL.',
   ),
   ...discoverySettings,
   ...planSourceSettings,
@@ -101,7 +101,7 @@ export const settings = {
     'CLUSTER_REMOVE_DEAD_AFTER_SECS',
     wholeNumber(10, 31_536_000).nullable().default(null),
     'off',
-    'How long a voter may be silent, or a founder may fail to appear, before the leader removes it. It removes nobody unless a majority of the remaining voters is alive.',
+    'How long a voter may be silent, or a founder may fail to appear, before the leader removes it. The leader removes a voter only if a majority of the remaining voters is alive.',
   ),
   dataDirectory: setting(
     'CLUSTER_DATA_DIR',
@@ -113,12 +113,12 @@ export const settings = {
     'CLUSTER_STORAGE',
     oneOf(['wal', 'lmdb', 'level', 'postgres']).default('wal'),
     'wal',
-    'Where this node keeps its log and its snapshots. wal: in files of tutti’s own in CLUSTER_DATA_DIR. lmdb and level: in a database there, whose package you install: `npm install lmdb` or `npm install classic-level`. postgres: on the server in CLUSTER_POSTGRES_URL, with `npm install pg`. Nodes of one cluster may differ. It cannot be changed for a node that has state.',
+    'Where this node keeps its log and its snapshots. wal: in tutti’s own files in CLUSTER_DATA_DIR. lmdb and level: in a database in that directory; install its package with `npm install lmdb` or `npm install classic-level`. postgres: on the server in CLUSTER_POSTGRES_URL, with `npm install pg`. The nodes of one cluster may use different storage. You cannot change it once a node has state.',
   ),
   postgresUrl: secret(
     'CLUSTER_POSTGRES_URL',
     z.string().refine(isPostgresUrl, 'must be postgres://user:password@host:port/database'),
-    'The database for CLUSTER_STORAGE=postgres, which requires it: postgres://user:password@host:port/database, with parameters such as sslmode (docs/reference/storage.md). It can leave out the password, which is then read from PGPASSFILE.',
+    'The database for CLUSTER_STORAGE=postgres, which requires it: postgres://user:password@host:port/database, with parameters such as sslmode (docs/reference/storage.md). If the URL has no password, the password is read from PGPASSFILE.',
   ),
   transport: setting(
     'CLUSTER_TRANSPORT',
@@ -180,7 +180,7 @@ export const settings = {
   secret: secret(
     'CLUSTER_SECRET',
     z.string().min(16, 'must have at least 16 characters'),
-    'A secret that all nodes share. When they connect, they prove to each other that they know it. It encrypts nothing: plans, with the passwords and tokens in them, cross the network in clear unless mutual TLS is set up as well. One of the two is required for addresses other than loopback.',
+    'A secret that all nodes share. When they connect, they prove to each other that they know it. It encrypts nothing: plans, with the passwords and tokens in them, cross the network unencrypted unless mutual TLS is set up as well. Addresses other than loopback require this secret or mutual TLS.',
   ),
   secretFile: optional(
     'CLUSTER_SECRET_FILE',
@@ -203,12 +203,12 @@ export const settings = {
   ),
   healthAuthEnabled: toggle(
     'HEALTH_AUTH_ENABLED',
-    'Whether reading needs the token too: results, reports, metrics, the state of the cluster and the data of the page. Health checks still get their answer. Needs API_AUTH_TOKEN or API_AUTH_TOKEN_FILE.',
+    'Whether reading needs the token too: results, reports, metrics, the state of the cluster and the data of the page. Health checks still work without the token. Needs API_AUTH_TOKEN or API_AUTH_TOKEN_FILE.',
   ),
   apiTlsCertFile: optional(
     'API_TLS_CERT_FILE',
     text,
-    'PEM certificate with which the HTTP API speaks HTTPS, followed by those of intermediate authorities, if any. Needs API_TLS_KEY_FILE as well. The node reloads both files when they change. Without them, the token crosses the network in clear.',
+    'PEM certificate for serving the API over HTTPS, followed by any intermediate certificates. Needs API_TLS_KEY_FILE as well. The node reloads both files when they change. Without HTTPS, the token crosses the network unencrypted.',
   ),
   apiTlsKeyFile: optional('API_TLS_KEY_FILE', text, 'PEM private key of the certificate in API_TLS_CERT_FILE.'),
   apiHostNames: setting(
@@ -240,7 +240,7 @@ export const settings = {
   clientCertFile: optional(
     'CLIENT_CERT_PATH',
     text,
-    'PEM certificate that is shown to targets that require one, followed by those of intermediate authorities, if any. Needs CLIENT_KEY_PATH as well. Read at the start of each run with an https target.',
+    'PEM client certificate for targets that require one, followed by any intermediate certificates. Needs CLIENT_KEY_PATH as well. Read at the start of each run with an https target.',
     null,
   ),
   clientKeyFile: optional(
@@ -253,13 +253,13 @@ export const settings = {
     'HISTORY_MAX_RUNS',
     wholeNumber(0, 1_000).default(100),
     '100',
-    'How many results a node keeps in its data directory, and `tutti run` in your state folder. With 0, none is added or deleted.',
+    'How many results the history keeps: in a node’s data directory, or for `tutti run` in your state folder. With 0, no result is added or deleted.',
   ),
   historyMaxMib: setting(
     'HISTORY_MAX_MIB',
     wholeNumber(1, 100_000).default(100),
     '100',
-    'How many MiB the kept results may take on the disk. The oldest ones are deleted first.',
+    'How many MiB of disk space the history may use. The oldest results are deleted first.',
   ),
   metricsAddress: setting(
     'METRICS_ADDR',

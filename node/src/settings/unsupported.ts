@@ -1,11 +1,11 @@
-/** Variables of rust_loadtest that a node refuses, because without TLS others could read what its operator protects. */
+/** Variables of rust_loadtest that a node refuses, because ignoring them would leave traffic unencrypted. */
 export const refusedVariables: Readonly<Record<string, string>> = {
   CLUSTER_TLS: 'is not supported; use CLUSTER_TLS_CERT_FILE, CLUSTER_TLS_KEY_FILE and CLUSTER_TLS_CA_FILE',
 };
 
 /**
- * Variables of rust_loadtest that a node ignores with a warning, one for each reason. The other variables of that tool
- * are missing here because nobody is misled when they are ignored silently.
+ * Variables of rust_loadtest that a node ignores with a warning, grouped by reason. That tool's other variables are
+ * ignored silently, because that misleads nobody.
  */
 export const ignoredVariables: readonly { readonly names: readonly string[]; readonly why: string }[] = [
   {
@@ -63,5 +63,5 @@ export const rustLoadtestVariables: ReadonlySet<string> = new Set([
   ...ignoredVariables.flatMap(({ names }) => names),
 ]);
 
-/** An empty variable counts as not set, and a switch that is off asks for nothing. */
+/** Whether a variable is set to something other than an empty text, `false` or `0`. */
 export const isAskedFor = (value: string | undefined): boolean => !/^(false|0)?$/i.test(value ?? '');

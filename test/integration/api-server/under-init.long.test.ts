@@ -29,7 +29,7 @@ it.for<[string, (init: number) => unknown]>([
     (init) =>
       promisify(execFile)('nsenter', [`--target=${init}`, '--pid', '--mount', ...abortNodeCommand]).catch(String),
   ],
-])("a node under Docker's init stops in order, to be started again: %s", async ([, askToRestart], context) => {
+])("a node under Docker's init shuts down gracefully for a restart: %s", async ([, askToRestart], context) => {
   const init = await availableOrSkip(context, findInit);
   const directory = mkdtempSync(join(tmpdir(), 'tutti-init-'));
   const [clusterPort, apiPort] = await freePorts(2);
@@ -56,6 +56,6 @@ it.for<[string, (init: number) => unknown]>([
     if (!line.includes('node is up')) continue;
     await askToRestart(Number(readFileSync(`/proc/${container.pid}/task/${container.pid}/children`, 'utf8')));
   }
-  expect(lines.join('\n')).toMatch(/stopping, to be started again.*node is down/s);
+  expect(lines.join('\n')).toMatch(/stopping for a restart.*node is down/s);
   expect(await ended).toEqual([exitCodes.restart, null]);
 });

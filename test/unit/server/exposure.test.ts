@@ -14,7 +14,7 @@ describe('a token that crosses the network in clear', () => {
     'is worth a warning at %s, unless the API speaks HTTPS',
     (healthAddress) => {
       expect(warningsOf({ healthAddress })).toEqual([
-        expect.stringMatching(/^CLUSTER_HEALTH_ADDR: .* in clear.*API_TLS/),
+        expect.stringMatching(/^CLUSTER_HEALTH_ADDR: .* unencrypted.*API_TLS/),
       ]);
       expect(warningsOf({ healthAddress, apiTlsCertFile: 'api.pem', apiTlsKeyFile: 'missing.key' })).toEqual([]);
     },

@@ -40,12 +40,13 @@ describe('a setting that has no effect with the others', () => {
     const warnings = warningsOf({ ...fixedList, [name]: value });
     expect(warnings).toHaveLength(1);
     expect(warnings[0]).toContain(`${name}: has no effect unless ${when}`);
-    expect(warnings[0]).toMatch(/; change that, or unset this$/);
+    expect(warnings[0]).toMatch(/; change that setting, or unset this one$/);
     expect(warningsOf({ ...fixedList, ...used, [name]: value }).join()).not.toContain(`${name}:`);
   });
 
   it.each([consul, gce])('is a list of nodes that %j finds elsewhere', (mode) => {
-    const warning = 'CLUSTER_NODES: has no effect unless DISCOVERY_MODE is static; change that, or unset this';
+    const warning =
+      'CLUSTER_NODES: has no effect unless DISCOVERY_MODE is static; change that setting, or unset this one';
     expect(warningsOf({ ...fixedList, ...mode })).toEqual([warning]);
   });
 
@@ -64,7 +65,7 @@ describe('a setting that has no effect with the others', () => {
       SECRET_MANAGER_API_ENDPOINT_AUTH: 'none',
     };
     expect(idleCredentialsSettings(readCredentialsSettings(sync))).toEqual([
-      'SECRET_MANAGER_API_ENDPOINT_AUTH: has no effect unless SECRET_MANAGER_API_ENDPOINT is set; change that, or unset this',
+      'SECRET_MANAGER_API_ENDPOINT_AUTH: has no effect unless SECRET_MANAGER_API_ENDPOINT is set; change that setting, or unset this one',
     ]);
     const used = { ...sync, SECRET_MANAGER_API_ENDPOINT: 'http://127.0.0.1:1' };
     expect(idleCredentialsSettings(readCredentialsSettings(used))).toEqual([]);

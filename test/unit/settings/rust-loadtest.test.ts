@@ -141,7 +141,7 @@ describe('the whole block of variables of rust_loadtest', () => {
 
   it('is refused where it asks to protect reading without a token', () => {
     const asked = { ...node, HEALTH_AUTH_ENABLED: '1' };
-    expect(problemsOf(asked)).toMatch(/^HEALTH_AUTH_ENABLED: there is no token.*set API_AUTH_TOKEN/);
+    expect(problemsOf(asked)).toMatch(/^HEALTH_AUTH_ENABLED: requires a token.*set API_AUTH_TOKEN/);
     expect(warningsOf({ ...asked, API_AUTH_TOKEN: 'sixteen-characters' })).toEqual([]);
   });
 

@@ -1,7 +1,7 @@
 import { parse } from 'yaml';
 import { z } from 'zod';
 
-/** What people want the cluster to be. */
+/** The state that the operator wants the cluster to have. */
 export interface DesiredState {
   /** How many nodes the cluster has. */
   readonly numberReplicas: number;
@@ -28,7 +28,7 @@ export function readChange(value: unknown, nowMs: number, most: number): Desired
   throw new Error(path.length === 0 ? message : `${path.join('.')} ${message}`);
 }
 
-/** Reads a change from a JSON or YAML text. Throws like `readChange`, and for invalid YAML, which JSON is a part of. */
+/** Reads a change from a JSON or YAML text. Throws like `readChange`, and also for invalid syntax. */
 export function parseChange(text: string, nowMs: number, most: number): DesiredChange {
   if (text.length > maxFileBytes) throw new Error(`has more than ${maxFileBytes / 1024} KiB`);
   return readChange(parse(text, { maxAliasCount: 0 }), nowMs, most);
@@ -58,10 +58,10 @@ function timeBefore(nowMs: number): (text: string, context: z.RefinementCtx) => 
     };
     const atMs = isoTime.test(text) ? Date.parse(text) : NaN;
     if (Number.isNaN(atMs)) return fail('must be a time like 2026-01-31T12:00:00Z');
-    if (atMs > nowMs) return fail(`is in the future: it is ${new Date(nowMs).toISOString()} here`);
+    if (atMs > nowMs) return fail(`is in the future: the time on the api-server is ${new Date(nowMs).toISOString()}`);
     return new Date(atMs).toISOString();
   };
 }
 
-/** With an offset, because the nodes may be in other time zones than the writer. */
+/** Requires a UTC offset, because the nodes may be in a different time zone than the operator. */
 const isoTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;

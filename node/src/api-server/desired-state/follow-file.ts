@@ -19,14 +19,14 @@ export interface FollowedFile {
 }
 
 /**
- * Takes the desired state from a file that people edit, now and whenever it changes. A bad file is logged with the
- * reason, and the last good state stays. Rejects with SETTINGS_INVALID if the file is bad and there is no earlier state.
- * Resolves with the function that stops this.
+ * Reads the desired state from the operator's file, now and whenever the file changes. An invalid file is logged with
+ * the reason, and the last good state stays. Rejects with SETTINGS_INVALID if the file is invalid and there is no
+ * earlier state. Resolves with the function that stops this.
  */
 export async function followFile({ path, store, most, clock, unixMs, log }: FollowedFile): Promise<Close> {
   const take = ([content]: readonly Buffer[]): void => {
     const change = changeOf(path, content!, unixMs(), most);
-    if (store.changeFromFile(change)) log.info(store.current, `took the desired state from ${path}`);
+    if (store.changeFromFile(change)) log.info(store.current, `read the desired state from ${path}`);
   };
   const keeping = ({ message }: TuttiError): void =>
     log.error({}, `${message}; keeping the last desired state, with ${store.current.numberReplicas} nodes`);

@@ -7,7 +7,7 @@ import { type DesiredChange, type DesiredState, initialState } from './desired-s
 const storedSchema = z.object({
   numberReplicas: z.int().min(1),
   runningSince: z.string().nullable(),
-  /** What the file that people edit said last, so that a restart does not undo a later `tutti scale`. */
+  /** The last content of API_SERVER_DESIRED_STATE, so that a restart does not undo a later `tutti scale`. */
   fromFile: z
     .object({ numberReplicas: z.int().exactOptional(), runningSince: z.string().nullable().exactOptional() })
     .nullable(),
@@ -38,13 +38,15 @@ export class DesiredStateStore {
     return { numberReplicas, runningSince };
   }
 
-  /** Returns the new state, which is on disk. Throws DATA_DIR_UNUSABLE if it cannot be written; nothing changes then. */
+  /**
+   * Returns the new state, which is on disk. Throws DATA_DIR_UNUSABLE if it cannot be written; nothing changes then.
+   */
   change(change: DesiredChange): DesiredState {
     this.#write({ ...this.#stored, ...change });
     return this.current;
   }
 
-  /** Does the same for a change from the file that people edit. Returns false if the file said so before. */
+  /** Like `change`, for API_SERVER_DESIRED_STATE. Returns false if that file's content is the same as last time. */
   changeFromFile(change: DesiredChange): boolean {
     if (isDeepStrictEqual(change, this.#stored.fromFile)) return false;
     this.#write({ ...this.#stored, ...change, fromFile: change });

@@ -1,9 +1,9 @@
 import { type Backoff, backoffMs } from '../../lib/async/backoff.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 
-/** When a host counts as failed for good. */
+/** The limits that decide when a host has failed permanently. */
 export interface Patience {
-  /** After so many failures in a row, a new host with a new disk takes the place of the old one. */
+  /** After this many failures in a row, the host is replaced by a new host with a new disk. */
   readonly failures: number;
   /** A host that has run for this long has recovered from its earlier failures. */
   readonly recoveredAfterMs: number;
@@ -16,22 +16,22 @@ export const defaultPatience: Patience = {
   pauses: { firstMs: 200, maxMs: 30_000 },
 };
 
-/** What is known about a host that is to run. Times are on the clock of this machine. */
+/** What is known about a host that should be running. Times are on the clock of this machine. */
 export interface HostHealth {
   readonly id: string;
   readonly isRunning: boolean;
-  /** When it was started last. */
+  /** When the host was last started. */
   readonly startedMs: number;
-  /** How often in a row it has ended soon after its start. */
+  /** How many times in a row the host has exited soon after its start. */
   readonly failures: number;
-  /** When to start it again, if it is not running. */
+  /** When to restart the host, if it is not running. */
   readonly dueMs: number;
 }
 
 export interface Decision {
   /** The hosts to start now. */
   readonly start: readonly string[];
-  /** The hosts to give up. */
+  /** The hosts to replace. */
   readonly replace: readonly string[];
   /** How many new hosts to create. */
   readonly create: number;
@@ -44,11 +44,11 @@ export function decide(hosts: readonly HostHealth[], count: number, nowMs: numbe
   const recoversMs = ({ startedMs }: HostHealth): number => startedMs + patience.recoveredAfterMs;
   const healthy = hosts.filter((host) => host.isRunning && recoversMs(host) <= nowMs);
   // Without a majority, the cluster could not admit the new host, and the old disks may hold its only copy of the log.
-  // It also means that the cause is probably not one disk, but something that a new host would suffer from too.
+  // Besides, when most hosts fail, the cause is probably not a disk, and a new host would fail too.
   const canReplace = healthy.length > hosts.length / 2;
   const ended = hosts.filter(({ isRunning }) => !isRunning);
   const hopeless = ended.filter(({ failures }) => failures >= patience.failures);
-  // One at a time, because each of them takes a vote from the cluster until its successor is a member.
+  // Replace one host at a time, because the cluster lacks that host's vote until the new host is a member.
   const replace = canReplace ? hopeless.slice(0, 1).map(({ id }) => id) : [];
   const waiting = ended.filter(({ id }) => !replace.includes(id));
   const later = [
@@ -64,15 +64,18 @@ export function decide(hosts: readonly HostHealth[], count: number, nowMs: numbe
 }
 
 /**
- * Returns when nobody needs the disks of replaced hosts any more, because all others have been running for a while then.
- * It is Infinity if one of them does not run, or if there are none.
+ * Returns the time at which all these hosts will have run long enough to count as recovered. The disks of replaced
+ * hosts can then be deleted. Returns Infinity if a host is not running, or if there are no hosts.
  */
 export function allRecoveredMs(hosts: readonly HostHealth[], { recoveredAfterMs }: Patience): number {
   if (hosts.length === 0) return Infinity;
   return Math.max(...hosts.map(({ isRunning, startedMs }) => (isRunning ? startedMs : Infinity))) + recoveredAfterMs;
 }
 
-/** Returns what a host's end means for its next start. `exitCode` is null if a signal ended it, or if nobody knows. */
+/**
+ * Returns a host's count of failures and its restart time after an exit. `exitCode` is null if a signal ended the host,
+ * or if the code is unknown.
+ */
 export function afterEnd(
   { startedMs, failures }: Pick<HostHealth, 'startedMs' | 'failures'>,
   {
@@ -82,7 +85,7 @@ export function afterEnd(
   }: { readonly exitCode: number | null; readonly nowMs: number; readonly random: () => number },
   { recoveredAfterMs, pauses }: Patience,
 ): Pick<HostHealth, 'failures' | 'dueMs'> {
-  // The leader has ordered it to restart.
+  // The leader has ordered the node to restart, so this is not a failure.
   if (exitCode === exitCodes.restart) return { failures: 0, dueMs: nowMs };
   const inARow = nowMs - startedMs >= recoveredAfterMs ? 1 : failures + 1;
   return { failures: inARow, dueMs: nowMs + backoffMs(inARow, random, pauses) };

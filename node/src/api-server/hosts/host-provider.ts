@@ -11,27 +11,27 @@ export interface Host {
 }
 
 /**
- * Runs hosts for the nodes of one cluster. It knows nothing of the cluster: the leader says how many hosts there are to
- * be, and which one is no longer a member. A provider starts a host that has failed again with its old disk, and puts a
- * new one in its place if that does not help.
+ * Runs hosts for the nodes of one cluster. It knows nothing of the cluster: the leader says how many hosts should run,
+ * and which host is no longer a member. A provider restarts a failed host with its old disk, and replaces the host if
+ * it keeps failing.
  */
 export interface HostProvider {
   /** The largest number of hosts that it can run. */
   readonly most: number;
-  /** Continues with the hosts of earlier. If there have never been any, it begins with `count` new ones. */
+  /** Resumes the existing hosts. If there are none, creates `count` new hosts. */
   start(count: number): Promise<void>;
-  /** Returns the hosts that are to run, including those that are being restarted. */
+  /** Returns the hosts that should be running, including those that are being restarted. */
   hosts(): Promise<readonly Host[]>;
   /**
-   * Makes at least so many hosts run, in the background. It never ends one, because only the cluster knows which node it
-   * can spare. Rejects with DATA_DIR_UNUSABLE if the number cannot be stored.
+   * Starts hosts in the background until at least `count` are running. Never stops a host, because only the cluster
+   * knows which node it can spare. Rejects with DATA_DIR_UNUSABLE if the number cannot be stored.
    */
   ensure(count: number): Promise<void>;
   /**
-   * Ends a host that the cluster has removed for good, and deletes its disk, in the background. Does nothing if there is
-   * no such host.
+   * Stops a host that the cluster has removed permanently, and deletes its disk, in the background. Does nothing if
+   * there is no such host.
    */
   remove(name: string): Promise<void>;
-  /** Stops working. Resolves once nothing runs that would need this process. */
+  /** Stops the provider. Resolves once nothing that needs this process is running. */
   close(): Promise<void>;
 }

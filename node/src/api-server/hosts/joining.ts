@@ -1,4 +1,4 @@
-/** One node of the cluster that this api-server keeps. */
+/** A node of the cluster that this api-server manages. */
 export interface JoiningNode {
   readonly id: string;
   /** The host:port of its cluster port, as in /current_hosts. */
@@ -9,7 +9,10 @@ export interface JoiningNode {
   readonly founds: boolean;
 }
 
-/** Returns the settings by which a node joins the cluster. Empty ones replace settings that would contradict them. */
+/**
+ * Returns the settings by which a node joins the cluster. The empty values clear inherited settings that would
+ * conflict.
+ */
 export const joiningSettings = ({ id, name, baseUrl, founds }: JoiningNode): Record<string, string> => ({
   CLUSTER_NODES: '',
   CLUSTER_ROLE: '',

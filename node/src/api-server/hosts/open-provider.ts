@@ -21,10 +21,10 @@ export interface ProviderOptions {
   readonly environment: Environment;
   /** The command that runs a node as a process. */
   readonly command: readonly string[];
-  /** Null: that of the provider. */
+  /** Null selects the provider's default. */
   readonly patience: Patience | null;
   readonly log: Log;
-  /** Where the provider keeps what it has to remember. */
+  /** The directory for the provider's state. */
   readonly directory: string;
   /** The URL at which this machine reaches the api-server. */
   readonly localUrl: string;
@@ -53,7 +53,7 @@ export function checkNodes(environment: Environment): void {
   checkNodeSettings(readSettings(environment), environment);
 }
 
-/** Returns the same for the nodes of the process provider, which can be checked before anything is opened. */
+/** Like `checkNodes`, for the process provider, whose nodes can be checked before anything is opened. */
 export function checkProcesses({ settings, environment }: Pick<ProviderOptions, 'settings' | 'environment'>): void {
   const { apiServerDataDirectory: directory, firstClusterPort: clusterPort, firstApiPort: apiPort } = settings;
   const place = { baseUrl: 'http://127.0.0.1', directory, founds: true, secretFile: null };
@@ -118,7 +118,7 @@ const ofApiServer = new Set<string>(Object.values(apiServerSettings).map(({ env 
 const ofNodes = new Set<string>(Object.values(settings).map(({ env }) => env));
 /** Variables that Node.js, Google's libraries and the client of Consul read. */
 const ofLibraries = /^(CONSUL_|GOOGLE_|SSL_CERT_|NODE_(EXTRA_CA_CERTS|USE_)|TZ$)|^(https?|no|all)_proxy$/i;
-/** Each host has its own. */
+/** Variables that each host sets for itself. */
 const ofMachine = new Set(['PATH', 'HOME', 'HOSTNAME']);
 
 /**

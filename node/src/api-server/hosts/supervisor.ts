@@ -13,19 +13,21 @@ export interface SupervisorOptions {
 
 /** How a node ended. */
 export interface End {
-  /** Null if a signal ended it, or if nobody knows. */
+  /** Null if a signal ended the node, or if the code is unknown. */
   readonly exitCode: number | null;
-  /** The exit code or the signal, with the last words of a node that failed. */
+  /** The exit code or the signal, followed by the last log line if the node failed. */
   readonly why: string;
 }
 
-/** The last attempt to run a host, with why it is not running. */
+/** The last attempt to run a host. `problem` says why the host is not running. */
 type Attempt = HostHealth & { readonly problem: string | null };
 
 export const retryMs = 5_000;
 const notStarted = { isRunning: false, startedMs: 0, failures: 0, dueMs: 0, problem: null };
 
-/** Runs the turns of a provider one at a time, and counts the failures of its hosts. */
+/**
+ * Runs a provider's turns (rounds of starting and replacing hosts) one at a time, and counts the failures of its hosts.
+ */
 export class Supervisor {
   readonly attempts = new Map<string, Attempt>();
   /** Resolves when the turns so far have ended. */
@@ -47,7 +49,7 @@ export class Supervisor {
     this.turns = this.turns.then(async () => {
       if (this.#closing.signal.aborted) return;
       const nextMs = await this.#turn().catch((thrown: unknown) => {
-        log.error({}, `cannot start or replace hosts, and will try again: ${TuttiError.from(thrown).message}`);
+        log.error({}, `cannot start or replace hosts; retrying: ${TuttiError.from(thrown).message}`);
         return clock.nowMs() + retryMs;
       });
       this.#cancelNext();
@@ -76,7 +78,7 @@ export class Supervisor {
     this.attempts.set(id, { ...this.attemptOf(id), isRunning: true, startedMs, dueMs: Infinity, problem: null });
   }
 
-  /** Records the end of a host and when it is due again. Logs that only if the host is still wanted. */
+  /** Records that a host has exited, and when to restart it. Logs the exit only if the host is still wanted. */
   ended(id: string, startedMs: number, { exitCode, why }: End, isWanted: boolean): void {
     const { clock, random, patience, log } = this.#options;
     const nowMs = clock.nowMs();
@@ -84,7 +86,7 @@ export class Supervisor {
     this.attempts.set(id, { id, isRunning: false, startedMs, ...next, problem: why });
     if (!isWanted) return;
     const again = `starting it again in ${((next.dueMs - nowMs) / 1_000).toFixed(1)} s`;
-    if (next.failures === 0) log.info({ host: id }, `${id} restarts, as the cluster has told it to`);
+    if (next.failures === 0) log.info({ host: id }, `restarting ${id}, as the cluster requested`);
     else log.warn({ host: id }, `${id} has ended: ${why}; ${again}`);
   }
 
@@ -100,7 +102,7 @@ export class Supervisor {
 
 const longestMessage = 300;
 
-/** Returns the last line of a log, or the message in it if it is JSON. It is empty if there is none. */
+/** Returns the last line of a log, or its `msg` field if the line is JSON. Returns '' for an empty log. */
 export function lastMessage(log: string): string {
   const line = log.trimEnd().split('\n').at(-1) ?? '';
   return (messageIn(line) ?? line).slice(0, longestMessage);

@@ -18,7 +18,7 @@ export interface LeaderContext {
   readonly members: () => readonly AgentRef[];
   /** Waits until all members are connected, but not for long. Resolves with those that are still missing. */
   readonly waitForMembers: () => Promise<readonly string[]>;
-  /** Returns the nodes that must be able to read a command, with their formats. */
+  /** Returns the nodes that must be able to read a command, with the newest log format of each. */
   readonly readers: () => readonly FormatReader[];
   /**
    * Proposes a command in this leader's term. Rejects if leadership is lost, and with UPGRADE_NEEDED if a member could

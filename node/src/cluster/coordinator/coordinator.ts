@@ -29,7 +29,7 @@ export interface CoordinatorOptions {
   /** Returns the run time as this node's agent knows it. */
   readonly runMs: (runId: string) => number | null;
   readonly checkPlan: CheckPlan;
-  /** Returns the format that a member announced before this node started, or null if that is unknown. */
+  /** Returns the log format that a member announced before this node started, or null if that is unknown. */
   readonly rememberedFormat: (node: string) => number | null;
   readonly clock: Clock;
   /** The wall clock, for labels only. */

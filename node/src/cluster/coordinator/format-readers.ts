@@ -3,12 +3,12 @@ import type { CommandBody } from '../state/commands.ts';
 import type { ClusterState } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
 
-/** The format of a run that is counted by the newest rules. */
+/** The log format that a run needs in order to be counted by the newest rules. */
 const newestRulesFormat = 23;
 
 export interface FormatReader {
   readonly node: string;
-  /** The newest format that the node can read, or null if this node has no record of it. */
+  /** The newest log format that the node can read, or null if this node has no record of it. */
   readonly readableFormat: number | null;
 }
 
@@ -35,8 +35,8 @@ export function checkAllCanRead(
 /** Says what a run loses by being counted by earlier rules. */
 export const lossBy = (rules: 2 | undefined): string =>
   rules === undefined
-    ? 'its times leave out requests without an answer'
-    : 'its rates include what begins after the end of the load';
+    ? 'its response times leave out requests that got no response'
+    : 'its rates include requests that begin after the end of the load';
 
 /** Warns that a run is counted by earlier rules, and says how to avoid that in the next run. */
 export function earlierRulesWarning(rules: 2 | undefined, readers: readonly FormatReader[]): string {

@@ -22,7 +22,7 @@ type NamedController = { readonly name: string; readonly controller: Controller;
 export class LeaderControllers {
   readonly context: LeaderContext;
   readonly collector = new IntervalCollector();
-  /** For the work that grows with the number of nodes. */
+  /** Runs the work that grows with the number of nodes in short slices. */
   readonly slices: WorkSlices;
   readonly #controllers: readonly NamedController[];
   readonly #onBug: (error: unknown) => void;

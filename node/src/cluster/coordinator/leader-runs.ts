@@ -24,7 +24,7 @@ import { goneAfterMs } from './timings.ts';
 
 /**
  * Commits a new run for the agents that are connected to this leader. A new leader first waits a few seconds for
- * missing members. Those still missing after that are named in the answer, and may join the run later.
+ * missing members. Those still missing after that are named in the result, and may join the run later.
  */
 export async function submitAsLeader(
   context: LeaderContext,
@@ -60,7 +60,7 @@ export async function submitAsLeader(
   return { runId: accepted, created, missing: created ? missing : [] };
 }
 
-/** Fixes the rules by which the run is counted: the newest that every member knows. */
+/** Proposes the run with the newest counting rules that every member knows. */
 function proposeRun(
   { log, propose }: LeaderContext,
   command: Extract<CommandBody, { kind: 'submitRun' }>,
@@ -139,8 +139,8 @@ function mayStartRun({ run, submissions, sources }: ClusterState, { submissionId
 /**
  * Stops a run. Before its start is scheduled, the run is aborted. After that, every node may send load up to the
  * horizon even if it does not learn of the stop, so the run ends at the horizon and everything sent is counted. After
- * the run, stops its standby load, if there is any. Rejects with RUN_NOT_FOUND if it is not the current run or belongs to another
- * tenant.
+ * the run, stops its standby load, if there is any. Rejects with RUN_NOT_FOUND if it is not the current run or belongs
+ * to another tenant.
  */
 export async function stopAsLeader(
   context: LeaderContext,
@@ -180,7 +180,7 @@ export function progressOf(context: LeaderContext, runMs: (runId: string) => num
   return runProgress(run, elapsedMs(run, runMs), isConnected(context));
 }
 
-/** Like `progressOf`, with what the page draws. Every node can answer this, since each knows which agents it reaches. */
+/** Like `progressOf`, plus the data for the live page. Any node can compute it, without asking the leader. */
 export function liveRunOf(node: Pick<LeaderContext, 'state' | 'presence' | 'runMs'>): LiveRun | null {
   const { run } = node.state();
   return run === null ? null : liveRun(run, elapsedMs(run, node.runMs), isConnected(node));

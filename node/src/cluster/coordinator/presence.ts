@@ -21,7 +21,7 @@ export class Presence {
   readonly #clock: Clock;
   /** By node. */
   readonly #links = new Map<string, AgentLink>();
-  /** The same links by the key of their agent. */
+  /** The same links, by agent key. */
   readonly #byKey = new Map<string, AgentLink>();
   readonly #unsubscribe: () => void;
   readonly #sinceMs: number;
@@ -60,8 +60,8 @@ export class Presence {
   }
 
   /**
-   * Returns the newest format that the node can read, even while it is down, or null if it has not been connected since
-   * this node started.
+   * Returns the newest log format that the node can read, even while it is down, or null if it has not been connected
+   * since this node started.
    */
   readableFormat(node: string): number | null {
     return node === this.#self.node ? newestFormat : (this.#links.get(node)?.readableFormat ?? null);

@@ -11,7 +11,8 @@ export interface PlanSubmission {
   readonly files?: PlanFiles;
   readonly submissionId: string;
   /**
-   * Where the plan came from, if no client submitted it. The decision on it is kept for good under this name (ADR 83).
+   * Where the plan came from, if no client submitted it. The cluster's first decision on such a plan is final, and is
+   * stored under this name (ADR 83).
    */
   readonly source?: string;
   /** The name of the file in error messages. It is not replicated. */
@@ -24,7 +25,7 @@ export interface Submitted {
   readonly created: boolean;
   /** Members that were not connected when the run was created. The run starts without them; they may join later. */
   readonly missing: readonly string[];
-  /** Present if the new run is counted by the rules of an earlier release: says so, and names the remedy. */
+  /** A warning with its remedy, present if the new run is counted by the rules of an earlier release. */
   readonly warning?: string;
 }
 
@@ -56,8 +57,8 @@ export interface RunService {
   /** Checks a plan as `submit` does, without running it, and resolves with its warnings. Rejects with PLAN_INVALID. */
   validate(plan: Pick<PlanSubmission, 'planText' | 'files' | 'fileName'>): Promise<readonly string[]>;
   /**
-   * Changes the load of the run from its horizon on. The request may be repeated. Rejects with RUN_NOT_FOUND if this run
-   * is not in progress or is about to end, and with PLAN_INVALID if it cannot have this load.
+   * Changes the load of the run from its horizon on. The request may be repeated. Rejects with RUN_NOT_FOUND if this
+   * run is not in progress or is about to end, and with PLAN_INVALID if it cannot have this load.
    */
   changeLoad(request: { readonly runId: string; readonly change: LoadChange }, signal?: AbortSignal): Promise<void>;
   /**

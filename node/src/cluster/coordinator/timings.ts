@@ -68,31 +68,35 @@ export const batchIntervalMs = 200;
 /** Lets a small cluster catch up quickly after an election. */
 const minBatchLimit = 64;
 /**
- * Returns the size of the largest batch. With an interval of every agent in each, the batches hold five times as many
- * as the agents send. A larger command would block the log when a cluster catches up after an election.
+ * Returns the most intervals in one batch. Five batches a second, each with room for one interval of every agent, carry
+ * five times as many intervals as the agents send. A larger command would block the log when a cluster catches up after
+ * an election.
  */
 export const maxIntervalsPerBatch = (agents: number): number => Math.max(minBatchLimit, agents);
 /** How many uncounted intervals of an agent the leader keeps. The agent keeps any others and sends them again. */
 export const maxCollectedPerAgent = 64;
 /**
- * How many bytes of uncounted intervals the leader keeps. Those of 300 nodes with a typical plan take 2.5 MB a second; a
- * plan with hundreds of steps takes fifty times as much, which the leader may not be able to merge in time.
+ * How many bytes of uncounted intervals the leader keeps. 300 nodes with a typical plan send 2.5 MB a second; a plan
+ * with hundreds of steps produces fifty times as much, which the leader may not be able to merge in time.
  */
 export const maxCollectedBytes = 256 * 1024 * 1024;
 
 /**
- * How many steps the time series of a run may have: one for each second of two days. They are copied with each batch of
- * intervals, and are part of every snapshot.
+ * How many points a run's time series may have: one for each second of two days. The series are copied with each batch
+ * of intervals, and are part of every snapshot.
  */
 export const maxSteps = 2 * 86_400;
-/** How long to wait if a member cannot read wider steps yet. An upgrade takes minutes, and the series grow slowly. */
+/**
+ * How long to wait before a retry if a member cannot read `widenSteps` yet. An upgrade takes minutes, and the series
+ * grow slowly.
+ */
 export const widenAgainAfterMs = 600_000;
 
 /** Agents report every second, so after five seconds of silence, an agent's last interval is no longer expected. */
 export const silentAfterMs = 5_000;
 /**
- * How long a run waits for the last iterations of an agent that is connected but reports nothing. This outlasts the ten
- * seconds for which a generator that hangs holds up the intervals of its node.
+ * How long a run waits for the last iterations of an agent that is connected but reports nothing. This is longer than
+ * the ten seconds for which a hanging generator can delay its node's intervals.
  */
 export const stuckAfterMs = 20_000;
 /**

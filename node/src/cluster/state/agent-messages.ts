@@ -11,8 +11,9 @@ import type { Acknowledgement, AgentRef, StartQuality } from './state.ts';
  * The JSON messages between agents and the coordinator. They come from authenticated peers, but the receiver checks
  * them all the same, because the leader copies their content into the log, which must never contain invalid data.
  *
- * A receiver ignores fields that it does not know, so a newer peer may send more. Only the first release refuses them,
- * except inside an interval: elsewhere, send a new field only to a peer whose `readableFormat` shows that it knows it.
+ * A receiver ignores fields that it does not know, so a newer peer may send more. The exception is the first release,
+ * which refuses unknown fields everywhere but inside an interval. So outside an interval, send a new field only to a
+ * peer whose `readableFormat` shows that it knows it.
  */
 export const agentMethods = {
   acknowledge: 'agent.acknowledge',
@@ -58,14 +59,14 @@ export interface IntervalMessage {
    * are still to come.
    */
   readonly isEnding: boolean;
-  /** The promise of an agent that is shutting down: its generators start nothing from this run time on. */
+  /** Sent by an agent that is shutting down, as a promise that it starts no iteration from this run time on. */
   readonly untilMs?: number;
   readonly cuts: readonly ReceivedInterval[];
 }
 
 /**
- * An interval whose measurements are still encoded and unchecked. Decoded, those of one busy node take hundreds of
- * kilobytes a second.
+ * An interval whose measurements are still encoded and unchecked. Once decoded, the measurements of one busy node take
+ * hundreds of kilobytes a second.
  */
 export type ReceivedInterval = Omit<Interval, 'measurements' | 'usage'> & {
   readonly measurements: unknown;
@@ -118,7 +119,7 @@ const intervalMessage = z.object({
 
 const iterationsMessage = z.object({ runId: z.string().min(1), agent, number: count, request: iterationRequest });
 const hookEndedMessage = z.object({ runId: z.string().min(1), part: hook, outcome: hookOutcome });
-/** The values go to generators, never to the log, so their fields are the generators' business. */
+/** The values go to generators, never to the log, so their fields are not checked here. */
 const setupValues = z.array(z.unknown());
 
 export const encodeIterations = (message: IterationsMessage): Uint8Array => encode(message);

@@ -21,7 +21,7 @@ import type {
  */
 export type Command = {
   readonly term: number;
-  /** The format that a reader needs (formats.ts). Absent for the first format. */
+  /** The log format that a reader needs (formats.ts). Absent for the first format. */
   readonly format?: number;
 } & CommandBody;
 
@@ -40,7 +40,7 @@ export type CommandBody =
        * differently.
        */
       readonly plan: Plan;
-      /** Omitted if a member knows only the first rules of counting. */
+      /** The version of the counting rules. Omitted if a member knows only the first version. */
       readonly rules?: 2 | 3;
       readonly planHash: string;
       readonly expected: readonly AgentRef[];
@@ -86,7 +86,7 @@ export type CommandBody =
       readonly slots: readonly string[];
       readonly reason: string;
     }
-  /** Gives the stripe of an agent that has promised to start nothing from `fromMs` on to its heir. Both are keys. */
+  /** From `fromMs` on, gives the stripe of `agent`, which is shutting down, to `heir`. Both are agent keys. */
   | {
       readonly kind: 'handOver';
       readonly runId: string;
@@ -114,7 +114,7 @@ export type CommandBody =
       /** The measurements of these intervals, merged by second and region (reducer/count-seconds.ts). */
       readonly regions: readonly EncodedRegion[];
     }
-  /** Only the first command of each kind and part takes effect. */
+  /** Begin and end a hook (the setup or the teardown). For each hook, only the first command of each kind counts. */
   | { readonly kind: 'beginOnce'; readonly runId: string; readonly part: Hook; readonly agent: AgentRef }
   | { readonly kind: 'endOnce'; readonly runId: string; readonly part: Hook; readonly outcome: HookOutcome }
   /** Answers an agent's request for a fixed number of iterations. `number` counts its requests, from 1. */

@@ -4,7 +4,7 @@ import { stopEvent } from '../../load/result/live-run.ts';
 import { byAgent } from './by-agent.ts';
 import type { Run } from './state.ts';
 
-/** Returns what has happened to the run, in the order of time. Every node gets the same from its replica. */
+/** Returns the run's events in chronological order. Every node derives the same list from its replica. */
 export function eventsOf(run: Run): readonly RunEvent[] {
   const elections = run.elections.map(({ atMs, term }): RunEvent => ({
     atMs,
@@ -27,7 +27,7 @@ function tableEvents({ agents, changes, tables }: Run): readonly RunEvent[] {
     const staying = new Set(slots);
     const before = tables[index]!;
     const gone = before.slots.filter((key) => !staying.has(key));
-    const text = `${reason}; the load was shared out again`;
+    const text = `${reason}; the load was redistributed`;
     // After a hand-over, the same nodes only even out their stripes.
     if (gone.length === 0 && staying.size === new Set(before.slots).size) return [];
     if (gone.length === 0) return { atMs, kind: 'nodeJoined', text };

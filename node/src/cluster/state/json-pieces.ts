@@ -1,5 +1,5 @@
 /**
- * How long a piece is at least, in characters. Encoding this much takes about two milliseconds, after which the event
+ * The minimum length of a piece, in characters. Encoding this much takes about two milliseconds, after which the event
  * loop can have a turn.
  */
 const pieceLength = 64 * 1024;
@@ -7,8 +7,8 @@ const pieceLength = 64 * 1024;
 const valuesAtOnce = 1_000;
 
 /**
- * Encodes a value as JSON with sorted keys, so that equal values give equal bytes. Each piece is encoded only when it is
- * read. A function stands for the value that it returns, and is called only when it is reached.
+ * Encodes a value as JSON with sorted keys, so that equal values give equal bytes. Each piece is encoded only when it
+ * is read. A function stands for the value that it returns, and is called only when it is reached.
  */
 export function* jsonPieces(value: unknown): Generator<Uint8Array, void> {
   const encoder = new TextEncoder();

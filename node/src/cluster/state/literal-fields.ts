@@ -2,7 +2,7 @@ import { fromLiteralFields, toLiteralFields } from '../../load/plan/template/lit
 import type { Plan } from '../../load/plan/plan.ts';
 import type { Run } from './state.ts';
 
-/** Before this format, general headers, assertions on the body and JSONPaths are plain text, not templates. */
+/** Before this log format, general headers, assertions on the body and JSONPaths are plain text, not templates. */
 export const templatesFormat = 10;
 
 type PlanOfRun = Pick<Run, 'plan' | 'hasLiteralFields'>;

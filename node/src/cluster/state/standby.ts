@@ -10,7 +10,7 @@ export interface StandbyOrder {
 
 /**
  * Returns the standby load that the cluster sends now, or null if there is none. Only agents that were there at the end
- * of the run take part, so a cluster that is started again does not go on.
+ * of the run take part, so a restarted cluster does not resume the load.
  */
 export function standbyOf(run: Run | null): StandbyOrder | null {
   if (run?.phase.name !== 'finished' || run.phase.stop.reason !== 'completed' || run.hasStandbyEnded === true)

@@ -30,8 +30,8 @@ export interface Submission {
 }
 
 /**
- * The decision on the last plan from a source. It is kept for good, unlike submission ids, which are forgotten after a
- * hundred runs.
+ * The decision on the last plan from a source. It is kept permanently, unlike submission ids, which are forgotten after
+ * a hundred runs.
  */
 export interface SourceDecision {
   /** Names the source: the node and its file, or the kind of the source that all nodes share. */
@@ -55,9 +55,9 @@ export interface SourceProblem {
 export interface HostsState {
   /** The last desired state that the cluster has accepted. */
   readonly desired: DesiredState;
-  /** The node that is being restarted, with the session of the process that has to end; null if there is none. */
+  /** The node that is being restarted, with the node session of the process that has to exit; null if there is none. */
   readonly restarting: Pick<AgentRef, 'node' | 'session'> | null;
-  /** The nodes that are still to be restarted. Those that joined after `runningSince` was accepted are not. */
+  /** The nodes that are still to be restarted. Nodes that joined after `runningSince` was accepted are left out. */
   readonly awaitingRestart: readonly string[];
 }
 
@@ -69,7 +69,7 @@ export interface DesiredState {
 
 /** The state that all nodes replicate. Only `apply` (reducer/reducer.ts) changes it, with committed commands. */
 export interface ClusterState {
-  /** The newest format of any command so far (formats.ts). A node that cannot read it can no longer take part. */
+  /** The newest log format of any command so far (formats.ts). A node that cannot read it can no longer take part. */
   readonly format: number;
   /** The current run, or the last one. */
   readonly run: Run | null;
@@ -94,7 +94,7 @@ export interface Run {
   readonly planHash: string;
   /** The plan as the leader that accepted `planText` parsed it. */
   readonly plan: Plan;
-  /** The rules by which the run is counted (`RunReport.run.rules`). Omitted for the first ones. */
+  /** The rules by which the run is counted (`RunReport.run.rules`). Omitted for the first version of the rules. */
   readonly rules?: 2 | 3;
   /** Wall-clock times serve only as labels; nothing is computed from them. */
   readonly submittedAtUnixMs: number;
@@ -109,8 +109,8 @@ export interface Run {
   /** The current attempt to prepare the run, counted from 1. */
   readonly attempt: number;
   /**
-   * How many earlier attempts failed. Those that ended because a node died do not count, since the rest continue
-   * without it.
+   * How many earlier attempts failed. An attempt that ended because a node died does not count, because the other nodes
+   * continue without that node.
    */
   readonly failedAttempts: number;
   readonly acknowledgements: readonly Acknowledgement[];
@@ -123,14 +123,14 @@ export interface Run {
    * start.
    */
   readonly horizonMovedAtMs: number;
-  /** In the order in which they happened. */
+  /** The periods without load, in chronological order. */
   readonly standstills: readonly Standstill[];
   readonly agents: readonly AgentProgress[];
   /** The measurements of all nodes, merged by region. */
   readonly regions: readonly MeasuredRegion[];
   /**
    * How many seconds of the run each element of the two lists below covers. This is 1 at first, and doubles whenever
-   * they have grown for days.
+   * the lists reach `maxSteps`, the first time after two days.
    */
   readonly secondsPerStep: number;
   /** How many iterations started and ended in each step of the run, on all nodes together. */
@@ -143,9 +143,9 @@ export interface Run {
   readonly timeline: Timeline;
   /** The leaders after the one that started the run, with the run time at which each first acted. */
   readonly elections: readonly { readonly term: number; readonly atMs: number }[];
-  /** Present once an agent has reported its usage. Like that, it is not kept by the replicas of older versions. */
+  /** Present once an agent has reported its usage. Replicas of older versions keep neither the usage nor this field. */
   readonly connections?: OpenConnections;
-  /** Each is present once it has begun or has been skipped. */
+  /** Each hook is present once it has begun or has been skipped. */
   readonly setup?: HookProgress;
   readonly teardown?: HookProgress;
   /** Present if the run is to be aborted before its start, as soon as its teardown has ended. */
@@ -160,9 +160,9 @@ export interface Run {
 
 /** All that the log records of a setup or a teardown. The values of a setup are not part of it (ADR 130). */
 export interface HookProgress {
-  /** Absent if no agent could run it. */
+  /** Absent if no agent could run the hook. */
   readonly agent?: AgentRef;
-  /** Absent while it runs. */
+  /** Absent while the hook runs. */
   readonly outcome?: HookOutcome;
 }
 
@@ -170,7 +170,10 @@ export type HookOutcome =
   | { readonly state: 'succeeded'; readonly durationMs: number }
   | { readonly state: 'failed' | 'skipped'; readonly durationMs?: number; readonly reason: string };
 
-/** Where a fixed number of iterations are (ADR 131). In an open model, all blocks are empty. */
+/**
+ * How a run's fixed number of iterations is distributed among the agents (ADR 131). In an open model, all blocks are
+ * empty.
+ */
 export interface DealtIterations {
   readonly undealt: readonly Block[];
   readonly holders: readonly IterationHolder[];
@@ -178,21 +181,21 @@ export interface DealtIterations {
 
 export interface IterationHolder {
   readonly agent: AgentRef;
-  /** The number of its latest request, and the iterations that it got for that one. */
+  /** The number of the agent's latest request, and the iterations that were dealt for that request. */
   readonly number: number;
   readonly dealt: readonly Block[];
-  /** How many iterations it has got in all, and has not given back. */
+  /** How many iterations the agent has received in total and has not given back. */
   readonly held: number;
-  /** Whether all of them have ended, the last one at run time `lastEndMs`. */
+  /** Whether all of these iterations have ended. The last one ended at run time `lastEndMs`. */
   readonly isIdle: boolean;
   readonly lastEndMs: number;
 }
 
 /** The connections that all agents together had open. */
 export interface OpenConnections {
-  /** The most in any second. */
+  /** The highest number of connections in any second. */
   readonly most: number;
-  /** The latest seconds, to which agents that lag behind may still add. */
+  /** The sums for the latest seconds, to which agents that lag behind may still add. */
   readonly bySecond: Readonly<Record<number, number>>;
 }
 
@@ -242,7 +245,7 @@ export interface DrainOrder {
   readonly atMs: number;
   /** The run time at which iterations in flight are abandoned as unanswered. */
   readonly deadlineMs: number;
-  /** The position of the threshold that stopped the run, if one did. */
+  /** The index of the threshold that stopped the run, if one did. */
   readonly threshold?: number;
   /** Present if the run drains only for its teardown, and is then aborted. */
   readonly abortReason?: string;

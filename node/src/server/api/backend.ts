@@ -22,6 +22,6 @@ export interface ApiBackend {
   localPlan(): { readonly runId: string; readonly text: string } | null;
   /** Returns what the admin API acts on. Throws NO_LEADER while this node belongs to no cluster. */
   admin(): AdminBackend;
-  /** In the text format of Prometheus. */
+  /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<{ readonly contentType: string; readonly text: string }>;
 }

@@ -22,7 +22,7 @@ export interface ClusterHealth {
   readonly state: NodeState;
   readonly node_id: string;
   readonly region: string;
-  /** When the process of this node started (ISO 8601). Missing in the answers of earlier releases. */
+  /** When the process of this node started (ISO 8601). Earlier releases omit it. */
   readonly running_since?: string;
   readonly leader_id: string | null;
   readonly term: number;
@@ -41,7 +41,7 @@ export interface ClusterHealth {
     readonly connected: boolean;
     /** The member is a voter, and the cluster knows its disk. */
     readonly bound: boolean;
-    /** Its role in the log, or null if it is not a member (yet). */
+    /** The member's role in the log, or null if it is not a member (yet). */
     readonly role: 'voter' | 'learner' | null;
     /** Why the member is not connected, or null. */
     readonly reason: string | null;
@@ -53,7 +53,7 @@ export interface ClusterHealth {
   readonly problems: readonly {
     readonly address: string;
     readonly reason: string;
-    /** The reason without its remedies, if no leader can be elected. Missing in the answers of earlier releases. */
+    /** Present if no leader can be elected: the reason, without the remedies. Earlier releases omit it. */
     readonly no_quorum?: string;
   }[];
 }

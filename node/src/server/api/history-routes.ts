@@ -13,7 +13,7 @@ const withoutPlan = { missing: 'the history does not keep plans' };
 
 /**
  * Adds `GET /runs`, `GET /runs/ID`, and the downloads `GET /runs/ID/result.html`, `.csv`, `.xml` and `.md`. The node
- * answers from its own disk, so they work without a leader.
+ * serves them from its own disk, so they work without a leader.
  */
 export function historyRoutes(server: FastifyInstance, history: History): void {
   const renderer = new ReportRenderer({ clock: systemClock });
@@ -26,7 +26,10 @@ export function historyRoutes(server: FastifyInstance, history: History): void {
     if (run !== null) return run;
     const problem = problems.find((each) => id !== '' && each.includes(`${id}.json.gz`));
     if (problem !== undefined) throw new TuttiError('RESULT_UNREADABLE', problem);
-    throw new TuttiError('RUN_NOT_FOUND', `run "${clip(id)}" is not kept here; GET /runs lists those that are`);
+    throw new TuttiError(
+      'RUN_NOT_FOUND',
+      `run "${clip(id)}" is not in this node's history; GET /runs lists the available runs`,
+    );
   };
   // Results may be large, so the node unpacks one at a time, however many clients ask.
   let free: Promise<unknown> = Promise.resolve();

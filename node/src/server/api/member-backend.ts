@@ -22,7 +22,7 @@ export function createBackend(parts: {
   readonly runtime: NodeRuntime;
   readonly state: () => ClusterState;
   readonly region: string;
-  /** Null: plans arrive only through the API. */
+  /** Null if plans arrive only through the API. */
   readonly delivery: PlanDelivery | null;
   readonly admin: AdminBackend;
 }): ApiBackend {
@@ -85,7 +85,7 @@ export function createAdminBackend(consensus: Consensus<unknown>, state: () => C
     leader: new LeaderClient(consensus, systemClock),
     apply() {
       const message =
-        'the commands of this cluster are made by its own coordinator: submit a plan with POST /config, and stop a run with POST /stop';
+        'this cluster accepts commands only from its own coordinator: submit a plan with POST /config, and stop a run with POST /stop';
       return Promise.reject(new TuttiError('NOT_SET_UP', message));
     },
     read: () => consensus.read(() => withoutPlan(state())),

@@ -9,7 +9,7 @@ import { requireRun, taking } from './http/parameters.ts';
 import { authorizing } from './routes.ts';
 import type { TokenGuard } from './http/token-guard.ts';
 
-/** Where the routes of reports get the current or last run from. */
+/** Supplies the current or last run to the report routes. */
 export interface ReportSource {
   /** Rejects with RUN_NOT_FOUND if there has been no run. */
   report(): Promise<RunReport>;
@@ -23,8 +23,8 @@ interface Download {
 }
 
 /**
- * Adds `GET /plan` and the downloads `GET /result.html`, `.csv`, `.xml` and `.md`. Only a request with the token, if one
- * is set, gets the plan, and nobody gets its secrets.
+ * Adds `GET /plan` and the downloads `GET /result.html`, `.csv`, `.xml` and `.md`. If a token is set, only requests
+ * with that token get the plan. The plan's secrets are always masked.
  */
 export function reportRoutes(server: FastifyInstance, source: ReportSource, guard: TokenGuard): void {
   const renderer = new ReportRenderer({ clock: systemClock });
@@ -43,7 +43,7 @@ export function reportRoutes(server: FastifyInstance, source: ReportSource, guar
   const planOf = async (runId: string): Promise<ShownPlan> => {
     const plan = source.plan();
     // The report comes from the leader, whose replica may be ahead of this one.
-    if (plan?.runId !== runId) return { missing: 'the node that made this report had the plan of another run' };
+    if (plan?.runId !== runId) return { missing: 'the node that made this report did not have the plan of this run' };
     return { masked: await renderer.maskPlan(plan.text) };
   };
   const download = (format: DerivedFormat, showsPlan: boolean): (() => Promise<Download>) =>
@@ -60,7 +60,7 @@ export function reportRoutes(server: FastifyInstance, source: ReportSource, guar
     const forAnyone = download(format, false);
     const withPlan = format === 'html' ? download(format, true) : forAnyone;
     const trusted = new WeakSet<FastifyRequest>();
-    // A wrong token is refused and counted as on any other route, or this one would be a way to try tokens quickly.
+    // A wrong token is refused and counted as on any other route. Otherwise, this route would allow fast guessing.
     const onRequest = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
       if (format !== 'html' || (guard.needsToken && request.headers.authorization === undefined)) return;
       await authorize(request, reply);
@@ -93,8 +93,8 @@ export function sendDownload(
 const withoutToken: ShownPlan = { missing: 'this report was requested without the API token' };
 
 /**
- * Lets all calls that arrive during a computation share the next one. `shared` alone would start one four times a second,
- * and a queue would build up in front of the thread.
+ * Lets all calls that arrive during a computation share the next one. `shared` alone would start four computations a
+ * second, and they would queue up for the rendering thread.
  */
 function oneAtATime<Answer>(compute: () => Promise<Answer>): () => Promise<Answer> {
   let free: Promise<unknown> = Promise.resolve();

@@ -27,12 +27,12 @@ const maxIdempotencyKeyLength = 200;
 const maxFileNameLength = 1000;
 const keyPrefix = 'key:';
 
-/** What the routes of runs need. Both a node and `tutti run --open` have this. */
+/** What the run routes need. Both a node and `tutti run --open` provide it. */
 export interface RunsBackend extends Pick<ApiBackend, 'runs' | 'region'> {
   status(): { readonly nodeId: string };
 }
 
-/** The routes that only a node of a cluster has. */
+/** Adds the routes that only a node of a cluster has. */
 export function nodeRoutes(server: FastifyInstance, backend: ApiBackend, guard: TokenGuard, log: Log): void {
   server.get('/health/cluster', () => clusterHealth(backend));
   server.get('/health', { config: ignoringQuery }, () => {
@@ -67,9 +67,9 @@ export function nodeRoutes(server: FastifyInstance, backend: ApiBackend, guard: 
   });
 }
 
-/** The bytes are shared by all clients that read them, however slowly. */
+/** An encoded response. All clients share its bytes, so slow clients cost no extra memory. */
 interface Answer {
-  /** The run that the answer is about, if any. */
+  /** The run that the response describes, if any. */
   readonly runId: string | null;
   readonly contentType: string;
   readonly bytes: Buffer;
@@ -81,7 +81,7 @@ const json = (runId: string | null, answer: object): Answer => ({
   bytes: Buffer.from(visibleJson(JSON.stringify(answer))),
 });
 
-/** For answers about the current or last run that take the node a while. */
+/** Adds a GET route about the current or last run that is costly to compute. Concurrent requests share a response. */
 function answerTogether(
   server: FastifyInstance,
   path: string,
@@ -107,7 +107,7 @@ export function authorizing(guard: TokenGuard): (request: FastifyRequest, reply:
   };
 }
 
-/** The routes that show and control runs. Those with POST need the token, if one is set. */
+/** Adds the routes that show and control runs. The POST routes need the token, if one is set. */
 export function runRoutes(
   server: FastifyInstance,
   parts: {
@@ -177,7 +177,7 @@ function answerSubmitted(
   return reply.code(created ? 202 : 200).send({ status: changed ? 'changed' : 'accepted', run_id: runId, ...common });
 }
 
-/** Returns a signal that aborts when the client disconnects before it has its answer. */
+/** Returns a signal that aborts when the client disconnects before it has its response. */
 function whileConnected(reply: FastifyReply): AbortSignal {
   const gone = new AbortController();
   reply.raw.once('close', () => {
@@ -247,8 +247,8 @@ function withClientsKey(error: TuttiError, id: string): TuttiError {
 }
 
 /**
- * `?file=` names the plan in messages about its problems. It is only shown, so a long name is shortened instead of
- * refused.
+ * `?file=` names the plan in messages about its problems. The name is only displayed, so a long name is shortened
+ * instead of refused.
  */
 function fileNameOf(request: FastifyRequest): { readonly fileName?: string } {
   const file = queryOf(request.url).get('file') ?? '';
@@ -258,7 +258,7 @@ function fileNameOf(request: FastifyRequest): { readonly fileName?: string } {
 /** What `GET /live` says besides the run. */
 type LiveCluster = Pick<LiveView, 'isStandalone' | 'leaderId' | 'members' | 'problems'>;
 
-/** Describes the cluster as this node sees it. The other nodes are taken to use the same `scheme` as this one. */
+/** Describes the cluster as this node sees it. Assumes that all nodes use the same `scheme`. */
 export function liveCluster(backend: ApiBackend, scheme: string): LiveCluster {
   const { leaderId, nodeId, problems } = backend.status();
   const others = backend.peers().map(({ address, expectedId, identity, state }) => ({

@@ -20,11 +20,11 @@ export type ApiServer = HttpServer;
 
 export interface ApiOptions extends HttpServerOptions {
   readonly backend: ApiBackend;
-  /** Returns the current token; called for each request. Null: none is required. */
+  /** Returns the current token; called for each request. Returns null if no token is required. */
   readonly token: () => string | null;
   /** Whether reading needs the token too. Default: false. */
   readonly protectsReading?: boolean;
-  /** Without it, there is no `GET /runs`. */
+  /** Without a history, there is no `GET /runs`. */
   readonly history?: History;
 }
 

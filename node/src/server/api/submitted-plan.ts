@@ -36,7 +36,10 @@ export function acceptPlans(server: FastifyInstance): void {
   );
 }
 
-/** Reads such a body. Rejects with PLAN_INVALID, or with status 400 for a form that has no plan. */
+/**
+ * Reads the plan and its files from a request. Rejects with PLAN_INVALID, or with status 400 for a form that has no
+ * plan.
+ */
 export async function submittedPlan(request: FastifyRequest, fileName = 'plan'): Promise<SubmittedPlan> {
   const body = request.body as Buffer;
   const contentType = request.headers['content-type'] ?? '';
@@ -71,9 +74,12 @@ function summariesOf(json: string): PlanFiles {
   try {
     return z.record(z.string(), summary).parse(JSON.parse(json));
   } catch (cause) {
-    throw Object.assign(badRequest('the part "largeFiles" is not as `tutti submit` writes it; leave it out'), {
-      cause,
-    });
+    throw Object.assign(
+      badRequest('the part "largeFiles" is invalid: only `tutti submit` should send it; leave it out'),
+      {
+        cause,
+      },
+    );
   }
 }
 
@@ -89,7 +95,7 @@ function textOf(plan: Buffer, fileName: string): string {
 interface FormParts {
   readonly plan: Buffer | null;
   readonly largeFiles: string | null;
-  /** By file name, with its folders. */
+  /** The files of the form, by relative path. */
   readonly sent: ReadonlyMap<string, Buffer>;
 }
 

@@ -20,7 +20,7 @@ export class SwitchableBackend implements ApiBackend {
     this.#current = formingBackend(node, () => this.#waitingReason);
   }
 
-  /** Sets the sentence that explains to clients why the node cannot answer yet. */
+  /** Sets the sentence that explains to clients why the node cannot serve them yet. */
   waitsFor(reason: string): void {
     this.#waitingReason = reason;
   }

@@ -47,7 +47,7 @@ function urlOf({ consulAddress: ownAddress, consulHttpAddress, consulSsl }: Sett
     // The value is not quoted, because it may contain a password.
     throw new Error(`${env}: must be [http://|https://]host:port, without a user name`);
   }
-  // As with Consul's own programs, an address without a scheme needs no port.
+  // As in Consul's own tools, an address without a scheme gets the default port.
   if (text !== given && url.port === '' && !given.endsWith(':80') && !given.endsWith(':443')) url.port = defaultPort;
   // CONSUL_HTTP_SSL=true asks for encryption, and plain HTTP would expose the token.
   if (isSsl && url.protocol === 'http:') throw new Error(`${env}: the address says http, but CONSUL_HTTP_SSL is true`);

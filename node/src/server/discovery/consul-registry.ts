@@ -22,7 +22,10 @@ export async function readConsulEndpoints(settings: Settings): Promise<ConsulEnd
   return { consul, address: await reachableAddress(settings, consul.url) };
 }
 
-/** Consul's catalogue and KV. `apiAddress` is host:port of the HTTP API, as Consul's health check reaches it. */
+/**
+ * Returns a registry that uses Consul's catalogue and KV store. `apiAddress` is host:port of the HTTP API, as Consul's
+ * health check reaches it.
+ */
 export function consulRegistry(node: NodeContext, consul: ConsulAddress, apiAddress: string): Registry {
   const { settings, hooks, directory } = node;
   const serviceName = settings.serviceName ?? 'loadtest-cluster';

@@ -38,7 +38,7 @@ export class DepartedMember implements Departure {
     const result = await leave(consensus, systemClock, log);
     if (result === 'left') this.#clusterId = membership.clusterId;
     if (result === 'last')
-      log.info({}, 'stays a member, because it is the last one: it keeps the state of the cluster');
+      log.info({}, 'not leaving the cluster: this node is the last member, and keeps the cluster state');
   }
 
   /**

@@ -16,7 +16,7 @@ export interface DiscoveryMethod {
    * anything else.
    */
   readonly isRegistered: boolean;
-  /** Whether every member knows the names of the founders. */
+  /** Whether every member knows the ids of the founders. */
   readonly namesFounders: boolean;
   /** Every host:port at which a node of this cluster may be. */
   readonly addresses: () => readonly string[];
@@ -33,16 +33,16 @@ export interface DiscoveryMethod {
   createDeparture(founding: Founding): Departure;
   /** Resolves once clients can see this node's current role, or after a short time limit. */
   readonly announced: () => Promise<void>;
-  /** Starts what the method does while this node leads, if anything. Returns the function that stops it. */
+  /** Starts the work that the method does while this node leads. Returns the function that stops it. */
   control?(member: DiscoveredMember): Close;
-  /** Starts reporting on the cluster to the registry, if the method does. Returns the function that stops it. */
+  /** Starts publishing the cluster's health in the registry. Returns the function that stops it. */
   publish?(backend: ApiBackend): Close;
   /** Absent if only the log remembers which plans were started. */
   readonly startedPlans?: StartedPlans;
   close(): Promise<void> | void;
 }
 
-/** A member that has opened everything between its consensus and its API. */
+/** A member whose consensus, coordinator and agent are running. */
 export interface DiscoveredMember {
   readonly consensus: Consensus<unknown>;
   readonly runtime: Pick<NodeRuntime, 'leading'>;

@@ -7,8 +7,9 @@ import { decodeFounding, encodeFounding, type Founding } from './founding.ts';
 const fileName = 'founding.json';
 
 /**
- * Returns who founded the cluster that this data directory belongs to, or null if it belongs to none yet. A node sticks
- * to one list of founders, even while its registry is unavailable or has lost its data. Throws DATA_DIR_UNUSABLE.
+ * Returns the founders of the cluster that this data directory belongs to, or null if it belongs to none yet. A node
+ * sticks to one list of founders, even while its registry is unavailable or has lost its data. Throws
+ * DATA_DIR_UNUSABLE.
  */
 export function readFounding(dataDirectory: string): Founding | null {
   const path = join(dataDirectory, fileName);

@@ -9,11 +9,11 @@ export interface Founder {
   readonly id: string;
   /** host:port at the time of the founding. */
   readonly address: string;
-  /** If it is given, only the node with this disk is the founder. */
+  /** If present, the node counts as this founder only while it has this disk. */
   readonly incarnation?: string | undefined;
 }
 
-/** Who founds the cluster: written once, and the same for every node. */
+/** The founders of the cluster. The list is written once, and is the same for every node. */
 export interface Founding {
   readonly founders: readonly Founder[];
   /**

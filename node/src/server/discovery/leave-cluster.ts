@@ -14,8 +14,8 @@ const retryAfterMs = 100;
 const emptyBody = new Uint8Array();
 
 /**
- * Whether CLUSTER_LEAVE_ON_STOP has this node leave its cluster now, because it has been stopped for good. With a static
- * list nobody leaves, because most of its members could not be admitted again.
+ * Whether this node must leave its cluster now: CLUSTER_LEAVE_ON_STOP is set, and the node is stopping rather than
+ * restarting. With a static list no node leaves, because most members could not be admitted again.
  */
 export function isLeaving({ settings, hooks }: Pick<NodeContext, 'settings' | 'hooks'>): boolean {
   if (!settings.leaveOnStop || settings.discoveryMode === 'static') return false;
@@ -38,7 +38,7 @@ type LeavingMember = Pick<Consensus<unknown>, 'status' | 'request' | 'subscribe'
  */
 export type LeaveResult = 'left' | 'last' | 'stayed';
 
-/** Has the leader remove this node from the membership, and logs why if that fails. */
+/** Asks the leader to remove this node from the membership, and logs why if that fails. */
 export async function leave(consensus: LeavingMember, clock: Clock, log: Log): Promise<LeaveResult> {
   const removal = whenRemoved(consensus);
   try {

@@ -35,7 +35,7 @@ export function createPreJoinListener(
       listedSize: founderCount(),
       readableFormat: newestFormat,
     }),
-    // It answers programs outside the cluster that the node does not serve yet.
+    // Tells programs outside the cluster that the node is not ready to serve them yet.
     services: new ClientServices({ token, clock: systemClock }).addTo,
     bind: settings.bindAddress,
     address,

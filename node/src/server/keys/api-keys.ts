@@ -7,7 +7,7 @@ interface ApiKeyPair extends ParsedKeys {
   readonly pair: { readonly cert: Buffer; readonly key: Buffer };
 }
 
-/** The certificate and the key with which the API speaks HTTPS. New connections use the files as they are now. */
+/** The API's certificate and key for HTTPS. New connections use the current content of the files. */
 export class ApiKeys implements ApiCertificate {
   readonly #files: KeyFiles<ApiKeyPair>;
 

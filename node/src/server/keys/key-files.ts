@@ -41,8 +41,8 @@ export class KeyFiles<Keys extends ParsedKeys> {
   readonly #renewals = new Set<() => void>();
 
   /**
-   * Reads the files, of which the first two are the certificate and its key. Throws SETTINGS_INVALID if that fails, or
-   * what `parse` throws.
+   * Reads the files; the first two must be the certificate and its key. Throws SETTINGS_INVALID if a file cannot be
+   * read, and passes on the errors of `parse`.
    */
   constructor(files: readonly KeyFile[], parse: (contents: readonly Buffer[]) => Keys) {
     this.#files = files;

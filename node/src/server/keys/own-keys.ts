@@ -18,7 +18,9 @@ export interface TlsFiles {
 export class OwnKeys {
   readonly #files: KeyFiles<NodeKeys>;
 
-  /** Reads the files. Throws SETTINGS_INVALID if that fails or the keys do not match. `anyAddress` as in TlsIdentity. */
+  /**
+   * Reads the files. Throws SETTINGS_INVALID if that fails or the keys do not match. For `anyAddress`, see TlsIdentity.
+   */
   constructor(files: TlsFiles, anyAddress = false) {
     const sources = {
       cert: { setting: 'CLUSTER_TLS_CERT_FILE', holder: files.cert },

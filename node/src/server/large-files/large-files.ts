@@ -14,7 +14,7 @@ import type { DataFormat, LargeFile } from '../../load/plan/plan.ts';
 import { type FilePlace, type FoundFile, type LocalFile, unreadable } from './places.ts';
 import { unlessAborted } from '../waiting.ts';
 
-/** Reads the large files of plans from the places of this node, in their order. */
+/** Reads the large files of plans. Looks for each file in this node's places (folders or buckets), in order. */
 export class LargeFiles {
   readonly #places: readonly FilePlace[];
   readonly #closed = new AbortController();
@@ -27,8 +27,8 @@ export class LargeFiles {
   }
 
   /**
-   * Resolves with null if there is no such file. Rejects with PLAN_INVALID if it is too large, and with SOURCE_FAILED or
-   * GCS_FAILED if it cannot be read. If the signal aborts, the reading continues for the next call.
+   * Resolves with null if there is no such file. Rejects with PLAN_INVALID if it is too large, and with SOURCE_FAILED
+   * or GCS_FAILED if it cannot be read. If the signal aborts, the reading continues for the next call.
    */
   async summarize(file: NamedFile, signal: AbortSignal): Promise<FileSummary | null> {
     const found = await this.#find(file.path, signal);
@@ -76,7 +76,7 @@ export class LargeFiles {
   async #fetchChecked({ path, bytes, sha256 }: LargeFile, signal: AbortSignal): Promise<LocalFile> {
     const found = await this.#find(path, signal);
     if (found === null) throw new TuttiError('SOURCE_FAILED', this.#missing(path));
-    // The message does not give the digest away, because knowing it is what lets a submitted plan use a file.
+    // The message does not reveal the actual digest, because a client that knows a file's digest can use that file.
     const differs = new TuttiError(
       'SOURCE_FAILED',
       `${found.name} is not the file that the plan was checked with (${bytes} bytes, SHA-256 ${sha256}); put the same file there`,
@@ -97,7 +97,7 @@ export class LargeFiles {
 
   #missing(path: string): string {
     if (this.#places.length === 0)
-      return `${path} is too large to travel with the plan; put it into a folder on every node, and name that in CLUSTER_FILES_DIR`;
+      return `${path} is too large to travel with the plan; put it into a folder on every node, and set CLUSTER_FILES_DIR to that folder`;
     return `${path} is too large to travel with the plan, and is not in ${this.#places.map(({ name }) => name).join(' or ')}; put it there`;
   }
 
@@ -116,7 +116,7 @@ export class LargeFiles {
     return this.#read(found, local, formats, signal).finally(() => local.release());
   }
 
-  /** Uses a thread of its own, because this one has to send heartbeats. */
+  /** Summarizes the file on a worker thread, because the main thread has to send heartbeats. */
   async #read(
     { name, version }: FoundFile,
     { location }: LocalFile,
@@ -132,7 +132,7 @@ export class LargeFiles {
     } catch (cause) {
       throw unreadable(name, cause);
     } finally {
-      // The failure that matters has been reported by now.
+      // Any relevant failure has been reported above, so later errors are ignored.
       void worker.on('error', () => undefined).terminate();
     }
   }

@@ -16,13 +16,13 @@ import { bucketPlace, type FilePlace, folderPlace, unreadable } from './places.t
 
 /** The files that a node reads itself. */
 export interface NodeFiles {
-  /** Those beside the plan of its source, and those in CLUSTER_FILES_DIR. */
+  /** The large files next to the plan of the node's source, and in CLUSTER_FILES_DIR. */
   readonly large: LargeFiles;
   /** Reads a file in CLUSTER_FILES_DIR, as a `FileReader` does. */
   readonly readOffered: (path: string, signal: AbortSignal) => Promise<Buffer | 'tooLarge' | null>;
   /** Adds the files from CLUSTER_FILES_DIR that a client has not sent with its plan. */
   readonly complete: (planText: string, sent: PlanFiles, signal: AbortSignal) => Promise<PlanFiles>;
-  /** Deletes all copies, also those of a process that was killed. Needs the lock of the data directory. */
+  /** Deletes all downloads, including those that a killed process left behind. Needs the lock of the data directory. */
   readonly removeDownloads: () => Promise<void>;
   readonly close: () => Promise<void>;
 }
@@ -33,7 +33,7 @@ export async function openNodeFiles(settings: Settings, filesNamedIn: PlanChecke
   const offered = settings.filesDirectory === null ? [] : [folderPlace(resolve(settings.filesDirectory))];
   const beside = await placesOfSource(settings, downloads);
   const large = new LargeFiles([...beside, ...offered]);
-  // A client must not learn the digests of the files beside the plan of the source, which may be anything.
+  // A client must not learn the digests of the files next to the source's plan, because those files may be private.
   const forClients = beside.length === 0 ? large : new LargeFiles(offered);
   const readOffered: NodeFiles['readOffered'] = async (path, signal) => {
     const found = isOutside(path) ? null : await offered[0]?.find(normalized(path), signal);
@@ -73,7 +73,7 @@ async function placesOfSource(settings: Settings, downloads: string): Promise<re
   return [bucketPlace(await objectAddress(settings), downloads, { clock: systemClock, random: Math.random })];
 }
 
-/** Makes a check refuse large files that no node would look for. */
+/** Wraps a plan check so that it refuses large files outside the plan's folder, where no node looks. */
 export function withPathCheck(check: CheckPlan): CheckPlan {
   return async (planText, fileName = 'plan', files) => {
     const plan = await check(planText, fileName, files);

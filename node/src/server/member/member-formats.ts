@@ -16,8 +16,9 @@ type Announcement = z.infer<typeof fileSchema>[number];
 type Observed = Pick<Consensus<unknown>, 'peers' | 'status' | 'subscribe'>;
 
 /**
- * Remembers, across restarts, the format that each member last announced. The file is separate from the log, so earlier
- * releases ignore it. A node works without the file: it then knows only the members that it has met since its start.
+ * Remembers, across restarts, the log format that each member last announced. The file is separate from the log, so
+ * earlier releases ignore it. A node works without the file: it then knows only the members that it has met since its
+ * start.
  */
 export class MemberFormats {
   readonly #path: string;
@@ -98,7 +99,7 @@ export class MemberFormats {
       this.#savedText = text;
     } catch (error) {
       this.#savedText = null;
-      // The old file may overstate a member that has gone back to an earlier release.
+      // Delete the old file, because it may give too new a format for a member that has been downgraded.
       await Promise.allSettled([rm(this.#path), rm(draft)]);
       const { code = String(error) } = error as NodeJS.ErrnoException;
       const effect = 'after a restart, the version of a member is unknown until it connects';
@@ -108,7 +109,7 @@ export class MemberFormats {
   }
 }
 
-/** The membership names the disk of a voter, but that of a learner only once the learner has been removed. */
+/** The membership always names a voter's disk, but names a learner's disk only after the learner is removed. */
 function isMember(node: Announcement, membership: Membership): boolean {
   const bound = boundIncarnation(membership, node.id);
   if (bound !== null) return bound === node.incarnation;
@@ -117,9 +118,9 @@ function isMember(node: Announcement, membership: Membership): boolean {
 }
 
 /**
- * Takes a snapshot as soon as the replicated state has a newer format. A restarted node applies its log only once there
- * is a leader, but it reads the snapshot at once, so it can refuse a peer that is too old for the format. Returns the
- * function that stops this.
+ * Takes a snapshot as soon as the replicated state has a newer log format. A restarted node applies its log only once
+ * there is a leader, but it reads the snapshot at once, so it can refuse a peer that is too old for the format. Returns
+ * the function that stops this.
  */
 export function snapshotOnNewFormat(
   consensus: Pick<Consensus<unknown>, 'subscribe' | 'snapshot'>,
@@ -134,7 +135,7 @@ export function snapshotOnNewFormat(
       consensus.snapshot().catch((thrown: unknown) => {
         log.debug(
           { format: kept, why: TuttiError.from(thrown).message },
-          'could not take a snapshot for the new format; the next regular one will keep it',
+          'could not take a snapshot for the new format; the next regular snapshot will record it',
         );
       });
     },

@@ -6,7 +6,7 @@ import { parentPort } from 'node:worker_threads';
 
 /** A worker thread that reads the files of the live page, posts them, and ends. */
 
-/** By the path of their URL. Nothing else is served. */
+/** The page's files by URL path. Nothing else is served. */
 export type PageFiles = ReadonlyMap<string, PageFile>;
 
 interface PageFile {
@@ -57,7 +57,7 @@ function pageFiles(): PageFiles {
 function addModule(path: string, scripts: Map<string, string>): void {
   if (scripts.has(`/page/${path}`)) return;
   const source = read(new URL(path, root)).replace(docComments, (comment) => comment.replace(/[^\n]/g, ''));
-  // Types and these comments leave their line breaks, so the lines in the browser's messages are those of the source.
+  // Stripping types and comments keeps their line breaks, so line numbers in the browser match the source.
   const text = path.endsWith('.ts') ? module.stripTypeScriptTypes(source).replace(/ +$/gm, '') : source;
   scripts.set(`/page/${path}`, text);
   for (const [, name] of text.matchAll(relativeImports)) addModule(posix.join(path, '..', name!), scripts);
@@ -88,7 +88,9 @@ const policy = (importMap: string): readonly string[] => [
   `img-src 'self' http://*:*${icon} https://*:*${icon}`,
 ];
 
-/** The modules of the first view are named here, so that a distant browser does not find them one round trip after another. */
+/**
+ * The modules of the first view are preloaded, so that a distant browser needs no round trip for each level of imports.
+ */
 const html = (importMap: string, scripts: readonly string[]): string => `<!doctype html>
 <html lang="en">
 <head>

@@ -7,8 +7,8 @@ import { ignoringQuery } from '../api/http/parameters.ts';
 import type { PageFiles } from './read-files.ts';
 
 /**
- * Serves the live page at `/`, and its files below `/page/`. They are read at the first request, so that a node starts
- * no slower for them. If they cannot be read, the request fails with INTERNAL, and the next one tries again.
+ * Serves the live page at `/`, and its files below `/page/`. They are read at the first request, so that they do not
+ * slow down the node's start. If they cannot be read, the request fails with INTERNAL, and the next one tries again.
  */
 export function pageRoutes(server: FastifyInstance): void {
   let files: Promise<PageFiles> | null = null;

@@ -8,7 +8,7 @@ import { normalized } from '../../load/plan/files/plan-files.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';
 import type { FilesOptions } from './with-files.ts';
 
-/** Consul answers within milliseconds. After this time the attempt has failed and is repeated. */
+/** Consul normally responds within milliseconds. After this time, the attempt fails and is retried. */
 const fetchTimeoutMs = 5_000;
 
 export interface ConsulKvOptions {

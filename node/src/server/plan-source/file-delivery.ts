@@ -27,10 +27,13 @@ export interface FileDeliveryOptions {
   readonly log: Log;
 }
 
-/** Clients wait six seconds for their answer, and the cluster needs some of that time. */
+/** Clients wait six seconds for their response, and the cluster needs some of that time. */
 const reloadTimeoutMs = 3_000;
 
-/** Reads and checks a plan. Rejects with SETTINGS_INVALID, also if there is none when the signal aborts, or PLAN_INVALID. */
+/**
+ * Reads and checks a plan. Rejects with PLAN_INVALID, or with SETTINGS_INVALID if the plan cannot be read before the
+ * signal aborts.
+ */
 export async function readPlan(source: PlanSource, checkPlan: CheckPlan, signal: AbortSignal): Promise<SourcedPlan> {
   const plan = await source.fetch(signal, null);
   await checkPlan(plan.text, source.name, plan.files);
@@ -39,8 +42,8 @@ export async function readPlan(source: PlanSource, checkPlan: CheckPlan, signal:
 
 /**
  * With CLUSTER_CONFIG_SOURCE=file, each node submits its plan once per start: as soon as a leader is known and every
- * listed member is connected, or the wait for them has timed out. The cluster's answer is final for that content (ADR
- * 83), so neither an election nor the end of another run starts a load test that nobody expects.
+ * listed member is connected, or the wait for them has timed out. The cluster's decision on that content is final (ADR
+ * 83), so neither an election nor the end of another run starts an unexpected load test.
  */
 export class FileDelivery implements PlanDelivery {
   readonly #options: FileDeliveryOptions;
@@ -133,7 +136,7 @@ function notRun(why: string): string {
   return `plan not run; it will not be retried automatically: ${why}. Submit it with POST /config, or run \`tutti reload\` at this node`;
 }
 
-/** What a node that is still starting passes on. */
+/** The hooks that are available while a node is still starting. */
 export interface StartHooks {
   readonly log: Log;
   /** Aborted when the node is stopped. */

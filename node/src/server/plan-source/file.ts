@@ -14,8 +14,8 @@ export function fileSource(path: string, read: Read = readTextFile): PlanSource 
   /** Settles when the last read has ended, which may be never. */
   let free: Promise<unknown> = Promise.resolve();
   const fetch = (signal: AbortSignal): Promise<SourcedPlan> => {
-    // One at a time: each reader of a pipe would get a part of the plan, and each read of a file system that hangs
-    // occupies one of the few threads that also write the log.
+    // Reads run one at a time. Concurrent readers of a pipe would each get a part of the plan, and each read from a
+    // hanging file system occupies one of the few threads that also write the log.
     const reading = free.then(() => {
       signal.throwIfAborted();
       return read(path, planLimits.textBytes, signal);

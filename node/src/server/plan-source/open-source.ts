@@ -26,8 +26,8 @@ export type OpenedSource =
   | { readonly source: PlanSource; readonly sharedBy: 'node'; readonly plan: SourcedPlan };
 
 /**
- * Returns null if plans arrive only through the API. Rejects with SETTINGS_INVALID, or for a plan file with PLAN_INVALID,
- * or with SHUTTING_DOWN if the node is stopped while it waits for one.
+ * Returns null if plans arrive only through the API. Rejects with SETTINGS_INVALID, or for a plan file with
+ * PLAN_INVALID, or with SHUTTING_DOWN if the node is stopped while it waits for one.
  */
 export async function openSource(
   settings: Settings,

@@ -14,7 +14,7 @@ export interface PlanSourceControllerOptions extends PlanSubmitterOptions {
   readonly untilComplete: () => Promise<void>;
   /** In [0, 1). */
   readonly random: () => number;
-  /** CLUSTER_ON_CONFIG_ERROR=exit: ends the process. Null: the source is read again. */
+  /** Ends the process, with CLUSTER_ON_CONFIG_ERROR=exit. If null, the source is read again. */
   readonly onConfigError: ((error: TuttiError) => void) | null;
 }
 
@@ -40,7 +40,7 @@ export class PlanSourceController {
   #turn: Promise<unknown> = Promise.resolve();
   /** Resolves when a person asks for the plan, which ends the wait for missing members. */
   #asked = deferred<undefined>();
-  /** Ends a read that nobody has asked for. */
+  /** Aborts an automatic read, so that a reload need not wait for it. */
   #unasked = new AbortController();
   #failures = 0;
   #cancelRetry: () => void = () => undefined;
@@ -117,8 +117,8 @@ export class PlanSourceController {
   }
 
   /**
-   * Never rejects. A failed attempt is repeated after a pause, unless a watched source reports the change itself. `read`
-   * resolves with null if `reload` has ended it, which reads the source next.
+   * Never rejects. A failed attempt is repeated after a pause, unless a watched source reports the change itself.
+   * `read` resolves with null if `reload` has aborted it; `reload` then reads the source itself.
    */
   #attempt(read: () => Promise<SourcedPlan | null>): Promise<void> {
     return this.#inTurn(async () => {
@@ -152,7 +152,7 @@ export class PlanSourceController {
     const { log, onConfigError, random, source } = this.#options;
     const { code, message } = error;
     if (code === 'RUN_IN_PROGRESS') {
-      // Waiting would not change this answer, and every node reports it from the replicated state.
+      // Waiting would not change this decision, and every node reports it from the replicated state.
       log.error({ source: source.name }, `plan not run; it will not be retried automatically: ${message}`);
       return;
     }

@@ -110,7 +110,10 @@ export class PlanSubmitter {
     }
   }
 
-  /** Resolves with null if there is no such record. Rejects with OUTCOME_UNKNOWN, after which the plan is tried again. */
+  /**
+   * Asks the record of started plans, or resolves with null if there is no such record. Rejects with OUTCOME_UNKNOWN,
+   * after which the plan is tried again.
+   */
   async #askStarted(question: keyof StartedPlans, { submissionId }: SourcedPlan): Promise<boolean | null> {
     const { started, clusterId } = this.#options;
     try {

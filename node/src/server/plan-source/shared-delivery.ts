@@ -36,7 +36,7 @@ export interface SharedDeliveryOptions {
   readonly started: StartedPlans | null;
   /** CLUSTER_ON_RELOAD. */
   readonly onReload: 'refuse' | 'next';
-  /** CLUSTER_ON_CONFIG_ERROR=exit: ends the process. Null: the source is read again. */
+  /** Ends the process, with CLUSTER_ON_CONFIG_ERROR=exit. If null, the source is read again. */
   readonly onConfigError: ((error: TuttiError) => void) | null;
   readonly log: Log;
 }
@@ -113,7 +113,7 @@ export class SharedDelivery implements PlanDelivery {
       return memberNames(consensus.status()).filter((name) => !missing.includes(name)).length;
     };
     if (minNodes === 1 || state().run !== null || present() >= minNodes) return;
-    log.info({}, `the plan waits for ${minNodes} nodes (PLAN_MIN_NODES); ${present()} are connected`);
+    log.info({}, `the plan is waiting for ${minNodes} nodes (PLAN_MIN_NODES); ${present()} are connected`);
     const { promise, resolve } = deferred<null>();
     const cancel = clock.at(untilMs, () => resolve(null));
     const unsubscribe = consensus.subscribe(() => {
@@ -147,7 +147,7 @@ export class SharedDelivery implements PlanDelivery {
   #warn(): void {
     const { consensus, log, patienceMs, source, state } = this.#options;
     const leader = consensus.status().leaderId ?? '(none)';
-    const why = problemOfSource(state(), source.kind) ?? 'it has given no reason';
+    const why = problemOfSource(state(), source.kind) ?? 'the leader has given no reason';
     log.warn(
       { leader, source: source.name },
       `no plan from the leader ${leader} for ${Math.round(patienceMs / 1000)} s: ${why}`,

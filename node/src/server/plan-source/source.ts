@@ -37,8 +37,8 @@ export interface PlanSource {
   fetch(signal: AbortSignal, since: string | null): Promise<SourcedPlan>;
   /**
    * Reports every plan that differs from the submission `since`, or every plan if that is null, until the returned
-   * function is called. It may report the same plan twice. Null: this source cannot be watched, or the settings do not
-   * ask for it.
+   * function is called. It may report the same plan twice. Null if this source cannot be watched, or the settings do
+   * not ask for it.
    */
   readonly watch: ((since: string | null, listener: SourceListener) => () => void) | null;
 }
@@ -48,9 +48,9 @@ export interface PlanSource {
  * does not run its plan again. Both methods reject if the record cannot be reached.
  */
 export interface StartedPlans {
-  /** Whether another cluster has started it. */
+  /** Resolves with true if another cluster has started the plan. */
   readonly isTaken: (plan: string, clusterId: string) => Promise<boolean>;
-  /** Records that this cluster starts it. Resolves with false if another one was first. */
+  /** Records that this cluster starts the plan. Resolves with false if another cluster was first. */
   readonly take: (plan: string, clusterId: string) => Promise<boolean>;
 }
 
@@ -109,9 +109,9 @@ interface SubmittedPlan {
 }
 
 /**
- * Returns the submission for a source's plan, whether it is the first or a repeated one. The cluster's first answer to
- * a submission id is final (ADR 83), so neither a restart nor an election repeats a run. A refused plan that a person
- * submits again therefore needs a new id.
+ * Returns the submission for a source's plan, whether it is the first or a repeated one. The cluster's first decision
+ * on a submission id is final (ADR 83), so neither a restart nor an election repeats a run. A refused plan that a
+ * person submits again therefore needs a new id.
  */
 export function submissionOf({ plan, source, fileName, decision }: SubmittedPlan): PlanSubmission {
   const { submissionId, text: planText, files } = plan;

@@ -26,8 +26,8 @@ const mark = '+files:';
 
 /**
  * Makes a source deliver the files that its plans name as well. They must be in the folder of the plan or below it. A
- * missing file is a problem of the plan. The files are part of the submission: if only they have changed, the plan is a
- * new one as soon as the source is read again. A watched source is read only when the plan changes, or on request.
+ * missing file is a problem of the plan. The files are part of the submission: if only a file has changed, the plan
+ * counts as new the next time the source is read. A watched source is read only when the plan changes, or on request.
  */
 export function withFiles(source: PlanSource, { filesNamedIn, readFile, summarize, clock }: FilesOptions): PlanSource {
   const complete = async (plan: SourcedPlan, signal: AbortSignal): Promise<SourcedPlan> => {

@@ -26,7 +26,10 @@ describe('the desired state', () => {
     [{ runningSince: 'now' }, 'runningSince must be a time like 2026-01-31T12:00:00Z'],
     [{ runningSince: '2026-01-31T12:00:00' }, 'runningSince must be a time like'],
     [{ runningSince: '2026-13-31T12:00:00Z' }, 'runningSince must be a time like'],
-    [{ runningSince: '2026-01-31T12:00:01Z' }, 'runningSince is in the future: it is 2026-01-31T12:00:00.000Z here'],
+    [
+      { runningSince: '2026-01-31T12:00:01Z' },
+      'runningSince is in the future: the time on the api-server is 2026-01-31T12:00:00.000Z',
+    ],
   ])('refuses %j and says why', (value, message) => {
     expect(() => read(value)).toThrow(message);
   });

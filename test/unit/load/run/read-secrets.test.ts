@@ -55,7 +55,7 @@ describe('the values that a plan reads from a machine', () => {
 
   it('are never the secrets of tutti', async () => {
     expect(() => readSettings({ PLAN_ENV: 'API_TOKEN,CLUSTER_SECRET' })).toThrow(
-      'PLAN_ENV: CLUSTER_SECRET is a setting of tutti, and plans must not read those',
+      'PLAN_ENV: CLUSTER_SECRET is a setting of tutti, which plans must not read',
     );
     const settings = { PLAN_SECRETS_DIR: secrets, CLUSTER_SECRET_FILE: join(folder, 'cluster') };
     expect(await read('/${secret.cluster-secret}', settings)).toContain('is a secret of tutti itself');

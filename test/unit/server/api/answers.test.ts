@@ -87,7 +87,7 @@ it('an answer that is too large becomes an error that names the remedy', async (
     error: {
       code: 'ANSWER_TOO_LARGE',
       message:
-        'the answer to /bytes would have more than 1 MiB; shorten the run, or use fewer scenarios, steps or regions',
+        'the response to /bytes would be larger than 1 MiB; shorten the run, or use fewer scenarios, steps or regions',
       retryable: false,
     },
   });

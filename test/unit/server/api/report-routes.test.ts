@@ -60,7 +60,9 @@ describe('a download', slow, () => {
 
   it('includes the plan if no token is set, but never that of another run', async () => {
     expect((await call(await start(backend()), 'GET', '/result.html')).body).toContain('internal.example');
-    expect((await call(await start(backend('r-2')), 'GET', '/result.html')).body).toContain('the plan of another run');
+    expect((await call(await start(backend('r-2')), 'GET', '/result.html')).body).toContain(
+      'did not have the plan of this run',
+    );
   });
 
   it('is rendered once for all requests that arrive while another one is being made', async () => {

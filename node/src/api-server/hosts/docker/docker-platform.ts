@@ -16,13 +16,13 @@ import {
   publishedUrl,
 } from './node-container.ts';
 
-/** As long as docker-compose.yml gives a node to hand over its load. */
+/** The time that a node gets to hand over its load, as in docker-compose.yml. */
 const graceMs = 30_000;
-/** The engine's answer to a signal for a container that has ended. */
+/** The status with which the engine responds to a signal for a container that has exited. */
 const isNotRunning = 409;
 /**
- * Sends SIGABRT to the children of the container's init, which does not pass that signal on. It passes SIGUSR2 on, but
- * nodes of earlier releases die of that.
+ * Sends SIGABRT to the children of the container's init, which does not pass that signal on. The init does pass on
+ * SIGUSR2, but that signal kills nodes of earlier releases.
  */
 export const abortNodeCommand: readonly string[] = [
   'sh',
@@ -45,7 +45,7 @@ export class DockerPlatform implements Platform {
     this.#filters = { label: [`${clusterLabel}=${template.cluster}`] };
   }
 
-  /** The volumes are the machines, because a container can be created again for its volume. */
+  /** Lists one machine for each volume, because a missing container can be created again. */
   async list(): Promise<readonly Machine[]> {
     const { Volumes: volumes } = await this.#docker.listVolumes({ filters: this.#filters }).catch(engineError);
     const machines = await Promise.all(
@@ -59,7 +59,7 @@ export class DockerPlatform implements Platform {
     const id = `${cluster}-node-${number}`;
     const own = { [clusterLabel]: cluster, [founderLabel]: String(isFounder) };
     const volume = await this.#docker.createVolume({ Name: id, Labels: { ...labels, ...own } }).catch(engineError);
-    // The engine answers in the same way if there is a volume with this name already.
+    // The engine also reports success if a volume with this name already exists.
     const found: { readonly Labels: Readonly<Record<string, string>> | null } = await volume
       .inspect()
       .catch(engineError);
@@ -90,8 +90,8 @@ export class DockerPlatform implements Platform {
     if (found === null) return 'its container was deleted';
     const { Error: problem, ExitCode, OOMKilled } = found.State;
     if (problem !== '') return problem;
-    if (OOMKilled) return 'it needed more memory than there is';
-    // A signal ended it, so its last words say nothing about that.
+    if (OOMKilled) return 'it ran out of memory';
+    // A signal ended the node, so its last log line does not explain the exit.
     if (ExitCode > exitCodes.restart) return `exit code ${ExitCode}`;
     const output = await this.#container(found).logs({ stdout: true, stderr: true, tail: 1 }).catch(engineError);
     // Each part of the output begins with a header of eight bytes.
@@ -144,7 +144,8 @@ export class DockerPlatform implements Platform {
     if (found === null) return;
     const container = this.#container(found);
     const abortSignal = AbortSignal.timeout(graceMs);
-    // Listens first, so that it misses no end. After the grace period, the container is killed below.
+    // Start waiting before the signal is sent, so that the exit is not missed. After the grace period, the container is
+    // killed below.
     const ended = container.wait({ abortSignal }).catch(() => null);
     if ((await unlessGone(ask(container), isNotRunning)) !== null) await ended;
     await this.#delete(found);
@@ -155,13 +156,14 @@ export class DockerPlatform implements Platform {
   }
 }
 
-/** Makes the node end in order and remain a member. */
+/** Makes the node shut down gracefully and remain a member. */
 async function askToRestart(container: Container): Promise<unknown> {
   try {
     const exec = await container.exec({ Cmd: abortNodeCommand });
     return (await exec.start({ Detach: true })).resume();
   } catch {
-    // A proxy in front of the engine may allow signals but no commands. If the cause is another, this reports it.
+    // A proxy in front of the engine may allow signals but no commands. If the cause is something else, this call fails
+    // too and reports it.
     return container.kill({ signal: 'SIGUSR2' });
   }
 }

@@ -1,4 +1,4 @@
-/** What dockerode rejects with: an answer of the engine with a status, or an error of the connection. */
+/** What dockerode rejects with: an error response from the engine, or a connection error. */
 interface EngineFailure extends Error {
   readonly statusCode?: number;
   readonly json?: { readonly message?: string };
@@ -12,18 +12,18 @@ const remedies: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'start Docker, or set DOCKER_HOST',
 };
 
-/** Throws an error with the engine's own words, or with the reason why it cannot be reached. */
+/** Throws an error with the engine's own message, or with the reason why the engine cannot be reached. */
 export function engineError(thrown: unknown): never {
   const { address, code, json, message, statusCode } = thrown as EngineFailure;
   if (statusCode !== undefined) throw new Error(json?.message ?? message, { cause: thrown });
   const remedy = remedies[code ?? ''];
   const why = `${code ?? message}${remedy === undefined ? '' : `: ${remedy}`}`;
-  throw new Error(`the Docker engine${address === undefined ? '' : ` at ${address}`} does not answer (${why})`, {
+  throw new Error(`the Docker engine${address === undefined ? '' : ` at ${address}`} does not respond (${why})`, {
     cause: thrown,
   });
 }
 
-/** Resolves with null if the object does not exist, or with a status that means that there is nothing to do. */
+/** Resolves with null if the engine responds with 404 or with `isDone`, a status that means there is nothing to do. */
 export async function unlessGone<Answer>(answer: Promise<Answer>, isDone = 404): Promise<Answer | null> {
   try {
     return await answer;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { ContainerOptions, Mount } from 'dockerode';
 import { joiningSettings } from '../joining.ts';
 
-/** The value is the name of the cluster. Containers and volumes without it are never touched. */
+/** The label whose value is the cluster's name. Containers and volumes without this label are never touched. */
 export const clusterLabel = 'tutti.cluster';
 export const founderLabel = 'tutti.founder';
 /** A container that was created with other settings is not started again, but replaced. */
@@ -26,16 +26,18 @@ export interface ContainerTemplate {
   /** The URL at which the nodes reach this api-server. */
   readonly baseUrl: string;
   readonly apiScheme: 'http' | 'https';
-  /** Whether this process is in the nodes' network, and so are those who ask it. */
+  /** Whether this process, and therefore its clients, are in the nodes' network. */
   readonly isInside: boolean;
-  /** The ports on 127.0.0.1 of which each node's API gets one. */
+  /** The range of ports on 127.0.0.1 for the nodes' APIs. */
   readonly apiPorts: { readonly first: number; readonly last: number };
 }
 
 /** Defaults for many nodes on one machine, which the environment may replace. */
 const defaults = { CLUSTER_CONFIG_SOURCE: 'api', GENERATORS: '1' };
 
-/** Returns the host:port at which the other nodes reach this one, since the name of a container is also its host name. */
+/**
+ * Returns the host:port at which the other nodes reach this one, since the name of a container is also its host name.
+ */
 export const nodeName = (id: string): string => `${id}:${clusterPort}`;
 
 /** Returns the settings of one node. */
@@ -53,7 +55,10 @@ export function containerEnvironment(
   };
 }
 
-/** Returns the container of a node, with the same few rights as in docker-compose.yml, and its volume as its disk. */
+/**
+ * Returns the container of a node, with the same restricted privileges as in docker-compose.yml, and its volume as its
+ * disk.
+ */
 export function nodeContainer(
   template: ContainerTemplate,
   node: { readonly id: string; readonly founds: boolean },
@@ -81,7 +86,8 @@ export function nodeContainer(
     },
     NetworkingConfig: { EndpointsConfig: { [networks[0]!.name]: endpoint } },
   };
-  // Networks count by id, because a container cannot join one that was deleted and created again under the same name.
+  // The digest includes the networks' ids, because a container cannot join a network that was deleted and created again
+  // under the same name.
   const digest = createHash('sha256')
     .update(JSON.stringify([options, networks]))
     .digest('hex');

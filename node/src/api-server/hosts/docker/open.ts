@@ -8,14 +8,14 @@ import { DockerPlatform } from './docker-platform.ts';
 import { unlessGone } from './engine-errors.ts';
 import { containerEnvironment, type ContainerTemplate } from './node-container.ts';
 
-/** More would only slow each other down on one machine. */
+/** On one machine, more nodes would only slow each other down. */
 const mostNodes = 64;
 /** Longer than the engine takes to stop a container. */
 const timeoutMs = 60_000;
 const noNames = ['bridge', 'host', 'none'];
 
 /**
- * Connects to the Docker engine, and completes the settings by what it says about the container of this process.
+ * Connects to the Docker engine, and takes the defaults of the settings from the container that this process runs in.
  * Rejects with SETTINGS_INVALID if that fails.
  */
 export async function openDocker(options: PlatformOptions): Promise<OpenedPlatform> {
@@ -23,7 +23,7 @@ export async function openDocker(options: PlatformOptions): Promise<OpenedPlatfo
   return openPlatform(new Client({ timeout: timeoutMs }), options);
 }
 
-/** Does the same with a client of the engine. */
+/** Like `openDocker`, with a given client. */
 export async function openPlatform(docker: Docker, options: PlatformOptions): Promise<OpenedPlatform> {
   try {
     const template = await templateOf(docker, options);
@@ -93,7 +93,7 @@ function baseUrlOf(own: OwnContainer | null, scheme: string, port: number): stri
 const outside = (setting: string): Error =>
   new Error(`set ${setting}, because this api-server does not run in a container whose settings the nodes could share`);
 
-/** What the nodes' containers take over from the one that the api-server runs in. */
+/** What the nodes' containers inherit from the api-server's container. */
 interface OwnContainer {
   readonly name: string;
   /** The image's digest, which stays the same when its tag moves on. */
@@ -105,7 +105,7 @@ interface OwnContainer {
   readonly mounts: readonly Mount[];
 }
 
-/** Returns the same for the container with this description. */
+/** Extracts what the nodes inherit from the engine's description of a container. */
 function ownContainer({ Name, Image, Config, Mounts, NetworkSettings }: ContainerInfo): OwnContainer {
   return {
     name: Name.replace(/^\//, ''),

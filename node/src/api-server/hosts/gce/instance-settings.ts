@@ -23,7 +23,7 @@ export function instanceEnvironment(
   const all = {
     CLUSTER_CONFIG_SOURCE: 'api',
     ...environment,
-    // Paths on this machine say nothing about the others.
+    // Paths on this machine mean nothing on other machines.
     CLUSTER_DATA_DIR: '',
     GOOGLE_APPLICATION_CREDENTIALS: '',
     // Without a name, the node announces the address from which it reaches the api-server, which Google assigns.
@@ -34,7 +34,7 @@ export function instanceEnvironment(
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== ''));
 }
 
-/** Returns the same as lines NAME=value, in which form systemd and Docker read them. */
+/** Returns the settings of one node as NAME=value lines, for systemd and Docker. */
 export const settingsText = (settings: InstanceSettings, node: InstanceNode): string =>
   Object.entries(instanceEnvironment(settings, node))
     .map(([name, value]) => `${name}=${value}\n`)

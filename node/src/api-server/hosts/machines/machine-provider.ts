@@ -13,7 +13,7 @@ export interface MachineProviderOptions extends SupervisorOptions {
 
 /**
  * Runs each node on a machine of its own. The platform's list of machines is the only record of them, so they survive
- * the loss of this process and of its directory. What this process forgets, the cluster asks for again.
+ * the loss of this process and of its directory. If this process forgets a request, the cluster repeats it.
  */
 export class MachineProvider implements HostProvider {
   readonly most: number;
@@ -22,9 +22,9 @@ export class MachineProvider implements HostProvider {
   readonly #supervisor: Supervisor;
   /** The time of each machine's start, once that start has been logged. */
   readonly #loggedStarts = new Map<string, string | null>();
-  /** How many hosts are to run. */
+  /** How many hosts should be running. */
   #count = 0;
-  /** Machines that another one has replaced. Their disks stay for a while. */
+  /** Machines that have been replaced. Their disks stay for a while. */
   readonly #replaced = new Set<string>();
   /** Machines that are being deleted, until the platform no longer lists them. */
   readonly #removed = new Map<string, Promise<void>>();
@@ -35,7 +35,7 @@ export class MachineProvider implements HostProvider {
     this.most = options.platform.most;
   }
 
-  /** Finds the machines of earlier, and starts nothing yet. Rejects with what the platform answers. */
+  /** Finds the existing machines, and starts nothing yet. Rejects with the platform's error. */
   static async open(options: MachineProviderOptions): Promise<MachineProvider> {
     const provider = new MachineProvider(options);
     await provider.#look();
@@ -99,7 +99,7 @@ export class MachineProvider implements HostProvider {
     return Math.min(clock.nowMs() + platform.pollMs, ...this.#health().map(({ dueMs }) => dueMs));
   }
 
-  /** The machines that are to run. */
+  /** Returns the machines that should be running. */
   #active(): readonly Machine[] {
     return this.#machines.filter(({ id }) => this.#isActive(id));
   }
@@ -128,7 +128,7 @@ export class MachineProvider implements HostProvider {
     const before = this.#supervisor.attempts.get(id);
     const startedMs = this.#supervisor.startedMs(startedAt);
     if (isRunning) {
-      // A virtual machine that is still starting has no time yet.
+      // A virtual machine that is still starting has no start time yet.
       if (startedAt !== null && this.#loggedStarts.get(id) !== startedAt)
         log.info({ host: id }, `${id} is running: ${publishedUrl ?? apiUrl}`);
       this.#loggedStarts.set(id, startedAt);
@@ -140,7 +140,7 @@ export class MachineProvider implements HostProvider {
     }
   }
 
-  /** Creates them at the same time, because a virtual machine takes long. */
+  /** Creates the machines in parallel, because creating a virtual machine is slow. */
   async #create(count: number): Promise<void> {
     const { numbers, platform } = this.#options;
     const hasFounder = this.#active().some(({ isFounder }) => isFounder);
@@ -154,7 +154,7 @@ export class MachineProvider implements HostProvider {
     if (failed?.status === 'rejected') throw failed.reason;
   }
 
-  /** If a machine cannot be started, it counts like one that has ended. */
+  /** If a machine cannot be started, it is treated as if it had exited. */
   async #launch(id: string): Promise<void> {
     if (this.#supervisor.closed.aborted) return;
     const { clock, platform } = this.#options;
@@ -186,7 +186,7 @@ export class MachineProvider implements HostProvider {
         await platform.remove(id);
         return;
       } catch (thrown) {
-        log.error({ host: id }, `cannot delete ${id}, and will try again: ${TuttiError.from(thrown).message}`);
+        log.error({ host: id }, `cannot delete ${id}; retrying: ${TuttiError.from(thrown).message}`);
       }
       if (!(await waitUntil(clock, clock.nowMs() + retryMs, this.#supervisor.closed))) return;
     }
@@ -195,7 +195,7 @@ export class MachineProvider implements HostProvider {
 
 /**
  * Numbers the machines, and keeps the last number in a file. A number is never used again, because the cluster would
- * take a new machine for the old one, whose disk is gone.
+ * mistake the new machine for the old one, whose disk is gone.
  */
 export class Numbers {
   readonly #path: string;

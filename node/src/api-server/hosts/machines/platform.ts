@@ -11,7 +11,7 @@ export interface Machine {
   readonly name: string;
   /** The address of its node's API. */
   readonly apiUrl: string;
-  /** The same for people on the machine that runs containers, or null. */
+  /** The address of the API on the machine that runs the containers, or null. */
   readonly publishedUrl: string | null;
   /** Whether its node founds the cluster if no other host knows one. */
   readonly isFounder: boolean;
@@ -22,23 +22,23 @@ export interface Machine {
   readonly exitCode: number | null;
 }
 
-/** What runs the machines of one cluster. It finds them by a label, and touches no others. */
+/** Runs the machines of one cluster. Finds them by a label, and never touches other machines. */
 export interface Platform {
   /** The largest number of machines. */
   readonly most: number;
   /** How often to ask for the list. */
   readonly pollMs: number;
-  /** Resolves with all machines, running or not, by their number. */
+  /** Resolves with all machines, running or not, sorted by number. */
   list(): Promise<readonly Machine[]>;
   /** Creates a machine with an empty disk, which `start` starts. Resolves with its id. */
   create(number: number, isFounder: boolean): Promise<string>;
   /** Starts a machine with its disk and the current settings. */
   start(id: string): Promise<void>;
-  /** Resolves with what is known about the end of a machine, for people. */
+  /** Resolves with a message that says why the machine stopped, as far as that is known. */
   whyEnded(id: string): Promise<string>;
-  /** Ends a node for good, and deletes its machine and its disk. Succeeds if nothing is left of them. */
+  /** Stops a node permanently, and deletes its machine and its disk. Also succeeds if they are already gone. */
   remove(id: string): Promise<void>;
-  /** Ends a node in order, and keeps its disk, so that the same cluster starts again. */
+  /** Shuts a node down gracefully and keeps its disk, so that the same cluster can start again. */
   stop(id: string): Promise<void>;
 }
 

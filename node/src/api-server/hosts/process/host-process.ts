@@ -5,7 +5,7 @@ import type { Clock } from '../../../lib/clock.ts';
 import { type End, lastMessage } from '../supervisor.ts';
 import type { ProcessId } from './stored-hosts.ts';
 
-/** A running node, whether this process started it or an earlier one. */
+/** A running node, started by this api-server process or by an earlier one. */
 export interface HostProcess {
   readonly id: ProcessId;
   /** Never rejects. */
@@ -17,7 +17,7 @@ export interface HostProcess {
 export interface Program {
   readonly command: readonly string[];
   readonly environment: NodeJS.ProcessEnv;
-  /** What the process writes goes to the end of this file. */
+  /** The process's output is appended to this file. */
   readonly logFile: string;
 }
 
@@ -26,7 +26,7 @@ const longestLogBytes = 16 * 1024 * 1024;
 const checkEveryMs = 250;
 
 /**
- * Starts a process that outlives this one and gets no signals from its terminal. Rejects with the error of the system if
+ * Starts a process that outlives this one and gets no signals from its terminal. Rejects with the system's error if
  * that fails.
  */
 export async function startProcess({ command, environment, logFile }: Program): Promise<HostProcess> {
@@ -79,7 +79,7 @@ export function findProcess(
   };
 }
 
-/** Keeps one earlier part of a long log. */
+/** Rotates a long log, and keeps one old file. */
 function keepShort(logFile: string): void {
   const found = statSync(logFile, { throwIfNoEntry: false });
   if (found !== undefined && found.size > longestLogBytes) renameSync(logFile, `${logFile}.old`);
@@ -87,7 +87,7 @@ function keepShort(logFile: string): void {
 
 const tailBytes = 4 * 1024;
 
-/** Returns the last message in a log file. It is empty if there is none. */
+/** Returns the last message in a log file, or '' if there is none. */
 function lastLine(logFile: string): string {
   const file = openSync(logFile, 'r');
   try {

@@ -9,14 +9,14 @@ export interface NodePlace {
   /** The folder of the host. */
   readonly directory: string;
   readonly founds: boolean;
-  /** The file with the secret that the nodes share. Null: the environment contains one, or keys for mutual TLS. */
+  /** The file with the secret that the nodes share. Null if the environment has a secret or keys for mutual TLS. */
   readonly secretFile: string | null;
 }
 
 /** Defaults for many nodes on one machine, which the environment may replace. */
 const defaults = { CLUSTER_CONFIG_SOURCE: 'api', GENERATORS: '1' };
 
-/** Returns the environment of a node: that of the api-server, with what each node needs for itself. */
+/** Returns a node's environment: the api-server's environment plus the node's own settings. */
 export function nodeEnvironment(
   environment: Environment,
   host: Pick<StoredHost, 'id' | 'clusterPort' | 'apiPort'>,

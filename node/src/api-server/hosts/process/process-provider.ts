@@ -16,23 +16,23 @@ export interface ProcessProviderOptions extends SupervisorOptions {
   /** The command that runs a node with the settings in its environment. */
   readonly command: readonly string[];
   readonly environment: Environment;
-  /** The file with the secret that the nodes share, unless the environment contains another protection. */
+  /** The file with the secret that the nodes share, or null if the environment has a secret or TLS keys. */
   readonly secretFile: string | null;
   /** The URL at which the nodes reach this api-server. */
   readonly baseUrl: string;
-  /** Of the nodes' own API. */
+  /** The scheme of the nodes' API. */
   readonly apiScheme: 'http' | 'https';
   readonly firstPorts: Ports;
 }
 
-/** More would only slow each other down on one machine. */
+/** On one machine, more nodes would only slow each other down. */
 const mostHosts = 64;
-/** A node hands over its load and its leadership before it ends. */
+/** The time that a node gets to hand over its load and its leadership before it is killed. */
 const graceMs = 30_000;
 
 /**
- * Runs each node as a process on this machine, with a folder as its disk. Unlike the machine provider, it has no platform
- * to ask: it keeps its hosts, their states and their count in a file, and learns of an end at once.
+ * Runs each node as a process on this machine, with a folder as its disk. Unlike the machine provider, it has no
+ * platform to ask: it keeps its hosts, their states and their count in a file, and notices at once when a node exits.
  */
 export class ProcessProvider implements HostProvider {
   readonly most = mostHosts;
@@ -60,7 +60,7 @@ export class ProcessProvider implements HostProvider {
       log.info({ processId: process.id.pid }, `${host.id} is still running`);
       this.#follow(host.id, process, this.#supervisor.startedMs(host.startedAt));
       if (host.process?.baseUrl === baseUrl) continue;
-      log.warn({}, `${host.id} restarts, because the address of the api-server has changed`);
+      log.warn({}, `restarting ${host.id}, because the address of the api-server has changed`);
       process.signal('SIGABRT');
     }
     for (const host of this.#stored.hosts) if (host.state === 'removed') this.#delete(host);
@@ -93,8 +93,8 @@ export class ProcessProvider implements HostProvider {
   }
 
   /**
-   * Ends the nodes in order. They remain members, because the signal is the one for a restart, so the next start brings
-   * back the same cluster.
+   * Shuts the nodes down gracefully. They get the signal for a restart and therefore remain members, so the next start
+   * brings back the same cluster.
    */
   async close(): Promise<void> {
     await this.#supervisor.close();
@@ -147,14 +147,14 @@ export class ProcessProvider implements HostProvider {
       if (both.some((port) => used.has(port)) || !(await Promise.all(both.map(isFree))).every(Boolean)) continue;
       const [id, isFounder] = [`node-${number}`, this.#stored.hosts.length === 0];
       const host: StoredHost = { id, ...ports, state: 'active', process: null, startedAt: null, isFounder };
-      // The folder comes first: a host without one has lost its disk.
+      // Create the folder first, because a stored host without a folder counts as having lost its disk.
       mkdirSync(this.#directoryOf(id), { recursive: true, mode: 0o700 });
       this.#store({ ...this.#stored, next: number + 1, hosts: [...this.#stored.hosts, host] });
       return host;
     }
   }
 
-  /** Starts the process of a host. If that fails, it counts like a process that has ended. */
+  /** Starts the process of a host. If that fails, the process is treated as if it had exited. */
   async #launch(id: string): Promise<void> {
     const { command, environment, secretFile, baseUrl, clock, unixMs, log } = this.#options;
     // The cluster may have removed it while others were starting.
@@ -209,7 +209,7 @@ export class ProcessProvider implements HostProvider {
       this.#store({ ...this.#stored, hosts: this.#stored.hosts.filter((one) => one.id !== id) });
     })()
       .catch((error: unknown) => {
-        const message = `cannot delete ${this.#directoryOf(id)}, and will try again at the next start: ${String(error)}`;
+        const message = `cannot delete ${this.#directoryOf(id)}; will retry at the next start: ${String(error)}`;
         this.#options.log.error({ host: id }, message);
       })
       .finally(() => this.#removals.delete(removal));
@@ -244,7 +244,7 @@ export class ProcessProvider implements HostProvider {
   }
 }
 
-/** The ports of one kind, such as those of the API, are `first` and as many after it. */
+/** How many consecutive ports are used for each purpose (cluster or API) before the numbers wrap around. */
 const rangeSize = 900;
 
 interface Ports {
@@ -258,7 +258,7 @@ const portsOf = (number: number, first: Ports): Ports => ({
   apiPort: first.apiPort + ((number - 1) % rangeSize),
 });
 
-/** Resolves with whether nobody listens on this port of 127.0.0.1. */
+/** Resolves with true if this port of 127.0.0.1 is free. */
 function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();

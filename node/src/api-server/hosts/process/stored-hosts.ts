@@ -4,7 +4,7 @@ import { readStateFile, writeStateFile } from '../../../lib/files/state-file.ts'
 
 const processSchema = z.object({
   pid: z.int().min(1),
-  /** In clock ticks since boot, which tells the process from a later one with its pid. */
+  /** In clock ticks since boot. It distinguishes the process from a later one with the same pid. */
   startTime: z.string(),
   bootId: z.string().nullable(),
 });
@@ -18,10 +18,10 @@ const hostSchema = z.object({
   isFounder: z.boolean(),
   /**
    * `replaced`: it kept failing, and another host has taken its place; its disk stays until the cluster has removed the
-   * node. `removed`: the cluster has done so, and what is left is to be deleted.
+   * node. `removed`: the cluster has removed the node, and its disk is about to be deleted.
    */
   state: z.enum(['active', 'replaced', 'removed']),
-  /** With the URL that it knows of the api-server. */
+  /** The host's process, with the api-server URL that it was given. */
   process: processSchema.extend({ baseUrl: z.string() }).nullable(),
   /** When the process was started last (ISO 8601). */
   startedAt: z.string().nullable(),
@@ -45,7 +45,7 @@ export function readHosts(path: string): StoredHosts {
   try {
     return text === null ? { count: 0, next: 1, hosts: [] } : hostsSchema.parse(JSON.parse(text));
   } catch (error) {
-    const message = `${path} does not contain a list of hosts; restore it from a copy`;
+    const message = `${path} does not contain a list of hosts; restore it from a backup`;
     throw new TuttiError('DATA_DIR_UNUSABLE', message, { cause: error });
   }
 }

@@ -19,7 +19,7 @@ export class FinishController implements Controller {
   readonly #lastHeardMs: (key: string) => number | null;
   readonly #leadingSinceMs: number;
   readonly #beginTeardown: (run: Run) => Promise<void>;
-  /** The run and its phase, and since when this leader has waited for agents in it. */
+  /** The run and phase in which this leader is waiting for agents, and since when. */
   #waitingIn = '';
   #sinceMs = 0;
 
@@ -48,7 +48,7 @@ export class FinishController implements Controller {
     if (run.phase.name === 'draining') await this.#finish(run, run.phase.stop, runMs);
   }
 
-  /** Ends the load when the last of a fixed number of iterations has ended, apart from those of lost agents. */
+  /** Ends the load of a run with a fixed number of iterations once all have ended, except on lost agents. */
   async #endWithIterations(run: Run, runMs: number): Promise<void> {
     const { undealt, holders } = iterationsOf(run);
     if (undealt.length > 0) return;
@@ -112,14 +112,14 @@ export class FinishController implements Controller {
   }
 }
 
-/** Returns the agents that have still to run, or to give back, iterations that were dealt to them. */
+/** Returns the agents that still hold iterations, which they must either run or give back. */
 function busyHolders(run: Run): readonly string[] {
   return iterationsOf(run).holders.flatMap(({ agent, isIdle }) => (isIdle ? [] : [agentKey(agent)]));
 }
 
 /**
  * Ends a run early, at the current horizon. No agent has sent load beyond it, so all of them end at the same arrival.
- * Returns false if the run is not running. `threshold` is the position of the one that failed, if that is the reason.
+ * Returns false if the run is not running. If a failed threshold is the reason, `threshold` is its index.
  */
 export function stopRun(context: LeaderContext, runId: string, threshold?: number): Promise<boolean> {
   return beginDraining(context, runId, (run) => {
@@ -133,7 +133,7 @@ export function stopRun(context: LeaderContext, runId: string, threshold?: numbe
   });
 }
 
-/** Gives the iterations of a draining run no more time than a stop would, if the plan has its own `gracefulStop`. */
+/** Shortens a plan's own `gracefulStop` during draining, so that iterations get no more time than after a stop. */
 export async function hastenEnd(context: LeaderContext, runId: string): Promise<void> {
   const { run } = context.state();
   if (run?.id !== runId || run.phase.name !== 'draining') return;

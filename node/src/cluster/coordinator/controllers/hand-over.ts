@@ -5,11 +5,11 @@ import type { AgentRef, Run } from '../../state/state.ts';
 import { assignedAgents, type Controller, type LeaderContext } from '../context.ts';
 import type { IntervalCollector } from './interval-collector.ts';
 
-/** Finds an heir for each agent that shuts down before the horizon, so that its last stripe is not lost. */
+/** When an agent shuts down before the horizon, picks another agent (its heir) to take over the rest of its stripe. */
 export class HandOverController implements Controller {
   readonly #context: LeaderContext;
   readonly #collector: IntervalCollector;
-  /** The agents whose hand-over an older member could not have read. */
+  /** The agents that get no hand-over, because an older member could not read the command. */
   readonly #givenUp = new Set<string>();
 
   constructor(context: LeaderContext, collector: IntervalCollector) {
@@ -19,7 +19,7 @@ export class HandOverController implements Controller {
 
   async reconcile(run: Run): Promise<void> {
     for (const { key, untilMs } of this.#collector.promises(run.id)) {
-      // What is already past is the loss of the node that left, not of its heir.
+      // Arrivals that are already past count as lost by the node that leaves, not by its heir.
       const fromMs = Math.max(untilMs, Math.ceil(this.#context.runMs(run.id) ?? Infinity));
       if (this.#givenUp.has(key) || !canHandOver(run, key, fromMs)) continue;
       await this.#context.exclusively(() => this.#handOver(run.id, key, fromMs));
@@ -39,11 +39,14 @@ export class HandOverController implements Controller {
       const { code, message } = TuttiError.from(thrown);
       if (code !== 'UPGRADE_NEEDED') throw thrown;
       this.#givenUp.add(agent);
-      log.warn({ run: runId, from: node }, `the load of a node that shuts down is lost up to the horizon: ${message}`);
+      log.warn(
+        { run: runId, from: node },
+        `cannot hand over the load of a node that is shutting down; its load is lost up to the horizon: ${message}`,
+      );
     }
   }
 
-  /** Prefers the agents that have inherited least, and among them one of the same region. */
+  /** Prefers the agents that have inherited the fewest stripes, and among them an agent in the same region. */
   #heirOf(run: Run, leaving: string, fromMs: number): string | undefined {
     const { slots } = run.tables.findLast((table) => table.fromMs <= fromMs)!;
     const { region } = agentOf(run, leaving);

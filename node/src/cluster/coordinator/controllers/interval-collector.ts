@@ -20,7 +20,7 @@ interface Collected {
   isEnding: boolean;
   untilMs?: number;
   heardAtMs: number;
-  /** The size of its last message, which holds about what is in `intervals`. */
+  /** The size of the agent's last message, as an estimate of the size of `intervals`. */
   bytes: number;
 }
 
@@ -91,7 +91,7 @@ export class IntervalCollector {
     return known?.generators === 0 ? 'noGenerator' : null;
   }
 
-  /** Returns the agents of a run that have promised to start nothing from a run time on. */
+  /** Returns the agents of a run that are shutting down and have promised to start no iteration from `untilMs` on. */
   promises(runId: string): readonly { readonly key: string; readonly untilMs: number }[] {
     if (runId !== this.#runId) return [];
     return [...this.#agents].flatMap(([key, { untilMs }]) => (untilMs === undefined ? [] : [{ key, untilMs }]));
@@ -133,7 +133,9 @@ export class IntervalCollector {
   }
 }
 
-/** Drops the intervals that have been counted. Returns the number of the one to count next, or null if there is none. */
+/**
+ * Drops the intervals that have been counted. Returns the number of the one to count next, or null if there is none.
+ */
 function nextNumber(
   intervals: Map<number, ReceivedInterval>,
   progress: Run['agents'][number] | undefined,

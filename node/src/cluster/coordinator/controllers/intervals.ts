@@ -9,15 +9,16 @@ import { mergeBatch, type MergedBatch } from './merge-batch.ts';
 import { batchIntervalMs, maxIntervalsPerBatch, maxSteps, widenAgainAfterMs } from '../timings.ts';
 
 /**
- * Proposes the intervals of all agents in batches, one at a time, with the measurements merged by second and region. Each batch
- * continues from the last intervals that the state shows as counted, so a refused batch is followed by a correct one.
+ * Proposes the intervals of all agents in batches, one at a time, with the measurements merged by second and region.
+ * Each batch continues from the last intervals that the state shows as counted, so a refused batch is followed by a
+ * correct one.
  */
 export class IntervalController implements Controller {
   readonly #context: LeaderContext;
   readonly #collector: IntervalCollector;
   readonly #slices: Pick<WorkSlices, 'run'>;
   #proposedAtMs = -Infinity;
-  /** Fewer than usual after a batch that was too large. */
+  /** The most intervals in the next batch. It is lowered after a batch that was too large. */
   #limit = Infinity;
 
   constructor(context: LeaderContext, collector: IntervalCollector, slices: Pick<WorkSlices, 'run'>) {
@@ -44,7 +45,7 @@ export class IntervalController implements Controller {
       this.#collector.drop(of);
       log.warn(
         { run: run.id, peer: of.agent.node, interval: of.interval.number, why },
-        'the measurements of a node cannot be counted; it sends them again',
+        'cannot count the measurements of a node; the node will resend them',
       );
     }
     try {
@@ -66,7 +67,7 @@ export class IntervalController implements Controller {
     }
   }
 
-  /** Leaves out what older members could not keep, because the other measurements must be counted at once. */
+  /** Proposes the batch. If an older member cannot read its newer fields, drops them rather than delay the rest. */
   async #proposeReadable(command: MergedBatch['commands'][number]): Promise<CommandResult> {
     const { propose } = this.#context;
     try {
@@ -82,7 +83,7 @@ export class IntervalController implements Controller {
   }
 }
 
-/** Widens the steps of the run's time series when there are too many. */
+/** Halves the resolution of the run's time series when they have too many points. */
 export class StepController implements Controller {
   readonly #context: LeaderContext;
   #notBeforeMs = -Infinity;
@@ -99,7 +100,7 @@ export class StepController implements Controller {
     } catch (thrown) {
       const { code, message } = TuttiError.from(thrown);
       if (code !== 'UPGRADE_NEEDED') throw thrown;
-      // The series may go on growing for a while.
+      // It does no harm if the series keep growing for a while.
       this.#notBeforeMs = clock.nowMs() + widenAgainAfterMs;
       log.info({ run: run.id, why: message }, 'cannot widen the steps of the time series yet');
     }

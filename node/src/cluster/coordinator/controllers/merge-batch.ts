@@ -19,14 +19,14 @@ type CountIntervals = Extract<CommandBody, { kind: 'countIntervals' }>;
 const maxStepsTogether = 100;
 
 export interface MergedBatch {
-  /** Count the intervals that could be read. */
+  /** The commands that count the readable intervals. */
   readonly commands: readonly CountIntervals[];
   readonly unreadable: readonly { readonly of: CollectedInterval; readonly why: string }[];
 }
 
 /**
- * Merges the measurements of a batch by second and region, in slices of time. The reducer refuses a batch as a whole, so
- * an interval with invalid measurements is left out here, with those that follow it.
+ * Merges the measurements of an interval batch by second and region, in slices of time. The reducer refuses a batch as
+ * a whole, so an interval with invalid measurements is left out here, along with that agent's later intervals.
  */
 export async function mergeBatch(
   run: Run,
@@ -66,7 +66,8 @@ interface Part {
 function add(merged: MeasuredRegion, { plan, rules }: Run, { interval }: CollectedInterval): string | null {
   let measurements: Measurements;
   try {
-    // Newer nodes send all they measure in every run. Under earlier rules, some nodes lack it or could not keep it.
+    // Newer nodes always send all their measurements. Under earlier counting rules the newer fields are dropped,
+    // because older nodes do not measure them and could not store them.
     measurements = decodeMeasurements(interval.measurements, rules ?? 1);
   } catch (thrown) {
     return TuttiError.from(thrown).message;

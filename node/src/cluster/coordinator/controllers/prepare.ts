@@ -59,8 +59,8 @@ export class PrepareController implements Controller {
   }
 
   #isDead(agent: AgentRef): boolean {
-    // An agent that was never connected to this leader may still connect. It gets as much time as one that has lost its
-    // connection.
+    // An agent that was never connected to this leader may still connect. It gets as much time as an agent that has
+    // lost its connection.
     const downMs = Math.min(
       this.#context.presence.downForMs(agentKey(agent)),
       this.#context.clock.nowMs() - this.#sinceMs,

@@ -6,8 +6,8 @@ import { silentAfterMs } from '../timings.ts';
 import type { WhyNotFiring } from './interval-collector.ts';
 
 /**
- * Chooses the agents that run the setup and the teardown, and gives up on one that is lost. It never chooses a second
- * one, because the first may already have sent requests (ADR 130).
+ * Chooses the agents that run the setup and the teardown, and marks the hook as failed if its agent is lost. It never
+ * chooses a second agent, because the first may already have sent requests (ADR 130).
  */
 export class HookController implements Controller {
   readonly #context: LeaderContext;
@@ -34,7 +34,7 @@ export class HookController implements Controller {
     if (phase.name === 'ready' && plan.setup !== undefined) return this.begin(run, 'setup');
   }
 
-  /** Gives the part to an agent, unless it has begun. If none can take it for a while, the part is skipped. */
+  /** Assigns the hook to an agent, unless it has already begun. Skips the hook if no agent is available for a while. */
   async begin(run: Run, part: Hook): Promise<void> {
     if (run[part] !== undefined) return;
     const agent = this.#choose(run);
@@ -46,8 +46,9 @@ export class HookController implements Controller {
   }
 
   /**
-   * Every candidate has the values of the setup, if that has succeeded. The leader itself is surely still there. An
-   * agent whose generators have died comes last, because it has to start a new one.
+   * Chooses the agent for a hook. After a successful setup, every candidate has the setup's values. The leader's own
+   * agent comes first, because it is certainly alive. An agent whose generators have died comes last, because it has to
+   * start a new generator.
    */
   #choose({ acknowledgements, setup }: Run): AgentRef | undefined {
     const { presence, self } = this.#context;
@@ -69,7 +70,7 @@ export class HookController implements Controller {
   }
 
   async #end(run: Run, part: Hook, outcome: HookOutcome): Promise<void> {
-    this.#context.log.error({ run: run.id, ...outcome }, `giving up the ${part}`);
+    this.#context.log.error({ run: run.id, ...outcome }, `giving up on the ${part}`);
     await this.#context.propose({ kind: 'endOnce', runId: run.id, part, outcome });
   }
 

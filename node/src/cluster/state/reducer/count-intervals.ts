@@ -11,7 +11,10 @@ import { agentKey, type AgentProgress, type Run } from '../state.ts';
 import { countConnections, countSeconds } from './count-seconds.ts';
 import type { CommandOf, RunOrRefusal } from './apply-result.ts';
 
-/** One hour beyond the time to finish. The limit keeps an interval with an absurd number from filling the memory. */
+/**
+ * Intervals are accepted up to one hour after the run should have finished. The limit keeps an interval with an absurd
+ * number from filling the memory.
+ */
 const maxSecondsAfterPlan = 3_600;
 
 type CountIntervals = CommandOf<'countIntervals'>;
@@ -91,7 +94,7 @@ function decodeRegions(run: Run, encoded: CountIntervals['regions']): Run['regio
   return decoded;
 }
 
-/** Adds the old measurements to the new ones, because others may be reading the old ones. */
+/** Merges into the new measurements, not into the old ones, which other code may still be reading. */
 function mergedRegions(run: Run, added: Run['regions']): Run['regions'] {
   const regions = new Map(run.regions.map((each) => [each.region, each]));
   for (const each of added) {
@@ -121,7 +124,7 @@ function withIntervals(
 
 /**
  * Merges neighbouring steps of the time series in pairs, so that they stay short in a run of many days. Does nothing if
- * the steps are as wide already.
+ * the steps already have this width.
  */
 export function widenSteps(run: Run, { secondsPerStep }: CommandOf<'widenSteps'>): RunOrRefusal {
   if (secondsPerStep === run.secondsPerStep) return run;

@@ -19,9 +19,9 @@ export function bySecondAndRegion<Each>(
 }
 
 /**
- * Adds a batch to the timeline. The batch has one element of `measured` for each group of `bySecondAndRegion`, which
- * tells the second without a field that older nodes could not read. A leader of version 0.1.0 merges all seconds of a
- * region instead; those of its batches that have several are counted in the last of them.
+ * Adds an interval batch to the timeline. `measured` has one element for each group of `bySecondAndRegion`, in the same
+ * order, so each element's second is known without a field that older nodes could not read. A leader of version 0.1.0
+ * merges all seconds of a region instead. If its batch spans several seconds, everything is counted in the last second.
  */
 export function countSeconds(
   timeline: Timeline,
@@ -45,7 +45,7 @@ export function countSeconds(
   }, timeline);
 }
 
-/** The connections of an agent that reports later than this are not added to those of the others. */
+/** If an agent reports a second later than this, its connections are missing from the sum for that second. */
 const maxLagSeconds = 120;
 
 /** Adds up the open connections of each second over the agents, and keeps the highest sum. */
@@ -58,7 +58,7 @@ export function countConnections(
   for (const { number, usage } of intervals) bySecond[number] = (bySecond[number] ?? 0) + (usage?.mostConnections ?? 0);
   return {
     most: Math.max(before?.most ?? 0, ...Object.values(bySecond)),
-    // An object lists such keys in ascending order.
+    // An object lists integer keys in ascending order, so this keeps the latest seconds.
     bySecond: Object.fromEntries(Object.entries(bySecond).slice(-maxLagSeconds)),
   };
 }

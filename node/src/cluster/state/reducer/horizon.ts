@@ -6,8 +6,8 @@ import type { StripeTable } from '../../../load/schedule/types.ts';
 import { plannedEndMs } from './settle.ts';
 
 /**
- * Each means that the horizon did not move for at least 1.5 s, so this many take at least 25 minutes. Nobody reads a
- * longer list.
+ * Limits the size of the state. In each standstill the horizon did not move for at least 1.5 s, so a run reaches this
+ * limit after 25 minutes at the earliest.
  */
 const maxStandstills = 1_000;
 
@@ -24,8 +24,8 @@ export function scheduleStart(run: Run, command: CommandOf<'scheduleStart'>): Ru
 
 /**
  * Moves the horizon forward, at most to the end of the plan. If the run has already passed the old horizon, no load has
- * been able to start since. Only a leader with a majority can move the horizon, so this time is recorded as one without
- * such a leader.
+ * been able to start since. Only a leader with a majority can move the horizon, so that period is recorded as a
+ * standstill.
  */
 export function extendHorizon(run: Run, command: CommandOf<'extendHorizon'>): RunOrRefusal {
   if (!mayChangeLoad(run)) return wrongPhase(run, 'its horizon cannot move');
@@ -62,9 +62,9 @@ export function mayChangeLoad(run: Run): boolean {
 }
 
 /**
- * Gives the stripe of an agent that starts nothing from `fromMs` on to an heir, although the horizon lies beyond that.
- * The heir takes its place in the tables, so every other arrival stays with the generator that may already be firing it
- * (ADR 126). From the horizon on, the remaining agents have equal stripes again.
+ * Gives the stripe of an agent that shuts down at `fromMs` to an heir, even though `fromMs` is before the horizon. The
+ * heir takes the agent's place in the tables, so every other arrival stays with the generator that may already be
+ * firing it (ADR 126). From the horizon on, the remaining agents have equal stripes again.
  */
 export function handOver(run: Run, { agent, heir, fromMs, reason }: CommandOf<'handOver'>): RunOrRefusal {
   if (!('start' in run.phase)) return wrongPhase(run, 'no stripe can be handed over');

@@ -5,14 +5,14 @@ import { wrongPhase, type CommandOf, type RunOrRefusal } from './apply-result.ts
 
 const noHolders: readonly IterationHolder[] = [];
 
-/** Returns who holds which part of a fixed number of iterations. */
+/** Returns how a run's fixed number of iterations is distributed among the agents. */
 export function iterationsOf(run: Run): DealtIterations {
   return run.iterations ?? { undealt: blocksToDeal(run.plan.load), holders: noHolders };
 }
 
 /**
- * Takes back the iterations that an agent returns, and deals it those that it asks for, as far as there are any. An
- * agent numbers its requests and repeats each until it sees the answer, so each takes effect once (ADR 131).
+ * Takes back the iterations that an agent returns, and deals it as many new iterations as it asks for, if enough are
+ * left. An agent numbers its requests and repeats each until it sees the answer, so each takes effect once (ADR 131).
  */
 export function dealIterations(run: Run, { agent, number, request }: CommandOf<'dealIterations'>): RunOrRefusal {
   const { phase, plan } = run;
@@ -23,7 +23,8 @@ export function dealIterations(run: Run, { agent, number, request }: CommandOf<'
   const before = byAgent(holders).get(key);
   if (number !== (before?.number ?? 0) + 1) return run;
   const isDraining = phase.name === 'draining';
-  // If the run has ended without waiting for this agent, nobody can run what it returns, so that stays its loss.
+  // If the run has ended without waiting for this agent, no agent can run the iterations that it returns, so they count
+  // as lost by this agent.
   const isTooLate = isDraining && phase.stop.reason === 'completed' && phase.stop.atMs < plan.durationMs;
   const returned = isTooLate ? [] : request.returned;
   const { head: dealt, rest } = splitBlocks(joinBlocks(undealt, returned), isDraining ? 0 : request.wanted);

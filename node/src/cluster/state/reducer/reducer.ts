@@ -22,7 +22,7 @@ import { isOver, shortensDrain } from './transitions.ts';
 export type { ApplyResult } from './apply-result.ts';
 export { decodeCommand, encodeCommand } from '../codec.ts';
 
-/** Nobody reads a longer list. */
+/** Limits the size of the state. Later elections are not recorded. */
 const maxElections = 1_000;
 
 export const initialState: ClusterState = {
@@ -135,7 +135,7 @@ function settledAtOnce(run: Run): { readonly endMs: number; readonly lostSpans: 
   return { endMs, lostSpans: lostSpans(run, endMs) };
 }
 
-/** Notes the first command of a new leader. Only some commands have a run time; the others take the latest one known. */
+/** Records an election at a new leader's first command. A command without a run time gets the latest known one. */
 function withElection(run: Run, command: RunCommand): Run {
   const { agents, elections, horizonMovedAtMs, phase } = run;
   if (!('start' in phase) || elections.length >= maxElections) return run;

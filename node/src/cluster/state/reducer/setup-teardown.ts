@@ -2,7 +2,7 @@ import { setupFailure } from '../../../load/result/build/setup-teardown.ts';
 import type { Run } from '../state.ts';
 import { changePhase, wrongPhase, type CommandOf, type RunOrRefusal } from './apply-result.ts';
 
-/** Returns false while the run waits for its setup, or for its teardown in order to be aborted. */
+/** Returns false while the run waits for its setup, or while an abort waits for the teardown. */
 export const mayStart = ({ abortReason, plan, setup }: Run): boolean =>
   abortReason === undefined && (plan.setup === undefined || setup?.outcome?.state === 'succeeded');
 
@@ -10,7 +10,7 @@ export const mayStart = ({ abortReason, plan, setup }: Run): boolean =>
 export const awaitsTeardown = ({ plan, teardown }: Run): boolean =>
   plan.teardown !== undefined && teardown?.outcome === undefined;
 
-/** Names the one agent that may run the setup or the teardown. No second command does so, whatever happens (ADR 130). */
+/** Names the only agent that may run the setup or the teardown. A second command is always refused (ADR 130). */
 export function beginHook(run: Run, { part, agent }: CommandOf<'beginOnce'>): RunOrRefusal {
   if (run[part] !== undefined) return `the ${part} of run ${run.id} has already begun`;
   const isDue =
@@ -24,7 +24,7 @@ export function endHook(run: Run, { part, outcome }: CommandOf<'endOnce'>): RunO
   const ended: Run = { ...run, [part]: { ...run[part], outcome } };
   if (part === 'teardown') return run.abortReason === undefined ? ended : abortBeforeStart(ended, run.abortReason);
   if (outcome.state !== 'succeeded') return abortBeforeStart(ended, run.abortReason ?? setupFailure(outcome.reason));
-  // Agents acknowledge the new attempt once they have the values, so no stripe goes to one that lacks them.
+  // Agents acknowledge the new attempt once they have the values, so no stripe goes to an agent without the values.
   const next = changePhase(ended, { kind: 'setupSucceeded' });
   return typeof next === 'string' ? next : { ...next, attempt: run.attempt + 1, acknowledgements: [] };
 }

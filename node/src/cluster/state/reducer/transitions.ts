@@ -17,7 +17,8 @@ export type PhaseEvent =
 
 /**
  * The state machine of a run: preparing → ready → scheduled → running → draining → finished. Any phase but the last can
- * also lead to `aborted`, and after its setup, a run prepares once more. Returns null if the event does not apply in this phase.
+ * also lead to `aborted`, and after its setup, a run prepares once more. Returns null if the event does not apply in
+ * this phase.
  */
 export function transition(phase: RunPhase, event: PhaseEvent): RunPhase | null {
   switch (event.kind) {
@@ -41,7 +42,7 @@ export function transition(phase: RunPhase, event: PhaseEvent): RunPhase | null 
 }
 
 /**
- * Returns whether the order moves the deadline of a draining run forward. Older nodes refuse a second order, so it is
+ * Returns whether the order gives a draining run an earlier deadline. Older nodes refuse a second order, so it is
  * allowed only for plans with a key that those nodes cannot read.
  */
 export function shortensDrain({ phase, plan }: Run, { deadlineMs }: DrainOrder): boolean {

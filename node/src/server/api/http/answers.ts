@@ -2,10 +2,10 @@ import type { FastifyInstance } from 'fastify';
 import type { Clock } from '../../../lib/clock.ts';
 import { sleepUntil } from '../../waiting.ts';
 
-/** Far above the result of the largest plan, after a run of weeks on nodes in dozens of regions. */
+/** Far larger than the result of the largest plan, even after a run of weeks on nodes in dozens of regions. */
 export const maxAnswerBytes = 64 * 1024 * 1024;
 
-/** Replaces each answer that is too large by an error. */
+/** Replaces a response that is too large with an error. */
 export function limitAnswers(server: FastifyInstance, maxBytes = maxAnswerBytes): void {
   server.addHook('onSend', (request, _reply, payload) => {
     const isLarge = (typeof payload === 'string' || Buffer.isBuffer(payload)) && Buffer.byteLength(payload) > maxBytes;
@@ -16,19 +16,19 @@ export function limitAnswers(server: FastifyInstance, maxBytes = maxAnswerBytes)
 export class AnswerTooLarge extends Error {
   constructor(url: string, maxBytes: number) {
     super(
-      `the answer to ${url} would have more than ${maxBytes / 1024 / 1024} MiB; ` +
+      `the response to ${url} would be larger than ${maxBytes / 1024 / 1024} MiB; ` +
         'shorten the run, or use fewer scenarios, steps or regions',
     );
   }
 }
 
-/** While one answer is late, for instance because there is no leader, the next one waits no longer than this. */
+/** If a computation is slow, for example because there is no leader, the next one waits at most this long for it. */
 const longestWaitMs = 250;
 
 /**
- * Lets clients that ask at the same time share an answer, so that many of them cost hardly more than one. Each call gets
- * an answer whose computation began after it, so nobody gets an outdated one. After each computation, the node has as
- * much time for other work, such as accepting connections, but no more than `longestWaitMs`.
+ * Lets concurrent calls share one computation, so that many clients cost hardly more than one. A call always gets the
+ * result of a computation that began after the call, so no result is stale. After each computation, the node pauses for
+ * as long as the computation took (at most `longestWaitMs`), to do other work such as accepting connections.
  */
 export function shared<Answer>(compute: () => Promise<Answer>, clock: Clock): () => Promise<Answer> {
   let free = Promise.resolve();

@@ -13,8 +13,8 @@ import { AnswerTooLarge } from './answers.ts';
 import { nodeHttp } from '../../../lib/net/node-http.ts';
 
 /**
- * The HTTP status of each error code, besides those of the consensus. A code that is missing in both tables is a bug or a
- * failure of the node, and gets 500.
+ * The HTTP status of each error code; the consensus has a table of its own. A code that is in neither table is a bug or
+ * a failure of the node, and gets 500.
  */
 const httpStatus: Partial<Record<ErrorCode, number>> = {
   PLAN_INVALID: 400,
@@ -26,7 +26,7 @@ const httpStatus: Partial<Record<ErrorCode, number>> = {
   // As draft-ietf-httpapi-idempotency-key-header requires (section 2.7).
   KEY_REUSED: 422,
   SOURCE_FAILED: 502,
-  // Once the API answers, the only setting that is still read is the plan file.
+  // Once the API is up, the only setting that is still read is the plan file.
   SETTINGS_INVALID: 502,
   CONSUL_FAILED: 502,
   GCS_FAILED: 502,
@@ -37,9 +37,9 @@ export interface ErrorBody {
     readonly code: string;
     readonly message: string;
     readonly retryable: boolean;
-    /** Which condition of the consensus it is, if any. */
+    /** For an error of the consensus, the specific cause. */
     readonly reason?: ErrorReason;
-    /** What the message lists, if this node itself has checked the plan. */
+    /** The problems that the message lists. Present only if this node checked the plan itself. */
     readonly problems?: readonly PlanProblem[];
   };
 }
@@ -100,7 +100,7 @@ export const errorBody = (
   error: { code, message, retryable, ...(reason !== null && { reason }) },
 });
 
-/** Requests that node:http refuses before a handler sees them, by its error code. All others get 400. */
+/** The responses to requests that node:http cannot parse, by error code. Any other code gets 400. */
 const refusals: Readonly<Record<string, readonly [status: number, code: string, message: string, retryable: boolean]>> =
   {
     HPE_HEADER_OVERFLOW: [
@@ -114,8 +114,8 @@ const refusals: Readonly<Record<string, readonly [status: number, code: string, 
   };
 
 /**
- * Handles 'clientError': answers like any other error and closes the connection, because the start of the next request
- * cannot be found.
+ * Handles 'clientError': sends an error response of the usual form and closes the connection, because the start of the
+ * next request cannot be found.
  */
 export function answerBrokenRequest(error: Error & { readonly code?: string }, socket: Duplex): void {
   if (!socket.writable || error.code === 'ECONNRESET') return void socket.destroy();

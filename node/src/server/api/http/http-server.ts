@@ -18,7 +18,7 @@ const maxBodyBytes = 1024 * 1024;
 const maxRequests = 256;
 /** Twice the limit for requests, so that there are always idle connections to close for a new one. */
 const connectionLimits = { connections: 2 * maxRequests, unreadBytes: 4 * maxAnswerBytes };
-/** What supervisors and load balancers ask, whatever else is going on. */
+/** Supervisors and load balancers poll these routes, so they are exempt from the limit on requests. */
 const alwaysAnswered: ReadonlySet<string> = new Set(['/ready', '/health', '/health/cluster']);
 const defaultLimits = { requestTimeoutMs: 15_000, timeoutCheckMs: 1_000 };
 
@@ -33,11 +33,14 @@ export interface HttpServerOptions {
   readonly port: number;
   /** The host names of this machine. IP addresses are always accepted. */
   readonly ownNames: ReadonlySet<string>;
-  /** Null, or not given: the server speaks plain HTTP. */
+  /** Without a certificate, the server uses plain HTTP. */
   readonly certificate?: ApiCertificate | null;
   readonly log: Log;
   readonly limits?: {
-    /** From the first to the last byte of a request, so that a slow client cannot hold a connection forever. */
+    /**
+     * The time limit from the first to the last byte of a request, so that a slow client cannot hold a connection
+     * forever.
+     */
     readonly requestTimeoutMs: number;
     /** How often node:http looks for requests that take too long. Its default is longer than the time limit. */
     readonly timeoutCheckMs: number;
@@ -53,9 +56,9 @@ const noSchemas = (): never => {
 };
 
 /**
- * Starts an HTTP server that refuses requests from strangers and stays reachable however many clients there are.
- * `setting` names the setting that contains the address. Rejects with ADDRESS_IN_USE or SETTINGS_INVALID if the server
- * cannot listen.
+ * Starts an HTTP server that refuses requests with a foreign Host or Origin, and stays reachable however many clients
+ * there are. `setting` names the setting that contains the address. Rejects with ADDRESS_IN_USE or SETTINGS_INVALID if
+ * the server cannot listen.
  */
 export async function startHttpServer(
   options: HttpServerOptions,
@@ -71,7 +74,7 @@ export async function startHttpServer(
       // Node.js swaps the two limits if the one for the headers (60 s by default) is longer than the one for the whole
       // request.
       headersTimeout: requestTimeoutMs,
-      // `checkHost` refuses a request without a Host, as it does one with a wrong Host.
+      // `checkHost` refuses a request without a Host, just like a request with a wrong Host.
       requireHostHeader: false,
     }),
     bodyLimit: maxBodyBytes,
@@ -87,7 +90,7 @@ export async function startHttpServer(
   server.addHook('onRequest', async (request, reply) => {
     if (answering() > maxRequests && !alwaysAnswered.has(request.routeOptions.url ?? '')) {
       void reply.header('connection', 'close');
-      throw new TuttiError('BUSY', `this server is answering ${maxRequests} other requests; try again later`);
+      throw new TuttiError('BUSY', `this server is already handling ${maxRequests} other requests; try again later`);
     }
     await sendRefusal(
       reply,
@@ -96,7 +99,7 @@ export async function startHttpServer(
     );
   });
   const endConnections = options.certificate == null ? null : serveSecurely(server.server, options.certificate);
-  // People read the answers with curl, on a terminal that would obey escape sequences in the names of a plan.
+  // People read responses with curl, and their terminal would interpret escape sequences in a plan's names.
   server.setReplySerializer((payload) => visibleJson(JSON.stringify(payload)));
   limitAnswers(server);
   server.setErrorHandler(answerError);
@@ -120,7 +123,7 @@ export async function startHttpServer(
 
 const knownMethods = ['GET', 'HEAD', 'POST', 'PUT', 'DELETE'] as const;
 
-/** Answers 405 with `Allow` (RFC 9110, section 15.5.6) if the path exists for another method, and 404 otherwise. */
+/** Responds with 405 and `Allow` (RFC 9110, section 15.5.6) if the path has another method, else with 404. */
 function answerUnknownRoutes(server: FastifyInstance): void {
   server.setNotFoundHandler((request, reply) => {
     const url = request.url.split('?', 1)[0]!;
@@ -158,7 +161,7 @@ function listenError(
   });
 }
 
-/** Returns where to listen: `localhost` often has an address for each version of IP. */
+/** Returns the addresses to listen on. `localhost` often has both an IPv4 and an IPv6 address. */
 export async function addressesOf(host: string): Promise<readonly string[]> {
   if (host.toLowerCase() !== 'localhost') return [host];
   return (await lookup(host, { all: true })).map(({ address }) => address);

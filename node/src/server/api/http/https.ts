@@ -19,7 +19,7 @@ export function httpOrHttps(
   options: ServerOptions & { readonly handshakeTimeout: number },
 ): { readonly http: ServerOptions } {
   if (certificate === null) return { http: options };
-  // Fastify's types tie the kind of server to that of every request, which nothing here depends on.
+  // Fastify's types would give every request a different type under HTTPS, but no route depends on the difference.
   return { https: { ...options, ...certificate.current() } } as unknown as { readonly http: ServerOptions };
 }
 
@@ -38,7 +38,7 @@ export function serveSecurely(server: Server, certificate: ApiCertificate): () =
     open.add(socket);
     socket.once('close', () => open.delete(socket));
   });
-  // There is nobody to answer without a handshake, and an answer that cannot be sent would keep the connection open.
+  // Without a handshake no response can be sent, and trying to send one would keep the connection open.
   server.prependListener('tlsClientError', (_error: Error, socket: TLSSocket) => void socket.destroy());
   return () => {
     isClosing = true;
@@ -48,7 +48,7 @@ export function serveSecurely(server: Server, certificate: ApiCertificate): () =
 }
 
 /**
- * Returns the host to listen on. For `localhost` Fastify opens two servers and gives access to one of them, so the other
- * could not follow a renewal; clients that try both addresses of that name reach this one.
+ * Returns the host to listen on. For `localhost`, Fastify opens two servers but exposes only one, so the other could
+ * not get a renewed certificate. Clients that try both addresses of `localhost` still reach 127.0.0.1.
  */
 export const httpsHost = (host: string): string => (host.toLowerCase() === 'localhost' ? '127.0.0.1' : host);

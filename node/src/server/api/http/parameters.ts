@@ -3,17 +3,19 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { clip } from '../../../load/plan/values/units.ts';
 import { badRequest } from './errors.ts';
 
-/** Names that clients add to get past caches or to have JSON indented. They never ask for another answer. */
+/** Parameters that clients add to bypass caches or to have JSON indented. They never select a different response. */
 const withoutMeaning = /^(?:_.*|[\d.]+|t|ts|timestamp|cb|nocache|cachebust(?:er)?|rand(?:om)?|pretty)$/i;
-/** Names by which a reader asks for another run, a part of it or another form. Any other one has always been harmless. */
+/**
+ * Parameters by which a client may try to select a run, a part of a run or a report format. A GET ignores all others.
+ */
 const selecting =
   /^(?:(?:test_?)?run.*|id|tenant|submission.*|plan.*|format|scenario|step|region|node.*|from|to|since|until|limit)$/i;
 const maxShownLength = 100;
 
-/** The query parameters that a route obeys. */
+/** The query parameters that a route accepts. */
 export interface QueryRule {
   readonly names: readonly string[];
-  /** For probes, scrapers and browsers, which add parameters of their own to requests that select nothing. */
+  /** Ignore all other parameters, because probes, scrapers and browsers add their own. */
   readonly ignoresOthers?: true;
 }
 
@@ -24,13 +26,13 @@ declare module 'fastify' {
   }
 }
 
-/** Returns the `config` of a route that obeys these query parameters. */
+/** Returns the `config` of a route that accepts these query parameters. */
 export const taking = (...names: readonly string[]): { readonly query: QueryRule } => ({ query: { names } });
 
-/** The `config` of a route whose answer no parameter could select. */
+/** The `config` of a route that ignores its query, because there is nothing to select. */
 export const ignoringQuery = { query: { names: [], ignoresOthers: true } } as const;
 
-/** Answers 400 to parameters that a route does not declare, after the checks of access and before the body is read. */
+/** Refuses parameters that a route does not declare with 400, after the access checks and before the body is read. */
 export function refuseUnknownParameters(server: FastifyInstance): void {
   server.addHook('preParsing', (request, _reply, payload, done) => {
     const problem = request.is404 ? null : queryProblem(request, request.routeOptions.config.query ?? { names: [] });
@@ -39,8 +41,8 @@ export function refuseUnknownParameters(server: FastifyInstance): void {
 }
 
 /**
- * Returns why the query of a request target such as `/result?run=7` is refused, or null. A parameter that was ignored
- * would get the client an answer to another question, or a change that it did not ask for.
+ * Returns why the query of a request target such as `/result?run=7` is refused, or null. If the node ignored such a
+ * parameter, the client could get data about the wrong run, or a change that it did not ask for.
  */
 function queryProblem({ method, url }: FastifyRequest, { names, ignoresOthers }: QueryRule): string | null {
   const query = queryOf(url);
@@ -61,8 +63,8 @@ export function queryOf(target: string): URLSearchParams {
 }
 
 /**
- * Returns a value that may be given in the query, in the body or in both, or null. Throws with status 400 if it is empty
- * in the query, as after an unset variable in a script, or if the two differ.
+ * Returns a value that may be given in the query, in the body or in both, or null. Throws with status 400 if it is
+ * empty in the query, as after an unset variable in a script, or if the two differ.
  */
 export function parameter(request: FastifyRequest, name: string, inBody: string | null = null): string | null {
   const value = queryOf(request.url).get(name);
@@ -72,13 +74,13 @@ export function parameter(request: FastifyRequest, name: string, inBody: string 
   return value ?? inBody;
 }
 
-/** Throws RUN_NOT_FOUND if `?run_id=` names another run than the one that the answer is about. */
+/** Throws RUN_NOT_FOUND if `?run_id=` names a run other than `runId`, which the response describes. */
 export function requireRun(request: FastifyRequest, runId: string | null): void {
   const asked = parameter(request, 'run_id');
   if (asked === null || asked === runId) return;
   const kept =
     runId === null
       ? 'there has been no run yet'
-      : `only the current or last run is, which is "${runId}"; GET /runs lists the earlier ones`;
+      : `this route serves only the current or last run, "${runId}"; GET /runs lists earlier runs`;
   throw new TuttiError('RUN_NOT_FOUND', `run "${clip(asked)}" is not here: ${kept}`);
 }

@@ -4,7 +4,7 @@ import type { Log } from '../../../lib/log.ts';
 import { checkToken, type RequestRefusal } from './access.ts';
 import { sleepUntil } from '../../waiting.ts';
 
-/** People mistype, and scripts start with an old token, so the first refusals of an address are answered at once. */
+/** People mistype, and scripts start with an old token, so the first refusals for an address are sent without delay. */
 const promptRefusals = 5;
 const pauseMs = 250;
 /** Each waiting refusal holds a connection. With eight, the last one waits for two seconds. */
@@ -15,12 +15,12 @@ const maxAddresses = 1_000;
 interface Refused {
   readonly count: number;
   readonly lastMs: number;
-  /** When the latest refusal was or will be answered. */
+  /** When the latest refusal was sent, or will be. */
   readonly answeredMs: number;
 }
 
 export interface TokenGuardOptions {
-  /** Returns the current token. Null: none is required. */
+  /** Returns the current token, or null if none is required. */
   readonly token: () => string | null;
   readonly clock: Clock;
   readonly log: Log;
@@ -35,13 +35,13 @@ export interface GuardedRequest {
 }
 
 /**
- * Checks the API's token. An address that keeps sending wrong ones gets at most four answers a second, however many
+ * Checks the API's token. An address that keeps sending wrong tokens gets at most four responses a second, however many
  * connections it uses; other addresses are not affected.
  */
 export class TokenGuard {
   readonly #options: TokenGuardOptions;
   readonly #throttle: LogThrottle;
-  /** By address; the one that was refused most recently is last. */
+  /** The refusals by address, with the most recently refused address last. */
   readonly #refused = new Map<string, Refused>();
 
   constructor(options: TokenGuardOptions) {
@@ -70,7 +70,7 @@ export class TokenGuard {
     return refusal;
   }
 
-  /** Returns when to answer this refusal. */
+  /** Records a refusal, and returns when to send it. */
   #record(from: string, nowMs: number): number {
     const known = this.#refused.get(from);
     const before = known === undefined || nowMs - known.lastMs >= forgottenAfterMs ? null : known;

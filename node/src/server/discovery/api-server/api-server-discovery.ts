@@ -22,7 +22,7 @@ import { changesByHosts } from './hosts-policy.ts';
 import { askToJoin, canAskToJoin } from './join-request.ts';
 
 const retryMs = 500;
-/** After this time without an answer, the list no longer shows that a host is gone. */
+/** If the api-server has not responded for this long, its list is too old to prove that a host is gone. */
 const freshMs = 5_000;
 
 /** Where the api-server is, and where other machines reach this node's cluster port. */
@@ -34,7 +34,7 @@ export interface ApiServerEndpoints {
 /** Reads the settings that DISCOVERY_MODE=api-server needs. Rejects with SETTINGS_INVALID. */
 export async function readApiServerEndpoints(settings: Settings): Promise<ApiServerEndpoints> {
   const { apiServerBaseUrl, bindAddress, hostName } = settings;
-  // Settings that had none were refused earlier.
+  // `checkNodeSettings` has made sure that the URL is set.
   const baseUrl = new URL(apiServerBaseUrl ?? '');
   if (hostName === null) return { baseUrl, address: await reachableAddress(settings, baseUrl) };
   const address = parseAddress(hostName, bindAddress.port);
@@ -116,7 +116,7 @@ export class ApiServerDiscovery implements DiscoveryMethod {
       session: this.#self.session,
       hosts: () => this.#hosts.fresh(freshMs),
       onRecorded: () => this.#onDecision(),
-      // The process ends in an orderly way, with a code that its host answers by starting it again.
+      // The process shuts down gracefully, with the exit code that tells its host to restart it.
       restart: () => void process.kill(process.pid, 'SIGABRT'),
     });
     return () => controller.close();
@@ -126,7 +126,10 @@ export class ApiServerDiscovery implements DiscoveryMethod {
     this.#hosts.close();
   }
 
-  /** Resolves once this node may found a cluster, or knows one. A node with a new disk never founds a second cluster. */
+  /**
+   * Resolves once this node may found a cluster, or has found an existing one. A node with a new disk never founds a
+   * second cluster.
+   */
   async #decide({ identify, onWaiting, signal }: ClusterSearch): Promise<Founding> {
     for (;;) {
       const hosts = this.#hosts.current();
@@ -134,7 +137,7 @@ export class ApiServerDiscovery implements DiscoveryMethod {
       if (member !== null) {
         return { founders: [{ id: member.nodeId, address: member.address }], clusterId: member.clusterId };
       }
-      if (hosts === null) onWaiting(this.#hosts.problem() ?? 'asking the api-server which hosts there are');
+      if (hosts === null) onWaiting(this.#hosts.problem() ?? 'asking the api-server for the list of hosts');
       else if (!this.#node.settings.bootstrapHost) {
         onWaiting('no host belongs to a cluster yet; the one with BOOTSTRAP_HOST=true founds it');
       } else if (silent.length > 0) onWaiting(`waiting for ${silent.join(', ')}, which may know of a cluster`);
@@ -159,7 +162,7 @@ export class ApiServerDiscovery implements DiscoveryMethod {
           (thrown: unknown) => TuttiError.from(thrown).message,
         );
         if (why === null || hasEnded()) return;
-        hooks.log.debug({ host, why }, 'could not ask to join yet');
+        hooks.log.debug({ host, why }, 'request to join failed; retrying');
       }
       await sleep(systemClock, retryMs);
     }

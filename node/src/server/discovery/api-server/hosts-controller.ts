@@ -15,8 +15,8 @@ const restartMethod = 'host.restart';
 const requestTimeoutMs = 3_000;
 const intervalMs = 1_000;
 /**
- * Without any step for this long, the cluster takes a new desired state although it has not reached the last one, and no
- * longer waits for nodes that cannot prepare the current run.
+ * After this long without progress, the cluster accepts a new desired state even if it has not reached the previous
+ * one, and stops waiting for nodes that cannot prepare the current run.
  */
 const stuckAfterMs = 60_000;
 const emptyBody = new Uint8Array();
@@ -29,12 +29,12 @@ export interface HostsControllerOptions {
   readonly runtime: Pick<NodeRuntime, 'leading'>;
   readonly state: () => ClusterState;
   readonly client: Pick<ApiServerClient, 'desiredState' | 'requestHosts' | 'removeHost'>;
-  /** Returns the hosts that should be running, or null if the api-server has not answered recently. */
+  /** Returns the hosts that should be running, or null if the api-server has not responded recently. */
   readonly hosts: () => readonly string[] | null;
   readonly ownAddress: string;
-  /** The session of this process. */
+  /** The node session of this process. */
   readonly session: string;
-  /** Called after a change of the desired state or of the node to restart, on which the membership depends. */
+  /** Called when the desired state or the node to restart has changed, because the membership depends on both. */
   readonly onRecorded: () => void;
   /** Ends this process so that its host starts it again. */
   readonly restart: () => void;
@@ -42,14 +42,14 @@ export interface HostsControllerOptions {
   readonly log: Log;
 }
 
-/** Takes one step after the other towards the desired state (hosts-step.ts) whenever this node leads. */
+/** While this node leads, moves the cluster towards the desired state, one step at a time (hosts-step.ts). */
 export class HostsController {
   readonly #options: HostsControllerOptions;
   readonly #unsubscribe: () => void;
   #cancel: () => void = () => undefined;
   #isClosed = false;
   #isBusy = false;
-  /** Whether something has happened during a step, after which the next one may be due. */
+  /** Whether something changed during the current step, so that another step may be due. */
   #isDue = false;
   #lastStep = '';
   #lastStepMs: number;
@@ -86,7 +86,7 @@ export class HostsController {
     });
   }
 
-  /** Never rejects: whatever failed is tried again a second later. */
+  /** Never rejects. A failed step is retried a second later. */
   async #act(): Promise<void> {
     this.#isDue = true;
     if (this.#isBusy) return;
@@ -96,7 +96,7 @@ export class HostsController {
         this.#isDue = false;
         const context = this.#options.runtime.leading();
         if (context !== null) await this.#takeStep(context);
-        // A new leader waits as long as the last one did.
+        // Only time as the leader counts towards `stuckAfterMs`.
         else this.#lastStepMs = this.#options.clock.nowMs();
       }
       this.#problem = '';
@@ -186,16 +186,16 @@ function describe(step: HostsStep, before: HostsState | null): string {
       if (restarting !== null) return `restarting "${restarting.node}"`;
       if (before?.restarting != null) return `"${before.restarting.node}" has been restarted`;
       return desired.runningSince === (before?.desired.runningSince ?? null)
-        ? `the cluster is to have ${desired.numberReplicas} nodes`
-        : `all nodes that started before ${desired.runningSince ?? ''} are to restart, one after the other`;
+        ? `scaling the cluster to ${desired.numberReplicas} nodes`
+        : `restarting all nodes that started before ${desired.runningSince ?? ''}, one at a time`;
     }
     case 'requestHosts':
       return `asking the api-server for ${step.count} hosts`;
     case 'removeHost':
-      return `giving up the host ${step.host}`;
+      return `removing the host ${step.host}`;
     case 'restart':
       return `ordering "${step.node}" to restart`;
     case 'handOver':
-      return 'handing over the leadership, to be restarted last';
+      return 'handing over the leadership, so that this node can be restarted too';
   }
 }

@@ -3,18 +3,18 @@ import type { MemberChange } from '../../../consensus/raft/core.ts';
 import type { PeerStatus } from '../../../consensus/transport/transport.ts';
 import { changeable, type Situation, wantedAdmissions } from '../../../consensus/discovery/membership/admissions.ts';
 
-/** A lost member whose host is gone for good is removed after this time, which is longer than a lost connection. */
+/** How long a member whose host is gone must be away before it is removed. A reconnection takes less time. */
 const hostGoneAfterMs = 3_000;
 
 export interface KnownHosts {
-  /** The hosts that should be running, as host:port; null if the api-server has not answered recently. */
+  /** The hosts that should be running, as host:port; null if the api-server has not responded recently. */
   readonly hosts: readonly string[] | null;
   readonly restarting: HostsState['restarting'];
 }
 
 /**
- * Returns the membership changes that the leader should make. Nodes that come are admitted as with any other discovery.
- * A node that is to be restarted gives up its vote first and gets it back when its new process has caught up. A member
+ * Returns the membership changes that the leader should make. New nodes are admitted as with any other discovery. A
+ * node that is to be restarted gives up its vote first and gets it back when its new process has caught up. A member
  * whose host is gone for good is removed.
  */
 export function changesByHosts(situation: Situation, { hosts, restarting }: KnownHosts): readonly MemberChange[] {

@@ -6,22 +6,22 @@ export interface ClusterMember {
   /** host:port, or null if this node never connected to it. */
   readonly address: string | null;
   readonly isVoter: boolean;
-  /** The session of its connected process; null if it is not connected. */
+  /** The node session of the member's process, or null if the member is not connected. */
   readonly session: string | null;
-  /** Whether its process cannot send load for the current run yet. */
+  /** Whether the member is still preparing the current run, and so cannot send load yet. */
   readonly isPreparing: boolean;
 }
 
 export interface HostsView {
-  /** What the api-server says now. */
+  /** The desired state that the api-server reports now. */
   readonly desired: DesiredState;
   /** The hosts that should be running, as host:port. */
   readonly hosts: readonly string[];
-  /** What the cluster has accepted. */
+  /** The state that the cluster has recorded in its log. */
   readonly state: HostsState | null;
   readonly members: readonly ClusterMember[];
   readonly leaderId: string;
-  /** Whether the cluster has not come closer to its accepted state for so long that a new one may replace it. */
+  /** Whether the cluster has made no progress for so long that a new desired state may replace the accepted one. */
   readonly isStuck: boolean;
 }
 
@@ -37,14 +37,14 @@ export type HostsStep =
 
 /**
  * Returns the next step towards the desired state, or null if there is nothing to do but wait. It depends only on what
- * the log and the network show, so a new leader goes on where the last one stopped.
+ * the log and the network show, so a new leader continues where the previous one stopped.
  */
 export function nextHostsStep(view: HostsView): HostsStep | null {
   const { desired, hosts, isStuck, members, state } = view;
   if (state === null) {
-    // Until all nodes have connected, nobody knows whether they can read the state.
+    // Until all nodes have connected, the leader does not know whether they can read this command.
     if (members.some(({ session }) => session === null)) return null;
-    // Nobody can have asked for a restart of processes that have only just founded their cluster.
+    // The nodes have only just founded their cluster, so none of them needs a restart.
     return { kind: 'record', hosts: { desired, restarting: null, awaitingRestart: [] } };
   }
   const isNew =
@@ -60,7 +60,7 @@ export function nextHostsStep(view: HostsView): HostsStep | null {
   return state.restarting === null ? beginRestart(view, state) : continueRestart(view, state, state.restarting);
 }
 
-/** Whether every desired host is back in service, and every one that was to be restarted has been. */
+/** Whether every desired host is back in service, and no restart is pending. */
 export function isReached(
   { hosts, members }: HostsView,
   { awaitingRestart, desired, restarting }: HostsState,
@@ -71,19 +71,19 @@ export function isReached(
 }
 
 /**
- * Whether the node can vote and send load. Otherwise, the nodes that do would be taken away one after the other, and a
- * load test whose preparation takes longer than that would have none left.
+ * Whether the node can vote and send load. A rolling restart waits for both. Otherwise, if a run takes long to prepare,
+ * all nodes could be restarted before the first one sends load again.
  */
 function isInService({ isPreparing, isVoter, session }: ClusterMember): boolean {
   return isVoter && session !== null && !isPreparing;
 }
 
-/** The api-server first learns the lower number. Then the leader names one host after the other. */
+/** Chooses the next host to remove when there are too many. Hosts are removed one at a time. */
 function removalStep({ hosts, leaderId, members }: HostsView, wanted: number): HostsStep | null {
   const memberAt = (host: string): ClusterMember | undefined => members.find(({ address }) => address === host);
   const unused = hosts.find((host) => memberAt(host) === undefined);
   if (unused !== undefined && hosts.length - 1 >= wanted) return { kind: 'removeHost', host: unused };
-  // A lost member goes first, and nobody else goes while one is missing.
+  // Remove a lost member before any member that is still connected.
   const lost = members.find(({ session, address }) => session === null && address !== null && hosts.includes(address));
   if (lost?.address != null) return { kind: 'removeHost', host: lost.address };
   const last = hosts.findLast((host) => memberAt(host)?.id !== leaderId);

@@ -23,15 +23,15 @@ interface Leader {
   readonly address: string;
 }
 
-/** Returns whether RaftApi can be used at this address: in clear, a token may only travel within this machine. */
+/** Returns whether RaftApi can be used at this address: without TLS, the token must not leave this machine. */
 export function canAskToJoin(address: string, { tls, token }: JoinOptions): boolean {
   const parsed = parseAddress(address, 1);
   return tls !== null || (token() !== null && typeof parsed !== 'string' && isLoopback(parsed.host));
 }
 
 /**
- * Asks the member at `address` who leads, and the leader to admit this node as a voter. Resolves once it has a vote.
- * Rejects with NO_LEADER if no leader is known or the leader refuses.
+ * Asks the member at `address` for the leader, then asks the leader to admit this node. Resolves once this node is a
+ * voter. Rejects with NO_LEADER if no leader is known or the leader refuses.
  */
 export async function askToJoin(
   address: string,

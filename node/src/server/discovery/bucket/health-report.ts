@@ -6,9 +6,9 @@ import type { ApiBackend } from '../../api/backend.ts';
 import { type ClusterHealth, clusterHealth } from '../../api/health.ts';
 import type { KeyStore } from '../registry/registry.ts';
 
-/** An object takes at most one write a second. */
+/** How often the leader writes. Cloud Storage allows at most one write a second to an object. */
 const everyMs = 5_000;
-/** How soon a new leader writes. */
+/** How often a follower checks whether it has become the leader. */
 const followerMs = 500;
 
 /** The content of CLUSTER_ID/health.json. It stays in the bucket when the cluster loses its leader. */

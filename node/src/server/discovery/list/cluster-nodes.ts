@@ -11,7 +11,7 @@ import { canonicalHost, formatAddress, parseClusterNodes } from '../../../consen
 import { findSelf, type OwnAddresses } from '../../../consensus/transport/find-self.ts';
 import type { ListedPeer } from '../../../consensus/transport/transport.ts';
 
-/** A name server that does not answer must not hold up the start for longer. */
+/** The longest that an unresponsive name server may delay the start. */
 const lookupTimeoutMs = 3000;
 
 /** The operator's list (CLUSTER_NODES), and which of its entries is this node. */

@@ -9,7 +9,7 @@ export type JoinDecision =
 
 export interface JoinView {
   readonly self: { readonly nodeId: string; readonly isLearner: boolean };
-  /** Written once, before any node founds the cluster, and the same for all. Null: not known yet. */
+  /** Written once, before any node founds the cluster, and the same for all nodes. Null if not known yet. */
   readonly founders: readonly Founder[] | null;
   /** The list as it is on this machine now. */
   readonly list: readonly ListedMember[];
@@ -20,8 +20,9 @@ export interface JoinView {
 /**
  * Decides whether to found a cluster or to join one. The list may differ between machines and change over time, so the
  * cluster is founded by a majority of the fixed founders, as with any fixed list (ADR 11), and never by a majority of
- * the list. The list can only prevent a founding, while it names nodes that may know of a cluster: two founders with
- * new disks must not found a second cluster beside the one that others still have (ADR 114).
+ * the list. The list can only delay a founding, as long as it names unreachable nodes that may know of a cluster. For
+ * example, two founders with new disks must not found a second cluster while other nodes still have the first (ADR
+ * 114).
  */
 export function decideJoin({ self, founders, list, located }: JoinView): JoinDecision {
   const wait = (reason: string): JoinDecision => ({ kind: 'wait', reason });
@@ -31,7 +32,7 @@ export function decideJoin({ self, founders, list, located }: JoinView): JoinDec
     const role = (isLearner: boolean): string => (isLearner ? 'a learner' : 'a voter');
     return wait(`the list names this node as ${role(own.isLearner)}, but CLUSTER_ROLE says ${role(self.isLearner)}`);
   }
-  if (founders === null) return wait('waiting to learn who founds the cluster');
+  if (founders === null) return wait('waiting for the list of founders');
   const known = located.filter(({ nodeId, address }) =>
     list.some((entry) => entry.id === nodeId && entry.address === address),
   );

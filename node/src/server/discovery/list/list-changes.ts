@@ -11,10 +11,7 @@ import {
   wantedAdmissions,
 } from '../../../consensus/discovery/membership/admissions.ts';
 
-/**
- * While the list names a new voter whose machine may still be starting, the others keep their votes, but only for this
- * long.
- */
+/** How long the removal of old voters waits for a newly listed voter, whose machine may still be starting. */
 export const comingAfterMs = 300_000;
 
 /** The ids in the list of each member's machine, by member. Contains only recent answers. */
@@ -30,8 +27,8 @@ export interface ListView {
 }
 
 /**
- * Returns the voters in the list that have no vote yet. They include current learners, so that the time allowed for a
- * node does not start again when it comes and goes.
+ * Returns the voters in the list that have no vote yet. They include current learners, so that a node's time limit does
+ * not restart each time the node joins and leaves.
  */
 export function comingVoters(membership: Membership | null, list: readonly ListedMember[] | null): readonly string[] {
   const voters = (list ?? []).filter(({ isLearner }) => !isLearner).map(({ id }) => id);

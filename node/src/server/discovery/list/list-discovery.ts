@@ -12,7 +12,7 @@ import { ListPolicy } from './list-policy.ts';
 import { foundersOf } from './founders-object.ts';
 import { fixedList, type ListedMember, type MemberList } from './member-list.ts';
 
-/** Nodes that did not answer do not announce when they are ready, so they are asked again this often. */
+/** How often to poll nodes that have not responded. They do not announce when they are ready. */
 const retryEveryMs = 500;
 
 /** A list of members, and the founders of their cluster. */

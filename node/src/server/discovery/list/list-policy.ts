@@ -36,7 +36,7 @@ export class ListPolicy implements MembershipPolicy {
     return changesByList(situation, { list: members, lists: this.#poll.lists(), comingMs });
   }
 
-  /** The leader asks for the other lists only while its own lacks a member. */
+  /** The leader asks for the other members' lists only while a member is missing from its own list. */
   onLocated(): void {
     const { consensus, list } = this.#options;
     const { leading, membership } = consensus.status();
@@ -53,7 +53,7 @@ const answerTimeoutMs = 2_000;
 /** Older answers do not count, because the list on that machine may have changed since. */
 const answerLastsMs = 3_000;
 const emptyBody = new Uint8Array();
-/** Null: the member has not read its list recently. */
+/** `ids` is null if the member has not read its list recently. */
 const schema = z.object({ ids: z.array(z.string()).nullable() });
 
 interface Answer {
@@ -82,7 +82,7 @@ class ListPoll {
     return new Map(own === null ? lists : [...lists, [consensus.status().nodeId, new Set(own)]]);
   }
 
-  /** Asks every connected member that does not still owe an answer. */
+  /** Asks every connected member, unless a request to it is still pending. */
   ask(): void {
     for (const { state, identity } of this.#options.consensus.peers()) {
       if (state === 'connected' && identity !== null && !this.#asked.has(identity.nodeId))

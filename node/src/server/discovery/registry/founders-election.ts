@@ -13,7 +13,7 @@ import {
 } from '../founding.ts';
 import type { Registry } from './registry.ts';
 
-/** Nodes that did not answer do not announce when they are ready, so they are asked again this often. */
+/** How often to poll nodes that have not responded. They do not announce when they are ready. */
 const retryEveryMs = 1_000;
 const writeTimeoutMs = 5_000;
 
@@ -30,11 +30,11 @@ export interface FoundersElectionOptions {
 
 /**
  * Makes all new nodes agree on one list of founders. The first node that finds the expected number of nodes writes the
- * list to the registry, with a conditional write that can succeed only once. All nodes, including that one, then use the
- * list in the registry.
+ * list to the registry, with a conditional write that can succeed only once. All nodes, including that one, then use
+ * the list in the registry.
  */
 export class FoundersElection {
-  /** Never rejects: the node asks the registry until it answers, or until `close`. */
+  /** Never rejects. The node keeps asking the registry until it has the founders, or until `close` is called. */
   readonly founding: Promise<Founding>;
   readonly #options: FoundersElectionOptions;
   readonly #resolve: (founding: Founding) => void;

@@ -59,14 +59,14 @@ export interface FoundingRecordOptions {
 export class FoundingRecord {
   readonly #options: FoundingRecordOptions;
   readonly #endWatch: () => void;
-  /** Null until the registry has answered. */
+  /** Null until the registry has responded. */
   #record: { readonly text: string | null } | null = null;
   #isWriting = false;
   #hasReportedForeign = false;
 
   constructor(options: FoundingRecordOptions) {
     this.#options = options;
-    // The watch of the addresses uses the same registry and reports its failures.
+    // The watch on the nodes' addresses uses the same registry, and already reports its failures.
     const onFailure = (): void => undefined;
     this.#endWatch = options.store.watch(options.key, (text) => this.#changed(text), onFailure);
   }
@@ -76,8 +76,8 @@ export class FoundingRecord {
   }
 
   /**
-   * Writes the record if this node leads and the registry lacks it: a leader has committed an entry in its term, so
-   * its cluster is founded. Never rejects; the next call tries again.
+   * Writes the record if this node leads and the registry lacks it. A leader has committed an entry in its term, which
+   * proves that the cluster is founded. Never rejects; the next call tries again.
    */
   async update(): Promise<void> {
     const { consensus, store, key, log } = this.#options;
@@ -108,7 +108,7 @@ export class FoundingRecord {
       this.#hasReportedForeign = true;
       log.error(
         { key },
-        `the key ${key} in ${store.name} describes another cluster than the one this node belongs to: either it was edited, or two ` +
+        `the key ${key} in ${store.name} describes a different cluster than this node's: either it was edited, or two ` +
           'clusters use the same CLUSTER_ID. This cluster keeps running',
       );
     }

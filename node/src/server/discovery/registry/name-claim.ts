@@ -4,7 +4,7 @@ import type { Identify, LocatedNode } from '../founding.ts';
 import type { KeyStore } from './registry.ts';
 
 const timeoutMs = 5_000;
-/** A holder on a busy machine may miss one question. */
+/** How often to ask whether the holder of a name is running. On a busy machine, it may miss a request. */
 const maxQuestions = 3;
 /** Several processes may claim the name at the same moment, and each of them is asked in turn. */
 const maxRounds = 10;
@@ -23,14 +23,14 @@ export interface ClaimOptions {
  * Claims this node's id before the node registers, so that only one running process uses it. If another process has
  * claimed the id, asks at that process's address whether it is still running, and takes over the claim only if no node
  * with this id answers. Resolves with the address of a holder that is running, or with null once the id is claimed.
- * Rejects like the store, which may pass.
+ * Rejects like the store; such a failure may be transient.
  */
 export async function claimName({ store, key, self, identify }: ClaimOptions): Promise<string | null> {
   const { incarnation, session, address } = self;
   for (let round = 0; round < maxRounds; round += 1) {
     const value = await store.read(key, timeoutMs);
     const claim = value === null ? null : parseClaim(value.text);
-    // An earlier write succeeded, but its answer was lost.
+    // An earlier write succeeded, but its response was lost.
     if (claim?.session === session) return null;
     if (claim !== null && (await isAlive(claim, self, identify))) return claim.address;
     const text = JSON.stringify({ incarnation, session, address });

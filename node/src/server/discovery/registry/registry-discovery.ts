@@ -30,8 +30,8 @@ export interface OwnRegistration {
 }
 
 /**
- * With DISCOVERY_MODE=consul or gcs, nodes announce themselves in a registry, and use it to agree on the founders and to
- * find each other's addresses (ADR 95).
+ * With DISCOVERY_MODE=consul or gcs, nodes announce themselves in a registry, and use it to agree on the founders and
+ * to find each other's addresses (ADR 95).
  */
 export class RegistryDiscovery implements DiscoveryMethod {
   readonly origin: string;
@@ -52,7 +52,7 @@ export class RegistryDiscovery implements DiscoveryMethod {
     this.#registry = registry;
     this.origin = registry.store.name;
     const { settings } = options.node;
-    // Settings that had neither were refused earlier.
+    // `checkNodeSettings` has made sure that one of the two is set.
     this.#expectedNodes = settings.expectNodes ?? (settings.minPeers ?? 0) + 1;
     this.#founderCount = this.#expectedNodes;
   }
@@ -131,7 +131,7 @@ export class RegistryDiscovery implements DiscoveryMethod {
     const { node, self } = this.#options;
     const { store, nameKey: key } = this.#registry;
     await releaseName({ store, key, self }, releaseTimeoutMs).catch((thrown: unknown) => {
-      // The next process with this name finds that nobody answers for the claim and takes it over.
+      // The next process with this name finds that the holder of the claim is gone, and takes the claim over.
       node.hooks.log.debug({ key, why: TuttiError.from(thrown).message }, 'could not release the name of this node');
     });
   }
@@ -148,7 +148,7 @@ export class RegistryDiscovery implements DiscoveryMethod {
     });
   }
 
-  /** Retries while the registry does not answer, or while the node that this one replaces is still running. */
+  /** Retries while the registry does not respond, or while the node that this one replaces is still running. */
   async #claimName({ identify, onWaiting, self, signal }: ClusterSearch): Promise<void> {
     const { store, nameKey: key, replacesNodes } = this.#registry;
     for (;;) {
@@ -157,7 +157,7 @@ export class RegistryDiscovery implements DiscoveryMethod {
         this.#hasName = holder === null;
         if (holder === null) return;
         if (!replacesNodes) throw nameTaken(self, holder);
-        onWaiting(`another process at ${holder} is still "${self.nodeId}"; waiting until it has stopped`);
+        onWaiting(`another process at ${holder} still has the node id "${self.nodeId}"; waiting until it has stopped`);
       } catch (thrown) {
         const error = TuttiError.from(thrown);
         if (error.code !== store.failureCode) throw error;

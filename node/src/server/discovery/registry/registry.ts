@@ -12,15 +12,20 @@ export interface StoredKey {
  * write may or may not have happened.
  */
 export interface KeyStore {
-  /** What messages call it. */
+  /** The name of the store in messages. */
   readonly name: string;
   readonly failureCode: ErrorCode;
   /** Resolves with null if there is no such key. */
   read(key: string, timeoutMs: number): Promise<StoredKey | null>;
-  /** Writes the text if the key still has this version or, with null, does not exist. Resolves with whether it did. */
+  /**
+   * Writes the text if the key still has this version or, with null, does not exist. Resolves with true if it wrote.
+   */
   writeIf(key: string, text: string, version: string | null, timeoutMs: number): Promise<boolean>;
   deleteIf(key: string, version: string, timeoutMs: number): Promise<void>;
-  /** Reports the text of a key soon and after each change, or null, until the returned function is called. */
+  /**
+   * Reports the key's text (null if it does not exist) at first and after each change, until the returned function is
+   * called.
+   */
   watch(key: string, onText: (text: string | null) => void, onFailure: (error: TuttiError) => void): () => void;
 }
 
@@ -33,8 +38,9 @@ export interface Registry {
   /** The key that says which process has this node's id. */
   readonly nameKey: string;
   /**
-   * Whether a platform may replace a node by one with its id and an empty disk at any time, even before the old one has
-   * stopped. The new one then waits for the id instead of exiting, and the founding names the disks of the founders.
+   * Whether the platform may replace a node at any time, even before it has stopped, with a node that has the same id
+   * and an empty disk. The new node then waits for the id instead of exiting, and the founding names the disks of the
+   * founders.
    */
   readonly replacesNodes: boolean;
 }

@@ -188,7 +188,7 @@ describe('a container for nodes is refused', () => {
     } as unknown as typeof engine.client;
     const options = { settings: readSettings({}), apiScheme: 'http', environment: {}, check: checkNodes } as const;
     await expect(openPlatform(client, options)).rejects.toThrow(
-      'the Docker engine at /var/run/docker.sock does not answer (EACCES: run as a user who may use Docker)',
+      'the Docker engine at /var/run/docker.sock does not respond (EACCES: run as a user who may use Docker)',
     );
   });
 });

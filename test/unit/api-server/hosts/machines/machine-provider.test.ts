@@ -128,7 +128,7 @@ describe('a provider of machines', () => {
     platform.end('node-1', 137);
     await pass(1_000);
     expect(await names(provider)).toEqual(['node-1', 'node-2']);
-    expect(log).toContain('cannot start or replace hosts, and will try again: no engine');
+    expect(log).toContain('cannot start or replace hosts; retrying: no engine');
     platform.failing = null;
     await pass(6_000);
     expect(platform.calls).toEqual(['start node-1']);
@@ -140,7 +140,7 @@ describe('a provider of machines', () => {
     await provider.ensure(1);
     await provider.remove('node-2:7000');
     await settled();
-    expect(log).toContain('cannot delete node-2, and will try again: busy');
+    expect(log).toContain('cannot delete node-2; retrying: busy');
     platform.failing = null;
     await pass(5_000);
     expect([...platform.machines.keys()]).toEqual(['node-1']);

@@ -80,7 +80,7 @@ it('takes one step after the other without a pause, until it has to wait for the
   onEvent();
   await settled();
   expect(log).toEqual([
-    'all nodes that started before today are to restart, one after the other',
+    'restarting all nodes that started before today, one at a time',
     'recorded',
     'restarting "b"',
     'recorded',
@@ -142,6 +142,6 @@ it('gives the cluster a minute to come closer to its state, from the start of ea
   expect(log).toEqual([]);
   clock.advance(1_000);
   await settled();
-  expect(log[0]).toBe('all nodes that started before today are to restart, one after the other');
+  expect(log[0]).toBe('restarting all nodes that started before today, one at a time');
   controller.close();
 });

@@ -91,7 +91,7 @@ describe('nodes that meet in a registry', () => {
       reasons.push(reason);
       nodes.running.delete('10.0.0.1:7000');
     });
-    expect(reasons[0]).toContain('another process at 10.0.0.1:7000 is still "a"');
+    expect(reasons[0]).toContain('another process at 10.0.0.1:7000 still has the node id "a"');
     expect(replacement).toEqual({ founding: first.founding, joins: true });
     expect(nodes.store.keys.get('nodes/a')!.text).toContain('10.0.0.3:7000');
   });
