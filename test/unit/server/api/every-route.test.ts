@@ -122,7 +122,7 @@ describe('a query parameter', slow, () => {
       if (method === 'HEAD') continue;
       const headers = ['/config', '/validate'].includes(path) ? { ...token, ...yaml } : token;
       const { body } = await call(server, method, `${path}?${query}`, headers);
-      if (!/unknown parameter|is not here: only the current or last run/.test(body)) paths.add(path);
+      if (!/unknown parameter|is not here: this route serves only the current or last run/.test(body)) paths.add(path);
     }
     return [...paths].sort();
   }
