@@ -9,12 +9,6 @@ import { groupsOf, stepsOf } from '../load/result/steps.ts';
 import { kinds } from './kinds/kinds.ts';
 import { requestsOfRegion, requestsOfRun } from './tables/requests.ts';
 
-const times = ['min', 'mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
-const firstColumns = ['run_id', 'scope', 'region', 'scenario', 'step', 'from_ms', 'to_ms', 'requests', 'failed'];
-
-/** How every such file begins, after a byte-order mark if it has one. */
-export const csvStart = csvLine(firstColumns);
-
 interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response'>> {
   readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group';
   readonly outcome?: string;
@@ -29,12 +23,10 @@ interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response'>> 
   readonly response: Partial<Percentiles> | null;
 }
 
-type LaterColumn = readonly [
-  name: string,
-  cellOf: (row: CsvRow, run: RunReport['run']) => string | number | null | undefined,
-];
+type Column = readonly [name: string, cellOf: (row: CsvRow, run: RunReport['run']) => Cell | undefined];
+type Cell = string | number | null;
 
-const timeColumns = (name: string, timesOf: (row: CsvRow) => Percentiles | undefined): readonly LaterColumn[] =>
+const timeColumns = (name: string, timesOf: (row: CsvRow) => Percentiles | undefined): readonly Column[] =>
   (['p50', 'p95', 'p99'] as const).map((time) => [
     `${name}_${time}_ms`,
     (row) => (timesOf(row)?.count ? rounded(timesOf(row)?.[time]) : null),
@@ -42,17 +34,37 @@ const timeColumns = (name: string, timesOf: (row: CsvRow) => Percentiles | undef
 
 const kindColumns = kinds
   .flatMap(({ csvColumns }) => csvColumns)
-  .flatMap((column): readonly LaterColumn[] =>
+  .flatMap((column): readonly Column[] =>
     'times' in column ? timeColumns(column.name, column.times) : [[column.name, (row) => rounded(column.value(row))]],
   );
 /** The kinds had this many columns when the capacity search added its column. Newer columns must follow that column. */
 const heldPosition = 16;
 
-const firstCauses = errorCategories.slice(0, errorCategories.indexOf('local_error') + 1);
-const laterCauses = errorCategories.slice(firstCauses.length);
+const causeColumns = errorCategories.map((cause): Column => [cause, ({ errors }) => errors[cause] ?? 0]);
+const firstReleaseCauses = errorCategories.indexOf('local_error') + 1;
 
-/** These come last, so that the columns of earlier releases keep their positions. */
-const laterColumns: readonly LaterColumn[] = [
+function rateOf(row: CsvRow, run: RunReport['run']): number | null {
+  const durationMs = (row.toMs ?? run.durationMs) - (row.fromMs ?? 0);
+  return durationMs > 0 ? rounded(requestRateOf(row, { durationMs })) : null;
+}
+
+/** Add new columns at the end, so that the columns of earlier releases keep their positions. */
+const columns: readonly Column[] = [
+  ['run_id', (_row, { id }) => id],
+  ['scope', ({ scope }) => scope],
+  ['region', ({ region }) => region],
+  ['scenario', ({ scenario }) => scenario],
+  ['step', ({ name }) => name],
+  ['from_ms', ({ fromMs = 0 }) => rounded(fromMs)],
+  ['to_ms', ({ toMs }, { durationMs }) => rounded(toMs ?? durationMs)],
+  ['requests', ({ requests }) => requests],
+  ['failed', ({ failed }) => failed],
+  ['requests_per_second', rateOf],
+  ...(['min', 'mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const).map((time): Column => [
+    `${time}_ms`,
+    ({ response }) => (response?.count === 0 ? null : rounded(response?.[time])),
+  ]),
+  ...causeColumns.slice(0, firstReleaseCauses),
   ['target', (_row, { target }) => target],
   ['outcome', ({ outcome }) => outcome],
   ['not_built', ({ notBuilt = 0 }, { rules }) => rules && notBuilt],
@@ -60,25 +72,24 @@ const laterColumns: readonly LaterColumn[] = [
   ['lower_bounds', ({ response }) => response?.atLeast?.join(' ')],
   ...timeColumns('succeeded', ({ outcomes }) => outcomes?.succeeded),
   ...timeColumns('failed', ({ outcomes }) => outcomes?.failed),
-  ...phases.map((phase): LaterColumn => [
+  ...phases.map((phase): Column => [
     `${phase.replace(/[A-Z]/, (letter) => `_${letter.toLowerCase()}`)}_ms`,
     (row) => rounded(row.phases?.[phase]?.perRequest),
   ]),
   ['stalled_ms', (row, { rules }) => rules && rounded(row.stalledMs)],
-  ...laterCauses.map((cause): LaterColumn => [cause, ({ errors }) => errors[cause] ?? 0]),
+  ...causeColumns.slice(firstReleaseCauses),
   ...kindColumns.toSpliced(heldPosition, 0, ['held_iterations_per_second', (row) => rounded(row.heldPerSecond)]),
 ];
 
+const header = columns.map(([name]) => name);
+
+/** Every CSV report starts with this text, after a byte-order mark if it has one. */
+export const csvStart = csvLine(header.slice(0, header.indexOf('failed') + 1));
+
 /** Renders one table with a row for the run and for each step, region, period and group (docs/reference/reports.md). */
 export function renderCsv(report: RunReport): string {
-  const header = [
-    ...firstColumns,
-    'requests_per_second',
-    ...times.map((time) => `${time}_ms`),
-    ...firstCauses,
-    ...laterColumns.map(([name]) => name),
-  ];
-  const lines = [header, ...rowsOf(report).map((row) => cellsOf(row, report.run))].map(csvLine);
+  const rows = rowsOf(report).map((row) => columns.map(([, cellOf]) => cellOf(row, report.run) ?? null));
+  const lines = [header, ...rows].map(csvLine);
   const text = `${lines.join('\n')}\n`;
   // Excel needs the mark to recognize UTF-8, but it is in the way of scripts.
   return /[^\n -~]/.test(text) ? `\ufeff${text}` : text;
@@ -118,27 +129,6 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
       response: duration,
       ...(duringLoad && { duringLoad }),
     })),
-  ];
-}
-
-function cellsOf(row: CsvRow, run: RunReport['run']): readonly (string | number | null)[] {
-  const { scope, region = null, scenario = null, name = null, fromMs = 0, toMs = run.durationMs } = row;
-  const { requests, failed, errors, response } = row;
-  const perSecond = toMs > fromMs ? requestRateOf(row, { durationMs: toMs - fromMs }) : undefined;
-  return [
-    run.id,
-    scope,
-    region,
-    scenario,
-    name,
-    rounded(fromMs),
-    rounded(toMs),
-    requests,
-    failed,
-    rounded(perSecond),
-    ...times.map((time) => (response?.count === 0 ? null : rounded(response?.[time]))),
-    ...firstCauses.map((cause) => errors[cause] ?? 0),
-    ...laterColumns.map(([, cellOf]) => cellOf(row, run) ?? null),
   ];
 }
 

@@ -1,5 +1,5 @@
 import type { ErrorCategory } from '../load/measure/measurements.ts';
-import type { Period, RunPeriod } from '../load/result/schema/report.ts';
+import type { Period, RunPeriod, Bins } from '../load/result/schema/report.ts';
 import { isLowerBound } from '../load/result/times.ts';
 import { type Color, colorOfCause, seriesColors } from './series-colors.ts';
 
@@ -61,3 +61,13 @@ export const percentileSeries = (name: 'p50' | 'p95' | 'p99' | 'max'): Series<Pe
 
 export const errorSeries = (cause: ErrorCategory): Series<Period> =>
   counted(cause, cause, colorOfCause(cause), ({ errors }) => errors[cause] ?? 0);
+
+/** Adds up histograms. Returns the count of each bin that is not empty. */
+export function addHistograms(histograms: readonly Bins[]): ReadonlyMap<number, number> {
+  const sums = new Map<number, number>();
+  for (const { first, counts } of histograms) {
+    for (const [index, count] of counts.entries())
+      if (count > 0) sums.set(first + index, count + (sums.get(first + index) ?? 0));
+  }
+  return sums;
+}

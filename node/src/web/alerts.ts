@@ -4,6 +4,7 @@ import { visibleText } from '../lib/escape/terminal.ts';
 import type { LiveView } from '../load/result/progress.ts';
 import type { Handover } from './connection/handover.ts';
 import type { Alert } from './status.ts';
+import { quietButton } from './parts.ts';
 
 /** Stays in view when the page scrolls. */
 export function Banner({ alert }: { readonly alert: Alert | null }): ComponentChild {
@@ -23,37 +24,24 @@ interface NoticesProps {
 /** Says that the page has moved here, and shows its notes and what the cluster reports as problems. */
 export function Notices({ arrival, view, notes, onDismissNotes }: NoticesProps): ComponentChild {
   const [isDismissed, setDismissed] = useState(false);
+  const dismiss = (): void => setDismissed(true);
   const { from, leftBehind } = arrival;
   const left =
     leftBehind.length === 0
       ? ''
       : ` This browser did not let it bring everything along, so enter again: ${leftBehind.join(', ')}.`;
+  const moved = h(
+    'span',
+    null,
+    visibleText(`Node ${from} stopped answering, so this page moved to node ${view.nodeId}.${left}`),
+  );
+  const paragraphs = notes.map((note) => h('p', null, note));
   return h(
     'div',
     { class: 'notices', role: 'status' },
-    from !== null &&
-      !isDismissed &&
-      h(
-        'p',
-        { class: 'notice' },
-        h(
-          'span',
-          null,
-          visibleText(`Node ${from} stopped answering, so this page moved to node ${view.nodeId}.${left}`),
-        ),
-        h('button', { class: 'quiet', onClick: () => setDismissed(true) }, 'Dismiss'),
-      ),
+    from !== null && !isDismissed && h('p', { class: 'notice' }, moved, quietButton('Dismiss', dismiss)),
     notes.length > 0 &&
-      h(
-        'div',
-        { class: 'notice warning' },
-        h(
-          'div',
-          null,
-          notes.map((note) => h('p', null, note)),
-        ),
-        h('button', { class: 'quiet', onClick: onDismissNotes }, 'Dismiss'),
-      ),
+      h('div', { class: 'notice warning' }, h('div', null, paragraphs), quietButton('Dismiss', onDismissNotes)),
     view.problems.map((problem) => h('p', { class: 'notice warning' }, problem)),
   );
 }

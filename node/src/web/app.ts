@@ -14,6 +14,7 @@ import { Link, type Place, usePlace } from './history/place.ts';
 import { RunView } from './run/run-view.ts';
 import { Nodes } from './run/tables.ts';
 import { alertOf, type Connection, isOutOfDate } from './status.ts';
+import { problemBox } from './parts.ts';
 
 /** The whole page. */
 export function App({ arrival }: { readonly arrival: Handover }): ComponentChild {
@@ -58,6 +59,11 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
     void follower.refresh();
   };
   const shownQuestion = question ?? (lock?.isAsking === true ? { wasRefused: lock.wasRefused, answer: unlock } : null);
+  const enter = h(
+    'button',
+    { class: 'primary', onClick: () => setLock({ wasRefused: false, isAsking: true }) },
+    'Enter the token',
+  );
   const controls: Controls = {
     draft,
     edit: (change: Partial<Draft>) => setDraft((latestDraft.current = { ...latestDraft.current, ...change })),
@@ -88,16 +94,7 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
       { class: isStale ? 'stale' : '' },
       h(Banner, { alert }),
       lock &&
-        h(
-          'p',
-          { class: 'notice' },
-          h('span', null, 'You need the API token to see the runs of this node.'),
-          h(
-            'button',
-            { class: 'primary', onClick: () => setLock({ wasRefused: false, isAsking: true }) },
-            'Enter the token',
-          ),
-        ),
+        h('p', { class: 'notice' }, h('span', null, 'You need the API token to see the runs of this node.'), enter),
       view &&
         h(Notices, {
           arrival,
@@ -135,8 +132,7 @@ function Content({ view, controls, isStale, place }: ContentProps): ComponentChi
 function History(props: HistoryPageProps): ComponentChild {
   const [loaded, setLoaded] = useState<{ readonly HistoryPage: typeof HistoryPage } | 'failed' | null>(null);
   useEffect(() => void import('./history/history-page.ts').then(setLoaded, () => setLoaded('failed')), []);
-  if (loaded === 'failed')
-    return h('div', { class: 'problem', role: 'alert' }, 'The history did not load. Reload the page.');
+  if (loaded === 'failed') return problemBox('The history did not load. Reload the page.');
   return loaded && h(loaded.HistoryPage, props);
 }
 

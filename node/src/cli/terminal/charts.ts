@@ -44,11 +44,8 @@ const responseTime: BarChart = {
  * Draws the rate and the response time of the latest seconds, one above the other, with a time axis. Each chart has a
  * title and `height` rows. A short run is stretched to the width, and a long one scrolls.
  */
-export function timeCharts(
-  timeline: readonly RunPeriod[],
-  durationMs: number,
-  { width, height }: Size,
-): readonly Row[] {
+export function timeCharts(timeline: readonly RunPeriod[], durationMs: number, size: Size): readonly Row[] {
+  const { width, height } = size;
   const columns = width - scaleWidth - 1;
   const measured = Math.ceil((timeline.at(-1)?.toMs ?? 0) / 1_000);
   const seconds = Math.min(columns, Math.max(1, measured, Math.ceil(durationMs / 1_000)));
@@ -111,12 +108,8 @@ export function histograms(
     { length: Math.ceil((highest - lowest + 1) / binsPerRow) },
     (_, row) => lowest + row * binsPerRow,
   );
-  const bars = columns.map(({ bins }) =>
-    horizontalBars(
-      starts.map((start) => countIn(bins, start, binsPerRow)),
-      columnWidth,
-    ),
-  );
+  const counts = columns.map(({ bins }) => starts.map((start) => countIn(bins, start, binsPerRow)));
+  const bars = counts.map((each) => horizontalBars(each, columnWidth));
   const rows = starts.map((start, row) => [
     span(`< ${compactMs(binStartMs(start + binsPerRow)).padStart(limitWidth - 2)}`, 'dim'),
     ...bars.flatMap((column) => [span(' '), ...column[row]!]),

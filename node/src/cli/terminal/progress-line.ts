@@ -66,29 +66,17 @@ function ifFresh(live: LiveRun | null, progress: RunProgress): LiveRun | null {
  */
 function withFiguresOf({ progress: figures }: LiveRun, leader: RunProgress): RunProgress {
   const { state, reason, elapsedMs, durationMs, percent, nodes, nodesFiring, draining } = leader;
-  return {
-    ...figures,
-    state,
-    reason,
-    elapsedMs,
-    durationMs,
-    percent,
-    nodes,
-    nodesFiring,
-    ...(draining && { draining }),
-  };
+  const status = { state, reason, elapsedMs, durationMs, percent, nodes, nodesFiring };
+  return { ...figures, ...status, ...(draining && { draining }) };
 }
 
 function viewInPlace({ stream, nowMs }: Surroundings): ProgressLine {
   let latest: { readonly progress: RunProgress; readonly live: LiveRun | null; readonly atMs: number };
   let timer: NodeJS.Timeout | undefined;
-  const screen = new Screen(stream, (size) =>
-    renderView(
-      { progress: latest.progress, live: latest.live, ageMs: nowMs() - latest.atMs },
-      size,
-      wantsColor(stream),
-    ),
-  );
+  const screen = new Screen(stream, (size) => {
+    const { progress, live, atMs } = latest;
+    return renderView({ progress, live, ageMs: nowMs() - atMs }, size, wantsColor(stream));
+  });
   return {
     usesLive: true,
     drawsCharts: true,

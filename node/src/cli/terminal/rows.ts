@@ -31,12 +31,7 @@ function clipRow(row: Row, width: number): Row {
 }
 
 /** Puts two blocks of rows next to each other. The right one starts after `leftWidth` columns and a gap. */
-export function sideBySide(
-  left: readonly Row[],
-  leftWidth: number,
-  gap: number,
-  right: readonly Row[],
-): readonly Row[] {
+export function sideBySide(left: readonly Row[], leftWidth: number, gap: number, right: readonly Row[]): Row[] {
   return Array.from({ length: Math.max(left.length, right.length) }, (_, index) => {
     const start = clipRow(left[index] ?? [], leftWidth);
     return [...start, span(' '.repeat(leftWidth + gap - rowWidth(start))), ...(right[index] ?? [])];

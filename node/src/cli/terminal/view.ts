@@ -4,7 +4,7 @@ import { formatCount, formatCounted, formatRate, formatShare } from '../../lib/t
 import { colorsFor } from '../../report/text/layout.ts';
 import { stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { silentSteps } from '../../report/content/silent-steps.ts';
-import { attemptsOf, compactTime } from '../../load/result/times.ts';
+import { attemptsOf, compactTime, type TimeName } from '../../load/result/times.ts';
 import { clip } from '../../report/text/width.ts';
 import { histograms, timeCharts } from './charts.ts';
 import { details, leastDetailsHeight } from './details.ts';
@@ -124,21 +124,16 @@ function figures({ progress, live }: ViewInput, width: number): readonly Row[] {
     span(formatCount(requests)),
     share(failedRequests, attemptsOf({ requests, notBuilt: live?.report.totals.notBuilt })),
   ] as const;
-  const wholeTimes = shown.map((each) =>
-    span(
-      live === null
-        ? (wholeRunTime(progress, each) ?? '-').replaceAll(' ', '')
-        : compactTime(live.report.totals.response, each),
-    ),
-  );
+  const wholeTime = (name: TimeName): string =>
+    live === null
+      ? (wholeRunTime(progress, name) ?? '-').replaceAll(' ', '')
+      : compactTime(live.report.totals.response, name);
+  const wholeTimes = shown.map((each) => span(wholeTime(each)));
+  const recentTimes = shown.map((each) => span(compactTime(recent?.response, each)));
   const bold = (text: string): Span => span(text, 'bold');
   return [
     row(span(''), [bold('started'), bold('requests'), bold('failed')], shown.map(bold)),
-    row(
-      bold('now'),
-      now,
-      shown.map((each) => span(compactTime(recent?.response, each))),
-    ),
+    row(bold('now'), now, recentTimes),
     row(bold('whole run'), whole, wholeTimes),
   ];
 }

@@ -8,16 +8,7 @@ import { capitalized, formatMs, formatShare } from '../../lib/text/format-number
 import type { ComparedStep, Comparison } from '../../load/judge/compare/comparison.ts';
 import { distributionsOf } from '../../load/judge/compare/distributions.ts';
 import { sides } from '../../load/judge/compare/obstacles.ts';
-import {
-  headlineOfComparison,
-  leftOutNote,
-  methodNote,
-  notableChanges,
-  runText,
-  stepTable,
-  titleOf,
-  valueText,
-} from './words.ts';
+import { headlineOfComparison, methodNote, notableChanges, runText, stepTable, titleOf, valueText } from './words.ts';
 
 /** How every such file begins. */
 export const comparisonHtmlStart = '<!doctype html>\n<!-- tutti.comparison/1 -->\n';
@@ -27,7 +18,7 @@ const maxSteps = 100;
 
 /** Renders a comparison as one page that needs no scripts and no other files. */
 export function renderComparisonHtml(comparison: Comparison): string {
-  const steps = notableChanges(comparison, maxSteps);
+  const { steps, leftOut } = notableChanges(comparison, maxSteps);
   const facts = [
     ...sides.map((side) => [capitalized(side), runText(comparison[side])] as const),
     ...(comparison.after.target === undefined ? [] : [['Target', comparison.after.target] as const]),
@@ -38,7 +29,7 @@ export function renderComparisonHtml(comparison: Comparison): string {
     facts,
     headline: headlineOfComparison(comparison),
     explanation: markup`<p class="note">${methodNote}</p>`,
-    content: [steps.map(section), leftOutNote(comparison, steps.length).map(note)],
+    content: [steps.map(section), leftOut.map(note)],
   });
   return comparisonHtmlStart + document;
 }

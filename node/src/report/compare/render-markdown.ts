@@ -3,7 +3,6 @@ import { capitalized } from '../../lib/text/format-number.ts';
 import type { ComparedStep, Comparison } from '../../load/judge/compare/comparison.ts';
 import {
   headlineOfComparison,
-  leftOutNote,
   methodNote,
   notableChanges,
   runText,
@@ -20,11 +19,11 @@ export const comparisonMarkdownStart = '<!-- tutti.comparison/1 -->\n';
 export function renderComparisonMarkdown(comparison: Comparison): string {
   const headline = headlineOfComparison(comparison);
   return commentOf(comparisonMarkdownStart, (count) => {
-    const steps = notableChanges(comparison, count);
+    const { steps, leftOut } = notableChanges(comparison, count);
     return [
       ...headlineBlocks(titleOf(comparison), { ...headline, reason: capitalized(headline.reason) }),
       ...markdownTable(tableOfSteps(steps)),
-      ...leftOutNote(comparison, steps.length),
+      ...leftOut,
       `- Before: ${inLine(runText(comparison.before))}\n- After: ${inLine(runText(comparison.after))}`,
       `<sub>${methodNote}</sub>`,
     ];

@@ -5,7 +5,6 @@ import { clip } from '../text/width.ts';
 import type { Comparison } from '../../load/judge/compare/comparison.ts';
 import {
   headlineOfComparison,
-  leftOutNote,
   methodNote,
   notableChanges,
   runText,
@@ -22,7 +21,7 @@ const maxSteps = 30;
 export function renderComparisonText(given: Comparison, { color, width }: TextOptions): string {
   const comparison = mapTexts(given, visibleText);
   const colors = colorsFor(color);
-  const steps = notableChanges(comparison, maxSteps);
+  const { steps, leftOut } = notableChanges(comparison, maxSteps);
   // All steps share one table, so that their columns line up.
   const columns = figureColumns.with(0, titleColumn(''));
   const [head = '', ...lines] = tableLines(tableOf('Steps', steps.flatMap(figureRows), columns), colors, width);
@@ -37,7 +36,7 @@ export function renderComparisonText(given: Comparison, { color, width }: TextOp
       ...wrap(`before  ${runText(comparison.before)}`, width, ' '.repeat(8)),
       ...wrap(`after   ${runText(comparison.after)}`, width, ' '.repeat(8)),
     ],
-    steps.length === 0 ? [] : [head, ...table, ...leftOutNote(comparison, steps.length)],
+    steps.length === 0 ? [] : [head, ...table, ...leftOut],
     isJudged ? wrap(methodNote, width, '').map(colors.dim) : [],
     headlineLines(headlineOfComparison(comparison), colors, width),
   ]);

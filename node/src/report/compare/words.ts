@@ -53,6 +53,10 @@ function sentenceOf(found: Found): string {
   return `the ${figure} of ${where} ${direction} by ${percent(Math.abs(change!)).replace('+', '')}, ${values}`;
 }
 
+function warning(outcome: string, reason: string, notes: readonly string[]): Headline {
+  return { outcome, tone: 'warning', reason, notes };
+}
+
 export function headlineOfComparison(comparison: Comparison): Headline {
   const { outcome, obstacles } = comparison;
   const changes = changesOf(comparison);
@@ -68,26 +72,13 @@ export function headlineOfComparison(comparison: Comparison): Headline {
   const notes = [...doubts, ...comparison.notes];
   switch (outcome) {
     case 'notComparable':
-      return {
-        outcome: 'Not comparable',
-        tone: 'warning',
-        reason: obstacles[0]!,
-        notes: [...obstacles.slice(1), ...comparison.notes],
-      };
+      return warning('Not comparable', obstacles[0]!, [...obstacles.slice(1), ...comparison.notes]);
     case 'notJudged':
-      return {
-        outcome: 'Not judged',
-        tone: 'warning',
-        reason: comparison.notes[0]!,
-        notes: [...doubts, ...comparison.notes.slice(1)],
-      };
-    case 'unclear':
-      return {
-        outcome: 'No clear change',
-        tone: large ? 'warning' : 'good',
-        reason: 'no difference stands out from the noise',
-        notes,
-      };
+      return warning('Not judged', comparison.notes[0]!, [...doubts, ...comparison.notes.slice(1)]);
+    case 'unclear': {
+      const reason = 'no difference stands out from the noise';
+      return { outcome: 'No clear change', tone: large ? 'warning' : 'good', reason, notes };
+    }
     case 'worse':
     case 'better': {
       const [first, ...others] = changes.filter(({ judgement }) => judgement === outcome);
@@ -169,8 +160,14 @@ export const figureColumns: readonly Column<FigureRow>[] = [
 
 export const stepTable = (step: ComparedStep): Table => tableOf(step.title, figureRows(step), figureColumns);
 
+interface NotableChanges {
+  readonly steps: readonly ComparedStep[];
+  /** A sentence that says how many steps are not shown, or nothing. */
+  readonly leftOut: readonly string[];
+}
+
 /** Chooses the steps that got worse, then those that got better, then by p95. They stay in the order of the plan. */
-export function notableChanges({ steps }: Comparison, count: number): readonly ComparedStep[] {
+export function notableChanges({ steps }: Comparison, count: number, lister = '--json'): NotableChanges {
   const has = (step: ComparedStep, wanted: string): number =>
     Number(comparedFigures.some((figure) => step[figure].judgement === wanted));
   const ranked = steps.toSorted(
@@ -180,12 +177,9 @@ export function notableChanges({ steps }: Comparison, count: number): readonly C
       (b.p95.change ?? 0) - (a.p95.change ?? 0),
   );
   const chosen = new Set(ranked.slice(0, count));
-  return steps.filter((step) => chosen.has(step));
-}
-
-/** Says how many steps are not among those shown, if any. */
-export function leftOutNote({ steps }: Comparison, shown: number, lister = '--json'): readonly string[] {
-  return steps.length > shown
-    ? [`${formatCounted(steps.length - shown, 'more step')} changed less; ${lister} lists all.`]
-    : [];
+  const more = steps.length - chosen.size;
+  return {
+    steps: steps.filter((step) => chosen.has(step)),
+    leftOut: more > 0 ? [`${formatCounted(more, 'more step')} changed less; ${lister} lists all.`] : [],
+  };
 }

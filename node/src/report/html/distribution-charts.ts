@@ -6,19 +6,10 @@ import { type Box, boxes, chart, xOf, yOf } from './chart.ts';
 import { columnsOf } from './columns.ts';
 import { countLabel, highest, linearScale, logScale, type Scale, timeScale } from './scales.ts';
 import type { TimeAxis } from './time-charts.ts';
+import { addHistograms } from '../series.ts';
 
 const heatColumns = 150;
 const shades = 8;
-
-/** Adds up histograms. Returns the bins that are not empty, with their counts. */
-function countsOf(histograms: readonly Bins[]): ReadonlyMap<number, number> {
-  const sums = new Map<number, number>();
-  for (const { first, counts } of histograms) {
-    for (const [index, count] of counts.entries())
-      if (count > 0) sums.set(first + index, count + (sums.get(first + index) ?? 0));
-  }
-  return sums;
-}
 
 function scaleOver(counts: ReadonlyMap<number, number>): Scale {
   return logScale(binStartMs(Math.min(...counts.keys())), binStartMs(Math.max(...counts.keys()) + 1));
@@ -26,13 +17,13 @@ function scaleOver(counts: ReadonlyMap<number, number>): Scale {
 
 /** Draws the distribution of the response times in each period. Returns null if there are none. */
 export function heatMap(axis: TimeAxis, periods: readonly RunPeriod[]): Markup | null {
-  const all = countsOf(periods.map(({ histogram }) => histogram));
+  const all = addHistograms(periods.map(({ histogram }) => histogram));
   if (all.size === 0) return null;
   const x = timeScale(axis.endMs);
   const y = scaleOver(all);
   const cells = Array.from({ length: shades }, (): Box[] => []);
   for (const { fromMs, toMs, parts } of columnsOf(periods, axis.endMs / heatColumns)) {
-    const counts = countsOf(parts.map(({ histogram }) => histogram));
+    const counts = addHistograms(parts.map(({ histogram }) => histogram));
     // Each column has its own scale, so that its shape shows at any load. The root keeps a small second hump visible.
     const most = highest([...counts.values()]);
     for (const [bin, count] of counts) {
@@ -56,24 +47,22 @@ export function heatMap(axis: TimeAxis, periods: readonly RunPeriod[]): Markup |
 
 /** Draws the distribution of the response times of the whole run. Returns null if there are none. */
 export function histogramChart(histogram: Bins, response: Percentiles): Markup | null {
-  const counts = countsOf([histogram]);
+  const counts = addHistograms([histogram]);
   if (counts.size === 0) return null;
   const x = scaleOver(counts);
   const y = linearScale(highest([...counts.values()]), countLabel);
   const bars = [...counts].map(([bin, count]) => ({ from: binStartMs(bin), to: binStartMs(bin + 1), count }));
+  const boxOf = ({ from, to, count }: (typeof bars)[number]): Box => ({
+    left: xOf(x, from) + 1,
+    right: xOf(x, to) - 1,
+    bottom: yOf(y, 0),
+    top: yOf(y, count),
+  });
   return chart({
     title: 'Responses by response time',
     x,
     y,
-    shapes: boxes(
-      bars.map(({ from, to, count }) => ({
-        left: xOf(x, from) + 1,
-        right: xOf(x, to) - 1,
-        bottom: yOf(y, 0),
-        top: yOf(y, count),
-      })),
-      'blue',
-    ),
+    shapes: boxes(bars.map(boxOf), 'blue'),
     marks: (['p50', 'p95', 'p99'] as const).map((label) => ({
       label,
       value: response[label],

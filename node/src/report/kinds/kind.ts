@@ -37,17 +37,16 @@ export type CsvColumn =
   | { readonly name: string; readonly value: (row: Row) => number | null | undefined }
   | { readonly name: string; readonly times: (row: Row) => Percentiles | undefined };
 
-/** A Prometheus counter with samples for each step. */
-export interface StepCounter {
-  readonly name: string;
-  readonly help: string;
-  readonly label?: string;
-  /** Returns one count, or a count for each value of `label`. */
-  readonly count: (step: StepReport) => number | Readonly<Record<string, number>> | undefined;
-}
+/** A Prometheus counter. `count` returns one number for a step, or a number for each value of `label`. */
+export type StepCounter = readonly [
+  name: string,
+  help: string,
+  count: (step: StepReport) => number | Readonly<Record<string, number>> | undefined,
+  label?: string,
+];
 
 /** A Prometheus gauge with one value for the run, or with the quantiles of each step. */
 export type KindGauge = { readonly name: string; readonly help: string } & (
   | { readonly value: (report: RunReport) => number }
-  | { readonly times: (step: Features) => Percentiles | undefined }
+  | { readonly times: (step: StepReport) => Percentiles | undefined }
 );

@@ -28,8 +28,8 @@ export const retries: KindReport = {
     { name: 'retried_steps', value: (it) => it.retries?.steps },
   ],
   counters: [
-    { name: 'retries_total', help: 'Requests that repeated a failed attempt', count: (it) => it.retries?.requests },
-    { name: 'retried_steps_total', help: 'Steps that needed at least one retry', count: (it) => it.retries?.steps },
+    ['retries_total', 'Requests that repeated a failed attempt', (it) => it.retries?.requests],
+    ['retried_steps_total', 'Steps that needed at least one retry', (it) => it.retries?.steps],
   ],
 };
 
@@ -50,12 +50,5 @@ export const httpVersions: KindReport = {
     { name: 'http1_responses', value: (it) => it.httpVersions?.['1.1'] },
     { name: 'http2_responses', value: (it) => it.httpVersions?.['2'] },
   ],
-  counters: [
-    {
-      name: 'http_versions_total',
-      help: 'Responses by version of HTTP',
-      label: 'version',
-      count: (it) => it.httpVersions,
-    },
-  ],
+  counters: [['http_versions_total', 'Responses by version of HTTP', (it) => it.httpVersions, 'version']],
 };

@@ -65,7 +65,7 @@ export const stream: KindReport = {
     { name: 'first_event', times: (it) => it.stream?.firstEvent },
     { name: 'event_gap', times: (it) => it.stream?.eventGap },
   ],
-  counters: [{ name: 'stream_events_total', help: 'Events of streamed responses', count: (it) => it.stream?.events }],
+  counters: [['stream_events_total', 'Events of streamed responses', (it) => it.stream?.events]],
   gauges: [
     {
       name: 'first_event_seconds',

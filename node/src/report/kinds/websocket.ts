@@ -43,23 +43,18 @@ export const webSocket: KindReport = {
     { name: 'open_websockets', value: (it) => it.openWebSockets },
   ],
   counters: [
-    {
-      name: 'websocket_messages_total',
-      help: 'WebSocket messages that were sent or received',
-      label: 'direction',
-      count: ({ webSocket: counts }) => counts && { sent: counts.messagesSent, received: counts.messagesReceived },
-    },
-    {
-      name: 'websocket_messages_dropped_total',
-      help: 'Received messages that were dropped unread',
-      count: (it) => it.webSocket?.messagesDropped,
-    },
-    {
-      name: 'websocket_closes_total',
-      help: 'WebSockets that were closed',
-      label: 'code',
-      count: (it) => it.webSocket?.closeCodes,
-    },
+    [
+      'websocket_messages_total',
+      'WebSocket messages that were sent or received',
+      ({ webSocket: counts }) => counts && { sent: counts.messagesSent, received: counts.messagesReceived },
+      'direction',
+    ],
+    [
+      'websocket_messages_dropped_total',
+      'Received messages that were dropped unread',
+      (it) => it.webSocket?.messagesDropped,
+    ],
+    ['websocket_closes_total', 'WebSockets that were closed', (it) => it.webSocket?.closeCodes, 'code'],
   ],
   gauges: [
     {

@@ -22,14 +22,15 @@ export function runMetrics(report: RunReport): readonly Metric[] {
   return [
     ...stepCounters.map((each) => stepCounter(report, each)),
     ...iterationMetrics(report),
-    ...usageMetrics(report),
-    ...timeMetrics(report),
+    ...usageCounters.map(([name, help, valueOf]) => counter(name, help, byNode(report, 'usage', valueOf))),
+    ...usageGauges.map(([name, help, valueOf]) => gauge(name, help, byNode(report, 'recentUsage', valueOf))),
+    ...timeGauges.map((each) => gaugeOf(report, each)),
     ...runInfo(report),
     // The newer metrics come last, so that a page that is too large keeps the metrics of earlier releases.
     ...(report.run.rules === undefined ? [] : explanations(report)),
     ...groupMetrics(report),
     ...kinds.flatMap(({ counters }) => counters).map((each) => stepCounter(report, each)),
-    ...kinds.flatMap(({ gauges = [] }) => gauges).map((each) => kindGauge(report, each)),
+    ...kinds.flatMap(({ gauges = [] }) => gauges).map((each) => gaugeOf(report, each)),
   ].map((metric) => ({
     ...metric,
     name: `tutti_${metric.name}`,
@@ -39,7 +40,8 @@ export function runMetrics(report: RunReport): readonly Metric[] {
 }
 
 /** The samples of a metric, or its only value. */
-type Values = { readonly labelNames: readonly string[]; readonly samples: Iterable<Sample> } | number;
+type Values = Samples | number;
+type Samples = Pick<Metric, 'labelNames' | 'samples'>;
 
 const metricOfType =
   (type: Metric['type']) =>
@@ -58,29 +60,19 @@ const errorCounts = ({ errors }: StepReport): Readonly<Record<string, number>> =
   Object.fromEntries(errorCategories.map((category) => [category, errors[category] ?? 0]));
 
 const stepCounters: readonly StepCounter[] = [
-  { name: 'requests_total', help: 'Requests that ended', count: (it) => it.requests },
-  { name: 'requests_failed_total', help: 'Requests that failed', count: (it) => it.failed },
-  {
-    name: 'requests_resent_total',
-    help: 'Requests sent again because the target had closed the kept-alive connection',
-    count: (it) => it.resent,
-  },
-  {
-    name: 'requests_status_codes_total',
-    help: 'Responses by status code',
-    label: 'status_code',
-    count: (it) => it.statuses,
-  },
-  { name: 'request_errors_total', help: 'Failed requests by cause', label: 'category', count: errorCounts },
-  {
-    name: 'request_errors_by_category',
-    help: 'Old name of tutti_request_errors_total',
-    label: 'category',
-    count: errorCounts,
-  },
+  ['requests_total', 'Requests that ended', (it) => it.requests],
+  ['requests_failed_total', 'Requests that failed', (it) => it.failed],
+  [
+    'requests_resent_total',
+    'Requests sent again because the target had closed the kept-alive connection',
+    (it) => it.resent,
+  ],
+  ['requests_status_codes_total', 'Responses by status code', (it) => it.statuses, 'status_code'],
+  ['request_errors_total', 'Failed requests by cause', errorCounts, 'category'],
+  ['request_errors_by_category', 'Old name of tutti_request_errors_total', errorCounts, 'category'],
 ];
 
-function stepCounter({ regions }: RunReport, { name, help, label: labelName, count }: StepCounter): Metric {
+function stepCounter({ regions }: RunReport, [name, help, count, labelName]: StepCounter): Metric {
   function* samples(): IterableIterator<Sample> {
     for (const { region, scenarios } of regions) {
       for (const { name: scenario, steps } of scenarios) {
@@ -124,42 +116,30 @@ function iterationMetrics({ regions, books }: RunReport): readonly Metric[] {
   ];
 }
 
-function usageMetrics({ nodes }: RunReport): readonly Metric[] {
-  // A node that restarts has a second entry in the report, so the node session is a label too.
-  const byNode = (period: 'usage' | 'recentUsage', valueOf: (usage: UsageReport) => number): Values => ({
-    labelNames: ['region', 'node', 'session'],
-    samples: nodes.flatMap(({ region, node, session, [period]: usage }) =>
-      usage === undefined ? [] : [{ labels: { region, node, session }, value: valueOf(usage) }],
-    ),
-  });
-  const total = (name: string, help: string, valueOf: (usage: UsageReport) => number): Metric =>
-    counter(name, help, byNode('usage', valueOf));
-  const recent: typeof total = (name, help, valueOf) => gauge(name, help, byNode('recentUsage', valueOf));
-  return [
-    total('generator_seconds_total', 'Time that passed, added up over the generators', (it) => it.elapsedMs / 1_000),
-    total('generator_cpu_seconds_total', 'Processor time of the generators', (it) => it.cpuMs / 1_000),
-    total(
-      'generator_saturated_seconds_total',
-      'Time in which a generator had more work than it could do',
-      (it) => it.saturatedMs / 1_000,
-    ),
-    total('connections_opened_total', 'Connections that were established', (it) => it.connections.opened),
-    recent(
-      'generator_loop_delay_seconds',
-      'Mean event-loop delay in the last second',
-      (it) => it.loopDelay.mean / 1_000,
-    ),
-    recent(
-      'generator_loop_delay_max_seconds',
-      'Longest event-loop delay in the last second',
-      (it) => it.loopDelay.max / 1_000,
-    ),
-    recent(
-      'connections_open',
-      'The most connections that were open in the last second',
-      (it) => it.connections.mostOpen,
-    ),
-  ];
+type UsageMetric = readonly [name: string, help: string, valueOf: (usage: UsageReport) => number];
+
+const usageCounters: readonly UsageMetric[] = [
+  ['generator_seconds_total', 'Time that passed, added up over the generators', (it) => it.elapsedMs / 1_000],
+  ['generator_cpu_seconds_total', 'Processor time of the generators', (it) => it.cpuMs / 1_000],
+  [
+    'generator_saturated_seconds_total',
+    'Time in which a generator had more work than it could do',
+    (it) => it.saturatedMs / 1_000,
+  ],
+  ['connections_opened_total', 'Connections that were established', (it) => it.connections.opened],
+];
+const usageGauges: readonly UsageMetric[] = [
+  ['generator_loop_delay_seconds', 'Mean event-loop delay in the last second', (it) => it.loopDelay.mean / 1_000],
+  ['generator_loop_delay_max_seconds', 'Longest event-loop delay in the last second', (it) => it.loopDelay.max / 1_000],
+  ['connections_open', 'The most connections that were open in the last second', (it) => it.connections.mostOpen],
+];
+
+/** A node that restarts has a second entry in the report, so the node session is a label too. */
+function byNode({ nodes }: RunReport, period: 'usage' | 'recentUsage', valueOf: UsageMetric[2]): Values {
+  const samples = nodes.flatMap(({ region, node, session, [period]: usage }) =>
+    usage === undefined ? [] : [{ labels: { region, node, session }, value: valueOf(usage) }],
+  );
+  return { labelNames: ['region', 'node', 'session'], samples };
 }
 
 const ranks = [
@@ -177,32 +157,22 @@ function quantiles(labels: Labels, times: Percentiles | undefined, valueOf = inS
   return ranks.map(([quantile, rank]) => ({ labels: { ...labels, quantile }, value: valueOf(times, rank) }));
 }
 
+const timeGauges = (
+  [
+    ['response', 'From the planned start to the last byte of the response, merged across the cluster'],
+    ['service', 'From sending the request to the last byte of the response'],
+    ['lateness', 'From the planned start to sending the request'],
+  ] as const
+).map(([time, help]): KindGauge => ({ name: `${time}_seconds`, help, times: (step) => step[time] }));
+
 type TimesOf = (step: StepReport) => Percentiles | undefined;
 
-function stepQuantiles(
-  report: RunReport,
-  timesOf: TimesOf,
-  valueOf = inSeconds,
-  labels: Labels = {},
-): Exclude<Values, number> {
+function stepQuantiles(report: RunReport, timesOf: TimesOf, valueOf = inSeconds, labels: Labels = {}): Samples {
   function* samples(): IterableIterator<Sample> {
     for (const { name: scenario, steps } of report.scenarios)
       for (const step of steps) yield* quantiles({ ...labels, scenario, step: step.name }, timesOf(step), valueOf);
   }
   return { labelNames: [...Object.keys(labels), 'scenario', 'step', 'quantile'], samples: samples() };
-}
-
-function timeMetrics(report: RunReport): readonly Metric[] {
-  const of = (time: 'response' | 'service' | 'lateness'): Values => stepQuantiles(report, (step) => step[time]);
-  return [
-    gauge(
-      'response_seconds',
-      'From the planned start to the last byte of the response, merged across the cluster',
-      of('response'),
-    ),
-    gauge('service_seconds', 'From sending the request to the last byte of the response', of('service')),
-    gauge('lateness_seconds', 'From the planned start to sending the request', of('lateness')),
-  ];
 }
 
 function runInfo({ run: { target } }: RunReport): readonly Metric[] {
@@ -216,6 +186,15 @@ const phaseSeconds = ({ phases = {} }: StepReport): Readonly<Record<string, numb
   Object.fromEntries(
     Object.entries(phases).map(([phase, { mean, count }]) => [phase, Math.round(mean * count * 1_000) / 1e6]),
   );
+
+const explainingCounters: readonly StepCounter[] = [
+  [
+    'requests_unanswered_total',
+    'Requests that timed out, or were unanswered at the end',
+    (it) => it.response.unanswered ?? 0,
+  ],
+  ['request_phase_seconds_total', 'Time that requests spent in each phase', phaseSeconds, 'phase'],
+];
 
 /** Returns the metrics that explain the response times: stalls, unanswered requests, outcomes and phases. */
 function explanations(report: RunReport): readonly Metric[] {
@@ -239,17 +218,7 @@ function explanations(report: RunReport): readonly Metric[] {
       ...succeeded,
       samples: byOutcome(),
     }),
-    stepCounter(report, {
-      name: 'requests_unanswered_total',
-      help: 'Requests that timed out, or were unanswered at the end',
-      count: ({ response }) => response.unanswered ?? 0,
-    }),
-    stepCounter(report, {
-      name: 'request_phase_seconds_total',
-      help: 'Time that requests spent in each phase',
-      label: 'phase',
-      count: phaseSeconds,
-    }),
+    ...explainingCounters.map((each) => stepCounter(report, each)),
   ];
 }
 
@@ -271,5 +240,5 @@ function groupMetrics(report: RunReport): readonly Metric[] {
   ];
 }
 
-const kindGauge = (report: RunReport, each: KindGauge): Metric =>
+const gaugeOf = (report: RunReport, each: KindGauge): Metric =>
   gauge(each.name, each.help, 'times' in each ? stepQuantiles(report, each.times) : each.value(report));

@@ -1,17 +1,11 @@
 import { clip, paddingOf, startOf, widthOf } from './width.ts';
 import type { Headline } from '../../load/judge/findings/headline.ts';
+import { formatCount } from '../../lib/text/format-number.ts';
 
 export type TextLines = readonly string[];
 
 /** Functions that colour text for the terminal, or return it unchanged if colours are off. */
-export interface Colors {
-  readonly bold: (text: string) => string;
-  readonly dim: (text: string) => string;
-  readonly red: (text: string) => string;
-  readonly green: (text: string) => string;
-  readonly yellow: (text: string) => string;
-  readonly cyan: (text: string) => string;
-}
+export type Colors = Readonly<Record<'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan', (text: string) => string>>;
 
 export function colorsFor(color: boolean): Colors {
   const code =
@@ -109,6 +103,10 @@ export function headlineLines({ outcome, reason, tone, notes }: Headline, colors
     ...notes.flatMap((note) => wrap(note, width, '  ')),
   ];
 }
+
+/** Returns a line that says how many entries a list leaves out, or no line if it shows all. */
+export const moreLine = (count: number, what = ''): TextLines =>
+  count > 0 ? [`  and ${formatCount(count)} more${what} (see the JSON result)`] : [];
 
 /** Joins the sections that have lines, with an empty line between them. */
 export const joinSections = (sections: readonly TextLines[]): string =>

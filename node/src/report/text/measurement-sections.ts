@@ -58,25 +58,17 @@ export function steps(report: RunReport, colors: Colors, width: number, room: nu
 }
 
 export function errors(report: RunReport, colors: Colors, width: number): TextLines {
-  const found = [
-    ...errorsByCount(report.totals.errors).map(([error, count]) => ({
-      what: error,
-      count,
-      meaning: [meaningsIn(report)[error], report.totals.errorReasons?.[error] ?? statusesOf(error, report)]
-        .flat()
-        .join(': '),
-    })),
-    ...losses(report),
-  ];
+  const causes = errorsByCount(report.totals.errors).map(([error, count]) => {
+    const details = report.totals.errorReasons?.[error] ?? statusesOf(error, report);
+    return { what: error, count, meaning: [meaningsIn(report)[error], details].flat().join(': ') };
+  });
+  const found = [...causes, ...losses(report)];
   if (found.length === 0) return [];
-  const rows = alignColumns(
-    found.map(({ what, count }) => [`  ${what}`, formatCount(count)]),
-    Infinity,
+  const cells = found.map(({ what, count }) => [`  ${what}`, formatCount(count)]);
+  const lines = alignColumns(cells, Infinity).flatMap((row, at) =>
+    wrap(`${row}  ${found[at]!.meaning}`, width, '    '),
   );
-  return [
-    colors.bold('errors'),
-    ...rows.flatMap((row, index) => wrap(`${row}  ${found[index]!.meaning}`, width, '    ')),
-  ];
+  return [colors.bold('errors'), ...lines];
 }
 
 /** The statuses that cause this error, in the steps that had it, most frequent first. */

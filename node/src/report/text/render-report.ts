@@ -34,31 +34,19 @@ export function renderReport(given: RunReport, options: TextOptions): string {
   // An empty line stands between two sections.
   const aboveOutcome = lastScreenLines - outcome(report, colors, width).length - 1;
   const { all, last } = thresholdSections(report, colors, width, aboveOutcome - minTableLines - 1);
-  const times = (): TextLines => steps(report, colors, width, aboveOutcome - (last.length > 0 ? last.length + 1 : 0));
+  const lines = (section: typeof title): TextLines => section(report, colors, width);
   // A run that never started has no measurements, and a page of empty tables would look like a result.
-  const parts =
-    report.verdict.kind === 'aborted'
-      ? [title, iterationCounts, outcome]
-      : [
-          title,
-          timeline,
-          iterationCounts,
-          majorityGaps,
-          nodes,
-          usage,
-          events,
-          () => all,
-          slowest,
-          phaseSection,
-          failuresByStep,
-          errors,
-          ...featureTables(report).map((each) => () => tableLines(withoutMinorColumns(each, width), colors, width)),
-          totals,
-          times,
-          () => last,
-          outcome,
-        ];
-  return joinSections(parts.map((part) => part(report, colors, width)));
+  if (report.verdict.kind === 'aborted') return joinSections([title, iterationCounts, outcome].map(lines));
+  return joinSections([
+    ...[title, timeline, iterationCounts, majorityGaps, nodes, usage, events].map(lines),
+    all,
+    ...[slowest, phaseSection, failuresByStep, errors].map(lines),
+    ...featureTables(report).map((each) => tableLines(withoutMinorColumns(each, width), colors, width)),
+    lines(totals),
+    steps(report, colors, width, aboveOutcome - (last.length > 0 ? last.length + 1 : 0)),
+    last,
+    lines(outcome),
+  ]);
 }
 
 function title({ run }: RunReport, colors: Colors, width: number): TextLines {

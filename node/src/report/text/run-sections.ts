@@ -1,6 +1,6 @@
 import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
 import type { NodeReport, RunReport } from '../../load/result/schema/report.ts';
-import { alignColumns, sparkline, wrap, type TextLines, type Colors } from './layout.ts';
+import { alignColumns, sparkline, wrap, type TextLines, type Colors, moreLine } from './layout.ts';
 import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import { clip } from './width.ts';
 import { usageTable } from '../tables/usage.ts';
@@ -43,14 +43,9 @@ export function iterationCounts({ run, verdict, books }: RunReport, colors: Colo
   const { planned, fired, dropped, notFired, lost, answered, failed, unanswered } = books;
   const title = colors.bold('iterations by outcome');
   const second: CountsLine = ['fired', fired, { answered, failed, unanswered }];
+  const name = run.ended === 'stopped' && verdict.kind !== 'aborted' ? 'planned until the stop' : 'planned';
   const first: CountsLine | null =
-    planned === null
-      ? null
-      : [
-          run.ended === 'stopped' && verdict.kind !== 'aborted' ? 'planned until the stop' : 'planned',
-          planned,
-          { fired, dropped, 'not fired': notFired, lost },
-        ];
+    planned === null ? null : [name, planned, { fired, dropped, 'not fired': notFired, lost }];
   const closed = '  nothing planned ahead: each user starts its next iteration when the previous one ends';
   const held = books.heldUserMs === 0 ? [] : [`  users were held back for ${formatRunTime(books.heldUserMs)} in total`];
   return [
@@ -100,13 +95,8 @@ export function majorityGaps({ withoutMajority: spans }: RunReport, colors: Colo
     const span = `  ${formatRunTime(agreedMs)} to ${formatRunTime(toMs)}: no iterations could start from ${formatRunTime(fromMs)} on${due}`;
     return wrap(span, width, '    ');
   });
-  const more = spans.length - maxSpansShown;
   const title = colors.bold('no leader with a majority of the nodes');
-  return [
-    title,
-    ...lines.map(colors.red),
-    ...(more > 0 ? [`  and ${formatCount(more)} more times (see the JSON result)`] : []),
-  ];
+  return [title, ...lines.map(colors.red), ...moreLine(spans.length - maxSpansShown, ' times')];
 }
 
 /** A longer line would continue at the start of the next one, where it could look like a verdict. */
@@ -154,12 +144,7 @@ export function events(report: RunReport, colors: Colors, width: number): TextLi
   const lines = all
     .slice(0, maxEventsShown)
     .flatMap(({ atMs, text }) => wrap(`  at ${formatRunTime(atMs)}: ${text}`, width, '    '));
-  const more = all.length - maxEventsShown;
-  return [
-    colors.bold('events'),
-    ...lines,
-    ...(more > 0 ? [`  and ${formatCount(more)} more (see the JSON result)`] : []),
-  ];
+  return [colors.bold('events'), ...lines, ...moreLine(all.length - maxEventsShown)];
 }
 
 function startOf({ startedLateMs, clockErrorMs }: NodeReport): string {

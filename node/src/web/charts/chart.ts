@@ -79,11 +79,7 @@ interface KeyProps {
 }
 
 /** An entry of a legend. */
-export const Key = ({ name, color, value }: KeyProps): ComponentChild =>
-  h(
-    'span',
-    { class: 'key', style: { '--key': `var(--${color})` } },
-    name,
-    ' ',
-    value !== undefined && h('b', null, value),
-  );
+export function Key({ name, color, value }: KeyProps): ComponentChild {
+  const style = { '--key': `var(--${color})` };
+  return h('span', { class: 'key', style }, name, ' ', value !== undefined && h('b', null, value));
+}

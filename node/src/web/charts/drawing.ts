@@ -3,6 +3,7 @@ import { binStartMs, type RunPeriod, type Stall } from '../../load/result/schema
 import { seriesColors } from '../../report/series-colors.ts';
 import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
 import { binTicks, eventNames, eventTone, placeLabels, shortMs } from './plot-data.ts';
+import { addHistograms } from '../../report/series.ts';
 
 /** What the charts draw on their canvas besides lines, and their colours and axes. */
 
@@ -11,22 +12,14 @@ export const color = (name: string): string => getComputedStyle(document.body).g
 
 const font = (scale: number): string => `${11 * scale}px ${getComputedStyle(document.body).fontFamily}`;
 
-function axis(own: uPlot.Axis): uPlot.Axis {
-  return {
-    font: font(1),
-    stroke: () => color('muted'),
-    grid: { stroke: () => color('grid'), width: 1 },
-    ticks: { show: false },
-    gap: 8,
-    ...own,
-  };
+/** Returns the horizontal and the vertical axis of a chart, in the style that all charts share. */
+export function axes(x: uPlot.Axis, y: uPlot.Axis): uPlot.Axis[] {
+  const style = { font: font(1), stroke: () => color('muted'), ticks: { show: false }, gap: 8 };
+  return [
+    { ...style, size: 26, grid: { show: false }, ...x },
+    { ...style, size: 56, space: 28, grid: { stroke: () => color('grid'), width: 1 }, ...y },
+  ];
 }
-
-/** Returns the horizontal and the vertical axis of a chart, with the sizes that all charts share. */
-export const axes = (x: uPlot.Axis, y: uPlot.Axis): uPlot.Axis[] => [
-  axis({ size: 26, grid: { show: false }, ...x }),
-  axis({ size: 56, space: 28, ...y }),
-];
 
 export const labelled =
   (format: (value: number) => string): uPlot.Axis.DynamicValues =>
@@ -98,12 +91,9 @@ export function drawHeatMap(plot: uPlot, timeline: readonly RunPeriod[]): void {
   // Periods that begin in the same pixel are added up, because they would darken each other.
   for (const [left, periods] of Map.groupBy(timeline, ({ fromMs }) => at(fromMs / 1_000, 'x'))) {
     const width = Math.max(1, at(periods.at(-1)!.toMs / 1_000, 'x') - left);
-    const cells = new Map<number, number>();
-    for (const { first, counts } of periods.map(({ histogram }) => histogram))
-      counts.forEach((count, index) => cells.set(first + index, count + (cells.get(first + index) ?? 0)));
+    const cells = addHistograms(periods.map(({ histogram }) => histogram));
     const most = Math.max(...cells.values());
     for (const [bin, count] of cells) {
-      if (count === 0) continue;
       ctx.globalAlpha = 0.08 + 0.92 * Math.sqrt(count / most);
       ctx.fillRect(left, at(bin + 1, 'y'), width, at(bin, 'y') - at(bin + 1, 'y'));
     }

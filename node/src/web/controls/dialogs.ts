@@ -81,11 +81,8 @@ export interface TokenQuestion {
   readonly answer: (token: string | null) => void;
 }
 
-export function TokenDialog({
-  wasRefused,
-  answer,
-  isStandalone,
-}: TokenQuestion & { readonly isStandalone: boolean }): ComponentChild {
+export function TokenDialog(props: TokenQuestion & { readonly isStandalone: boolean }): ComponentChild {
+  const { wasRefused, answer, isStandalone } = props;
   const [token, setToken] = useState('');
   const source = isStandalone
     ? 'The part after #token= in the address that tutti run printed.'

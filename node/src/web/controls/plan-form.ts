@@ -8,6 +8,7 @@ import type { Controls } from './controls.ts';
 import { Editor, goTo } from './editor.ts';
 import { type Problem, problemsOf } from './input.ts';
 import { bytesOf, planBody, withFiles } from './plan-files.ts';
+import { heading, muted } from '../parts.ts';
 
 const example = `version: '1.0'
 metadata:
@@ -51,33 +52,20 @@ export function PlanForm({ controls, hasRun, isBusy }: PlanFormProps): Component
     plan.add([...(input.files ?? [])]);
     input.value = '';
   };
+  const start = { class: 'primary', 'aria-disabled': plan.isStarting, onClick: plan.start };
+  const actions = h(
+    'div',
+    { class: 'actions' },
+    hasRun && h('button', { onClick: () => controls.edit({ form: null }) }, isBusy ? 'Watch the run' : 'Last result'),
+    h('input', { ref: picker, type: 'file', multiple: true, hidden: true, onChange: onChosen }),
+    h('button', { onClick: () => picker.current?.click() }, 'Open files'),
+    h('button', { onClick: plan.check }, 'Check'),
+    h('button', start, plan.isStarting ? 'Starting…' : 'Start'),
+  );
   return h(
     'section',
     { class: 'plan' },
-    h(
-      'div',
-      { class: 'heading' },
-      h(
-        'div',
-        null,
-        h('h1', null, 'New run'),
-        h('p', { class: 'muted' }, 'Edit the plan, or drop a YAML file and its data files on this page.'),
-      ),
-      h(
-        'div',
-        { class: 'actions' },
-        hasRun &&
-          h('button', { onClick: () => controls.edit({ form: null }) }, isBusy ? 'Watch the run' : 'Last result'),
-        h('input', { ref: picker, type: 'file', multiple: true, hidden: true, onChange: onChosen }),
-        h('button', { onClick: () => picker.current?.click() }, 'Open files'),
-        h('button', { onClick: plan.check }, 'Check'),
-        h(
-          'button',
-          { class: 'primary', 'aria-disabled': plan.isStarting, onClick: plan.start },
-          plan.isStarting ? 'Starting…' : 'Start',
-        ),
-      ),
-    ),
+    heading('New run', muted('Edit the plan, or drop a YAML file and its data files on this page.'), actions),
     isBusy &&
       !plan.isStarting &&
       h('p', { class: 'notice' }, 'A run is in progress. The page keeps this plan while you watch or stop it.'),
@@ -188,25 +176,18 @@ interface FindingsProps {
 function Findings({ outcome, problems, onPlace }: FindingsProps): ComponentChild {
   const warnings = warningsOf(outcome);
   const valid = `The plan is valid${warnings.length > 0 ? `, with ${formatCounted(warnings.length, 'warning')}` : ''}.`;
+  const invalid = `The plan has ${formatCounted(problems.length, 'problem')}`;
   const items = problems.map(({ place, text }) =>
     h('li', null, h('button', { class: 'quiet', onClick: () => onPlace(place) }, `Line ${place.line}`), ' ', text),
   );
+  const list = items.length > 0 && h('ul', null, items);
   return h(
     'div',
     { id: 'findings', role: 'status' },
     outcome?.kind === 'done' && h('p', { class: 'notice good' }, valid),
     warnings.map((warning) => h('p', { class: 'notice warning' }, warning)),
     outcome?.kind === 'failed' &&
-      h(
-        'div',
-        { class: 'problem' },
-        h(
-          'strong',
-          null,
-          items.length > 0 ? `The plan has ${formatCounted(items.length, 'problem')}` : outcome.message,
-        ),
-        items.length > 0 && h('ul', null, items),
-      ),
+      h('div', { class: 'problem' }, h('strong', null, list ? invalid : outcome.message), list),
   );
 }
 

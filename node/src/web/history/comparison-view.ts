@@ -7,7 +7,6 @@ import { distributionsOf, type SharedBin } from '../../load/judge/compare/distri
 import { sides } from '../../load/judge/compare/obstacles.ts';
 import {
   headlineOfComparison,
-  leftOutNote,
   methodNote,
   notableChanges,
   stepTable,
@@ -25,6 +24,7 @@ import { TableCard } from '../run/table.ts';
 import { goTo, Link } from './place.ts';
 import { pathOfRun, Pending, useAnswer } from './use-answer.ts';
 import { verdictCard } from '../run/summary.ts';
+import { heading, muted } from '../parts.ts';
 
 /** Each step has a chart, and a plan may have a thousand steps. */
 const maxSteps = 30;
@@ -46,38 +46,30 @@ function Compared({ names, before, controls }: ComparedProps): ComponentChild {
   const after = useAnswer<RunReport>(pathOfRun(names.after), controls);
   const comparison = useMemo(() => after.answer && compareRuns(before, after.answer), [after.answer]);
   if (comparison === null) return h(Pending, after);
-  const steps = notableChanges(comparison, maxSteps);
+  const { steps, leftOut } = notableChanges(comparison, maxSteps, 'tutti compare --json');
   const runs = sides.map((side) => {
     const { id, startedAt, durationMs, load } = comparison[side];
     const facts = [startedAt && dateText(startedAt), formatRunTime(durationMs), load].filter(Boolean).join(' · ');
     const link = h(Link, { to: { view: 'run', run: names[side] } }, id);
     const key = h(Key, { name: capitalized(side), color: seriesColors[side] });
-    return h('p', { class: 'muted' }, key, link, ` · ${facts}`);
+    return muted(key, link, ` · ${facts}`);
   });
-  const swap = (): void => goTo({ view: 'compare', before: names.after, after: names.before });
+  const onClick = (): void => goTo({ view: 'compare', before: names.after, after: names.before });
+  const swap = h('button', { onClick }, 'Swap the runs');
   return h(
     Fragment,
     null,
-    h(
-      'div',
-      { class: 'heading' },
-      h('div', null, h('h1', null, titleOf(comparison)), h('span', { class: 'state' }, 'comparison'), runs),
-      h('button', { onClick: swap }, 'Swap the runs'),
-    ),
+    heading(titleOf(comparison), [h('span', { class: 'state' }, 'comparison'), runs], swap),
     verdictCard(headlineOfComparison(comparison), h('small', null, methodNote)),
     steps.map((step) => h(Step, { step })),
-    leftOutNote(comparison, steps.length, 'tutti compare --json').map((note) => h('small', null, note)),
+    leftOut.map((note) => h('small', null, note)),
   );
 }
 
 function Step({ step }: { readonly step: ComparedStep }): ComponentChild {
   const bins = useMemo(() => distributionsOf(step), [step]);
-  return h(
-    'div',
-    { class: 'halves compared' },
-    h(TableCard, { table: stepTable(step) }),
-    bins.length > 0 && h(Distributions, { step, bins }),
-  );
+  const chart = bins.length > 0 && h(Distributions, { step, bins });
+  return h('div', { class: 'halves compared' }, h(TableCard, { table: stepTable(step) }), chart);
 }
 
 interface DistributionsProps {

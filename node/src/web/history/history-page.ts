@@ -1,8 +1,15 @@
-import { type ComponentChild, h } from 'preact';
+import { type ComponentChild, Fragment, h } from 'preact';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { formatRunTime } from '../../lib/text/format-number.ts';
+import { dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
+import { Downloads } from '../run/downloads.ts';
+import { Measurements } from '../run/run-view.ts';
+import { Events } from '../run/summary.ts';
+import { pathOfRun, Pending, useAnswer } from './use-answer.ts';
+import { heading, muted } from '../parts.ts';
 import { ComparisonView } from './comparison-view.ts';
 import { HistoryView } from './history-view.ts';
-import { KeptRunView } from './kept-run-view.ts';
 import type { Place } from './place.ts';
 
 export interface HistoryPageProps {
@@ -16,4 +23,31 @@ export function HistoryPage({ place, controls }: HistoryPageProps): ComponentChi
   if (place.view === 'run') return h(KeptRunView, { key, name: place.run, controls });
   if (place.view === 'compare') return h(ComparisonView, { key, before: place.before, after: place.after, controls });
   return h(HistoryView, { controls });
+}
+
+/** Shows the result of one run from the history. `name` is the run's key or its id. */
+function KeptRunView({ name, controls }: { readonly name: string; readonly controls: Controls }): ComponentChild {
+  const path = pathOfRun(name);
+  const loaded = useAnswer<RunReport>(path, controls);
+  const report = loaded.answer;
+  if (report === null) return h(Pending, loaded);
+  const { run } = report;
+  const facts = [
+    run.load,
+    run.target !== undefined && `target ${run.target}`,
+    formatRunTime(run.durationMs),
+    run.startedAt !== null && `started ${dateText(run.startedAt)}`,
+    run.tenant !== null && `tenant ${run.tenant}`,
+    run.id,
+  ];
+  const pathOf = (extension: string): string => (extension === 'json' ? path : `${path}/result.${extension}`);
+  const state = h('span', { class: `state ${run.state}` }, run.ended === 'stopped' ? 'stopped' : run.state);
+  const details = [state, muted(facts.filter(Boolean).join(' · '))];
+  return h(
+    Fragment,
+    null,
+    heading(run.planName ?? run.target ?? 'Unnamed plan', details, h(Downloads, { runId: run.id, pathOf })),
+    h(Measurements, { run: { report, progress: {}, recentSteps: [], recentRegions: [] }, isStale: false }),
+    h(Events, { report }),
+  );
 }

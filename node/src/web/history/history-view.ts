@@ -10,6 +10,7 @@ import { goTo, Link } from './place.ts';
 import { TrendChart } from './trend-chart.ts';
 import { Pending, useAnswer } from './use-answer.ts';
 import { badIfFailed, figure, tableOf, text } from '../../report/tables/table.ts';
+import { heading, muted } from '../parts.ts';
 
 const refreshMs = 3_000;
 /** More would push the list off the screen. Choosing a plan shows its own. */
@@ -31,48 +32,27 @@ export function HistoryView({ controls }: { readonly controls: Controls }): Comp
     const shown = chosenKeys.filter((each) => runs.some((run) => run.key === each));
     setChosenKeys(shown.includes(key) ? shown.filter((each) => each !== key) : [...shown.slice(0, 1), key]);
   };
-  const filter = h(
-    'select',
-    {
-      'aria-label': 'Plan',
-      value: plan,
-      onChange: (event: Event) => setPlan((event.target as HTMLSelectElement).value),
-    },
-    h('option', { value: '' }, 'All plans'),
-    plans.map((name) => h('option', { value: name }, name)),
-  );
+  const onChange = (event: Event): void => setPlan((event.target as HTMLSelectElement).value);
+  const options = ['', ...plans].map((value) => h('option', { value }, value || 'All plans'));
+  const filter = plans.length > 1 && h('select', { 'aria-label': 'Plan', value: plan, onChange }, options);
+  const charts = trends
+    .slice(0, plan === '' ? maxTrends : undefined)
+    .map((trend) => h(TrendChart, { key: trend[0].series, trend }));
   return h(
     Fragment,
     null,
-    h(
-      'div',
-      { class: 'heading' },
-      h('div', null, h('h1', null, 'History'), h('p', { class: 'muted' }, introOf(runs.length))),
-      plans.length > 1 && filter,
-    ),
+    heading('History', muted(introOf(runs.length)), filter),
     loaded.answer.problems.map((problem) => h('div', { class: 'notice warning' }, problem)),
-    trends.length > 0 &&
-      h(
-        'div',
-        { class: 'halves' },
-        trends
-          .slice(0, plan === '' ? maxTrends : undefined)
-          .map((trend) => h(TrendChart, { key: trend[0].series, trend })),
-      ),
-    runs.length > 0 && h(Runs, { runs, chosenKeys, choose }),
-    after &&
-      h(
-        'div',
-        { class: 'card choice', role: 'status' },
-        before ? `${before.id} and ${after.id}` : `Choose a second run to compare with ${after.id}`,
-        before &&
-          h(
-            'button',
-            { class: 'primary', onClick: () => goTo({ view: 'compare', before: before.key, after: after.key }) },
-            'Compare',
-          ),
-      ),
+    charts.length > 0 && h('div', { class: 'halves' }, charts),
+    h(Runs, { runs, chosenKeys, choose }),
+    after && h('div', { class: 'card choice', role: 'status' }, choiceOf(after, before)),
   );
+}
+
+function choiceOf(after: KeptRun, before: KeptRun | undefined): ComponentChildren {
+  if (before === undefined) return `Choose a second run to compare with ${after.id}`;
+  const onClick = (): void => goTo({ view: 'compare', before: before.key, after: after.key });
+  return [`${before.id} and ${after.id}`, h('button', { class: 'primary', onClick }, 'Compare')];
 }
 
 function introOf(count: number): string {
@@ -88,23 +68,12 @@ interface RunsProps {
 
 function Runs({ runs, chosenKeys, choose }: RunsProps): ComponentChild {
   const isNarrow = useIsNarrow();
-  const started = (run: KeptRun, date: string): ComponentChild =>
-    h(
-      'div',
-      { class: 'pick' },
-      h('input', {
-        type: 'checkbox',
-        'aria-label': `Compare ${run.id}`,
-        checked: chosenKeys.includes(run.key),
-        onChange: () => choose(run),
-      }),
-      h(
-        'div',
-        null,
-        h(Link, { to: { view: 'run', run: run.key } }, date),
-        h('small', null, isNarrow ? run.plan : run.id),
-      ),
-    );
+  const started = (run: KeptRun, date: string): ComponentChild => {
+    const box = { type: 'checkbox', 'aria-label': `Compare ${run.id}`, checked: chosenKeys.includes(run.key) } as const;
+    const link = h(Link, { to: { view: 'run', run: run.key } }, date);
+    const name = h('div', null, link, h('small', null, isNarrow ? run.plan : run.id));
+    return h('div', { class: 'pick' }, h('input', { ...box, onChange: () => choose(run) }), name);
+  };
   const outcome = ({ headline }: KeptRun): ComponentChildren => [
     h('span', { class: `status ${headline.tone}` }, headline.outcome),
     !isNarrow && headline.tone !== 'good' && h('small', null, headline.reason),

@@ -2,6 +2,7 @@ import { type ComponentChild, h } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import type { Controls } from '../controls/controls.ts';
+import { problemBox, quietButton } from '../parts.ts';
 
 /** Both are null until the node has answered. */
 export interface Loaded<Answer> {
@@ -41,13 +42,7 @@ export function useAnswer<Answer>(path: string, controls: Controls, refreshMs?: 
 /** Stands in for an answer that has not arrived, or says why it will not. */
 export function Pending({ problem, retry }: Pick<Loaded<unknown>, 'problem' | 'retry'>): ComponentChild {
   if (problem === null) return h('p', { class: 'muted', role: 'status' }, 'Loading');
-  return h(
-    'div',
-    { class: 'problem', role: 'alert' },
-    problem,
-    ' ',
-    h('button', { class: 'quiet', onClick: retry }, 'Try again'),
-  );
+  return problemBox(problem, ' ', quietButton('Try again', retry));
 }
 
 export const pathOfRun = (key: string): string => `/runs/${encodeURIComponent(key)}`;

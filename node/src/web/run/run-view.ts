@@ -16,6 +16,7 @@ import { Downloads } from './downloads.ts';
 import { Events, Figures, Verdict } from './summary.ts';
 import { Nodes, Tables } from './tables.ts';
 import { httpVersionsText } from '../../report/kinds/request.ts';
+import { heading, muted } from '../parts.ts';
 
 interface RunViewProps {
   readonly view: LiveView;
@@ -111,16 +112,11 @@ function Heading(props: RunViewProps): ComponentChild {
   const pathOf = (extension: string): string =>
     `/result${extension === 'json' ? '' : `.${extension}`}?run_id=${encodeURIComponent(progress.runId)}`;
   const state = report.run.ended === 'stopped' ? 'stopped' : progress.state;
-  return h(
-    'div',
-    { class: 'heading' },
-    h(
-      'div',
-      null,
-      h('h1', null, progress.planName ?? report.run.target ?? 'Unnamed plan'),
-      h('span', { class: `state ${state}`, role: 'status' }, state),
-      h('p', { class: 'muted' }, facts.filter(Boolean).join(' · ')),
-    ),
+  const details = [
+    h('span', { class: `state ${state}`, role: 'status' }, state),
+    muted(facts.filter(Boolean).join(' · ')),
+  ];
+  return heading(progress.planName ?? report.run.target ?? 'Unnamed plan', details, [
     h(
       'div',
       { class: 'actions' },
@@ -131,7 +127,7 @@ function Heading(props: RunViewProps): ComponentChild {
     ),
     canChange && controls.draft.form === 'load' && h(LoadDialog, { run, controls, onClose: closeLoad }),
     canStop && isStopping && h(StopDialog, { run, controls, onClose: () => setStopping(false) }),
-  );
+  ]);
 }
 
 function Progress({ run: { progress }, isStale }: RunViewProps): ComponentChild {

@@ -65,23 +65,15 @@ export function Figures({ run, isStale }: { readonly run: ShownRun; readonly isS
   const { report } = run;
   const { recent } = run.progress;
   const figures = recent === undefined ? wholeFigures(report) : recentFigures(recent, report);
+  const tiles = figures.map(({ name, value, below, isBad }) => {
+    const main = h('dd', { class: isBad ? 'value bad' : 'value' }, value);
+    return h('div', null, h('dt', null, name), main, h('dd', { class: 'muted' }, below));
+  });
   return h(
     'section',
     { 'aria-label': 'Figures' },
     h('h2', { class: 'caption' }, captionOf(recent, isStale)),
-    h(
-      'dl',
-      { class: 'card figures' },
-      figures.map(({ name, value, below, isBad }) =>
-        h(
-          'div',
-          null,
-          h('dt', null, name),
-          h('dd', { class: isBad ? 'value bad' : 'value' }, value),
-          h('dd', { class: 'muted' }, below),
-        ),
-      ),
-    ),
+    h('dl', { class: 'card figures' }, tiles),
     timeNotes(report).map((note) => h('small', { class: 'remark' }, note)),
   );
 }

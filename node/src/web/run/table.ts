@@ -2,6 +2,7 @@ import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { formatCount } from '../../lib/text/format-number.ts';
 import type { Heading, Row, Table } from '../../report/tables/table.ts';
+import { quietButton } from '../parts.ts';
 
 /** A plan may have a thousand steps, which would be slow to draw every second. */
 const rowsAtFirst = 30;
@@ -14,11 +15,8 @@ interface TableProps<Item> {
 }
 
 /** Draws a table in a card, or nothing if it has no rows. */
-export function TableCard<Item>({
-  table: { title, columns: given, rows, note },
-  draw,
-  legend,
-}: TableProps<Item>): ComponentChild {
+export function TableCard<Item>({ table, draw, legend }: TableProps<Item>): ComponentChild {
+  const { title, columns: given, rows, note } = table;
   const [showsAll, setShowsAll] = useState(false);
   const isNarrow = useIsNarrow();
   if (rows.length === 0) return null;
@@ -48,25 +46,14 @@ export function TableCard<Item>({
     return h('tr', null, cells);
   });
   const toggle = showsAll ? `Show the first ${rowsAtFirst}` : `Show all ${formatCount(rows.length)}`;
+  const more = rows.length > rowsAtFirst && quietButton(toggle, () => setShowsAll(!showsAll));
+  const head = h('thead', null, groups.length > 1 && h('tr', { class: 'groups' }, groups), h('tr', null, headings));
+  const grid = h('table', { 'aria-label': title }, head, h('tbody', null, lines));
   return h(
     'section',
     { class: 'card' },
-    h(
-      'div',
-      { class: 'title' },
-      h('h2', null, title),
-      rows.length > rowsAtFirst && h('button', { class: 'quiet', onClick: () => setShowsAll(!showsAll) }, toggle),
-    ),
-    h(
-      'div',
-      { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': title },
-      h(
-        'table',
-        { 'aria-label': title },
-        h('thead', null, groups.length > 1 && h('tr', { class: 'groups' }, groups), h('tr', null, headings)),
-        h('tbody', null, lines),
-      ),
-    ),
+    h('div', { class: 'title' }, h('h2', null, title), more),
+    h('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': title }, grid),
     legend && h('div', { class: 'legend' }, legend),
     note && h('small', { class: 'footnote' }, note),
   );
