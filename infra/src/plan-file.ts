@@ -78,9 +78,7 @@ function valueProblem(name: string): string {
   return `the nodes have no value for \${${name}}; create the stack with ${remedy}`;
 }
 
-/**
- * Loads the plan of a stack, if it has one. A path is relative to the current folder. Rejects with StackConfigError.
- */
+/** Loads a stack's plan, if it has one. A path is relative to the current folder. Rejects with StackConfigError. */
 export async function loadStackPlan(
   config: PlanValueSources & { readonly plan?: string | null | undefined },
 ): Promise<DeployedPlan | null> {
@@ -93,9 +91,7 @@ export async function loadStackPlan(
   }
 }
 
-/**
- * Reads the values for plans from their files, relative to `folder`, and from the environment. Throws StackConfigError.
- */
+/** Reads the values for plans from files relative to `folder`, and from the environment. Throws StackConfigError. */
 export function readPlanValues({ secrets, env }: PlanValueSources, folder = '.'): PlanPayload {
   const problems: string[] = [];
   const values = { secrets: {} as Record<string, string>, env: {} as Record<string, string> };

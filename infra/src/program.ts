@@ -28,10 +28,7 @@ export interface StackContent {
 
 const nodeRoles = ['roles/logging.logWriter', 'roles/monitoring.metricWriter'];
 
-/**
- * Enables the APIs that a stack needs. `pulumi destroy` leaves them enabled, since other parts of the project may use
- * them.
- */
+/** Enables the APIs that a stack needs. `pulumi destroy` leaves them enabled, since other software may use them. */
 class ProjectApis extends ComponentResource {
   constructor(name: string, { apis }: { readonly apis: readonly string[] }, options?: ComponentResourceOptions) {
     super('tutti:infra:ProjectApis', name, {}, options);

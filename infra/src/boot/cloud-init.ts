@@ -7,10 +7,7 @@ export interface CloudInitInput {
   readonly image: string;
   /** Whether the node comes as a bundle, and the image contains only Node.js. */
   readonly isBundled: boolean;
-  /**
-   * The host in Artifact Registry from which the machine pulls with its service account. Null, the default, for public
-   * images.
-   */
+  /** The Artifact Registry host from which the machine pulls with its service account. Null for public images. */
   readonly registryHost?: string | null;
   /** Whether the nodes get keys and an API token from Secret Manager. */
   readonly hasCredentials: boolean;
@@ -74,10 +71,7 @@ ExecStart=/bin/sh /etc/tutti/${script}.sh
 `;
 }
 
-/**
- * Returns the last arguments of `docker run` that start tutti: further options, the image and, for a bundle, the
- * command.
- */
+/** Returns the last arguments of `docker run` for tutti: further options, the image and, for a bundle, the command. */
 function tuttiCommand(image: string, isBundled: boolean): readonly string[] {
   // `sh` runs the launcher, since the disk with the bundle may be mounted noexec.
   return isBundled ? [`--volume=${bundleLink}:/app:ro`, image, 'sh /app/node/bin/tutti'] : [image];

@@ -3,9 +3,7 @@ import { apiPort, type PlannedNode, raftPort } from '../plan/cluster-plan.ts';
 import { credentialsMount, fileSettings, type SecretNames, syncSettings } from './credentials.ts';
 import { launcherFolder } from './launcher.ts';
 
-/**
- * Settings by the names of their variables (docs/reference/settings.md). Anyone with access to a node can read them.
- */
+/** Settings by variable name (docs/reference/settings.md). Anyone with access to a node can read them. */
 export type NodeSettings = Readonly<Record<string, string>>;
 
 /** What the settings of a node depend on, on both runtimes. */

@@ -24,7 +24,7 @@ export function makeBundle(repository: string, folder = join(homedir(), '.cache'
   const packed = readdirSync(repository).find((name) => /^bundle-[0-9a-f]{64}\.tar\.gz$/.test(name));
   if (packed !== undefined) return { name: packed, file: join(repository, packed) };
   const archive = tarOf(bundledFiles(repository));
-  const name = bundleName(createHash('sha256').update(archive).digest('hex'));
+  const name = `bundle-${createHash('sha256').update(archive).digest('hex')}.tar.gz`;
   const file = join(folder, name);
   const compressed = gzipSync(archive);
   // Overwrites the field for the operating system with "unknown", so that it does not affect the file (RFC 1952).
@@ -33,8 +33,4 @@ export function makeBundle(repository: string, folder = join(homedir(), '.cache'
   writeFileSync(`${file}.${process.pid}`, compressed);
   renameSync(`${file}.${process.pid}`, file);
   return { name, file };
-}
-
-function bundleName(digest: string): string {
-  return `bundle-${digest}.tar.gz`;
 }

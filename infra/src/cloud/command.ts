@@ -48,10 +48,7 @@ export interface CloudCommand {
   /** In the syntax of commander: "upload <plan>". */
   readonly usage: string;
   readonly description: string;
-  /**
-   * Each option has its flags, its description and optionally a default. An option whose default is a list may be
-   * repeated.
-   */
+  /** Each option's flags, description and optional default. An option whose default is a list may be repeated. */
   readonly options: readonly (readonly [flags: string, description: string, fallback?: string | readonly []])[];
   /** Whether `--project` and `--regions` are required. */
   readonly needsStackFlags?: true;
@@ -78,7 +75,7 @@ export function textsOf(options: CommandOptions, name: string): readonly string[
 }
 
 /**
- * Returns the number given for an option that has a default. Throws CloudFailure if it is not a number in this range.
+ * Returns the number given for an option that has a default. Throws CloudFailure unless it is a number in this range.
  */
 export function numberOf(options: CommandOptions, name: string, least: number, most: number): number {
   const value = Number(textOf(options, name) ?? Number.NaN);
@@ -88,8 +85,7 @@ export function numberOf(options: CommandOptions, name: string, least: number, m
 }
 
 /**
- * Asks before a change, unless `--yes` is given. Rejects with a CloudFailure if the answer is no or there is no
- * terminal.
+ * Asks before a change, unless `--yes` is given. Rejects with a CloudFailure if the user declines or has no terminal.
  */
 export async function requireConfirmation(
   { confirm }: Pick<CloudContext, 'confirm'>,

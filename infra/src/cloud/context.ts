@@ -61,10 +61,7 @@ export function contextOf(options: CommandOptions, interrupts: Interrupts): Clou
   return boundTo(interrupts.first);
 }
 
-/**
- * The terminal keeps its normal mode, so that Ctrl-C is a signal here too. Ctrl-C and the end of the input both mean
- * no.
- */
+/** The terminal keeps its normal mode, so Ctrl-C is still a signal. Ctrl-C and the end of the input both mean no. */
 function askUser(question: string, signal: AbortSignal): Promise<boolean> {
   process.stderr.write(`${question} [y/N] `);
   const lines = createInterface({ input: process.stdin, terminal: false, signal });

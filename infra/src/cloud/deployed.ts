@@ -34,10 +34,7 @@ export const locationOf = ({ project }: StackOutputs, { zone, instance }: NodeOu
   instance,
 });
 
-/**
- * Returns the destination of a tunnel for a node: its machine or, on Cloud Run, the relay, which forwards to the
- * leader.
- */
+/** Returns where a node's tunnel ends: its machine or, on Cloud Run, the relay, which forwards to the leader. */
 export function apiOf(outputs: StackOutputs, node: NodeOutputs): ApiLocation {
   const { cloudRun, project } = outputs;
   return cloudRun === null ? locationOf(outputs, node) : { project, ...cloudRun.relay };

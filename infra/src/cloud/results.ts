@@ -55,10 +55,7 @@ export interface AwaitedResult {
   readonly isSilent?: true;
 }
 
-/**
- * Whether a result belongs to an uploaded plan. For a plan with files, the leader appends "+..." to the name of the
- * submission.
- */
+/** Whether a result belongs to an uploaded plan. For a plan with files, the leader appends "+..." to `submission`. */
 export const isResultOf = ({ run }: RunReport, submission: string): boolean =>
   run.submission?.split('+')[0] === submission;
 

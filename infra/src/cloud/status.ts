@@ -104,22 +104,14 @@ function machineStatus(
 ): Omit<NodeStatus, 'inCluster' | 'reason'> {
   const { items, unreachable } = machines;
   const machine = items.find(({ name }) => name === instance);
-  if (machine === undefined && unreachable.length > 0) {
-    const remark = `Compute Engine could not reach ${unreachable.join(', ')}; try again later`;
-    return { id, zone, instance, machine: 'UNKNOWN', remark };
-  }
-  if (machine === undefined)
-    return {
-      id,
-      zone,
-      instance,
-      machine: 'MISSING',
-      remark: 'was it deleted by hand? run `pulumi refresh` in infra, then tutti cloud up',
-    };
-  if (cloudRun !== null)
-    return { id, zone, instance, machine: machine.status, remark: poolRemark(machine, cloudRun.stopsAt) };
-  const remark = machine.status === 'RUNNING' ? stopTime(machine) : stopReason(machine, lastOperations.get(instance));
-  return { id, zone, instance, machine: machine.status, remark };
+  const status = machine?.status ?? (unreachable.length > 0 ? 'UNKNOWN' : 'MISSING');
+  const remark = (): string | null => {
+    if (status === 'MISSING') return 'was it deleted by hand? run `pulumi refresh` in infra, then tutti cloud up';
+    if (machine === undefined) return `Compute Engine could not reach ${unreachable.join(', ')}; try again later`;
+    if (cloudRun !== null) return poolRemark(machine, cloudRun.stopsAt);
+    return status === 'RUNNING' ? stopTime(machine) : stopReason(machine, lastOperations.get(instance));
+  };
+  return { id, zone, instance, machine: status, remark: remark() };
 }
 
 function poolRemark({ failure, status }: Machine, stopsAt: string): string {

@@ -81,10 +81,7 @@ async function findBilled(
   };
 }
 
-/**
- * Returns `nothing` if the API is disabled. An `up` that failed before it enabled the API has created no resources
- * there.
- */
+/** Returns `nothing` if the API is disabled. An `up` that failed before enabling the API has no resources there. */
 async function unlessDisabled<Value>(asked: Promise<Value>, nothing: Value): Promise<Value> {
   try {
     return await asked;

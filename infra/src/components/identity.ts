@@ -12,9 +12,7 @@ export interface IdentityArgs {
   readonly roles: readonly string[];
 }
 
-/**
- * One service account, without keys, and its roles in the project. The buckets and secrets grant their own roles to it.
- */
+/** A service account without keys, and its project roles. The buckets and secrets grant their own roles to it. */
 class Identity extends ComponentResource {
   readonly account: Account;
 

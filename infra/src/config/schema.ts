@@ -112,9 +112,7 @@ export const stackSchema = z.strictObject({
    * state. `external`: `tutti cloud keys`. `none`: nothing, so that only the firewall protects the nodes.
    */
   keys: z.enum(['state', 'external', 'none'], { error: 'must be state, external or none' }).default('state'),
-  /**
-   * The location of the buckets. It is independent of the regions, since regions may change and a bucket cannot move.
-   */
+  /** The location of the buckets. It does not follow `regions`, since regions may change and a bucket cannot move. */
   bucketLocation: z
     .string()
     .refine((name) => ['US', 'EU', 'ASIA'].includes(name) || names.has(name), 'must be US, EU, ASIA or a region')

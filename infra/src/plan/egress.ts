@@ -14,9 +14,7 @@ export interface Egress {
   readonly usdPerHour: number | null;
 }
 
-/**
- * The bytes of a request that do not depend on the plan: request line, Host and the two headers that every request has.
- */
+/** The request bytes that do not depend on the plan: request line, Host and the two headers that every request has. */
 const fixedBytes = ' HTTP/1.1\r\n'.length + 'Host: \r\n\r\n'.length + 'content-length: 12345\r\n'.length + 40;
 /** The headers of IPv4 and TCP with timestamps, per packet. */
 const packetHeaderBytes = 52;

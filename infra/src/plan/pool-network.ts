@@ -11,9 +11,7 @@ export interface PlannedPoolNetwork {
   readonly name: string;
   /** One for the nodes of each region. */
   readonly subnets: readonly PlannedSubnet[];
-  /**
-   * The relay has its own subnet, so that it takes no ports of Cloud NAT and the firewall can tell it from the nodes.
-   */
+  /** The relay has its own subnet, so that it takes no Cloud NAT ports and the firewall can tell it from the nodes. */
   readonly relaySubnet: PlannedSubnet;
 }
 

@@ -63,9 +63,7 @@ export const regions: readonly Region[] = table.map(([name, latitude, longitude,
   zones,
 }));
 
-/**
- * Returns a region and its position in the list. Throws for unknown regions, which the configuration rejects earlier.
- */
+/** Returns a region and its position in the list. Throws for unknown regions, which the schema rejects earlier. */
 export function regionOf(name: string): Region & { readonly slot: number } {
   const slot = regions.findIndex((region) => region.name === name);
   const region = regions[slot];
@@ -80,8 +78,7 @@ export function schedulerRegionOf(bucketLocation: string): string {
 }
 
 /**
- * Shortens "northamerica-northeast1" to "nane1": at most five characters, since names of service accounts may have only
- * 30.
+ * Shortens "northamerica-northeast1" to "nane1": at most five characters, since a service account id may have only 30.
  */
 export function codeOf(name: string): string {
   const [, area, direction, number] = /^([a-z]+)-([a-z]+?)(\d+)$/.exec(name) ?? [];

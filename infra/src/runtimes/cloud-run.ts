@@ -17,10 +17,7 @@ import type { Foundation, RunningNodes } from './runtime.ts';
 
 const minuteMs = 60_000;
 
-/**
- * Declares the network, a worker pool of Cloud Run for each node, the bucket through which they find each other, and
- * the relay.
- */
+/** Declares the network, a Cloud Run worker pool for each node, the discovery bucket, and the relay. */
 export function runOnPools(foundation: Foundation, runtime: CloudRunRuntime, existing: ExistingNetwork): RunningNodes {
   const { config, cluster, afterApis, identities, accounts, image, bundle, needed, setupOf } = foundation;
   const { project } = config;

@@ -17,10 +17,7 @@ const unitsBetweenChecks = 1_000_000;
 /** An evaluation has reached a limit on its work, its depth or its result. The message names the limit. */
 export class LimitExceeded extends Error {}
 
-/**
- * The process has one budget, because evaluations are synchronous, and libraries cannot pass a budget on to their
- * callbacks.
- */
+/** The process has one budget: evaluations are synchronous, and libraries cannot pass a budget to their callbacks. */
 const budget = { untilCheck: unitsBetweenChecks, reserve: Infinity, isOpen: false };
 /** When the event loop last had a short turn. Infinity unless `limitBlocking` is in force. */
 let shortTurnAtMs = Infinity;
@@ -83,9 +80,7 @@ export function checkWork(subject: string): void {
   budget.reserve -= budget.untilCheck;
 }
 
-/**
- * Says why an evaluation has thrown. The messages of other errors may quote a secret, so only their names are given.
- */
+/** Says why an evaluation has thrown. For an unknown error it gives only the name: the message may quote a secret. */
 export function whyEvaluationFailed(thrown: unknown): string {
   if (thrown instanceof LimitExceeded) return thrown.message;
   if (isStackOverflow(thrown)) return 'a value is nested too deeply';

@@ -9,8 +9,7 @@ import { type NodeSecret, uploadKeys } from '../keys/upload.ts';
 import type { StackOutputs } from '../../outputs.ts';
 
 /**
- * For `tutti:keys` `external`: creates the keys of the nodes on this machine, and keeps only the certificate authority
- * here.
+ * With `tutti:keys` `external`, creates the nodes' keys on this machine, which keeps only the certificate authority.
  */
 export const keys: CloudCommand = {
   usage: 'keys',
@@ -84,13 +83,7 @@ function orInputFailure<Made>(make: () => Made): Made {
 }
 
 function nextOf(step: AuthorityStep | null, stack: string): string {
-  switch (step) {
-    case 'add':
-      return `once every node has loaded its new keys: tutti cloud keys --authority switch --stack ${stack}`;
-    case 'switch':
-      return `once every node has loaded its new keys: tutti cloud keys --authority drop --stack ${stack}`;
-    case 'drop':
-    case null:
-      return `tutti cloud status --stack ${stack}`;
-  }
+  if (step !== 'add' && step !== 'switch') return `tutti cloud status --stack ${stack}`;
+  const next = step === 'add' ? 'switch' : 'drop';
+  return `once every node has loaded its new keys: tutti cloud keys --authority ${next} --stack ${stack}`;
 }

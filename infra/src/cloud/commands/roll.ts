@@ -1,6 +1,6 @@
 import type { ClusterHealth } from '../../../../node/src/server/api/health.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
+import type { StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, requireConfirmation } from '../command.ts';
 import { locationOf, deployedStack } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
@@ -79,7 +79,8 @@ async function rollAll(
   let { leader_id: leader, commit_index: reached } = before;
   const left = new Set(outputs.nodes);
   while (left.size > 0) {
-    const node = nextToRoll([...left], leader);
+    // The leader comes last, since stopping it costs an election.
+    const node = [...left].find(({ id }) => id !== leader) ?? [...left][0]!;
     left.delete(node);
     const startedMs = nowMs();
     printer.progress(`${node.id}${node.id === leader ? ' (the leader)' : ''}: stopping ...`);
@@ -96,9 +97,4 @@ async function rollAll(
     leader = health.leader_id;
     reached = Math.max(reached, health.commit_index);
   }
-}
-
-/** Picks the next node to restart. The leader comes last, since stopping a leader costs an election. */
-function nextToRoll(left: readonly NodeOutputs[], leader: string | null): NodeOutputs {
-  return left.find(({ id }) => id !== leader) ?? left[0]!;
 }

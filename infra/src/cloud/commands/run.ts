@@ -88,10 +88,7 @@ export const run: CloudCommand = {
   },
 };
 
-/**
- * Uploads the plan only after the cluster has formed. Otherwise the run would start without the nodes that are still
- * booting.
- */
+/** Uploads the plan only after the cluster has formed, or the run would start without nodes that are still booting. */
 async function createAndRun(context: CloudContext, prepared: PreparedRun, options: CommandOptions): Promise<ExitCode> {
   const { engine, printer, signal } = context;
   const { definition, deployed } = prepared;
@@ -123,9 +120,7 @@ async function createAndRun(context: CloudContext, prepared: PreparedRun, option
   return exitCodeOf(report);
 }
 
-/**
- * Stops the run after an interrupt, and returns its result. Returns null if there is none, or at a second interrupt.
- */
+/** Stops the run after an interrupt. Returns its result, or null if there is none or the user interrupts again. */
 async function stopForResult(
   interrupted: CloudContext,
   outputs: StackOutputs,

@@ -12,9 +12,7 @@ import { checkRoles, rolesOf } from './rights.ts';
 import { isErrorResponse } from '../google/requests.ts';
 import { apisOf, firstApis } from '../../plan/apis.ts';
 
-/**
- * Checks the two logins on this machine: gcloud has its own, and everything else uses Application Default Credentials.
- */
+/** Checks both logins on this machine: gcloud's own, and the Application Default Credentials for everything else. */
 export async function localFindings({ facts, tunnels }: CloudContext): Promise<Record<'gcloud' | 'login', Finding>> {
   const [gcloud, login] = await Promise.all([tunnels.unavailableReason(), facts.loginProblem()]);
   return {

@@ -1,4 +1,4 @@
-import type { EngineEvent, OpMap, Stack } from '@pulumi/pulumi/automation/index.js';
+import type { EngineEvent, OpMap, Stack, UpOptions } from '@pulumi/pulumi/automation/index.js';
 import { resolve } from 'node:path';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
@@ -9,42 +9,45 @@ import { loadCloudPlan, planValueNames, readPlanValues } from '../../plan-file.t
 import { CloudFailure, orInputFailure } from '../failure.ts';
 import type { PulumiStack } from '../stacks/choose.ts';
 import { OwnStack } from '../stacks/own-stacks.ts';
-import type { ChangeCounts, Engine, ProgressListener } from './engine.ts';
+import type { Engine, ProgressListener } from './engine.ts';
 import { EventFormatter, withoutColors } from './events.ts';
 import { findPulumi, PulumiError } from './pulumi-command.ts';
 
 const bucketType = 'gcp:storage/bucket:Bucket';
 
+type Operation = (stack: Stack, options: Pick<UpOptions, 'onEvent' | 'signal'>) => Promise<OpMap | undefined>;
+
+const operations = {
+  preview: async (stack, options) => (await stack.preview(options)).changeSummary,
+  up: async (stack, options) => (await stack.up(options)).summary.resourceChanges,
+  previewDestroy: async (stack, options) => (await stack.previewDestroy(options)).changeSummary,
+  destroy: async (stack, options) => (await stack.destroy(options)).summary.resourceChanges,
+} satisfies Record<string, Operation>;
+
 interface State {
   readonly resources?: readonly { readonly type: string; readonly id?: string; readonly retainOnDelete?: boolean }[];
 }
 
-/**
- * Runs Pulumi on the local program. The stack is opened on first use; `onInstall` is told if Pulumi has to be installed
- * first.
- */
+/** Runs Pulumi on the local program. Opens the stack on first use, and calls `onInstall` if it must install Pulumi. */
 export function automationEngine(chosen: OwnStack | PulumiStack, onInstall: ProgressListener): Engine {
   let opened: Promise<Stack> | null = null;
   const open = (): Promise<Stack> => (opened ??= openStack(chosen, onInstall).catch(rethrow));
-  const withProgress = async (
-    isPreview: boolean,
-    onProgress: ProgressListener,
-    signal: AbortSignal,
-    operation: (stack: Stack, onEvent: (event: EngineEvent) => void) => Promise<OpMap | undefined>,
-  ): Promise<ChangeCounts> => {
-    const lines = new EventFormatter(isPreview);
-    const onEvent = (event: EngineEvent): void => {
-      const line = lines.format(event);
-      if (line !== null) onProgress(line, event.diagnosticEvent?.severity === 'info');
+  const operation =
+    (name: keyof typeof operations): Engine['up'] =>
+    async (onProgress, signal) => {
+      const lines = new EventFormatter(name === 'preview' || name === 'previewDestroy');
+      const onEvent = (event: EngineEvent): void => {
+        const line = lines.format(event);
+        if (line !== null) onProgress(line, event.diagnosticEvent?.severity === 'info');
+      };
+      const onAbort = (): void => onProgress('interrupted; waiting for Pulumi to finish what it has begun ...');
+      signal.addEventListener('abort', onAbort);
+      try {
+        return (await operations[name](await open(), { onEvent, signal }).catch(rethrow)) ?? {};
+      } finally {
+        signal.removeEventListener('abort', onAbort);
+      }
     };
-    const onAbort = (): void => onProgress('interrupted; waiting for Pulumi to finish what it has begun ...');
-    signal.addEventListener('abort', onAbort);
-    try {
-      return (await operation(await open(), onEvent).catch(rethrow)) ?? {};
-    } finally {
-      signal.removeEventListener('abort', onAbort);
-    }
-  };
   return {
     async stack() {
       // The folder of a stack may have been deleted and saved again since it was opened.
@@ -73,34 +76,10 @@ export function automationEngine(chosen: OwnStack | PulumiStack, onInstall: Prog
       const kept = state?.resources?.find(({ type, retainOnDelete }) => type === bucketType && retainOnDelete === true);
       return kept?.id ?? null;
     },
-    preview: (onProgress, signal) =>
-      withProgress(
-        true,
-        onProgress,
-        signal,
-        async (stack, onEvent) => (await stack.preview({ onEvent, signal })).changeSummary,
-      ),
-    up: (onProgress, signal) =>
-      withProgress(
-        false,
-        onProgress,
-        signal,
-        async (stack, onEvent) => (await stack.up({ onEvent, signal })).summary.resourceChanges,
-      ),
-    previewDestroy: (onProgress, signal) =>
-      withProgress(
-        true,
-        onProgress,
-        signal,
-        async (stack, onEvent) => (await stack.previewDestroy({ onEvent, signal })).changeSummary,
-      ),
-    destroy: (onProgress, signal) =>
-      withProgress(
-        false,
-        onProgress,
-        signal,
-        async (stack, onEvent) => (await stack.destroy({ onEvent, signal })).summary.resourceChanges,
-      ),
+    preview: operation('preview'),
+    up: operation('up'),
+    previewDestroy: operation('previewDestroy'),
+    destroy: operation('destroy'),
   };
 }
 
@@ -111,10 +90,7 @@ async function configOf(stack: Stack): Promise<StackConfig> {
   return orInputFailure(() => parseStackConfig({ project: all['gcp:project']?.value, stack: stack.name, values }));
 }
 
-/**
- * Parses the outputs of a stack; null if there are none. Throws CloudFailure if another version of the program wrote
- * them.
- */
+/** Parses the outputs of a stack; null if there are none. Throws CloudFailure if another version wrote them. */
 function readOutputs(outputs: Readonly<Record<string, unknown>>): StackOutputs | null {
   if (Object.keys(outputs).length === 0) return null;
   const parsed = outputsSchema.safeParse(outputs);

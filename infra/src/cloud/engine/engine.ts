@@ -1,10 +1,7 @@
 import type { StackConfig } from '../../config/schema.ts';
 import type { StackOutputs } from '../../outputs.ts';
 
-/**
- * The number of resources that an operation creates, updates, replaces or deletes. `same` counts the unchanged
- * resources.
- */
+/** How many resources an operation creates, updates, replaces or deletes. `same` counts the unchanged resources. */
 export type ChangeCounts = Readonly<Record<string, number>>;
 
 /**
@@ -22,9 +19,7 @@ export interface Engine {
   configure(path: string, value: string): Promise<void>;
   /** Returns the outputs of the stack; null if it is not deployed. */
   outputs(): Promise<StackOutputs | null>;
-  /**
-   * Returns the bucket that `destroy` would keep, or null. It works without outputs, which an unfinished `up` lacks.
-   */
+  /** Returns the bucket that `destroy` would keep, or null. Needs no outputs, which an unfinished `up` lacks. */
   retainedBucket(): Promise<string | null>;
   preview(onProgress: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
   up(onProgress: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
@@ -32,10 +27,7 @@ export interface Engine {
   destroy(onProgress: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
 }
 
-/**
- * Receives progress, one line at a time. `isNote` marks the Pulumi program's own messages about costs and the next
- * command.
- */
+/** Receives progress, line by line. `isNote` marks the Pulumi program's messages about costs and the next command. */
 export type ProgressListener = (line: string, isNote?: boolean) => void;
 
 /**

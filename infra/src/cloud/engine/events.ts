@@ -19,9 +19,7 @@ const planned: Readonly<Record<string, string>> = {
   retain: 'keep',
 };
 
-/**
- * Turns the events of the engine into lines for users: what happened to each resource, how long it took, and errors.
- */
+/** Turns Pulumi's events into lines for users: what happened to each resource, how long it took, and errors. */
 export class EventFormatter {
   readonly #begun = new Map<string, number>();
   readonly #isPreview: boolean;

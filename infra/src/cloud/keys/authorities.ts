@@ -23,11 +23,9 @@ export interface Authorities {
  */
 export function openAuthorities(folder: string, name: string, step: AuthorityStep | null): Authorities {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const [own, next, previous] = ['authority.pem', 'next.pem', 'previous.pem'].map((file) => join(folder, file)) as [
-    string,
-    string,
-    string,
-  ];
+  const own = join(folder, 'authority.pem');
+  const next = join(folder, 'next.pem');
+  const previous = join(folder, 'previous.pem');
   // Completes a switch that was interrupted.
   if (!existsSync(own) && existsSync(next)) renameSync(next, own);
   if (!existsSync(own)) {

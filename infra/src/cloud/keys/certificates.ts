@@ -9,26 +9,12 @@ export interface KeyAndCertificate {
   readonly certificate: string;
 }
 
-const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
+const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', 'key'];
 
 /** Creates a self-signed certificate authority with the `openssl` of this machine. */
 export function makeAuthority(name: string, days: number): KeyAndCertificate {
   return inFolder((folder) => {
-    openssl(
-      folder,
-      'req',
-      '-x509',
-      ...newKey,
-      '-keyout',
-      'key',
-      '-out',
-      'pem',
-      '-days',
-      String(days),
-      '-subj',
-      `/CN=${name}`,
-    );
-    return made(folder);
+    openssl(folder, 'req', '-x509', ...newKey, '-out', 'pem', '-days', String(days), '-subj', `/CN=${name}`);
   });
 }
 
@@ -45,27 +31,18 @@ export function issueCertificate(
     write(folder, 'ca.key', authority.key);
     write(folder, 'ca.pem', authority.certificate);
     write(folder, 'names', `subjectAltName=${names.join(',')}\nextendedKeyUsage=serverAuth,clientAuth`);
-    openssl(folder, 'req', ...newKey, '-keyout', 'key', '-out', 'csr', '-subj', '/CN=tutti');
-    const signing = [
-      '-CA',
-      'ca.pem',
-      '-CAkey',
-      'ca.key',
-      '-CAcreateserial',
-      '-days',
-      String(days),
-      '-extfile',
-      'names',
-    ];
-    openssl(folder, 'x509', '-req', '-in', 'csr', ...signing, '-out', 'pem');
-    return made(folder);
+    openssl(folder, 'req', ...newKey, '-out', 'csr', '-subj', '/CN=tutti');
+    const signing = ['-CA', 'ca.pem', '-CAkey', 'ca.key', '-CAcreateserial', '-extfile', 'names'];
+    openssl(folder, 'x509', '-req', '-in', 'csr', ...signing, '-days', String(days), '-out', 'pem');
   });
 }
 
-function inFolder<Made>(make: (folder: string) => Made): Made {
+/** Calls `create` in a temporary folder, and returns the files `key` and `pem` that it has written there. */
+function inFolder(create: (folder: string) => void): KeyAndCertificate {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-keys-'));
   try {
-    return make(folder);
+    create(folder);
+    return { key: readFileSync(join(folder, 'key'), 'utf8'), certificate: readFileSync(join(folder, 'pem'), 'utf8') };
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -77,9 +54,4 @@ function openssl(folder: string, ...words: readonly string[]): void {
 
 function write(folder: string, name: string, text: string): void {
   writeFileSync(join(folder, name), text, { mode: 0o600 });
-}
-
-function made(folder: string): KeyAndCertificate {
-  const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
-  return { key: read('key'), certificate: read('pem') };
 }

@@ -26,9 +26,7 @@ export interface PreparedRun {
   readonly deployed: DeployedPlan;
 }
 
-/**
- * Checks the flags, the plan, the files of `--out` and the project. Changes nothing. Rejects with the first problem.
- */
+/** Checks the flags, the plan, the `--out` files and the project. Changes nothing. Rejects with the first problem. */
 export async function prepareRun(
   context: CloudContext,
   own: OwnStack,

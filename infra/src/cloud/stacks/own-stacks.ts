@@ -99,9 +99,7 @@ export class OwnStack {
     this.#write('stack.json', JSON.stringify({ ...this.record, state }));
   }
 
-  /**
-   * Makes the folder a Pulumi project of the program as it is installed now, and returns the environment for Pulumi.
-   */
+  /** Makes the folder a Pulumi project of the currently installed program, and returns the environment for Pulumi. */
   prepare(): Readonly<Record<string, string>> {
     const runtime = { name: 'nodejs', options: { typescript: false } };
     this.#write('Pulumi.yaml', stringify({ name: 'tutti', runtime, main: program }));

@@ -11,9 +11,7 @@ import { unlessMissing } from '../../../../node/src/integrations/google/failure.
 import type { Storage } from '../google/storage.ts';
 
 const responseTimeoutMs = 5_000;
-/**
- * The leader writes its report every five seconds. The limit is higher, because the clock of this machine may be off.
- */
+/** The leader writes its report every five seconds. The limit is higher, because this machine's clock may be off. */
 const maxAgeMs = 60_000;
 
 /** What one node reports about the cluster. */

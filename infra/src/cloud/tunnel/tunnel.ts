@@ -22,9 +22,6 @@ export interface Tunnel {
 export interface Tunnels {
   /** Returns why this machine cannot open tunnels, with the remedy, or null if it can. */
   unavailableReason(): Promise<string | null>;
-  /**
-   * Resolves once the node responds through the tunnel. `port` 0 chooses a free local port. Rejects with a
-   * CloudFailure.
-   */
+  /** Resolves once the node responds through the tunnel. Port 0 chooses a free port. Rejects with a CloudFailure. */
   open(address: ApiLocation, port: number): Promise<Tunnel>;
 }

@@ -11,10 +11,7 @@ export interface DiscoveryBucketArgs extends BucketComponentArgs {
   readonly digest: Output<string>;
 }
 
-/**
- * The bucket through which the nodes find each other. It is separate, so that nodes cannot overwrite the plan or the
- * bundle.
- */
+/** The bucket for node discovery. It is separate, so that nodes cannot overwrite the plan or the bundle. */
 export class DiscoveryBucket extends ComponentResource {
   /**
    * CLUSTER_ID. A change of the pools discards all disks at once, so their new instances must found a new cluster. The

@@ -28,9 +28,7 @@ export interface NodePoolArgs {
   readonly stop: PoolStop;
 }
 
-/**
- * The worker pool of one node, with one instance, and the job that scales it to zero, since pools have no time limit.
- */
+/** A node's worker pool, with one instance, and the job that scales it to zero, since pools have no time limit. */
 export class NodePool extends ComponentResource {
   constructor(name: string, args: NodePoolArgs, options?: ComponentResourceOptions) {
     super('tutti:infra:NodePool', name, {}, options);

@@ -43,9 +43,7 @@ export interface FastifyLike {
 }
 
 export interface AdminApi {
-  /**
-   * For `node:http`: responds to the request and returns true, or returns false if its path is not below the prefix.
-   */
+  /** For `node:http`: responds to the request and returns true, or false if its path is not below the prefix. */
   handle(request: IncomingMessage, response: ServerResponse): boolean;
   /** For fastify: `app.register(api.plugin)`. */
   readonly plugin: (app: FastifyLike, options: unknown, done: () => void) => void;
@@ -158,10 +156,7 @@ export function checkAccess(request: IncomingMessage, token: string | null, inse
 /** The same limit as for a command that members forward to each other. */
 const maxBodyBytes = 8 * 1024 * 1024;
 
-/**
- * Reads the body as JSON; an empty body gives undefined. Throws BadAdminRequest if the body is too large or not JSON in
- * UTF-8.
- */
+/** Reads the body as JSON; an empty body gives undefined. Throws BadAdminRequest if it is too large or invalid. */
 async function readJson(request: IncomingMessage): Promise<unknown> {
   // The socket must stay open for the response if reading ends early.
   const body = await readUpTo(request.iterator({ destroyOnReturn: false }), maxBodyBytes);

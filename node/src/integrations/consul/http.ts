@@ -157,9 +157,7 @@ function withoutBrackets(asked: RequestOptions): RequestOptions {
   return { ...asked, hostname: asked.hostname?.replace(/^\[(.*)\]$/, '$1') };
 }
 
-/**
- * Fails the request if the response is too large or the connection closes before its end. The package checks neither.
- */
+/** Fails the request if the response is too large or cut off. The package checks neither. */
 function bounded(request: ClientRequest): ClientRequest {
   return request.on('response', (response) => {
     let bytes = 0;

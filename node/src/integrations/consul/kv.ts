@@ -27,7 +27,7 @@ export async function readKey(
   try {
     return { index, value: { modifyIndex: value.modifyIndex, text: decodeUnicode(value.bytes) } };
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = TuttiError.from(error).message;
     throw new TuttiError('CONSUL_FAILED', `the value of ${key} in Consul: ${why}`, { cause: error });
   }
 }

@@ -108,10 +108,7 @@ export class JobThread<Job, Answer> {
 
 export const shuttingDown = (): TuttiError => new TuttiError('SHUTTING_DOWN', 'this node is shutting down');
 
-/**
- * Returns a cache of the last job: a call with the same key as the previous call reuses its result, unless that job has
- * failed.
- */
+/** Returns a cache of one job. A call with the same key as the previous call reuses its result, unless it failed. */
 export function onceInARow<Answer>(): (key: string, ask: () => Promise<Answer>) => Promise<Answer> {
   let last: { readonly key: string; readonly answer: Promise<Answer> } | null = null;
   return (key, ask) => {

@@ -2,8 +2,7 @@ import { visibleText } from './terminal.ts';
 
 const plainCharacters = /^[\p{L}\p{N}][\p{L}\p{M}\p{N} ,.:;%/()'"=+_-]*$/u;
 /**
- * Matches text of plain characters that still has a meaning in Markdown: links, references, emoji, emphasis and list
- * items.
+ * Matches plain characters that still have a meaning in Markdown: links, references, emoji, emphasis and list items.
  */
 const meaningful = /:(?!\s|$|(?<=\d:)\d\d\b)|www\.|GH-\d|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])|^\d+[.)]( |$)/iu;
 

@@ -47,9 +47,7 @@ export function gcsSource({ address, pollMs, clock, random }: GcsOptions): PlanS
   };
 }
 
-/**
- * Returns the generation of an earlier submission from this object, so that a new leader waits for newer plans only.
- */
+/** Returns the generation of an earlier submission from this object, so that a new leader skips that plan. */
 function generationOf(submissionId: string | null, name: string): string | null {
   const prefix = `${name}#`;
   if (submissionId === null || !submissionId.startsWith(prefix)) return null;

@@ -17,9 +17,7 @@ interface Place {
   readonly object: string;
 }
 
-/**
- * Returns the target for `gs://bucket/object`. Rejects with SETTINGS_INVALID if a setting for Cloud Storage is invalid.
- */
+/** Returns the target for `gs://bucket/object`. Rejects with SETTINGS_INVALID if a Cloud Storage setting is invalid. */
 export async function bucketTarget(name: string): Promise<Target> {
   const found = objectOf(name);
   if (found === null)

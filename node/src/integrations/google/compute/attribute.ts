@@ -68,9 +68,7 @@ const missingGapMs = 2_000;
 /** The pauses are short, because the server runs on this machine and serves only this machine. */
 const backoff: Backoff = { firstMs: 500, maxMs: 5_000 };
 
-/**
- * A value is fresh for this long. After that two responses of the server are overdue, and the value may have changed.
- */
+/** A value is fresh for this long. After that two responses are overdue, and the value may have changed. */
 export const attributeLastsMs = 2 * (waitSecs * 1000 + slackMs);
 
 export interface WatchAttributeOptions {

@@ -77,10 +77,7 @@ export class ZoneInstances {
     return found?.[0] ?? null;
   }
 
-  /**
-   * Creates an instance from a template, with the fields of `instanceResource` as overrides. Resolves once the instance
-   * runs.
-   */
+  /** Creates an instance from a template, with overrides from `instanceResource`. Resolves once the instance runs. */
   create({ project, region, name }: TemplateName, instanceResource: Instance): Promise<void> {
     const place = region === null ? 'global' : `regions/${region}`;
     const sourceInstanceTemplate = `projects/${project}/${place}/instanceTemplates/${name}`;

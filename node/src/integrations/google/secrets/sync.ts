@@ -54,15 +54,12 @@ export async function syncCredentials(options: SyncOptions, signal: AbortSignal)
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     const what = `CREDENTIALS_DIR: cannot write ${folder}/${currentLink} (${code ?? message})`;
-    throw new TuttiError(
-      'CREDENTIALS_FAILED',
-      `${what}; the folder must belong to this user, and ${currentLink} in it must be a link`,
-      {
-        cause: error,
-      },
-    );
+    const remedy = `the folder must belong to this user, and ${currentLink} in it must be a link`;
+    throw new TuttiError('CREDENTIALS_FAILED', `${what}; ${remedy}`, { cause: error });
   }
 }
+
+const unusable = (problem: string): GoogleFailure => new GoogleFailure('permanent', problem);
 
 interface Fetched {
   readonly files: FileSet;
@@ -111,10 +108,7 @@ async function fetchKeys({ access, keys }: SyncOptions, signal: AbortSignal): Pr
   const { version, text } = await readSecret(access, keys, signal);
   const payload = parseKeyPayload(text);
   if (typeof payload === 'string') {
-    throw new GoogleFailure(
-      'permanent',
-      `${version} is not a set of keys: ${payload}; create one with scripts/cloud keys`,
-    );
+    throw unusable(`${version} is not a set of keys: ${payload}; create one with scripts/cloud keys`);
   }
   const { validTo, subjectAltName } = new X509Certificate(payload.certificate);
   return {
@@ -130,8 +124,7 @@ async function fetchKeys({ access, keys }: SyncOptions, signal: AbortSignal): Pr
 async function fetchToken({ access, token }: SyncOptions, signal: AbortSignal): Promise<Fetched | null> {
   if (token === null) return null;
   const { version, text } = await readSecret(access, token, signal);
-  if (text.trim() === '')
-    throw new GoogleFailure('permanent', `${version} is empty; it must contain the token of the API`);
+  if (text.trim() === '') throw unusable(`${version} is empty; it must contain the token of the API`);
   return { files: { [setFiles.token]: `${text.trim()}\n` }, line: `token: ${version}` };
 }
 
@@ -141,10 +134,7 @@ async function fetchPlanValues({ access, planValues }: SyncOptions, signal: Abor
   const payload = parsePlanPayload(text);
   if (payload === null) {
     const format = '{"secrets": {NAME: TEXT}, "env": {NAME: TEXT}}';
-    throw new GoogleFailure(
-      'permanent',
-      `${version} does not hold values for plans; it must be JSON of the form ${format}`,
-    );
+    throw unusable(`${version} does not hold values for plans; it must be JSON of the form ${format}`);
   }
   const files = Object.entries(payload).flatMap(([folder, values]) =>
     Object.entries(values).map(([name, value]) => [`${folder}/${name}`, value] as const),
