@@ -42,7 +42,7 @@ const oneEachTurn = { run: <Result>(work: () => Result): Promise<Result> => next
 export async function warmUpIntervals(given: Plan, clock: Clock): Promise<number> {
   const { scenarios, ...rest } = withoutData(given);
   const [first] = scenarios;
-  // A run whose load has changed has a load and a duration that cannot be submitted.
+  // Use a fixed load and duration, because a plan whose load was changed during the run cannot be submitted.
   const plan = {
     ...rest,
     ...ownLoad,

@@ -17,7 +17,7 @@ const reconcileIntervalMs = 250;
 
 /**
  * How long a node that is shutting down waits for the cluster to take over its stripe and count its last measurements.
- * Its iterations may take seven of these seconds, and supervisors kill it after ten.
+ * Its iterations may use the first seven seconds, and supervisors usually kill the process after ten.
  */
 const handOverTimeoutMs = 8_500;
 

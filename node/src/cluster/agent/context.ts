@@ -5,9 +5,7 @@ import type { Log } from '../../lib/log.ts';
 import type { LargeFile, Plan } from '../../load/plan/plan.ts';
 import type { CreateGenerators } from '../../load/run/generators/generators.ts';
 
-/**
- * The part of the consensus that an agent needs. An agent talks to members and knows the leader, but never proposes.
- */
+/** The part of the consensus that an agent needs. It talks to members and knows the leader, but never proposes. */
 export type AgentConsensus = Pick<
   Consensus<unknown>,
   'status' | 'request' | 'handle' | 'clockOffset' | 'peers' | 'subscribe'
@@ -16,7 +14,7 @@ export type AgentConsensus = Pick<
 /** The large files of a plan, each with its location on this machine. */
 export interface ProvidedFiles {
   readonly largeFiles: readonly LargeFile[];
-  /** Deletes those that are copies. */
+  /** Deletes the files that are temporary copies. */
   release(): Promise<void>;
 }
 
@@ -31,7 +29,7 @@ export interface AgentContext {
   readonly state: () => ClusterState;
   readonly createGenerators: CreateGenerators;
   readonly provideFiles: ProvideFiles;
-  /** Rehearses what this process does in each second of a run, so that its code is compiled before the start. */
+  /** Rehearses what this process does in each second of a run, so that V8 has compiled it (../warm-up.ts). */
   readonly warmUp: (plan: Plan) => Promise<unknown>;
   /** How long generators may take to prepare before they are stopped. */
   readonly prepareTimeoutMs: number;
@@ -41,10 +39,7 @@ export interface AgentContext {
   readonly log: Log;
   /** Saves the intervals that the cluster never counted, and resolves with the path of the file. */
   readonly writeUnsent: (runId: string, text: string) => Promise<string>;
-  /**
-   * Returns whether this process was the leader in that term. A start time from that term is then on this node's own
-   * clock.
-   */
+  /** Returns whether this process led in that term. If so, a start time from that term is on its own clock. */
   readonly hasLed: (term: number) => boolean;
   /** Makes the agent compare its work with the state soon. */
   readonly scheduleReconcile: () => void;

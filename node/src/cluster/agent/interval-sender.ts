@@ -11,9 +11,7 @@ import { Outbox } from './outbox.ts';
  * again, because the leader may have lost it.
  */
 const resendAfterMs = 1_000;
-/**
- * The pause after a refusal: long enough to spare the leader, and short compared with the second between two intervals.
- */
+/** The pause after a refusal: long enough to spare the leader, and much shorter than an interval. */
 const retryAfterMs = 200;
 /** A healthy leader answers at once. After a longer wait, the interval may have to go to a new leader. */
 const sendTimeoutMs = 2_000;
@@ -28,7 +26,7 @@ export class IntervalSender {
   #sentUpTo = -1;
   #sentNoMoreLoad = false;
   #untilMs: number | null = null;
-  /** The leader and term that were last told that this agent will send no more load, and until when it does. */
+  /** The leader and term that were last told that this agent's load ends, with the end time that they were told. */
   #notifiedLeader: string | null = null;
   #nextSendMs = -Infinity;
 
@@ -49,7 +47,7 @@ export class IntervalSender {
   /**
    * Sends the oldest intervals if they are due. One message at a time is enough, because it contains everything that
    * the leader can count next. An agent that can send no more load tells each leader once, even without an interval to
-   * send, so that others take over its stripe.
+   * send, so that other nodes take over its stripe.
    */
   reconcile(start: StartQuality | null, generators: number, isEnding: boolean): void {
     const head = this.outbox.head();

@@ -7,7 +7,7 @@ import { agentKey, type Run } from '../state/state.ts';
 import type { AgentContext } from './context.ts';
 import { LeaderMessenger } from './leader-messenger.ts';
 
-/** Gets and returns this node's blocks of a fixed number of iterations, with one request at a time (ADR 131). */
+/** Requests and gives back this node's blocks of a fixed number of iterations, with one request at a time (ADR 131). */
 export class IterationRequester {
   readonly #context: AgentContext;
   readonly #messenger: LeaderMessenger;

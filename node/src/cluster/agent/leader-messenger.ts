@@ -5,7 +5,7 @@ import type { AgentContext } from './context.ts';
 const resendAfterMs = 500;
 const timeoutMs = 2_000;
 
-/** Sends messages that the leader proposes to the log. Repeating one must be harmless. */
+/** Sends messages that the leader proposes to the log. The messages must be idempotent. */
 export class LeaderMessenger {
   readonly #context: AgentContext;
   readonly #method: string;
@@ -17,7 +17,10 @@ export class LeaderMessenger {
     this.#method = method;
   }
 
-  /** Call this until the state shows the message. It goes out at once if `id` or the leader is new, else now and then. */
+  /**
+   * Call this until the state shows the message. It sends at once if `id` or the leader is new, and otherwise every
+   * `resendAfterMs`.
+   */
   repeat(id: string | number, encode: () => Uint8Array): void {
     const { clock, consensus, log } = this.#context;
     const { leaderId, term } = consensus.status();

@@ -12,17 +12,18 @@ import { RunTimeSync } from './run-time-sync.ts';
 import { UnsentIntervalSaver } from './unsent-interval-saver.ts';
 
 /**
- * How long a node that is shutting down goes on sending load at most. The leader commits the hand-over meanwhile, which
- * takes three round trips.
+ * The longest time for which a node keeps sending load once it begins to shut down. The leader commits the hand-over
+ * meanwhile, which takes three round trips.
  */
 const lastLoadMs = 3_000;
 /** The run clocks of an agent and its generators differ by far less than this. */
 const promiseMarginMs = 250;
-/** How much longer than that its iterations in flight may take. The rest of ten seconds is for reporting and leaving. */
-const endingGraceMs = 4_000;
 /**
- * Smaller corrections of the start are not sent to the generators, because their timers are no more precise than that.
+ * How long iterations in flight may take after `lastLoadMs`. Of the ten seconds that supervisors usually allow, this
+ * leaves three for reporting and for leaving the cluster.
  */
+const endingGraceMs = 4_000;
+/** Smaller corrections of the start are not sent to the generators, whose timers are less precise than this. */
 const minSlewMs = 0.1;
 
 /**
@@ -90,7 +91,7 @@ export class LocalRun {
    * start without this agent, so there is nothing to hand over.
    */
   end(): boolean {
-    // Once all are ready, the leader may have given out stripes that this node has not heard of yet.
+    // Once all are ready, the leader may have given out stripes that this node does not know about yet.
     const { run } = this.#context.state();
     const isAboutToStart = this.#preparation.isReady && run?.phase.name !== 'preparing';
     const runsHook = run !== null && this.#hooks.pendingHook(run) !== undefined;
@@ -141,7 +142,7 @@ export class LocalRun {
       this.#tablesGiven = run.tables.length;
       generators.setTables(run.tables);
     }
-    // Once the end is ordered, generators need the horizon to account for their remaining arrivals.
+    // Once the run is draining, generators need the horizon to account for their remaining arrivals.
     const mayExtend = run.phase.name === 'draining' || !this.#holdsBackHorizon();
     if (run.horizonMs > this.#horizonGivenMs && mayExtend) {
       this.#horizonGivenMs = run.horizonMs;
@@ -174,8 +175,9 @@ export class LocalRun {
   }
 
   /**
-   * Ends the load before the cluster's horizon if the process cannot stay that long. The leader may give the rest to
-   * others only once every generator has read the order in time, since a slow one would otherwise send it too.
+   * Ends the load before the cluster's horizon if the process cannot stay that long. The leader may give the remaining
+   * load to other nodes only after every generator has confirmed the new end in time. Otherwise, a slow generator could
+   * send the same arrivals.
    */
   #lowerHorizon(generators: Generators): void {
     if (this.#lastLoadAtMs === null || this.#hasLoweredHorizon) return;
@@ -196,7 +198,7 @@ export class LocalRun {
 
   /**
    * Returns when this node's part in the run ends because it is shutting down, or null if no stripe table has given its
-   * stripe to others yet.
+   * stripe to other nodes yet.
    */
   #ownEnd(run: Run, runMs: number): { readonly atMs: number; readonly deadlineMs: number } | null {
     if (this.#lastLoadAtMs === null) return null;
@@ -218,7 +220,7 @@ export class LocalRun {
       this.#isHeld = true;
       this.#context.log.error(
         { run: this.runId, unsentBytes: bytes, boundBytes: maxUnsentBytes },
-        'pausing the load: the cluster does not accept this node’s intervals, and the limit for keeping them is reached',
+        'pausing the load: the cluster is not accepting this node’s intervals, and the buffer for them is full',
       );
     } else if (this.#isHeld && bytes < maxUnsentBytes / 2) {
       this.#isHeld = false;
@@ -243,7 +245,7 @@ export class LocalRun {
     const { generators, isReady } = this.#preparation;
     const isEnding = this.#lastLoadAtMs !== null;
     if (isReady) this.#sender.reconcile(this.#startQuality(), generators?.aliveCount() ?? 0, isEnding);
-    // The log stands still during a teardown, which must not cost the generators that run it.
+    // The log does not advance during a teardown. The saver must not mistake that for a lost quorum.
     if (!this.#isFullyCounted(run))
       this.#unsentSaver.reconcile(run, this.runTime.clock, generators, this.#horizonGivenMs);
   }

@@ -62,7 +62,7 @@ export class RunPreparation {
   prepare(run: Run): void {
     const { clock, prepareAttemptMs, prepareTimeoutMs } = this.#context;
     if (this.#isUnderWay) {
-      // If this takes so long that the leader begins another attempt, the outcome also answers that attempt.
+      // If this takes so long that the leader begins another attempt, the outcome also counts for that attempt.
       if (clock.nowMs() - this.#sinceMs >= prepareAttemptMs) this.#attempt = run.attempt;
       return;
     }
@@ -139,7 +139,7 @@ export class RunPreparation {
     await Promise.all([this.generators?.close(), this.#files?.release()]);
   }
 
-  /** After a setup, prepared generators count only once they have its values. */
+  /** Reports the outcome to the leader. After a setup, success must wait until the generators have its values. */
   acknowledge(run: Run, values: ValuesState): void {
     const { clock, consensus, log, self } = this.#context;
     const leaderId = consensus.status().leaderId;

@@ -4,11 +4,9 @@ import { TuttiError } from '../../lib/errors.ts';
 import { type AgentContext, connectedNodes } from './context.ts';
 import { nodeSlew, SlewingClock, type StartMeasurement } from '../../load/schedule/slewing-clock.ts';
 
-/** A later answer would be too imprecise, and an unreachable node must not delay the next request. */
+/** A later reply would be too imprecise, and an unreachable node must not delay the next request. */
 const requestTimeoutMs = 1_000;
-/**
- * A clock that drifts by 50 ppm is off by 0.25 ms after this time, which is less than the uncertainty of a round trip.
- */
+/** A clock that drifts by 50 ppm is off by 0.25 ms after this time, less than the uncertainty of a round trip. */
 const syncIntervalMs = 5_000;
 
 /**
@@ -50,10 +48,7 @@ export class RunTimeSync {
     if (!this.#isRequesting && !isReference && due) void this.#request();
   }
 
-  /**
-   * Converts the start to this node's clock. Returns null unless the leader that scheduled it still leads in
-   * that term.
-   */
+  /** Converts the start to this node's clock. Returns null if the leader or the term has changed since it was set. */
   #convert(start: StartInstant): StartMeasurement | null {
     const { leaderId, nodeId, term } = this.#context.consensus.status();
     // If the leader was deposed before its command was committed, only that node can still tell the others the start.

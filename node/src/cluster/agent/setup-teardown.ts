@@ -10,20 +10,20 @@ import { LeaderMessenger } from './leader-messenger.ts';
 const fetchTimeoutMs = 2_000;
 const refetchAfterMs = 250;
 
-/** Whether this node has what the setup gives to the iterations, is still asking for it, or has asked all in vain. */
+/** Whether this node has the setup's values, is still fetching them, or could not get them from any node. */
 export type ValuesState = 'ready' | 'awaited' | 'missing';
 
 /**
  * Runs the setup or the teardown if the log names this agent for it, and gets the values of a setup that ran elsewhere.
- * The values never enter the log, and are gone with the run (ADR 130).
+ * The values never enter the log, and are discarded when the run ends (ADR 130).
  */
 export class HookRunner {
   readonly #context: AgentContext;
   readonly #messenger: LeaderMessenger;
-  /** The parts that have begun here. The outcome is null while they run. */
+  /** The hooks that have started on this node. The outcome is null while they run. */
   readonly #outcomes = new Map<Hook, HookOutcome | null>();
   values: SharedValues | null = null;
-  /** The generators that have the values. */
+  /** Set once the generators have received the values. */
   #generatorsWithValues: Generators | null = null;
   #isFetching = false;
   #lastFailedFetchAtMs = -Infinity;
@@ -38,7 +38,7 @@ export class HookRunner {
     return this.values !== null || this.#lastFailedFetchAtMs === -Infinity ? 'awaited' : 'missing';
   }
 
-  /** Returns the part that is this agent's, and whose outcome the state does not show yet. */
+  /** Returns the hook that is assigned to this agent and has no outcome in the state yet, if any. */
   pendingHook(run: Run): Hook | undefined {
     const key = agentKey(this.#context.self);
     return hooks.find((hook) => {

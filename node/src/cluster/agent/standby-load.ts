@@ -85,7 +85,7 @@ export class StandbyLoad {
     };
     const generators = createGenerators(job, {
       onStarted: () => undefined,
-      // The report of the run is complete, and standby load is not part of any.
+      // The report of the run is complete, and standby load appears in no report.
       onInterval: () => undefined,
       onFault: (why) => {
         log.warn({ run: runId, why }, 'a generator of the standby load failed');
@@ -139,7 +139,7 @@ export class StandbyLoad {
 /** Returns a plan without an end that requests the base URL at the standby rate. */
 function standbyPlan(plan: Plan, { ratePerSecond, workers }: StandbyOrder): Plan {
   const name = 'standby';
-  // Only what the node supplies is a variable in a base URL.
+  // In a base URL, only `${env.*}` and `${secret.*}` are variables, so escape every other `${`.
   const path = plan.baseUrl.replaceAll(/\$\{(?!(?:env|secret)\.)/g, () => '$${');
   const step: Step = {
     kind: 'request',
@@ -155,7 +155,7 @@ function standbyPlan(plan: Plan, { ratePerSecond, workers }: StandbyOrder): Plan
     thinkTime: null,
   };
   const { auth, ...rest } = withoutData(plan);
-  // The values of the setup and of the iterations have gone with the run.
+  // Drop `auth` if it uses variables of the setup or of an iteration, because these ended with the run.
   const keepsAuth = auth !== undefined && !/\$\{(?!(?:env|secret)\.)/.test(JSON.stringify(auth));
   return {
     ...rest,

@@ -7,13 +7,11 @@ import type { Generators } from '../../load/run/generators/generators.ts';
 import { maxUnsentBytesAfterStop, type Outbox } from './outbox.ts';
 import type { SlewingClock } from '../../load/schedule/slewing-clock.ts';
 
-/**
- * How long a cluster may commit nothing after the end of the plan before a node gives up on it and saves its intervals.
- */
+/** How long a cluster may commit nothing after the end of the plan before a node gives up and saves its intervals. */
 const quorumLostAfterMs = 60_000;
 /**
  * Generators report their last interval at once when they are told to end. A generator that hangs must not keep the
- * intervals of the others from being saved.
+ * intervals of the other generators from being saved.
  */
 const lastIntervalMs = 5_000;
 
@@ -89,10 +87,7 @@ export class UnsentIntervalSaver {
   }
 }
 
-/**
- * Returns a function that saves the uncounted intervals of a run as `<folder>/unsent-<run>.json` and resolves with that
- * path.
- */
+/** Returns a function that saves uncounted intervals as `<folder>/unsent-<run>.json` and resolves with that path. */
 export function unsentIntervalWriter(folder: string): (runId: string, text: string) => Promise<string> {
   return async (runId, text) => {
     await mkdir(folder, { recursive: true });

@@ -8,11 +8,11 @@ import { arrivalsBefore, inFlightLimit } from '../schedule/arrivals.ts';
 import { termsOf, usersUnder } from '../schedule/load-changes.ts';
 import { kindOf, requestOf } from '../plan/kinds/kinds.ts';
 
-/** A generator sends no request outside the plan, so before the start it has to assume how long the target takes. */
+/** A generator sends no requests before the start, so it has to assume a response time. */
 const assumedResponseMs = 300;
-/** A warning must not assume a slow target. */
+/** Warnings assume a fast target, so that they appear only if a limit is certainly too low. */
 const quickResponseMs = 100;
-/** More would delay the start by seconds. The rest is opened as the load needs it. */
+/** Opening more connections in advance would delay the start by seconds. The rest open on demand. */
 const maxInAdvance = 2_000;
 
 /**
@@ -41,7 +41,7 @@ export async function openFirstConnections(
   await Promise.all(opening);
 }
 
-/** A target that takes this long to connect to also takes longer to answer. */
+/** A target that takes this long to connect to is far away, so its responses take longer too. */
 const distantAboveMs = 50;
 
 /**
@@ -65,10 +65,10 @@ function firstOrigins(client: HttpClient, { baseUrl, scenarios }: Plan): Readonl
   return shares;
 }
 
-/** The machines of a run, and the connections that this one has file descriptors and ports for. */
+/** The size of the cluster, and how many connections this machine's file descriptors and ports allow. */
 export interface ConnectionLimits {
   readonly nodes: number;
-  /** On this machine. */
+  /** The number of generators on this machine. */
   readonly generators: number;
   readonly perGenerator: number;
   readonly perMachine: number;
@@ -86,7 +86,7 @@ export function shortageWarning(plan: Plan, limits: ConnectionLimits): string | 
   }
   if (onMachine > limits.perMachine) {
     problems.push(
-      `it has ports for ${formatCount(limits.perMachine)} to one address of the target: add addresses to SOURCE_ADDRESSES`,
+      `it has ports for only ${formatCount(limits.perMachine)} connections to each address of the target: add addresses to SOURCE_ADDRESSES`,
     );
   }
   if (problems.length === 0) return turnoverWarning(plan, limits);
@@ -104,7 +104,7 @@ function turnoverWarning(plan: Plan, { nodes, perMachine }: ConnectionLimits): s
   const each = isPerRequest ? Math.max(...scenarios.map(({ steps }) => steps.length)) : 1;
   const perSecond = Math.ceil((load.ratePerSecond * each) / nodes);
   if ((perSecond * Math.min(durationMs, timeWaitMs)) / 1000 <= perMachine) return null;
-  return `the plan opens up to ${formatCount(perSecond)} connections a second on this machine, but its ports last for ${formatCount(Math.floor((perMachine * 1000) / timeWaitMs))} a second to one address of the target: add addresses to SOURCE_ADDRESSES`;
+  return `the plan opens up to ${formatCount(perSecond)} connections a second on this machine, but it has ports for only ${formatCount(Math.floor((perMachine * 1000) / timeWaitMs))} a second to each address of the target: add addresses to SOURCE_ADDRESSES`;
 }
 
 const connectsPerUser = ({ connections, scenarios }: Plan): boolean =>

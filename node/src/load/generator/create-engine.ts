@@ -13,7 +13,8 @@ import { hash } from '../schedule/choose-scenario.ts';
 import { RunContext, type RunInputs } from './supplies.ts';
 
 /**
- * Creates an engine, by default with a real clock and real sockets. Throws PLAN_INVALID for a plan that validation would refuse.
+ * Creates an engine, by default with a real clock and real sockets. Throws PLAN_INVALID for a plan that validation
+ * would refuse.
  */
 export function createEngine(
   parts: Pick<LoadEngineOptions, 'plan' | 'share' | 'started' | 'emit' | 'onIterations'> &
@@ -30,7 +31,7 @@ export function createEngine(
   const { loop = systemLoop } = platform;
   const nowMs = (): number => loop.nowMs();
   const client = new HttpClient(plan, platform);
-  // In a cluster, the slot of a node ends with its session.
+  // In a cluster, a slot is named `<node id>/<node session>`. Examples show only the node id.
   const node = share.node.replace(/\/[^/]*$/, '');
   const examples = new ExampleSource(node, plan.showBodies === true, (atMs) => engine.runMsAt(atMs));
   const protocols = createProtocols({ plan, client, platform, examples }, parts.modules);
@@ -42,7 +43,7 @@ export function createEngine(
   // (schedule/choose-scenario.ts).
   const random = seededRandom(hash(seed, hashText(share.node) + share.index));
   const isClosedModel = plan.load.model === 'concurrent';
-  // A stall calls for more connections only if arrivals go on, and would otherwise have shared the open ones.
+  // A stalled target forces new connections only if arrivals keep coming and requests share connections.
   const stalls = !isClosedModel && client.isShared ? new StallWatch(client) : null;
   const engine: LoadEngine = new LoadEngine({
     ...parts,

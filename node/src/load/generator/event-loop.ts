@@ -2,12 +2,12 @@ import { monotonicMs, systemClock, type Clock } from '../../lib/clock.ts';
 import { Queue } from './queue.ts';
 
 /**
- * How long one kind of work may keep the event loop before responses are read again. A response is timed when it is
- * read, so this bounds how much of the generator's own time can pass for the target's.
+ * How long one kind of work may occupy the event loop before responses are read again. A response is timed when it is
+ * read, so this bounds how much of the generator's own time can be mistaken for the target's.
  */
 export const sliceMs = 1;
 
-/** The event loop of a generator. Tests simulate it. A timer that is already due runs once the sockets have been read. */
+/** A generator's event loop. Tests simulate it. A timer that is already due runs once the sockets have been read. */
 export interface EventLoop extends Clock {
   /** The time so far in which the loop was not waiting for events. */
   busyMs(): number;

@@ -24,7 +24,7 @@ interface Prepared extends ReturnType<typeof createEngine> {
   readonly platform: HttpPlatform;
 }
 
-/** Controls an engine on behalf of the agent, which sends the messages of protocol.ts. */
+/** Controls an engine on behalf of the agent, which sends the messages of messages.ts. */
 export class MessageHandler {
   readonly #send: (message: FromGenerator) => void;
   readonly #warm: (plan: Plan) => Promise<unknown>;

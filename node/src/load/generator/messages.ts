@@ -17,7 +17,7 @@ export type ToGenerator =
   | {
       readonly kind: 'prepare';
       readonly plan: Plan;
-      /** What the plan reads from this machine. Absent if that is nothing. */
+      /** The secrets and environment variables that the plan reads from this machine. Absent if it reads none. */
       readonly secrets?: SecretValues;
       readonly seed: number;
       readonly share: GeneratorShare;
@@ -44,15 +44,15 @@ export type ToGenerator =
    * finish before the deadline. It may be sent again with an earlier time.
    */
   | { readonly kind: 'drain'; readonly atMs: number; readonly deadlineMs: number }
-  /** Adds to the generator's stock of a fixed number of iterations, and says how many of them no node holds. */
+  /** Adds to the generator's stock of a fixed number of iterations, and says how many are not dealt to any node yet. */
   | { readonly kind: 'iterations'; readonly blocks: readonly Block[]; readonly undealt: number }
   /** Runs the setup or the teardown. The answer is `hookResult`. */
   | { readonly kind: 'runHook'; readonly hook: 'setup' | 'teardown' }
-  /** What the setup has set, on this node or another. Sent before the start. */
+  /** The variables that the setup has set, on this node or another. Sent before the start. */
   | { readonly kind: 'values'; readonly values: SharedValues }
   /** Answers `needToken`, also while the generator prepares. */
   | { readonly kind: 'token'; readonly id: number; readonly result: TokenResult }
-  /** Asks for `confirmed`, which shows that the generator obeys all earlier messages. */
+  /** Asks for `confirmed`, which shows that the generator has handled all earlier messages. */
   | { readonly kind: 'confirm' };
 
 export type FromGenerator =

@@ -34,7 +34,10 @@ export function readGeneratorCode(): Buffer {
   return Buffer.from(JSON.stringify(code));
 }
 
-/** The packages of a module that only some plans load are left on disk, because each generator gets all of this code. */
+/**
+ * Adds a module and its imports to `code`. Packages that only lazy modules import stay on disk, because every generator
+ * receives all of `code`.
+ */
 function read(url: string, code: ModuleCode, isLazy = false): void {
   if (url in code.sources) return;
   const source = readFileSync(fileURLToPath(url), 'utf8');

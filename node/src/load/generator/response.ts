@@ -8,7 +8,7 @@ export interface Response {
   headers(name: string): readonly string[];
   /** Returns the text of the body, decompressed and decoded, up to `keptBodyBytes`. */
   bodyText(): string;
-  /** Returns what is read as JSON, if that is not the whole body: for a stream, its last event that is a JSON object. */
+  /** Returns the text to parse as JSON if that is not the whole body, such as the last JSON object of a stream. */
   jsonText?(): string;
   /** Whether the body is longer than `bodyText()`. */
   readonly isBodyCut: boolean;

@@ -17,12 +17,12 @@ export type HookResult =
   /** The message names the step, and shows no secrets. */
   | { readonly ok: false; readonly message: string };
 
-/** How often timeouts and the ends of think times are looked for. */
+/** How often a single iteration checks for timeouts and for think times that have ended. */
 const wakeEveryMs = 10;
 
 /**
- * Runs the setup or the teardown of a plan, with connections of its own and outside the figures. Rejects if the plan
- * cannot be compiled.
+ * Runs the setup or the teardown of a plan, on its own connections and without adding to the run's measurements.
+ * Rejects if the plan cannot be compiled.
  */
 export async function runHook(
   plan: Plan,
@@ -34,10 +34,10 @@ export async function runHook(
   if (scenario === undefined) return { ok: true, values: [] };
   const measurements = createMeasurements({ ...plan, scenarios: [scenario] });
   const client = new HttpClient(plan, platform);
-  // With the seed of the run, its random values would be those of the first iteration.
+  // With the seed of the run, the hook would get the same random values as the first iteration.
   const seed = inputs.seed ^ (hook === 'setup' ? 1 : 2);
   const ended = await iterateOnce({ ...inputs, seed, plan, scenario, client, platform, measurements });
-  if (ended === null) return { ok: false, message: 'it was stopped before its end' };
+  if (ended === null) return { ok: false, message: 'it was stopped before it finished' };
   const { failure, values } = ended;
   if (failure === null) return { ok: true, values };
   return { ok: false, message: describe(failure, scenario, measurements.scenarios[0]!.steps[failure.row]) };
@@ -46,7 +46,7 @@ export async function runHook(
 export interface SingleIteration extends RunInputs, Pick<ProtocolParts, 'plan' | 'client' | 'platform'> {
   /** One of the plan's scenarios, its setup or its teardown. */
   readonly scenario: Scenario;
-  /** For a plan with only this scenario. */
+  /** Must be created for a plan that has only this scenario. */
   readonly measurements: Measurements;
   readonly signal?: AbortSignal | undefined;
   readonly observer?: FlowObserver;
@@ -54,7 +54,7 @@ export interface SingleIteration extends RunInputs, Pick<ProtocolParts, 'plan' |
   readonly extractorOf?: NonNullable<CompileOptions['extractorOf']>;
 }
 
-/** The reason of the failure shows no secrets. */
+/** The outcome of an iteration. Secrets in the failure's reason are masked. */
 export interface EndedIteration {
   readonly failure: Failure | null;
   readonly values: SharedValues;
@@ -84,7 +84,7 @@ export async function iterateOnce(parts: SingleIteration): Promise<EndedIteratio
       isClosedModel: false,
       onFinished(failure, iteration) {
         const { variables } = iteration;
-        // Other nodes may not have the secrets that a value contains.
+        // Mark values that contain a secret of this node, because other nodes could not recognize and mask it.
         const ofNode = new SecretMask();
         for (const secret of variables.secrets()) ofNode.learn(secret);
         settle({

@@ -11,10 +11,10 @@ import { Variables, type NamedValue, type VariableSources } from './scenario/val
 /** The variables that a setup has set. They are plain data, and may be secret. */
 export type SharedValues = readonly NamedValue[];
 
-/** What the steps of a plan get from outside it. */
+/** The inputs of a run that are not part of its plan. */
 export interface RunInputs {
   readonly seed: number;
-  /** What the plan reads from this machine. */
+  /** The secrets and environment variables that the plan reads from this machine. */
   readonly secrets?: SecretValues | undefined;
   readonly values?: SharedValues | undefined;
   /** Only needed for `auth` of the types `oauth2` and `google`. */
@@ -54,7 +54,7 @@ export class RunContext implements VariableSources {
     this.runSecrets.share(values);
   };
 
-  /** Fetches the tokens that all users share. Rejects with the reason why one was refused. */
+  /** Fetches the tokens that all users share. Rejects with the reason if a token cannot be fetched. */
   readonly fetchTokens = (): Promise<void> => {
     const variables = new Variables(this);
     variables.begin(0, 0);

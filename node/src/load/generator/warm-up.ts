@@ -24,13 +24,13 @@ const ratePerSecond = 3_000;
 const users = 16;
 /**
  * On a busy machine, all users are soon waiting for responses and further iterations are dropped: as few as 16 of 450
- * ran, and the generator stayed cold. Rounds are therefore repeated until this share of the iterations of one round has been answered. No
- * round starts after `lastRoundMs`, because a cold generator is better than a delayed run.
+ * ran, and the generator stayed cold. Rounds are therefore repeated until this share of the iterations of one round has
+ * completed. No round starts after `lastRoundMs`, because a cold generator is better than a delayed run.
  */
 const enoughShare = 0.45;
 const lastRoundMs = 1_000;
 /**
- * Counted from the start of the first round. If nothing has been answered by then, something on this machine prevents
+ * Counted from the start of the first round. If no iteration has completed by then, something on this machine prevents
  * the warm-up.
  */
 const deadlineMs = 2_000;
@@ -74,8 +74,8 @@ const steps: readonly Step[] = [
 /**
  * Sends a small load to a server in this process, through the engine, the scenario interpreter and the HTTP client, and
  * discards the measurements. Without the warm-up, the first arrivals of a run would wait for code to be loaded and
- * compiled. The server listens on a local socket, so no port is opened. Resolves with the number of iterations
- * answered. Rejects if the socket cannot be opened or nothing is answered in time.
+ * compiled. The server listens on a local socket, so no port is opened. Resolves with the number of completed
+ * iterations. Rejects if the socket cannot be opened or no iteration completes in time.
  */
 export async function warmUp(given: Plan): Promise<number> {
   const {
@@ -109,9 +109,7 @@ export async function warmUp(given: Plan): Promise<number> {
     };
     const completed = await repeatRounds((leftMs) => fire(small, leftMs), enough, monotonicMs);
     if (completed === 0)
-      throw new Error(
-        `this machine is too busy: the generator got no answer from itself within ${deadlineMs / 1_000} s`,
-      );
+      throw new Error(`this machine is too busy: the warm-up got no response within ${deadlineMs / 1_000} s`);
     return completed;
   } finally {
     server.close();
@@ -179,7 +177,7 @@ function fire(plan: Plan, withinMs: number): Promise<number> {
     });
     engine.setTables([{ fromMs: 0, slots: [name] }]);
     engine.extendHorizon(plan.durationMs);
-    // An order sent at the start makes the engine fire all arrivals, even if a pause outlasts a short round.
+    // With `sentMs` equal to the start, the engine does not join late, so it fires all arrivals even after a pause.
     const startMs = monotonicMs();
     engine.start(startMs, startMs);
     engine.drain(plan.durationMs, withinMs);

@@ -11,9 +11,10 @@ interface Rate {
 
 /**
  * Returns the run time in milliseconds at which an arrival is planned, or Infinity if the load ends before it, at a
- * rate of 0 or after a fixed number of iterations. Every node computes this time from the index alone, not by adding up intervals, so rounding errors do not
- * accumulate: index * 1000 is exact below 2^43, and the division rounds once. After a rate change, the time is counted
- * from the change, including the fraction of an arrival that had passed by then.
+ * rate of 0 or after a fixed number of iterations. Every node computes this time from the index alone, not by adding up
+ * intervals, so rounding errors do not accumulate: index * 1000 is exact below 2^43, and the division rounds once.
+ * After a rate change, the time is counted from the change, including the fraction of an arrival that had passed by
+ * then.
  */
 export function arrivalTimeMs(load: Load, index: number): number {
   if (load.iterations !== undefined && index >= load.iterations) return Infinity;
@@ -84,9 +85,7 @@ const inFlightSeconds = 5;
 /** With a lower minimum, a slow target would seem stuck at low rates. */
 const minInFlight = 100;
 
-/**
- * Returns the maximum number of iterations in flight in the whole cluster: the one in the plan, or else the default.
- */
+/** Returns the cluster's limit of iterations in flight: the plan's `workers`, or the default. */
 export function inFlightLimit(plan: Pick<Plan, 'workers' | 'load'>): number {
   return plan.workers ?? defaultInFlightLimit(plan.load);
 }

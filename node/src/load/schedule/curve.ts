@@ -57,8 +57,8 @@ export interface UserChange {
 }
 
 /**
- * Lists the changes of the number of virtual users after a run time, one user at a time. A user comes or goes where the
- * line is half way between two numbers, so that the users' time adds up to the area under the curve.
+ * Lists the changes of the number of virtual users after a run time, one user at a time. A user is added or removed
+ * where the line is half way between two numbers, so that the users' time adds up to the area under the curve.
  */
 export function* userChanges(curve: LoadCurve, afterMs: number): Generator<UserChange, undefined> {
   let users = usersAt(curve, afterMs);

@@ -8,12 +8,12 @@ interface IterationOfUser {
   readonly user: number;
 }
 
-/** Chooses the row of a table for each iteration of a scenario. All nodes choose alike without asking each other. */
+/** Chooses the data row for each iteration of a scenario. All nodes make the same choice without communicating. */
 export interface RowChooser {
   setTables(tables: readonly StripeTable[]): void;
   /**
-   * Returns the row for an iteration that starts at run time `runMs`, or null if no row is left for it. Call it once for
-   * each iteration of this generator.
+   * Returns the row for an iteration that starts at run time `runMs`, or null if no row is left for it. Call it once
+   * for each iteration of this generator.
    */
   choose(start: IterationOfUser, runMs: number): number | null;
 }
@@ -43,15 +43,15 @@ export function rowChoosers(plan: Plan, seed: number): readonly (RowChooser | nu
 }
 
 /**
- * Returns whether users take turns with unique rows. All nodes must then know a table before it takes effect, or two
- * iterations would get the same row.
+ * Returns whether users take turns with unique rows. All nodes must then know a stripe table before it takes effect, or
+ * two iterations would get the same row.
  */
 export function sharesOutRows(plan: Plan): boolean {
   const isUnique = (scenario: Scenario): boolean => scenario.data?.strategy === 'unique' && !keepsRows(plan, scenario);
   return isOpenEnded(plan) && plan.scenarios.some(isUnique);
 }
 
-/** Only the iterations of virtual users without a fixed number are not numbered 0, 1, 2 and so on over the cluster. */
+/** Whether virtual users iterate without a fixed total. Only then are iterations not numbered 0, 1, 2 and so on. */
 const isOpenEnded = ({ load }: Plan): boolean => load.model === 'concurrent' && load.iterations === undefined;
 
 function uniqueRows(plan: Plan, seed: number, table: number): RowChooser {
@@ -67,7 +67,7 @@ function uniqueRows(plan: Plan, seed: number, table: number): RowChooser {
   return numbered(({ iteration }) => orNone(ranks.of(sharing, iteration, rowCount)));
 }
 
-/** Virtual users whom a step with a cache logs in only once keep the account, and so the row. */
+/** If a step is cached, as a login often is, each virtual user keeps its account, so it must keep its row too. */
 const keepsRows = ({ load }: Plan, { steps }: Scenario): boolean =>
   load.model === 'concurrent' && steps.some(({ cacheMs }) => cacheMs !== undefined);
 
@@ -75,8 +75,8 @@ const keepsRows = ({ load }: Plan, { steps }: Scenario): boolean =>
 const numbered = (choose: RowChooser['choose']): RowChooser => ({ choose, setTables: () => undefined });
 
 /**
- * Counting an arrival takes some 40 ns, and a node may join after billions of them. So the count begins again after this
- * many, from the number that the weights predict.
+ * Counting an arrival takes some 40 ns, and a node may join after billions of them. So counting restarts after this
+ * many arrivals, from an estimate based on the weights.
  */
 const maxCounted = 2 ** 20;
 
@@ -97,8 +97,8 @@ class ScenarioRanks {
   }
 
   /**
-   * Returns how many arrivals before this one run one of these scenarios, or any number from `enough` on if there are
-   * that many. It counts from the arrival of the last call, forwards or, for an iteration that was dealt again, back.
+   * Returns how many arrivals before this one run one of these scenarios, but may stop counting at `enough`. Counting
+   * continues from the arrival of the previous call, and goes backwards for an iteration that was dealt again.
    */
   of(scenarios: readonly number[], arrival: number, enough: number): number {
     if (this.#counts.length === scenarios.length) return arrival;
@@ -123,7 +123,7 @@ class ScenarioRanks {
   }
 }
 
-/** The rows that are left when a stripe table takes effect, and how they are shared out under it. */
+/** The rows that are left when a stripe table takes effect, and how they are divided under it. */
 interface Period {
   readonly fromMs: number;
   readonly firstRow: number;
@@ -136,10 +136,10 @@ interface Period {
 const availableAtOnce = 1 / 4;
 
 /**
- * Gives each row to one iteration of virtual users, whose number of iterations nobody can foresee. Under each stripe
- * table, the users take turns with the rows. Users that move to another node then need rows that nobody has used, and
- * nodes do not tell each other how many they used. So only a quarter of the rows is available at once and the others
- * become available with time, and the next table begins with the first row that was not available before.
+ * Gives each row to at most one iteration when the number of iterations is not known in advance. Under each stripe
+ * table, the users take turns: with 3 users, user 0 gets rows 0, 3, 6 and so on. A user that moves to another node
+ * needs unused rows, but nodes do not tell each other how many rows they used. So a quarter of the rows is available at
+ * once, the rest becomes available over time, and the next table begins with the first row that was not available yet.
  */
 class StripedRows implements RowChooser {
   readonly #plan: Plan;
@@ -185,7 +185,7 @@ class StripedRows implements RowChooser {
     this.#taken.clear();
   }
 
-  /** Returns the end of the rows that may be used at a run time. Every user can have one row at once. */
+  /** Returns the first row that is not available yet at a run time. Each user's first row is available at once. */
   #available({ endMs, firstRow, fromMs, isLast, users }: Period, runMs: number): number {
     const left = this.#rowCount - firstRow;
     const passed = isLast ? 1 : Math.min(1, (runMs - fromMs) / Math.max(1, endMs - fromMs));

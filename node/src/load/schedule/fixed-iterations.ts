@@ -4,15 +4,15 @@ import { arrivalTimeMs } from './arrivals.ts';
 /** The iterations with the numbers from `first` up to, but not including, `end`. */
 export type Block = readonly [first: number, end: number];
 
-/** What a generator or a node tells whoever deals the iterations of a run with a fixed number of them (ADR 131). */
+/** A request for iterations, from a generator to its node or from a node to the leader (ADR 131). */
 export interface IterationRequest {
-  /** How many more it asks for. */
+  /** How many more iterations the sender asks for. */
   readonly wanted: number;
-  /** Those that it gives back without having started them. */
+  /** The iterations that the sender gives back unstarted. */
   readonly returned: readonly Block[];
-  /** Whether it has nothing in flight, and nothing left to start. */
+  /** Whether the sender has nothing in flight, and nothing left to start. */
   readonly isIdle: boolean;
-  /** The run time at which its last iteration ended, or 0. */
+  /** The run time at which the sender's last iteration ended, or 0. */
   readonly lastEndMs: number;
 }
 
@@ -53,12 +53,12 @@ export function splitBlocks(
   return { head, rest };
 }
 
-/** Returns the run time of the last arrival of a fixed number. It is Infinity if the rate falls to 0 before it. */
+/** Returns when the last of a fixed number of iterations arrives, or Infinity if the rate falls to 0 first. */
 export function lastArrivalMs(load: Load): number {
   return load.model === 'rps' ? arrivalTimeMs(load, load.iterations! - 1) : 0;
 }
 
-/** Returns the end of a run whose last iteration ended at `lastEndMs`. It lies after the last arrival, fired or not. */
+/** Returns the end of a run whose last iteration ended at `lastEndMs`. The end lies after the last arrival. */
 export function endOfIterations(load: Load, lastEndMs: number): number {
   return Math.max(Math.ceil(lastEndMs), Math.floor(lastArrivalMs(load)) + 1);
 }

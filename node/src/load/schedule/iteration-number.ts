@@ -21,8 +21,8 @@ function rangeOf(user: number, usersInPlan: number): Range {
 
 /**
  * Returns a number below 2^53 that no other iteration of the run has, on any node, for the `count`-th iteration of a
- * virtual user. With N users in the plan, the first iterations get the numbers 0 to N - 1, the second ones N to 2 N - 1,
- * and so on. Users added during the run have numbers of their own, from 2^51 on.
+ * virtual user. With N users in the plan, the first iterations get the numbers 0 to N - 1, the second ones N to 2 N -
+ * 1, and so on. Users added during the run have numbers of their own, from 2^51 on.
  */
 export function iterationNumber(user: number, count: number, usersInPlan: number): number {
   const { first, stride } = rangeOf(user, usersInPlan);
@@ -30,9 +30,9 @@ export function iterationNumber(user: number, count: number, usersInPlan: number
 }
 
 /**
- * Returns where a user's iterations continue to count on the node that takes the user over at run time `fromMs`. The
- * nodes do not tell each other how many iterations their users ran, but no user may run this many before then. Even
- * among a million users, that allows each a thousand iterations a second for the longest run.
+ * Returns the iteration count at which a user continues on a node that takes it over at run time `fromMs`. The nodes do
+ * not tell each other how many iterations their users ran, but no user may reach this count before `fromMs`. Even among
+ * a million users, that allows each a thousand iterations a second for the longest run.
  */
 export function firstCountFrom(fromMs: number, user: number, usersInPlan: number): number {
   const { stride, size } = rangeOf(user, usersInPlan);

@@ -5,8 +5,8 @@ import { isSameRate, isSameUsers } from './load-changes.ts';
 import type { LoadTerms } from './types.ts';
 
 /**
- * Enough for a change every minute of a working day. Each adds a stripe table that is kept for the whole run and sent
- * to every generator.
+ * Enough for a change every minute of a working day. Each change adds a stripe table that is kept for the whole run and
+ * sent to every generator.
  */
 export const maxLoadChanges = 500;
 

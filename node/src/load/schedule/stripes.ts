@@ -115,8 +115,8 @@ export function countBelow({ period, own }: Residues, end: number): number {
 
 /**
  * Returns how many iterations a generator may have in flight under a table. The cluster's maximum is distributed like
- * the users, so the shares add up to it exactly. A node's share is 0 only if there are more slots than the maximum allows
- * iterations, and the coordinator creates no such table.
+ * the users, so the shares add up to it exactly. A node's share is 0 only if there are more slots than the maximum
+ * allows iterations, and the coordinator creates no such table.
  */
 export const inFlightShare = (concurrency: number, table: StripeTable, share: GeneratorShare): number =>
   countBelow(residuesOf(table, share, concurrency), concurrency);

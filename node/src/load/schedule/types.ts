@@ -12,8 +12,8 @@ export interface StripeTable {
   /** The new load, if it changes during the run. Absent if it stays the same. */
   readonly terms?: LoadTerms;
   /**
-   * Whether a node that shuts down has left its slots to another one, in this table and the later ones. A generator may
-   * learn of that after `fromMs`.
+   * Whether a node that shuts down has handed its slots over to another node, in this table and the later ones. A
+   * generator may learn of that after `fromMs`.
    */
   readonly isHandOver?: true;
   /** Whether no other table can follow, because the run has a single node. */
@@ -27,14 +27,11 @@ export interface LoadTerms {
   /** As in a plan: the virtual users, or the maximum number of iterations in flight. */
   readonly workers: number | null;
   readonly durationMs: number;
-  /** As in a plan: the rate or the virtual users over the run time. `ratePerSecond` or `workers` is its highest value. */
+  /** As in a plan: the rate or the virtual users over time. `ratePerSecond` or `workers` is its highest value. */
   readonly curve?: LoadCurve;
 }
 
-/**
- * The part of a node's arrivals and users that one of its generators handles: every `of`-th, starting with number
- * `index`.
- */
+/** One generator's part of its node's arrivals and users: every `of`-th, starting with number `index`. */
 export interface GeneratorShare {
   /** The slot of the node in the tables. */
   readonly node: string;

@@ -85,10 +85,10 @@ describe('certificates', () => {
   it('are refused with the reason and the remedy', async () => {
     const trusted = { SSL_CERT_FILE: file('ca.pem', authority.pem) };
     expect(await reasonOf(await https(keys))).toBe(
-      'tls_error: the authority of the certificate of 127.0.0.1 is unknown; name its file in NODE_EXTRA_CA_CERTS, or set skipTlsVerify',
+      "tls_error: the certificate of 127.0.0.1 is signed by an unknown authority; set NODE_EXTRA_CA_CERTS to the authority's file, or set skipTlsVerify",
     );
     const { key, cert } = authority.keysOf('shop.example', { address: 'IP:127.0.0.9' });
-    expect(await reasonOf(await https({ key, cert }), trusted)).toMatch('is for other names than 127.0.0.1');
+    expect(await reasonOf(await https({ key, cert }), trusted)).toMatch('is not valid for 127.0.0.1');
     const expired = authority.keysOf('shop.example', { days: -1 });
     expect(await reasonOf(await https({ key: expired.key, cert: expired.cert }), trusted)).toMatch('has expired');
   });

@@ -80,14 +80,14 @@ it('a failure names the proxy and the cause, but no password', async () => {
   for (const [proxy, url, expected] of [
     [address, 'https://shop.test', `connect_error the proxy ${address} requires authentication (status 407)`],
     [`ada:wrong@${address}`, 'http://shop.test', `connect_error the proxy ${address} refused the user and password`],
-    [`${credentials}@${address}`, 'https://shop.test:1', 'opened no tunnel to shop.test:1 (status 403)'],
+    [`${credentials}@${address}`, 'https://shop.test:1', 'did not open a tunnel to shop.test:1 (status 403)'],
     [
       `${credentials}@${address}`,
       `https://shop.test:${secure}`,
-      'tls_error the authority of the certificate of shop.test',
+      'tls_error the certificate of shop.test is signed by an unknown authority',
     ],
     [silent, 'https://shop.test', `connect_error the proxy ${silent} closed the connection`],
-    [other, 'https://shop.test', 'does not answer as an HTTP proxy'],
+    [other, 'https://shop.test', 'did not respond like an HTTP proxy'],
     [`ada:wrong@${closed}`, 'http://shop.test', `connect_error the proxy ${closed}: ECONNREFUSED`],
     ['proxy.test:3128', 'http://shop.test', 'dns_error cannot find the proxy: proxy.test is unknown'],
   ] as const) {

@@ -7,7 +7,7 @@ import type { TokenCache, TokenRequest, TokenResult } from './token-cache.ts';
 import { requestOf } from '../../plan/kinds/kinds.ts';
 import { headerNamesOf } from '../protocols/request/request-headers.ts';
 
-/** Returns what gives a step its Authorization header, or null if the step gets none from `auth`. */
+/** Returns the source of a step's Authorization header, or null if `auth` does not apply to the step. */
 export function compileAuth(plan: Plan, scenario: Scenario, step: Step, tokens: TokenCache): Authorizer | null {
   const auth = scenario.auth ?? plan.auth;
   if (auth === undefined || requestOf(step) === null || headerNamesOf(step).has('authorization')) return null;
@@ -35,7 +35,7 @@ export function compileAuth(plan: Plan, scenario: Scenario, step: Step, tokens: 
 
 /**
  * Fetches the tokens that all users share, so that wrong credentials stop the run before its start. Rejects with the
- * reason. An OAuth client is left for later if a setup may have to create it first.
+ * reason. Skips OAuth if the plan has a setup, which may have to create the OAuth client first.
  */
 export async function fetchSharedTokens(plan: Plan, variables: Variables, tokens: TokenCache): Promise<void> {
   const isShared = (name: string): boolean =>
@@ -63,7 +63,7 @@ class AuthTemplate {
     this.variables = this.#fields.flatMap(([, value]) => variablesOf(value));
   }
 
-  /** Returns null if a text has no value. `variables.problem` then says why. */
+  /** Fills in the variables. Returns null if a template cannot be rendered. `variables.problem` then says why. */
   render(variables: Variables): Auth | null {
     const filled: Record<string, unknown> = { ...this.#auth };
     for (const [name, value] of this.#fields) if ((filled[name] = variables.render(value)) === null) return null;
@@ -72,7 +72,8 @@ class AuthTemplate {
 }
 
 function basic(user: string, password: string, variables: Variables): Credentials {
-  if (user.includes(':')) return { category: 'template_error', reason: 'auth: the user of Basic must not contain ":"' };
+  if (user.includes(':'))
+    return { category: 'template_error', reason: 'auth: the user name for basic auth must not contain ":"' };
   const encoded = Buffer.from(`${user}:${password}`).toString('base64');
   variables.hide(password);
   variables.hide(encoded);

@@ -19,7 +19,7 @@ export class OAuthClient {
   readonly #client: HttpClient;
   /** Runs only while a request is under way. */
   #timer: NodeJS.Timeout | undefined;
-  /** The URLs of the servers that want the secret of the client in the form instead of a header. */
+  /** The URLs of the servers that expect the client secret in the form body instead of a header. */
   readonly #wantForm = new Set<string>();
 
   constructor(client: HttpClient) {
@@ -47,7 +47,7 @@ export class OAuthClient {
     return { ok: false, reason: clip(`no token from ${url.origin}${url.pathname}: ${reason}`, 300) };
   }
 
-  /** Fetches that are under way never end. */
+  /** Closes the connections. Pending fetches never settle. */
   close(): void {
     clearInterval(this.#timer);
     this.#client.close();
@@ -98,7 +98,7 @@ function basicCredentials({ clientId, clientSecret }: OAuthRequest): string {
   return Buffer.from(parts.join(':')).toString('base64');
 }
 
-/** `invalid_grant` is about the user, whose account a second attempt could lock. */
+/** `invalid_grant` rejects the user and not the client. A second attempt could lock the user's account. */
 const refusesClient = (outcome: Outcome): boolean =>
   typeof outcome !== 'string' && [400, 401].includes(outcome.status) && outcome.fields.error !== 'invalid_grant';
 

@@ -1,4 +1,4 @@
-/** What a plan asks a token for, with its variables filled in. */
+/** The parameters of a token request, with the plan's variables filled in. */
 export type TokenRequest =
   | {
       readonly type: 'oauth2';
@@ -12,7 +12,7 @@ export type TokenRequest =
     }
   | { readonly type: 'google'; readonly audience: string };
 
-/** Its times are on the monotonic clock, which all processes of a machine share. */
+/** A token. Its times are on the monotonic clock, which all processes of a machine share. */
 export interface Token {
   readonly ok: true;
   readonly value: string;
@@ -23,37 +23,33 @@ export interface Token {
 /** The reason contains no credentials. */
 export type TokenResult = Token | { readonly ok: false; readonly reason: string };
 
-/** Gets a token that is not due for renewal. `refused` is one that the target did not accept. Never rejects. */
+/** Gets a token that is not due for renewal. `refused` is a token that the target did not accept. Never rejects. */
 export type GetToken = (request: TokenRequest, refused?: string) => Promise<TokenResult>;
 
-/** Returns a token that was asked for at `requestedMs`. It is not used to its very end, because a request takes time. */
+/** Creates a token that is retired shortly before it expires, because a request takes time to reach the target. */
 export function tokenOf(value: string, requestedMs: number, lifetimeMs: number): Token {
-  return {
-    ok: true,
-    value,
-    renewAtMs: requestedMs + lifetimeMs * 0.75,
-    usableUntilMs: requestedMs + lifetimeMs * 0.95,
-  };
+  const after = (share: number): number => requestedMs + lifetimeMs * share;
+  return { ok: true, value, renewAtMs: after(0.75), usableUntilMs: after(0.95) };
 }
 
 /** A server that refuses a token is asked again only after this long. */
 const retryAfterMs = 1_000;
-/** A step may get 401 with any token, so the time between two replacements doubles up to this. */
+/** A step may get 401 with any token, so the wait between two replacements doubles each time, up to this limit. */
 const maxReplaceAfterMs = 60_000;
 /** Test data may have millions of accounts. */
 const maxEntries = 50_000;
 
 interface Entry {
   token: Token | null;
-  /** The latest fetch, which may still be under way. It answers every call until `fetchAgainMs`. */
+  /** The latest fetch, which may still be under way. `get` returns it until `fetchAgainMs`. */
   fetched: Promise<TokenResult> | null;
   fetchAgainMs: number;
-  /** When the token may be replaced because the target refuses it, and how long the next one has to wait for that. */
+  /** When the token may be replaced because the target refuses it, and the wait before the next replacement. */
   replaceFromMs: number;
   replaceAfterMs: number;
 }
 
-/** Keeps a token for each request, and fetches it only once at a time. A node and each of its generators have one. */
+/** Caches a token for each request, with at most one fetch in flight. Nodes and generators each have a cache. */
 export class TokenCache {
   readonly #fetch: GetToken;
   readonly #nowMs: () => number;
@@ -64,7 +60,7 @@ export class TokenCache {
     this.#nowMs = nowMs;
   }
 
-  /** Returns a token that can be used at once, or null. One that is due is renewed in the background. */
+  /** Returns a token that can be used at once, or null. Renews the token in the background when that is due. */
   usable(request: TokenRequest, nowMs: number): Token | null {
     const token = this.#entries.get(keyOf(request))?.token ?? null;
     if (token === null || nowMs >= token.usableUntilMs) return null;

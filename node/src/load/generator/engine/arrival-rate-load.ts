@@ -10,9 +10,9 @@ import type { IterationStarter } from './iteration-starter.ts';
 
 /**
  * An open load model. It decides each of this generator's arrivals once and in order: fired, dropped (too many in
- * flight, or the generator is overloaded) or not fired. If an arrival comes due before the horizon has passed it, this generator never fires it,
- * because a table that it does not know yet may give the arrival to another node. Only when the horizon has passed the
- * arrival do the tables show which node must account for it.
+ * flight, or the generator is overloaded) or not fired. If an arrival comes due before the horizon has passed it, this
+ * generator never fires it, because a table that it does not know yet may give the arrival to another node. Only when
+ * the horizon has passed the arrival do the tables show which node must account for it.
  */
 export class ArrivalRateLoad implements LoadModel {
   isBehind = false;
@@ -47,7 +47,7 @@ export class ArrivalRateLoad implements LoadModel {
   }
 
   setTables(tables: readonly StripeTable[]): void {
-    // Arrivals that a hand-over gives to this generator too late are already accounted for as not fired.
+    // If a hand-over arrives late, skip the inherited arrivals that are past. The node counts them as not fired.
     this.#index = Math.max(this.#index, arrivalsBefore(this.#load, this.#decidedMs));
     this.#tables = tables;
     this.#load = loadWithChanges(this.#plan.load, tables);

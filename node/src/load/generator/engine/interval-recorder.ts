@@ -31,7 +31,7 @@ export class IntervalRecorder {
     this.#beforeClose = beforeClose;
     this.#meter = meter;
     this.measurements = createMeasurements(plan);
-    // Even empty tallies tell the reader that these measurements follow the third rules.
+    // The tallies must exist even when empty: they show that these measurements follow version 3 of the counting rules.
     for (const scenario of this.measurements.scenarios)
       for (const each of [scenario, ...scenario.steps]) each.duringLoad = new Map();
     this.#emit = emit;
@@ -86,7 +86,7 @@ export class IntervalRecorder {
     this.inFlight--;
   }
 
-  /** Leaves the events of streams that arrive from now on out of their rate. */
+  /** Marks the end of the load. Stream events that arrive later do not count towards the event rate. */
   endLoad(): void {
     this.#tallyEvents();
     this.#isLoadOver = true;
@@ -101,7 +101,7 @@ export class IntervalRecorder {
     this.#close(true);
   }
 
-  /** No threshold judges the rate of events, so they all belong to the first segment. */
+  /** No threshold applies to the event rate, so all events are counted in the first segment. */
   #tallyEvents(): void {
     if (this.#isLoadOver) return;
     for (const step of this.measurements.scenarios.flatMap(({ steps }) => steps)) {

@@ -54,7 +54,7 @@ export class IterationStarter {
     for (const rows of this.#rows) rows?.setTables(tables);
   }
 
-  /** Starts an iteration that was planned for run time `plannedMs`. Its number selects the scenario and the data row. */
+  /** Starts an iteration planned for run time `plannedMs`. Its number selects the scenario and the data row. */
   fire(start: { readonly iteration: number; readonly user: number; readonly plannedMs: number }): void {
     this.#recorder.fired();
     const { plan, seed } = this.#options;

@@ -12,13 +12,16 @@ import { concurrencyOf, loadWithChanges, termsAt, usersUnder } from '../../sched
 import { countBelow, residuesOf } from '../../schedule/stripes.ts';
 import type { GeneratorShare, StripeTable } from '../../schedule/types.ts';
 
-/** The stock is refilled when half of it is left, which outlasts an election. A lost node takes no more with it. */
+/**
+ * The stock holds this many seconds of iterations and is refilled at half, so it lasts through an election. If a node
+ * is lost, only its stock is lost with it.
+ */
 const stockSeconds = 3;
 /** The stock in the first second, while the pace of the users is not known. */
 const firstStock = 1_000;
 /** Once nothing is left to deal, a generator keeps only what it starts within this time. */
 const lastStockSeconds = 0.1;
-/** Shorter waits are the round trips that a generator needs while its pace changes. */
+/** Shorter waits do not count as held back: they are the normal round trips of a refill after the pace changes. */
 const minHeldMs = 1_000;
 
 export interface StockReport extends IterationRequest {
@@ -40,7 +43,7 @@ export class IterationStock {
   #blocks: Block[] = [];
   #size = 0;
   #received = 0;
-  /** How many iterations of the whole run no node holds. */
+  /** How many iterations of the whole run are not dealt to any node. */
   #undealt: number;
   #allUsers = 0;
   #firstSecondEndsMs: number | null = null;
@@ -62,7 +65,7 @@ export class IterationStock {
     return this.#size === 0;
   }
 
-  /** Returns whether a user that waited this long was held back. Near the end, there is just nothing left to do. */
+  /** Returns whether a user that waited this long was held back. Near the end, no work is left to wait for. */
   wasHeldBack(waitedMs: number): boolean {
     return waitedMs >= minHeldMs && this.#undealt > this.#allUsers;
   }
@@ -102,7 +105,7 @@ export class IterationStock {
     const waiting = Math.max(0, users - inFlight);
     const guess = nowMs < this.#firstSecondEndsMs! ? firstStock : 0;
     const ample = users === 0 ? 0 : Math.max(users, stockSeconds * perSecond, guess);
-    // The last iteration of each user goes only to one that is waiting for it.
+    // Leave one undealt iteration per user of the cluster, so that the last ones go to users that are already waiting.
     const fair = Math.floor((Math.max(0, this.#undealt - this.#allUsers) * users) / Math.max(1, 2 * this.#allUsers));
     const target = Math.min(ample, fair);
     const most = this.#undealt === 0 ? Math.min(ample, Math.floor(lastStockSeconds * perSecond)) : 2 * ample;
@@ -111,7 +114,7 @@ export class IterationStock {
     this.#sendReport(wanted, returned, this.isEmpty && inFlight === 0);
   }
 
-  /** Gives everything back, because the generator starts nothing more. */
+  /** Gives the whole stock back. Call it once the generator starts no more iterations. */
   close(inFlight: number): void {
     this.#sendReport(0, this.#keepAtMost(0), inFlight === 0);
   }
@@ -127,7 +130,7 @@ export class IterationStock {
     return Math.max(this.#takenLastSecond, this.#takenThisSecond);
   }
 
-  /** Returns the users of this generator, and notes those of the cluster. */
+  /** Returns the number of users of this generator, and updates `#allUsers`. */
   #countUsers(runMs: number): number {
     const position = this.#tables.findLastIndex(({ fromMs }) => fromMs <= runMs);
     if (position < 0) return 0;
@@ -136,7 +139,7 @@ export class IterationStock {
     return countBelow(residuesOf(this.#tables[position]!, this.#share, concurrencyOf(terms)), this.#allUsers);
   }
 
-  /** Returns the iterations that it has removed from the stock. */
+  /** Shrinks the stock to `count` iterations, and returns the surplus. */
   #keepAtMost(count: number): readonly Block[] {
     if (this.#size <= count) return [];
     const { head, rest } = splitBlocks(this.#blocks, count);

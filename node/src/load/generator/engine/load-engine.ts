@@ -27,7 +27,7 @@ export interface LoadEngineOptions {
   readonly started: (lateMs: number) => void;
   /** Must read the interval before it returns. */
   readonly emit: (interval: Interval) => void;
-  /** Needed only for a fixed number of iterations. `receiveIterations` takes the answers, but not within this call. */
+  /** Needed only for a fixed number of iterations. Pass the reply to `receiveIterations` after this call returns. */
   readonly onIterations?: (report: StockReport) => void;
   readonly runnerFor: (host: RunnerHost, measurements: Measurements) => Runner;
   /** Without it, intervals have no `usage`. */
@@ -41,14 +41,14 @@ const resolutionMs = 1;
  * to sleep.
  */
 const maxSleepMs = 20;
-/** For rates, a start counts at its planned time unless it is later than this, so that a brief delay changes no rate. */
+/** Rates count a start at its planned time unless it is later than this, so that brief delays change no rate. */
 const maxPlannedLateMs = 500;
-/** Converting a planned time to the monotonic clock and back must not move it into the segment before. */
+/** Converting a planned time to the monotonic clock and back must not move it into the previous segment. */
 const roundingMs = 0.001;
 
 /**
- * Carries out a generator's share of a run. It decides each of its arrivals exactly once, records the outcomes for each
- * second of the run, and emits them as intervals. It starts nothing at or beyond the horizon.
+ * Carries out a generator's share of a run. It applies the agent's messages, wakes the load model and the runner when
+ * they are due, and ends the run. It starts nothing at or beyond the horizon.
  */
 export class LoadEngine implements RunnerHost {
   readonly #options: LoadEngineOptions;
@@ -71,7 +71,7 @@ export class LoadEngine implements RunnerHost {
   #joinsLate = false;
   #hasStarted = false;
   #isOver = false;
-  /** `#pump` sets it. */
+  /** Set by each call of `#pump`. */
   readonly #round: RoundTime = { nowMs: 0, runMs: 0 };
   #armedMs = Infinity;
   #disarm: () => void = () => undefined;
@@ -89,9 +89,9 @@ export class LoadEngine implements RunnerHost {
   }
 
   /**
-   * Starts the run at this monotonic instant, or corrects the instant if called again. If the order was sent before the
-   * start, the engine fires all its arrivals, however late it reads the order, as after any other pause. If the order
-   * was sent after the start, the engine joins late and skips the arrivals planned before it joined.
+   * Starts the run at this monotonic instant, or corrects the instant if called again. If the agent sent the message
+   * before the start, the engine fires all its arrivals, however late it reads the message. If the agent sent it after
+   * the start, the engine joins late and skips the arrivals planned before it joined.
    */
   start(startMs: number, sentMs = this.#options.clock.nowMs()): void {
     const nowMs = this.#options.clock.nowMs();
@@ -131,7 +131,7 @@ export class LoadEngine implements RunnerHost {
     this.#tick();
   }
 
-  /** Adds iterations to the stock. `undealt` is the number of those that no node holds. */
+  /** Adds iterations to the stock. `undealt` is the number of iterations not dealt to any node. */
   receiveIterations(blocks: readonly Block[], undealt: number): void {
     this.#stock!.receive(blocks, undealt);
     if (this.#isOver) this.#stock!.close(0);
@@ -186,9 +186,7 @@ export class LoadEngine implements RunnerHost {
     return { horizonMs: this.#horizonMs, endMs };
   }
 
-  /**
-   * Begins once a table shows the engine its share, or once the engine has to drain, because no table may follow then.
-   */
+  /** Creates the load model once there is a table, or once the engine drains, after which no table can follow. */
   #begin(nowMs: number): void {
     if (this.#loadModel !== null || this.#runClock === null) return;
     if (this.#tables.length === 0 && this.#drain === null) return;

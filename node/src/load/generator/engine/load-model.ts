@@ -22,16 +22,14 @@ export interface LoadModel {
   setTables(tables: readonly StripeTable[]): void;
   /** Decides everything that is due. Returns the run time up to which everything is decided. */
   pump(runMs: number, limits: TimeLimits): number;
-  /**
-   * Returns when `pump` next has something to do, or Infinity if that depends on a message or the end of an iteration.
-   */
+  /** Returns when `pump` is next due, or Infinity if that depends on a message or the end of an iteration. */
   nextDueMs(limits: TimeLimits): number;
-  /** Whether the last `pump` left iterations that were due. */
+  /** Whether the last `pump` returned before it had started all iterations that were due. */
   readonly isBehind: boolean;
   /** The virtual users that are due, but that the generator has not been able to start. */
   readonly usersNotStarted: number;
   /** Handles the end of an iteration of this user. Returns whether its next one is due now. */
   iterationEnded(user: number, runMs: number): boolean;
-  /** Settles whatever was planned before `endMs` and is still undecided, without firing anything. */
+  /** Accounts for all undecided work that was planned before `endMs`, without starting it. */
   settleRest(endMs: number): void;
 }

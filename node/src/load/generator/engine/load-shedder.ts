@@ -1,6 +1,6 @@
 /**
- * A generator that has been behind for this long, and still is by this much, cannot catch up. After a pause, a short
- * stall of the target, or while V8 compiles its code, it can.
+ * A generator counts as overloaded once it has been behind for `patienceMs` and is still behind by `maxBehindMs`.
+ * Shorter delays pass by themselves: a pause, a short stall of the target, or V8 compiling code.
  */
 const patienceMs = 2_000;
 const maxBehindMs = 500;
@@ -13,7 +13,7 @@ const halvingMs = 100;
 
 /**
  * Keeps a generator at its capacity when the plan asks for more. For a while, arrivals are only delayed. If the
- * generator does not catch up, it drops as many as it must to send the others on time. All times are run times.
+ * generator does not catch up, it drops just enough arrivals to send the rest on time. All times are run times.
  */
 export class LoadShedder {
   #behindSinceMs = Infinity;
@@ -39,8 +39,8 @@ export class LoadShedder {
   }
 
   /**
-   * Decides on one arrival. The share that is admitted falls gradually with the backlog, because the backlog follows a
-   * response time later, and a hard limit would make the load swing between all and nothing.
+   * Decides on one arrival. The share that is admitted falls gradually with the backlog, because the backlog reacts
+   * only one response time later, so a hard limit would make the load swing between all and nothing.
    */
   admits(backlogMs: number): boolean {
     if (backlogMs <= onTimeMs || !this.#isOverloaded) return true;

@@ -22,17 +22,17 @@ export interface Runner {
   wake(nowMs: number): void;
   /** When `wake` next has something to do, on the monotonic clock. Infinity if nothing is pending. */
   readonly nextWakeMs: number;
-  /** When the oldest work became due that still waits for the generator. In the future, or Infinity, if none does. */
+  /** When the oldest pending work became due. In the future, or Infinity, if no work is waiting for the generator. */
   readonly waitingSinceMs: number;
   /** Whether another virtual user can start without having to wait for the processor. */
   readonly acceptsUsers: boolean;
-  /** Reports that a virtual user without an iteration is no longer needed here. */
+  /** Reports that an idle virtual user is no longer needed here. */
   userLeft(user: number): void;
-  /** Adds to the measurements how long requests have waited at this instant, which is the end of an interval. */
+  /** Records how long the open requests have waited at `atMs`, the end of an interval. */
   noteLongWaits?(atMs: number): void;
   /**
-   * Cancels all iterations without reporting their end. Requests that have waited since `loadEndMs` count as failed, and
-   * iterations that the target has not left waiting count as cut short.
+   * Cancels all iterations without reporting their end. Requests that have waited since `loadEndMs` count as failed,
+   * and iterations that were not kept waiting by the target count as cut short.
    */
   abandon(loadEndMs: number): void;
 }
@@ -42,6 +42,6 @@ export interface RunnerHost {
   iterationEnded(user: number, succeeded: boolean, nowMs: number, pauseMs?: number): void;
   /** Reports that `nextWakeMs` may have become earlier. */
   wakeSooner(atMs: number): void;
-  /** Returns the segment of the load to which something belongs that begins now. Absent if there is no load, as in a setup. */
+  /** Returns the load segment of a request or an iteration that begins now. Absent outside the load, as in a setup. */
   segmentOf?(plannedMs: number, nowMs: number): Segment;
 }

@@ -2,21 +2,21 @@ import { lateAboveMs } from '../../measure/usage.ts';
 
 /** What the watch needs from a client whose requests share connections. */
 export interface WatchedClient {
-  /** What is lacking to open connections for the requests that wait. Null if none waits. */
+  /** The resource that queued requests are waiting for to get a connection. Null if no request is queued. */
   readonly shortage: 'processor' | 'sockets' | null;
-  /** Lists the requests that had their turn up to this time and have no response yet. */
+  /** Lists the requests that were sent up to this time and have no response yet. */
   sentUntil(untilMs: number): readonly { readonly sentAtMs: number }[];
 }
 
-/** A look goes through all requests in flight. */
+/** Checks are spaced out, because each one goes through all requests in flight. */
 const checkEveryMs = 100;
-/** The target has stalled if the requests that it holds are this many times as old as usual, plus `lateAboveMs`. */
+/** The target has stalled if the requests in flight are this many times as old as usual, plus `lateAboveMs`. */
 const minTimesUsual = 1.5;
-/** What is usual is the lowest of these, because the latest may already fall into the stall. */
+/** The usual age is the lowest of this many seconds, because the latest second may already be part of the stall. */
 const usualSeconds = 3;
 /** How long a generator may take to catch up after a stall. */
 const catchUpMs = 2_000;
-/** A generator that stands still for this long is behind for a reason of its own. */
+/** If the generator itself pauses for this long, a stall of the target no longer explains why it is behind. */
 const longPauseMs = 500;
 
 /**
@@ -52,7 +52,10 @@ export class StallWatch {
     if (nowMs > this.#explainedUntilMs && nowMs - this.#behindSinceMs > lateAboveMs) this.#explainsLateness = false;
   }
 
-  /** Ends an interval. Returns whether a stall explains its saturation and drops, and its late requests. */
+  /**
+   * Ends an interval. Returns whether a stall explains its saturation and drops (`explainsLoad`), and whether a stall
+   * explains its late requests (`explainsLateness`).
+   */
   endInterval(fromMs: number, nowMs: number): { readonly explainsLoad: boolean; readonly explainsLateness: boolean } {
     const [explainsLoad, explainsLateness] = [this.#explainedUntilMs > fromMs, this.#explainsLateness];
     const sentMs = this.#sentTimesMs();
@@ -66,7 +69,7 @@ export class StallWatch {
     this.#nextCheckMs = nowMs + checkEveryMs;
     const sentMs = medianOf(this.#sentTimesMs()) ?? nowMs;
     const isStalled = nowMs - sentMs > Math.min(...this.#usualAgesMs) * minTimesUsual + lateAboveMs;
-    // The stall came first if the generator was not late yet when it sent the requests that the target holds.
+    // The stall came first if the generator was not late yet when it sent the requests that are stuck at the target.
     const cameFirst = nowMs <= this.#explainedUntilMs || sentMs < this.#behindSinceMs + lateAboveMs;
     if (!isStalled || !cameFirst) return;
     this.#explainedUntilMs = nowMs + catchUpMs;

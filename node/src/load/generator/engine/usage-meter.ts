@@ -6,10 +6,10 @@ import type { LoadModel } from './load-model.ts';
 import { onTimeMs } from './load-shedder.ts';
 import type { StallWatch } from './stall-watch.ts';
 
-/** What a client has counted since it was created. `mostConnections` covers only the time since it was last asked. */
+/** What a client has counted since it was created. `mostConnections` covers only the time since the previous call. */
 export type ConnectionCounts = Pick<Usage, 'connectionsOpened' | 'mostConnections' | 'readLate' | 'waitedForSocket'>;
 
-/** A generator that is behind although its event loop is less busy than this lacks something else than the processor. */
+/** If a generator is behind while its event loop is less busy than this, the processor is not the bottleneck. */
 const busyShare = 0.75;
 /** Virtual users never fall behind a schedule, but above this share the generator sets their pace, not the target. */
 const fullShare = 0.95;
@@ -36,7 +36,7 @@ export class UsageMeter {
     this.begin();
   }
 
-  /** Starts to measure time anew. */
+  /** Starts a new measuring period. */
   begin(): void {
     const loop = this.#loop;
     this.#since = { nowMs: loop.nowMs(), busyMs: loop.busyMs(), cpuMs: loop.cpuMs() };

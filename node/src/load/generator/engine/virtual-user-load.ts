@@ -11,7 +11,7 @@ import type { TimeLimits, LoadModel, LoadModelHost } from './load-model.ts';
 import type { IntervalRecorder } from './interval-recorder.ts';
 import type { IterationStarter } from './iteration-starter.ts';
 
-/** Further users are only numbers until it is their turn, so that a million of them cost no time at the start. */
+/** The size of the queue of new users. The rest are created later, so that a million users do not delay the start. */
 const maxNewUsers = 2_000;
 
 interface User {
@@ -30,9 +30,9 @@ interface User {
 /** The table in effect, and the changes of the number of users that are still to come under it. */
 interface CurrentTable {
   readonly own: Residues;
-  /** Users from this number on had not run anywhere before the table. */
+  /** Users with this number or a higher one did not run on any node before this table. */
   readonly firstUnused: number;
-  /** The number of users in the cluster now. Those of this generator from `nextUser` on have not been added yet. */
+  /** The number of users in the cluster now. This generator's users from `nextUser` on have not been added yet. */
   users: number;
   nextUser: number;
   readonly changes: Iterator<UserChange, undefined>;
@@ -45,8 +45,8 @@ const isSameTable = (table: StripeTable, other: StripeTable | undefined): boolea
 /**
  * A closed load model: each virtual user starts its next iteration when the previous one has ended, but only before the
  * horizon. Tables assign the users, and the plan may change their number. A user that moves to another node, or is no
- * longer needed, finishes its iteration here. With a fixed number of iterations, users also wait while there is none in
- * stock.
+ * longer needed, finishes its iteration here. With a fixed number of iterations, users also wait while the stock is
+ * empty.
  */
 export class VirtualUserLoad implements LoadModel {
   readonly #plan: Plan;
@@ -61,11 +61,11 @@ export class VirtualUserLoad implements LoadModel {
   /** The run time up to which tables and changes of the number of users have been applied. */
   #appliedMs = -Infinity;
   #current: CurrentTable | null = null;
-  /** The users of this generator, and those that it had before. */
+  /** The current and former users of this generator. */
   readonly #users = new Map<number, User>();
   /** The highest number of users so far in the whole cluster. Users above it have not run anywhere. */
   #usersSoFar = 0;
-  /** Users whose last iteration has ended, and those that have not had one here. */
+  /** Users in `#ready` have finished an iteration. Users in `#new` have not started their first one here. */
   readonly #ready = new Queue<User>();
   readonly #new = new Queue<User>();
   /** Up to this run time, the generator had more new users than it could start. */
@@ -98,7 +98,7 @@ export class VirtualUserLoad implements LoadModel {
       this.#takeOverLate(known, changedAt);
   }
 
-  /** Counts the inherited users as held back since the hand-over, and applies the table in effect by now once more. */
+  /** Counts the inherited users as held back since the hand-over, and reapplies the current table. */
   #takeOverLate(known: readonly StripeTable[], handOverAt: number): void {
     const tables = this.#tables;
     this.#tablesApplied = tables.findLastIndex((table) => table.fromMs <= this.#appliedMs);
@@ -121,8 +121,7 @@ export class VirtualUserLoad implements LoadModel {
     const wasHeld = this.#isHeld;
     this.#isHeld = runMs >= Math.min(limits.horizonMs, limits.endMs) || this.#isOutOfStock;
     if (!this.#isHeld) {
-      // Users that the horizon held back are now planned to start at once, so that their wait does not count as
-      // lateness.
+      // Users that the horizon held back are planned to start now, so that their wait does not count as lateness.
       if (wasHeld) for (const user of [...this.#ready, ...this.#new]) this.#release(user, runMs);
       this.#startReady(runMs);
       this.#startNew(runMs);
@@ -220,7 +219,7 @@ export class VirtualUserLoad implements LoadModel {
 
   #start(user: User, runMs: number): void {
     const count = user.iterations!;
-    // The numbers of later milliseconds are left to a node that may take the user over then.
+    // Wait if the user's iteration numbers are used up. Higher ones are reserved for a node that takes it over.
     if (count >= this.#firstCountFrom(user.user, Math.floor(runMs) + 1)) return this.#ready.push(user);
     const plannedMs = user.dueMs;
     this.#recorder.closeUntil(plannedMs);
@@ -267,7 +266,7 @@ export class VirtualUserLoad implements LoadModel {
     this.#addUsers(fromMs);
   }
 
-  /** Users come in the order of their numbers, and go in the reverse order. */
+  /** Users are added in the order of their numbers, and removed in the reverse order. */
   #changeUsers(current: CurrentTable, { atMs, users }: UserChange): void {
     current.next = current.changes.next().value ?? null;
     current.users = users;

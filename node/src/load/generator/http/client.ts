@@ -24,7 +24,7 @@ import { isIdempotent, toHttp1, type HttpRequest } from './request.ts';
 
 export type HttpSettings = PoolSettings & ConnectorSettings & Pick<Plan, 'proxy'>;
 
-/** What the client uses of its machine. Tests replace these. */
+/** The client's access to the machine. Tests replace it. */
 export interface HttpPlatform {
   readonly loop?: EventLoop;
   readonly network?: Network;
@@ -34,13 +34,13 @@ export interface HttpPlatform {
   readonly allowMetadataAddresses?: boolean;
 }
 
-/** The engine calls `expire` at least every 20 ms, so after this gap a response may have lain unread for too long. */
+/** The engine calls `expire` at least every 20 ms, so after a gap this long, responses may have been read late. */
 const stallMs = lateAboveMs + 20;
 
 /**
- * A client for HTTP/1.1 and HTTP/2 with its own connections. Redirects and cookies are up to its caller. The timeout covers
- * the whole request, including the name lookup, connecting and any resend, but not the wait for its turn. The caller
- * enforces timeouts by calling `expire`.
+ * A client for HTTP/1.1 and HTTP/2 with its own connections. Redirects and cookies are up to its caller. The timeout
+ * covers the whole request, including the name lookup, connecting and any resend, but not the time in the generator's
+ * own connection queue. The caller enforces timeouts by calling `expire`.
  */
 export class HttpClient implements PoolOwner, ExchangeObserver {
   /** Whether exchanges need `userConnections`. */
@@ -53,14 +53,14 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
   readonly #answered: WorkQueue<Exchange>;
   readonly #origins = new Origins((origin) => this.#pool.forget(origin));
   readonly #deadlines: Deadlines;
-  /** What the reason of a failed connection says about a proxy that the plan does not use. */
+  /** Appended to connection errors if the environment names a proxy that the plan does not use. */
   readonly #proxyHint: string;
   /** When `expire` was last called, and whether the event loop had stalled before that. */
   #checkedAtMs = Infinity;
   #hasStalled = false;
   #readLate = 0;
 
-  /** Throws if the proxy of the settings is not the URL of one. */
+  /** Throws if `settings.proxy` is not a valid proxy URL. */
   constructor(settings: HttpSettings, platform: HttpPlatform = {}) {
     const { loop = systemLoop, network = systemNetwork(), lookup = systemLookup, environment = process.env } = platform;
     this.isPerUser = settings.connections === 'perUser';
@@ -84,7 +84,7 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     return this.#deadlines.length;
   }
 
-  /** Since when a request has waited for its turn, or a response for its handler. Infinity if none does. */
+  /** When the oldest queued request or unhandled response began to wait. Infinity if there is none. */
   get waitingSinceMs(): number {
     return Math.min(this.#pool.opener.waitingSinceMs, this.#answered.first?.answeredAtMs ?? Infinity);
   }
@@ -175,13 +175,13 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     for (let exchange = this.#deadlines.first; exchange !== null; exchange = this.#deadlines.first) {
       if (exchange.deadlineMs > nowMs) break;
       const isQueued = this.#pool.isQueued(exchange);
-      // The timeout starts with the request's turn, which will come unless sockets are lacking.
+      // Time in the queue does not count towards the timeout, unless the machine is out of sockets.
       if (isQueued && this.shortage === 'processor') {
         this.onWaited(exchange, 0);
         continue;
       }
       this.#cancel(exchange);
-      exchange.failureReason = isQueued ? 'this machine had no socket for it before the timeout' : '';
+      exchange.failureReason = isQueued ? 'this machine had no free socket before the timeout' : '';
       if (this.#proxyHint !== '' && exchange.phases.current === phase.connect)
         exchange.failureReason = `no connection was opened${this.#proxyHint}`;
       if (isQueued) exchange.sentAtMs = nowMs;
@@ -189,12 +189,12 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     }
   }
 
-  /** Lists the exchanges that had their turn up to this time and have no response yet. */
+  /** Lists the exchanges that left the queue up to this time and have no response yet. */
   sentUntil(untilMs: number): readonly Exchange[] {
     return this.#deadlines.startedUntil(untilMs).filter((exchange) => !this.#pool.isQueued(exchange));
   }
 
-  /** Cancels the requests that wait for the target, and tells `visit` of each instead of its handler. */
+  /** Cancels the requests that wait for the target, and calls `visit` for each instead of its handler. */
   giveUp(visit: (exchange: Exchange, nowMs: number) => void): void {
     const nowMs = this.#loop.nowMs();
     for (const exchange of this.sentUntil(Infinity)) {

@@ -19,31 +19,31 @@ export interface Connection extends Linked<Connection> {
   isReused: boolean;
   /** Whether it can take another request now. */
   readonly hasRoom: boolean;
-  /** Whether a request is under way. Only a connection of HTTP/2 can be busy and have room. */
+  /** Whether a request is under way. Only an HTTP/2 connection can be busy and have room. */
   readonly isBusy: boolean;
   /** Sends the request of the exchange. The connection must have room. */
   send(exchange: Exchange, nowMs: number): void;
-  /** Closes the connection. Its exchanges end without a report. */
+  /** Closes the connection. The observer is not told about its exchanges. */
   destroy(): void;
 }
 
-/** Is told what becomes of an open connection. */
+/** Receives the events of an open connection. */
 export interface ConnectionOwner {
-  /** Called when it has got room for a request. `user` has the connections of the user who used it last. */
+  /** Called when the connection has room for a request. `user` has the connections of the user who used it last. */
   release(connection: Connection, user: UserConnections | null, nowMs: number): void;
-  /** Called once, for any reason. */
+  /** Called once when the connection closes, for whatever reason. */
   onClosed(connection: Connection): void;
 }
 
 /**
- * What is known of the target's part in a request that has failed:
+ * Why a failed request may not have been processed by the target:
  * - `stale`: the connection had been open before the request, and no byte of the response had arrived.
  * - `refused`: the target did not process it, and said so with REFUSED_STREAM.
  * - `goneAway`: the target did not process it, and said so with GOAWAY.
  */
 export type Unanswered = 'stale' | 'refused' | 'goneAway';
 
-/** Is told how the exchanges of a connection end. */
+/** Receives the outcome of each exchange of a connection. */
 export interface ExchangeObserver {
   /** Sets `exchange.answeredAtMs`, and takes over the response. */
   onCompleted(exchange: Exchange, response: KeptResponse): void;

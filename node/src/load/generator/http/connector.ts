@@ -33,7 +33,7 @@ export interface OpenListener {
 type Version = '1.1' | '2' | 'auto';
 
 const offers: Readonly<Record<Version, string[]>> = { '1.1': ['http/1.1'], '2': ['h2'], auto: ['h2', 'http/1.1'] };
-/** Saving a TLS session adds a tenth to the cost of a connection, so many resume the same one. */
+/** How long connections resume the same TLS session. Saving a session adds a tenth to the cost of a connection. */
 const sessionPeriodMs = 1_000;
 
 /** Opens connections. This is the one place that chooses their route and their version of HTTP. */
@@ -45,7 +45,7 @@ export class Connector {
   constructor(settings: ConnectorSettings, parts: ConnectorParts) {
     this.#settings = settings;
     this.#parts = parts;
-    // Loading takes milliseconds, which must not fall into the run.
+    // Loading node:http2 takes milliseconds, so do it before the run starts.
     if (settings.httpVersion !== undefined) loadHttp2();
   }
 
@@ -102,7 +102,7 @@ export class Connector {
     if (proxy === null) return null;
     const { resolve } = this.#settings;
     const fixed = resolve?.host === origin.host ? { host: resolve.address, port: resolve.port } : null;
-    // Many proxies open tunnels only to port 443, so they get plain requests as such.
+    // Many proxies open tunnels only to port 443, so plain HTTP requests go to the proxy without a tunnel.
     const isPlain = !origin.secure && version === '1.1' && origin.use === null && fixed === null;
     return { proxy, tls: this.#tlsOptions(proxy.origin, '1.1'), tunnel: isPlain ? null : (fixed ?? origin) };
   }

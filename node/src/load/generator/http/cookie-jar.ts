@@ -14,13 +14,13 @@ export interface ReceivedCookies {
   readonly origin: Origin;
   readonly path: string;
   readonly host: string;
-  /** Max-Age counts from here, also if the cookies are restored later. */
+  /** Max-Age counts from here, even if the cookies are restored later. */
   readonly unixMs: number;
 }
 
-/** Browsers keep about as many for a site. Without a limit, a target that names every cookie anew would fill the memory. */
+/** The limit per site, about as in browsers. Otherwise a target that keeps inventing names would fill the memory. */
 const maxCookies = 180;
-/** The same for all sites and paths together. */
+/** The limit for all sites and paths together. */
 const maxCookiesInAll = 3_000;
 
 interface Found {
@@ -33,8 +33,8 @@ interface Found {
 }
 
 /**
- * The cookies of one user (RFC 6265). Most requests of a user need the same cookies, so the last result is kept: finding
- * them takes about a third of the time of a whole request.
+ * The cookies of one user (RFC 6265). Most requests of a user need the same cookies, so the last result is kept:
+ * finding them takes about a third of the time of a whole request.
  */
 export class CookieJar {
   readonly #store = new CookieStore();
@@ -49,8 +49,9 @@ export class CookieJar {
   }
 
   /**
-   * Takes the value of a Set-Cookie header in the response to a request for `path`. `host` is the request's Host header,
-   * by which the server knows its domain. Returns false if the cookie is not kept, because a browser would refuse it.
+   * Takes the value of a Set-Cookie header in the response to a request for `path`. `host` is the request's Host
+   * header, by which the server knows its domain. Returns false if the cookie is not kept, because a browser would
+   * refuse it.
    */
   set(header: string, origin: Origin, path: string, host = origin.authority, unixMs = Date.now()): boolean {
     if (this.#set(header, origin, path, unixMs)) return true;
@@ -65,7 +66,7 @@ export class CookieJar {
     if (cookie === undefined) return false;
     // The library takes a name without dots, such as `localhost` or that of a container, for a public suffix.
     if (cookie.domain === origin.host && !origin.host.includes('.')) cookie.domain = null;
-    // The library counts Max-Age from the last use of the cookie, so one that is in use would never expire.
+    // The library counts Max-Age from the last use of the cookie, so a cookie that is in use would never expire.
     if (typeof cookie.maxAge === 'number') {
       cookie.expires = new Date(cookie.maxAge > 0 ? unixMs + cookie.maxAge * 1000 : 0);
       cookie.maxAge = null;

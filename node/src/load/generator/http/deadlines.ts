@@ -2,7 +2,7 @@ import type { Exchange } from './exchange.ts';
 import { LinkedList } from './linked-list.ts';
 
 /**
- * The exchanges in flight. Those with the same timeout share a list, which is in the order of their deadlines, so
+ * The exchanges in flight. Exchanges with the same timeout share a list, which is in the order of their deadlines, so
  * requests need no timers of their own.
  */
 export class Deadlines {
@@ -27,7 +27,7 @@ export class Deadlines {
     return earliest;
   }
 
-  /** Starts the timeout of an exchange, also if it is running. */
+  /** Starts or restarts the timeout of an exchange. */
   start(exchange: Exchange, nowMs: number): void {
     const timeoutMs = exchange.timeoutMs === 0 ? this.#defaultMs : exchange.timeoutMs;
     this.remove(exchange);

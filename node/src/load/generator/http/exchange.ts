@@ -18,7 +18,7 @@ export interface ExchangeHandler {
 /** Reads the body of a 2xx response as it arrives. The response then does not keep it. */
 export interface BodyReader {
   /**
-   * `bytes` are valid only during the call, and `response` has the status and the headers. Returns false to leave the
+   * `bytes` are valid only during the call, and `response` has the status and the headers. Returns false to abandon the
    * response, which then counts as complete.
    */
   onData(bytes: Buffer, response: Response, nowMs: number): boolean;
@@ -32,8 +32,9 @@ export class Exchange implements Linked<Exchange> {
   readonly handler: ExchangeHandler;
   request: HttpRequest | null = null;
   /**
-   * When the request had its turn, on the monotonic clock. Connecting counts as service time, so that a target that is
-   * slow to accept connections is not mistaken for a late generator. Waiting until the generator can connect does not.
+   * When the request left the generator's queue, on the monotonic clock. Connecting counts as service time, so that a
+   * target that is slow to accept connections is not mistaken for a late generator. Waiting until the generator can
+   * connect does not.
    */
   sentAtMs = 0;
   /** When the last byte of the response was read, and the response itself until the handler gets it. */
@@ -44,28 +45,28 @@ export class Exchange implements Linked<Exchange> {
   bodyReader: BodyReader | null = null;
   /** The paused socket after status 101 from an origin for upgrades. The handler must take it, and close it later. */
   upgraded: Socket | null = null;
-  /** The client starts it with each request. The handler resets and stops it. */
+  /** The client starts this clock with each request. The handler resets and stops it. */
   readonly phases = new PhaseClock();
-  /** The timeout of its requests. 0 stands for that of the plan. */
+  /** The timeout of its requests. 0 means the plan's timeout. */
   timeoutMs = 0;
   deadlineMs = 0;
-  /** The list of deadlines.ts that it is in while it is in flight. */
+  /** The deadline list (deadlines.ts) that holds the exchange while it is in flight. */
   list: LinkedList<Exchange> | null = null;
   bytesSent = 0;
   bytesReceived = 0;
-  /** How often the request was sent again because the target had not taken it, and how often that was REFUSED_STREAM. */
+  /** How often the request was resent because the target had not taken it, and how often that was REFUSED_STREAM. */
   resent = 0;
   refusals = 0;
   /** Why the request failed, in words for the report. Empty if the category says it all. Set for `onError`. */
   failureReason = '';
   /**
-   * Chooses among the addresses of a host. All requests of a user have the same turn, so that they reach the same server,
-   * which may know the user.
+   * The round-robin index into the addresses of a host. All requests of a user have the same turn, so that they reach
+   * the same server, which may hold the user's login session.
    */
   turn = 0;
   /** Identifies the current request of this object, so that the client can ignore name lookups that finish too late. */
   requestId = 0;
-  /** The connection or stream in use. Null until there is one. `cancel` ends the exchange without a report. */
+  /** The connection or stream in use, or null. `cancel` ends the exchange without calling its handler. */
   connection: { cancel(): void } | null = null;
   /** The connections of the user. Null unless each user has its own. */
   userConnections: UserConnections | null = null;

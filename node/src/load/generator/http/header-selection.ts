@@ -6,7 +6,7 @@ export class HeaderSelection {
   static readonly all = new HeaderSelection(null);
 
   readonly #names: ReadonlySet<string> | null;
-  /** Rules out most other headers by their length and first letter, so that a response costs no text for them. */
+  /** Rules out most other headers by their length and first letter, so that no string is created for them. */
   readonly #candidates: Uint8Array = new Uint8Array(64 * 32);
 
   private constructor(names: readonly string[] | null) {

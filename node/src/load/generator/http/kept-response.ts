@@ -8,7 +8,7 @@ import type { ParseOptions } from './request.ts';
 export class KeptResponse implements Response {
   status = 0;
   readonly httpVersion: 1 | 2;
-  /** The names and values of the kept headers, in turn. */
+  /** The kept headers as a flat list: name, value, name, value. */
   protected readonly fields: string[] = [];
   protected options: ParseOptions;
   readonly #body = new KeptBody();
@@ -44,7 +44,7 @@ export class KeptResponse implements Response {
     return this.#decodedBody.problem;
   }
 
-  /** Keeps the selected ones of these names in lower case and values, which come in turn. */
+  /** Keeps the selected headers from a flat list of lower-case names and their values. */
   addHeaders(fields: readonly string[]): void {
     const { keepsBody, options } = this;
     for (let at = 0; at < fields.length; at += 2) {

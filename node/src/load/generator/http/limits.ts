@@ -8,27 +8,24 @@ export const httpLimits = {
   lookupPeriodMs: 10_000,
   /** How long the addresses of a name are used if it cannot be looked up again. */
   lookupValidMs: 60_000,
-  /**
-   * The shortest time between two lookups of a name, so that a broken resolver or target does not cause a query per
-   * request.
-   */
+  /** The minimum time between lookups of a name, so that failures do not cause one DNS query per request. */
   lookupRetryMs: 1000,
   /** How long an address that refuses connections is avoided, if there are others. */
   refusedAddressMs: 10_000,
-  /** The most streams on one connection of HTTP/2. Some servers state no limit, and one socket should not carry all load. */
+  /** The most streams per HTTP/2 connection. Some servers state no limit, and one socket should not carry all load. */
   streams: 1000,
-  /** What RFC 9113, section 6.5.2, recommends that servers allow at least. */
+  /** The minimum stream limit that RFC 9113, section 6.5.2, recommends for servers. */
   assumedStreams: 100,
   /** How often a request is sent again after REFUSED_STREAM. More would add to the load of a target that sheds it. */
   refusals: 3,
   /** How often a request is sent again in all. A busy target may end several connections in a row with GOAWAY. */
   resends: 20,
   /**
-   * How long a response that its reader has left may take to end. Most end right after their last event, and leaving
-   * them at once would cost a connection or a reset each.
+   * How long a response may continue after its reader has abandoned it. Most streams end right after their last event,
+   * and closing them at once would cost a connection or a reset each time.
    */
   lingerMs: 50,
-  /** The system takes a request of up to this size at once, so that waiting for it would cost more time than it measures. */
+  /** The kernel accepts a request of up to this size in one write, so the client does not time the send phase. */
   smallRequestBytes: 16 * 1024,
   /** The size of one read from a socket. Larger reads were no faster, either over loopback or at 10 Gbit/s. */
   readBytes: 64 * 1024,

@@ -12,7 +12,7 @@ export interface Network {
   connect(to: Address, onread: OnReadOpts | null, tls: ConnectionOptions | null): Socket;
 }
 
-/** Left for name lookups, files that requests send, and Node.js itself. */
+/** File descriptors reserved for name lookups, files that requests send, and Node.js itself. */
 const reservedFiles = 64;
 
 /** Returns the real network. Connections take the source addresses of the target's family in turn. */
@@ -52,7 +52,7 @@ function openFilesLimit(): number {
 
 /** Returns how many connections one source address can have to one address of a target. */
 export function localPorts(): number {
-  // Other systems than Linux use the range of RFC 6335.
+  // Systems other than Linux use the range of RFC 6335.
   const [first = 49_152, last = 65_535] = fromProc('sys/net/ipv4/ip_local_port_range').match(/\d+/g)?.map(Number) ?? [];
   return last - first + 1;
 }

@@ -10,20 +10,20 @@ export interface Resolution {
   /** The error of the last lookup. */
   readonly error: Error | null;
   readonly lookedUpAtMs: number;
-  /** From then on, the next request starts another lookup, but does not wait for it. */
+  /** After this time, the next request starts another lookup, but does not wait for it. */
   refreshMs: number;
   /** Until then, `addresses` may be used. */
   readonly expiresMs: number;
 }
 
-/** What requests need of their connections, whatever the plan says: HTTP/2, or HTTP/1.1 for a switch of protocols. */
+/** Overrides the plan's HTTP version: `http2` always uses HTTP/2, and `upgrade` uses HTTP/1.1 to switch protocols. */
 export type OriginUse = 'http2' | 'upgrade';
 
 /** The destination of requests with the same scheme, host and port, and what the client has learnt about it. */
 export class Origin {
   /** The scheme, host and port, as `URL.origin` writes them. */
   readonly id: string;
-  /** Each use of a destination has an origin of its own, so that they share no connections. */
+  /** Each `use` of a destination gets a separate origin, so that different uses share no connections. */
   readonly use: OriginUse | null;
   readonly secure: boolean;
   /** As in the URL, but without the brackets of an IPv6 address. */
@@ -34,7 +34,7 @@ export class Origin {
   /** The TLS session of a recent handshake, for resumption, and when to replace it. */
   session: Buffer | null = null;
   renewSessionMs = -Infinity;
-  /** How many requests one of its connections takes at once, as far as they have shown. Null until one has opened. */
+  /** How many concurrent requests a connection takes, as last observed. Null until a connection has opened. */
   streamLimit: number | null = null;
   resolution: Resolution = { addresses: null, error: null, lookedUpAtMs: 0, refreshMs: 0, expiresMs: 0 };
 
@@ -51,9 +51,7 @@ export class Origin {
     this.authority = url.host;
   }
 
-  /**
-   * The server name for TLS. Empty for an IP address, which TLS does not allow as a server name (RFC 6066, section 3).
-   */
+  /** The server name for TLS. Empty for an IP address, which TLS does not allow there (RFC 6066, section 3). */
   get serverName(): string {
     return isIP(this.host) === 0 ? this.host : '';
   }
@@ -69,12 +67,12 @@ export class Origins {
     this.#onForgotten = onForgotten;
   }
 
-  /** Those that the plan names itself. */
+  /** The origins that the plan names literally, without variables. */
   get fixed(): readonly Origin[] {
     return [...this.#fixed.values()];
   }
 
-  /** `isDynamic` means that the URL comes from a variable, so there may be any number, and the oldest are forgotten. */
+  /** `isDynamic` means that the URL comes from a variable. Such origins are unbounded, so the oldest are evicted. */
   get(url: URL, isDynamic: boolean, use: OriginUse | null): Origin {
     const key = use === null ? url.origin : `${use} ${url.origin}`;
     const known = this.#fixed.get(key) ?? this.#dynamic.get(key);

@@ -5,9 +5,9 @@ export const phase = Object.fromEntries(phases.map((name, at) => [name, at])) as
 
 const none = -1;
 
-/** Adds up the time that a request spends in each phase, also over redirects and resends. */
+/** Adds up the time that a request spends in each phase, including redirects and resends. */
 export class PhaseClock {
-  /** By phase. Negative for those that the request did not have. */
+  /** The time of each phase. Negative for phases that the request did not go through. */
   readonly ms = new Float64Array(phases.length).fill(none);
   /** Negative while the clock is stopped. */
   current = none;
@@ -25,7 +25,7 @@ export class PhaseClock {
     this.#sinceMs = nowMs;
   }
 
-  /** Returns the time of a phase, which then counts as one that the request did not have. */
+  /** Returns the time of a phase, and resets the phase as if the request had not gone through it. */
   take(which: number): number {
     const ms = this.ms[which]!;
     this.ms[which] = none;

@@ -25,7 +25,7 @@ export interface HttpRequest {
   readonly method: string;
   /** The path with the query, percent-encoded. */
   readonly path: string;
-  /** All of them, with Host and Content-Length. Each character is one byte. */
+  /** All headers, including Host and Content-Length. Each character is one byte. */
   readonly headers: readonly NameValue[];
   readonly body: Buffer | StreamedBody | null;
   readonly parseOptions: ParseOptions;
@@ -36,11 +36,11 @@ export interface HttpRequest {
 /** Returns whether the client may resend the request on its own (RFC 9110, section 9.2.2). */
 export const isIdempotent = ({ method }: HttpRequest): boolean => method !== 'POST' && method !== 'PATCH';
 
-/** Returns the value of the Host header, which a step may set to another name than that of its origin. */
+/** Returns the value of the Host header, which a step may set to a name other than the origin's. */
 export const hostOf = ({ headers }: HttpRequest): string =>
   headers.find(({ name }) => name.length === 4 && name.toLowerCase() === 'host')!.value.trim();
 
-/** Passes a body to `write` one chunk at a time, so that an upload takes little memory. Stops when `write` returns false. */
+/** Passes a body to `write` chunk by chunk, so that an upload takes little memory. Stops if `write` returns false. */
 export async function writeStreamed(
   body: StreamedBody,
   write: (chunk: Buffer, isLast: boolean) => Promise<boolean>,
@@ -50,7 +50,7 @@ export async function writeStreamed(
     left -= chunk.length;
     if (!(await write(chunk, left <= 0)) || left <= 0) return;
   }
-  throw new Error('the file has become shorter');
+  throw new Error('the file shrank while it was being sent');
 }
 
 /** Returns the request as HTTP/1.1 sends it. A streamed body is left out. */
@@ -66,7 +66,7 @@ export function toHttp1(request: HttpRequest): Buffer {
   return (request.http1 = bytes);
 }
 
-/** These concern a connection of HTTP/1.1, and make a request of HTTP/2 malformed (RFC 9113, section 8.2.2). */
+/** These headers apply to an HTTP/1.1 connection, and make an HTTP/2 request malformed (RFC 9113, section 8.2.2). */
 const connectionHeaders = new Set([
   'connection',
   'http2-settings',

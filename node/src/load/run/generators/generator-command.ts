@@ -9,10 +9,7 @@ import type { GeneratorProcess } from './generator-process.ts';
 const entryName = `main${extname(import.meta.url)}`;
 export const generatorEntry = fileURLToPath(new URL(`../../generator/${entryName}`, import.meta.url));
 
-/**
- * Returns the path of the Node.js that runs this process. If npm has deleted or replaced the file, this is a path in
- * /proc.
- */
+/** Returns the path of the running Node.js. If npm has deleted or replaced the file, this is a path in /proc. */
 function nodePath(): string {
   const running = `/proc/${process.pid}/exe`;
   const { dev, ino } = statSync(running, { throwIfNoEntry: false }) ?? {};
@@ -25,8 +22,8 @@ function nodePath(): string {
 /**
  * Returns the command that starts a generator. Each generator has one V8 helper thread, like the node itself
  * (bin/tutti): with more, garbage collection would occupy all cores of a small machine, and generators scale by
- * processes anyway. They do not get `--initial-old-space-size`, which made their frequent small collections slower on an
- * overloaded machine.
+ * processes anyway. They do not get `--initial-old-space-size`, which made their frequent small collections slower on
+ * an overloaded machine.
  */
 export function generatorCommand(entry = generatorEntry): readonly string[] {
   return [nodePath(), '--v8-pool-size=1', entry];
@@ -60,10 +57,7 @@ export class NiceCommand {
       : [this.#niceCommand, '-n', String(niceIncrement), ...node];
   }
 
-  /**
-   * Handles a process that did not start. Returns true if the `nice` command was missing, so that a retry without it
-   * may succeed.
-   */
+  /** Handles a failed start. Returns true if `nice` was missing, so that a retry without it may succeed. */
   failed({ missingProgram }: GeneratorProcess, reason: string): boolean {
     if (missingProgram === null || missingProgram !== this.#niceCommand) return false;
     this.#missing = true;

@@ -32,8 +32,8 @@ const names: ReadonlySet<string> = new Set([
 const prefixes = /^(LC|LD|DYLD|MALLOC|OPENSSL|UV)_/;
 
 /**
- * Returns what a generator inherits from the environment. A generator talks to foreign servers, so it gets none of the
- * secrets that the node or its user has: only what is known to be needed is passed on. What a plan may read comes with
+ * Returns what a generator inherits from the environment. A generator talks to foreign servers, so it inherits only an
+ * allowlist of variables, and none of the node's or the user's secrets. The variables that a plan reads are sent with
  * the plan (read-secrets.ts).
  */
 export function generatorEnvironment(own: NodeJS.ProcessEnv): NodeJS.ProcessEnv {

@@ -13,7 +13,7 @@ export interface GeneratorLauncherOptions {
   readonly niceCommand?: string | null;
 }
 
-/** Starts generator processes. They can start ahead, and load their code while the plan is read. */
+/** Starts generator processes. They can be started in advance, so that they load their code while the plan is read. */
 export class GeneratorLauncher {
   readonly priority: NiceCommand;
   readonly #options: GeneratorLauncherOptions;
@@ -33,7 +33,7 @@ export class GeneratorLauncher {
     for (let started = 0; started < count; started++) this.#spares.push(this.#start());
   }
 
-  /** Returns a process that has started ahead, or else a new one. If it cannot start, `onExit` says why. */
+  /** Returns a spare process, or else a new one. If it cannot start, `onExit` says why. */
   launch(events: GeneratorProcessEvents): GeneratorProcess {
     this.#spares = this.#spares.filter((spare) => spare.isAlive);
     const child = this.#spares.shift() ?? this.#start();
@@ -41,7 +41,7 @@ export class GeneratorLauncher {
     return child;
   }
 
-  /** Ends the processes that have started ahead and are not needed. */
+  /** Kills the spare processes that were not used. */
   closeSpares(): void {
     for (const spare of this.#spares.splice(0)) spare.kill();
   }

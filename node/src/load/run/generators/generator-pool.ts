@@ -27,9 +27,9 @@ export interface GeneratorPoolOptions extends GeneratorLauncherOptions, TokenSet
   readonly clock: Clock;
   /** Not needed for plans that read nothing from this machine. */
   readonly readSecrets?: ReadSecrets;
-  /** Without one, the pool reads the code of the generators now, and starts them when a run is prepared. */
+  /** Without a launcher, the pool reads the code of the generators now, and starts them when a run is prepared. */
   readonly launcher?: GeneratorLauncher;
-  /** A generator is killed after this many checks without an interval that was due. Tests use fewer. */
+  /** A generator is killed after this many checks in which its next interval was overdue. Tests use fewer. */
   readonly maxSilentChecks?: number;
 }
 

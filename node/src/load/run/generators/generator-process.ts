@@ -29,7 +29,7 @@ export class GeneratorProcess {
 
   constructor(command: readonly string[], code: Buffer, log: Log) {
     this.#child = spawn(command[0]!, command.slice(1), {
-      // A generator waits for the end of a pipe, which this process cannot send while it loads its own code.
+      // Without code, use no pipe: the generator would wait for it to close while this process is busy loading modules.
       stdio: [code.length === 0 ? 'ignore' : 'pipe', 'ignore', 'pipe', 'ipc'],
       serialization: 'advanced',
       env: generatorEnvironment(process.env),
@@ -66,7 +66,7 @@ export class GeneratorProcess {
     return !this.#isGone;
   }
 
-  /** Call this before the first `send`. A generator sends nothing unasked. */
+  /** Call this before the first `send`. A generator sends nothing until it has received a message. */
   listen(events: GeneratorProcessEvents): void {
     this.#events = events;
   }

@@ -16,8 +16,8 @@ export interface Generators {
   /** Absent unless the plan has a fixed number of iterations. */
   readonly iterations?: IterationDispenser | undefined;
   /**
-   * Runs the setup or the teardown on one prepared generator, or on a new one if all have died or are stuck. It fails if
-   * that generator dies or is closed, and never rejects.
+   * Runs the setup or the teardown on one prepared generator, or on a new one if all have died or are stuck. Resolves
+   * with a failure if that generator dies or is closed. Never rejects.
    */
   runHook(hook: Hook): Promise<HookResult>;
   /** Gives the values of the setup to all iterations and to the teardown. Call it before `start`. */
@@ -34,7 +34,7 @@ export interface Generators {
   setHorizon(horizonMs: number): void;
   /** Starts nothing from `atMs` on. It may be called again with an earlier time. */
   drain(atMs: number, deadlineMs: number): void;
-  /** Calls back once every living generator has read the orders so far. Call it at most once. */
+  /** Calls back once every live generator has handled all messages so far. Call it at most once. */
   confirm(onConfirmed: () => void): void;
   /** Ends all generators and resolves once they have exited. May be called twice. */
   close(): Promise<void>;

@@ -4,12 +4,12 @@ import type { HookResult } from '../../generator/single-iteration.ts';
 import type { GeneratorProcess } from './generator-process.ts';
 import type { Hook } from '../../result/build/setup-teardown.ts';
 
-/** A stop ends a setup, but nothing else ends a teardown, and no other run can start before it has ended. */
+/** A teardown needs a time limit: unlike a setup, it cannot be stopped, and it blocks the next run. */
 const maxTeardownMinutes = 10;
-/** The values pass from node to node in one message, which can have 8 MiB. */
+/** The values pass from node to node in one message, which is limited to 8 MiB. */
 const maxValuesMiB = 4;
 
-/** Has a generator run the setup or the teardown, and waits for the result. */
+/** Asks a generator to run the setup or the teardown, and waits for the result. */
 export class HookCall {
   readonly #generator: GeneratorProcess;
   readonly #hook: Hook;
@@ -40,7 +40,7 @@ export class HookCall {
     this.#settle(result);
   }
 
-  /** Call this when any generator has exited. `reason` is null if the run has ended it. */
+  /** Call this when any generator has exited. `reason` is null if the pool closed the generator on purpose. */
   exited(generator: GeneratorProcess, reason: string | null): void {
     if (generator !== this.#generator) return;
     this.#fail(reason === null ? 'the run was stopped' : `its generator ended unexpectedly (${reason})`);

@@ -19,7 +19,7 @@ interface Source {
 }
 
 /**
- * Merges the intervals of the generators into one per second for the node, once all living generators have sent theirs.
+ * Merges the intervals of the generators into one per second for the node, once all live generators have sent theirs.
  * The remaining arrivals of a dead generator count as `lost`, computed from the schedule. `fired` and `dropped` come
  * from the generators, and `notFired` is the remainder of the settled arrivals (StripeAccounting). The counts therefore
  * add up to the arrivals of the node, whatever tables its generators knew.
@@ -52,8 +52,7 @@ export class IntervalMerger {
   /** Adds an interval of a generator. Returns the intervals of the node that are now complete. */
   add(index: number, interval: EncodedInterval): readonly EncodedInterval[] {
     const source = this.#sources[index]!;
-    // Node.js may report the exit of a process before its last message. By then, the intervals have been merged without
-    // it.
+    // Node.js may report the exit of a process before its last message. The merge has then gone ahead without it.
     if (source.dead) return [];
     source.queue.push(interval);
     source.last = interval.number;

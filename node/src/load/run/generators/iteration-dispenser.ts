@@ -17,15 +17,15 @@ interface Account {
 }
 
 export interface DispenserEvents {
-  /** Passes iterations to a generator, with the number of those that no node holds. */
+  /** Passes iterations to a generator, with the number of iterations not dealt to any node. */
   send(generator: number, blocks: readonly Block[], undealt: number): void;
-  /** Says that `nextRequest` has something to return. */
+  /** Reports that `nextRequest` has something to return. */
   onRequest(): void;
 }
 
 /**
- * Passes a node's share of a fixed number of iterations on to its generators, and adds up their needs to one request.
- * It keeps no stock: what no generator wants goes back with the next request.
+ * Passes a node's share of a fixed number of iterations on to its generators, and adds up their needs into one request.
+ * It keeps no stock: iterations that no generator wants are returned with the next request.
  */
 export class IterationDispenser {
   readonly #events: DispenserEvents;
@@ -40,12 +40,12 @@ export class IterationDispenser {
     this.#accounts = Array.from({ length: generators }, () => ({ given: 0, returned: 0, report: null, isDead: false }));
   }
 
-  /** Whether the last request has said that all is done here, and nothing has arrived since. */
+  /** Whether the last request reported this node as idle, and no iterations have arrived since. */
   get isSettled(): boolean {
     return this.#hasReportedIdle;
   }
 
-  /** Returns what to ask or tell the dealer, or null. Its answer must reach `receive` before the next call. */
+  /** Returns the next request for iterations, or null. The reply must reach `receive` before the next call. */
   nextRequest(): IterationRequest | null {
     const request = this.#request();
     if (request === null) return null;
@@ -54,7 +54,7 @@ export class IterationDispenser {
     return request;
   }
 
-  /** Takes the answer to a request, or without blocks, just the number of iterations that no node holds now. */
+  /** Takes the reply to a request. Without blocks, it only updates the number of iterations not dealt to any node. */
   receive(blocks: readonly Block[], undealt: number): void {
     const hasChanged = undealt !== this.#undealt;
     if (blocks.length === 0 && !hasChanged) return;
@@ -72,7 +72,7 @@ export class IterationDispenser {
     this.#passOn(report.returned, false);
   }
 
-  /** Nobody knows which of its iterations a dead generator has started, so none of them is dealt again. */
+  /** A dead generator may have started any of its iterations, so none of them is dealt again. */
   died(generator: number): void {
     this.#accounts[generator]!.isDead = true;
     this.#passOn([], false);

@@ -3,8 +3,8 @@ import type { Clock } from '../../../lib/clock.ts';
 /** The time between two checks. Intervals are due at the same rate. */
 const stallCheckMs = 1_000;
 /**
- * The number of checks without a due interval after which a generator counts as stalled. A generator that lacks CPU
- * time or collects garbage recovers much sooner. The intervals of the others wait no longer than this.
+ * A generator counts as stalled after this many checks in which its next interval was overdue. A generator that lacks
+ * CPU time or collects garbage recovers much sooner. The intervals of the other generators wait no longer than this.
  */
 export const maxSilentChecks = 10;
 
@@ -23,7 +23,7 @@ export class StallDetector {
     this.#sources = Array.from({ length: count }, () => ({ next: firstSecond, silentChecks: 0 }));
   }
 
-  /** Checks every second, and calls `onStalled` for each stalled generator. Returns a function that stops the checks. */
+  /** Checks every second, and calls `onStalled` for each stalled generator. The returned function stops it. */
   watch(clock: Clock, settledMs: () => number, onStalled: (index: number) => void): () => void {
     const check = (): void => {
       for (const index of this.check(settledMs())) onStalled(index);

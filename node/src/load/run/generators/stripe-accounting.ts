@@ -39,7 +39,7 @@ export class StripeAccounting {
     this.#horizonMs = Math.max(this.#horizonMs, horizonMs);
   }
 
-  /** The order to drain comes after all tables and horizons, so everything before `atMs` is now settled. */
+  /** The call to drain comes after all tables and horizons, so everything before `atMs` is now settled. */
   drain(atMs: number): void {
     this.#drainAtMs = Math.min(atMs, this.#drainAtMs ?? Infinity);
   }

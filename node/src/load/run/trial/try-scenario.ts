@@ -39,7 +39,10 @@ export interface TriedStep {
   }[];
 }
 
-/** At each call, the `mask` of the inputs knows the secrets so far. Only the failures of steps are masked already. */
+/**
+ * Receives the events of a trial. Only step failures are already masked: mask the rest with the `mask` of the inputs,
+ * which knows all secrets seen so far.
+ */
 export interface TrialListener {
   onStep(step: TriedStep): void;
   onDecision(decision: Decision, variables: Variables): void;
@@ -50,8 +53,8 @@ export interface TrialListener {
 type Attempt = Pick<TriedStep, 'exchanges' | 'transcript' | 'extracted'>;
 
 /**
- * Runs one iteration of a scenario, a setup or a teardown with the code of the generators, think times included. Reports
- * each attempt at a step when it has ended, and each decision of the flow.
+ * Runs one iteration of a scenario, a setup or a teardown with the code of the generators, think times included.
+ * Reports each attempt at a step when it has ended, and each decision of the flow.
  */
 export async function tryScenario(
   plan: Plan,
@@ -63,7 +66,7 @@ export async function tryScenario(
   const alone = { ...plan, scenarios: [scenario] };
   const secrets = new RunSecrets(plan, inputs.secrets, inputs.mask);
   const measurements = createMeasurements(alone);
-  // Parallel steps have attempts at the same time. A redirect is sent with the exchange of the request before it.
+  // Parallel steps have several attempts running at once. A redirect reuses the exchange of the previous request.
   const attempts = new Map<StepContext | Step | Exchange, Attempt>();
   const running = new Set<Attempt>();
   let newest: Attempt;
@@ -95,7 +98,7 @@ export async function tryScenario(
         const step = scenario.steps[row]!;
         const attempt = attempts.get(context)!;
         running.delete(attempt);
-        // This also teaches a lasting mask the secrets of the step, before the listener shows it.
+        // Calling `mask()` also adds the step's secrets to the trial's mask, before the listener prints the step.
         const showsSecrets = context.mask() === noMask;
         const outcome = { ...phasesOf(measured), ...outcomeOf(measured, step, showsSecrets) };
         listener.onStep({ row, name: step.name, ...attempt, ...outcome });
@@ -143,7 +146,7 @@ export interface ExtractedValue {
   readonly name: string;
   /** Null if the response does not have it. */
   readonly value: string | null;
-  /** Why there is no value, if the reason is another than its absence. */
+  /** Why the extraction failed, unless the value was simply absent. */
   readonly problem?: string;
 }
 

@@ -23,9 +23,9 @@ const codings: ReadonlyMap<string, Coding> = new Map<string, Coding>([
 ]);
 
 /**
- * Decompresses data of one coding of Content-Encoding. Returns at most `limit` bytes, and takes no more memory or time for
- * data that would expand to more. `isIncomplete` says that the end of the data is missing. Returns null if the coding is
- * unknown, and throws if the data is broken.
+ * Decompresses data of one coding of Content-Encoding. Returns at most `limit` bytes, and takes no more memory or time
+ * for data that would expand to more. `isIncomplete` says that the end of the data is missing. Returns null if the
+ * coding is unknown, and throws if the data is broken.
  */
 export function decompress(name: string, data: Buffer, isIncomplete: boolean, limit: number): Decompressed | null {
   const coding = codingOf(name, data);
@@ -97,7 +97,7 @@ function firstPart(stream: Stream, data: Buffer, limit: number): Buffer {
 }
 
 const pieceBytes = 1024;
-/** Other codings may expand a piece further than gzip can. What exceeds the limit so far is left out. */
+/** The highest expansion ratio of gzip. Other codings can exceed it; the output of such a piece is then left out. */
 const gzipExpansion = 1032;
 
 const isTooLarge = (error: unknown): boolean =>

@@ -20,7 +20,7 @@ export interface EncodedBody {
   readonly contentType: string;
 }
 
-/** Each one may expand to the limit of a body, and a header has room for thousands. */
+/** Limits the work for one body: each coding may expand to the full body limit, and a header can list thousands. */
 export const maxCodings = 16;
 export const tooManyCodings = `more than ${maxCodings} codings in Content-Encoding`;
 

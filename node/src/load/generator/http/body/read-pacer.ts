@@ -7,8 +7,8 @@ interface Pausable {
 }
 
 /**
- * Keeps a response that floods its reader from delaying all others. After each slice of time that the reader has used, its
- * source pauses until the other sockets have been read. Flow control then slows the target down.
+ * Keeps a response that floods its reader from delaying all other responses. After each slice of time that the reader
+ * has used, its source pauses until the other sockets have been read. Flow control then slows the target down.
  */
 export class ReadPacer {
   readonly #source: Pausable;

@@ -7,9 +7,9 @@ export interface Decompressed {
 }
 
 /**
- * Decompresses zstd in Node.js before 22.15, whose zlib does not know it. Returns at most `limit` bytes, and none if a frame
- * needs more memory than that, because the frame is then longer too, or no browser would read it (RFC 9659). Throws if the
- * data is broken.
+ * Decompresses zstd in Node.js before 22.15, whose zlib does not know it. Returns at most `limit` bytes. Returns
+ * nothing if a frame's window exceeds `limit`: such a frame is either longer than the limit, or no browser would read
+ * it (RFC 9659). Throws if the data is broken.
  */
 export function decompressZstd(data: Buffer, isIncomplete: boolean, limit: number): Decompressed {
   if (largestWindow(data) > limit) return { bytes: Buffer.alloc(0), isCut: true };
@@ -28,7 +28,7 @@ export function decompressZstd(data: Buffer, isIncomplete: boolean, limit: numbe
   return { bytes: Buffer.concat(parts, Math.min(length, limit)), isCut: isIncomplete || length > limit };
 }
 
-/** Returns a function that decompresses data as it arrives. It throws if that is broken, or needs more than `limit` bytes. */
+/** Returns a streaming decompressor, which throws if the data is broken or needs more than `limit` bytes. */
 export function zstdInParts(limit: number, onData: (bytes: Buffer) => void): (data: Buffer) => void {
   const decompressor = new Decompress((part) => onData(Buffer.from(part.buffer, part.byteOffset, part.length)));
   let tail = Buffer.alloc(0);

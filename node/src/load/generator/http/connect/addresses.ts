@@ -16,9 +16,9 @@ export class Address {
 }
 
 /**
- * The addresses of an origin, used in turn. Those of the address family that the system prefers come first. The others
- * are only used while these refuse connections, because many machines have IPv6 addresses but no way to the Internet
- * from them.
+ * The addresses of an origin, used in turn. Addresses of the family that the system prefers come first. The others are
+ * only used while these refuse connections, because many machines have IPv6 addresses but no IPv6 route to the
+ * Internet.
  */
 export class Addresses {
   readonly #families: readonly (readonly Address[])[];
@@ -26,7 +26,7 @@ export class Addresses {
   /** `addresses` must not be empty. The preferred ones come first. */
   constructor(addresses: readonly Address[]) {
     const preferred = isIP(addresses[0]!.address);
-    // Every lookup may return another order, but a user stays with its address.
+    // Every lookup may return another order, so sort them to keep each user on the same address.
     const sorted = addresses.toSorted((a, b) => (a.address < b.address ? -1 : 1));
     this.#families = [
       sorted.filter(({ address }) => isIP(address) === preferred),
@@ -38,12 +38,12 @@ export class Addresses {
     return this.#families.flat();
   }
 
-  /** How many addresses the turns go through. */
+  /** How many addresses are in the rotation. */
   get inUse(): number {
     return this.#families[0]!.length;
   }
 
-  /** Returns the address for a turn, or another one if it has refused a connection. */
+  /** Returns the address for `turn` (exchange.ts), or another address if that one has refused a connection. */
   choose(turn: number, nowMs: number): Address {
     const [preferred] = this.#families;
     const address = preferred![turn % preferred!.length]!;

@@ -8,17 +8,17 @@ import type { Address } from './addresses.ts';
 import { codeOf, noHttp2, tlsFailureReason, type OpenFailure } from './failure-reason.ts';
 import type { HttpProxy } from './proxy.ts';
 
-/** The way to an origin. */
+/** How to reach an origin. */
 export interface Route {
   readonly origin: Origin;
-  /** That of the proxy, if there is one. */
+  /** The address of the proxy if there is one, and otherwise of the origin. */
   readonly address: Address;
   /** Null without TLS. */
   readonly tls: ConnectionOptions | null;
   readonly via: {
     readonly proxy: HttpProxy;
     readonly tls: ConnectionOptions | null;
-    /** Where the tunnel leads. Null if the proxy gets the requests themselves. */
+    /** Where the tunnel leads. Null if requests go to the proxy without a tunnel. */
     readonly tunnel: { readonly host: string; readonly port: number } | null;
   } | null;
   /** Must be null with a tunnel. */
@@ -57,7 +57,7 @@ export class Dial {
     this.#socket.on('connect', () => this.#connected());
   }
 
-  /** Tells the request for which it was started that its time so far went into connecting and the handshake. */
+  /** Records the connect and TLS phases in the phase clock of the request that started this dial. */
   noteOpening(phases: PhaseClock): void {
     phases.enter(phase.connect, this.#startedAtMs);
     if (this.#handshakeAtMs !== null) phases.enter(phase.tls, this.#handshakeAtMs);

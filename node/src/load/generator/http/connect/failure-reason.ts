@@ -9,12 +9,12 @@ export interface OpenFailure {
   readonly isUnreachable?: boolean;
 }
 
-/** Returns the code of an error of Node.js, such as ECONNREFUSED. Empty if there is none. */
+/** Returns the code of a Node.js error, such as ECONNREFUSED. Empty if there is none. */
 export const codeOf = (failure: Error | null): string =>
   failure !== null && 'code' in failure ? String(failure.code) : '';
 
 /**
- * Says in words for the report why a connection to an https target failed, and what to do. `failure` is null if the target
+ * Explains for the report why a connection to an https target failed, and what to do. `failure` is null if the target
  * closed the connection without an error.
  */
 export function tlsFailureReason(failure: Error | null, origin: Origin): string {
@@ -27,7 +27,7 @@ export function tlsFailureReason(failure: Error | null, origin: Origin): string 
   return `the TLS handshake with ${host} failed (${code === '' ? failure.message : code})`;
 }
 
-/** In TLS 1.3, a server may reject the client after the client has finished its handshake (RFC 8446, section 4.4.2.4). */
+/** In TLS 1.3, a server may reject a client that has already finished its handshake (RFC 8446, section 4.4.2.4). */
 export const isTlsFailure = (failure: Error | null): boolean => /^ERR_(SSL|TLS)_/.test(codeOf(failure));
 
 export const onlyHttp2 = ({ host, use }: Origin): string =>
@@ -47,19 +47,19 @@ const reasons: readonly (readonly [code: RegExp, reason: (host: string) => strin
   [
     /SELF_SIGNED|UNABLE_TO_(GET|VERIFY)|CERT_UNTRUSTED/,
     (host) =>
-      `the authority of the certificate of ${host} is unknown; name its file in NODE_EXTRA_CA_CERTS, or set skipTlsVerify`,
+      `the certificate of ${host} is signed by an unknown authority; set NODE_EXTRA_CA_CERTS to the authority's file, or set skipTlsVerify`,
   ],
   [/^CERT_HAS_EXPIRED$/, (host) => `the certificate of ${host} has expired; renew it, or set skipTlsVerify`],
   [/^CERT_NOT_YET_VALID$/, (host) => `the certificate of ${host} is not valid yet; check the clock of this machine`],
   [
     /^ERR_TLS_CERT_ALTNAME_INVALID$/,
-    (host) => `the certificate is for other names than ${host}; correct the URL, or set skipTlsVerify`,
+    (host) => `the certificate is not valid for ${host}; correct the URL, or set skipTlsVerify`,
   ],
   [/WRONG_VERSION_NUMBER|PACKET_LENGTH|HTTP_REQUEST/, (host) => `${host} does not speak TLS on this port; try http://`],
   [/PROTOCOL_VERSION|UNSUPPORTED_PROTOCOL/, (host) => `${host} and this Node.js have no version of TLS in common`],
   [
     /CERTIFICATE_REQUIRED|ALERT_(BAD|UNKNOWN|UNSUPPORTED)_C|CERTIFICATE_(UNKNOWN|EXPIRED|REVOKED)|ACCESS_DENIED/,
-    (host) => `${host} requires another client certificate; ${clientCertificate}`,
+    (host) => `${host} requires a valid client certificate; ${clientCertificate}`,
   ],
   [
     /HANDSHAKE_FAILURE/,

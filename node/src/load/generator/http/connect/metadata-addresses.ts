@@ -1,7 +1,7 @@
 import { BlockList, isIP } from 'node:net';
 
 const guarded = new BlockList();
-// Google Cloud, AWS, Azure and most others answer at a link-local address.
+// Google Cloud, AWS, Azure and most other clouds serve metadata at a link-local address.
 guarded.addSubnet('169.254.0.0', 16);
 guarded.addSubnet('fe80::', 10, 'ipv6');
 guarded.addSubnet('64:ff9b::169.254.0.0', 112, 'ipv6'); // the same through NAT64
@@ -20,10 +20,13 @@ export function isMetadataAddress(address: string): boolean {
 
 const names = /^(?:metadata(?:\.google\.internal|\.goog|\.tencentyun\.com)?|instance-data(?:\..+\.internal)?)\.?$/;
 
-/** Returns whether a cloud gives this name to such an address. A proxy looks names up itself, so only these can be refused. */
+/**
+ * Returns whether this is the host name of a cloud's metadata service. A proxy resolves names itself, so behind a proxy
+ * a name can only be checked against this list.
+ */
 export const isMetadataName = (host: string): boolean => names.test(host);
 
-/** The reason why no connection is opened to such an address. */
+/** The error for a refused connection to a link-local or metadata address. */
 export class MetadataAddressError extends Error {
   constructor(host: string, address: string) {
     super(

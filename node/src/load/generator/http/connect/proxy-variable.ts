@@ -1,6 +1,6 @@
 const names = ['HTTPS_PROXY', 'https_proxy', 'HTTP_PROXY', 'http_proxy', 'ALL_PROXY', 'all_proxy'];
 
-/** The value of such a variable may hold a password, so a generator is told only its name, in this one. */
+/** A proxy variable may hold a password, so a generator gets only its name, as the value of this variable. */
 const marker = 'TUTTI_PROXY_VARIABLE';
 
 const nameIn = (environment: NodeJS.ProcessEnv): string | undefined =>
@@ -12,7 +12,7 @@ export function proxyMarker(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return name === undefined ? {} : { [marker]: name };
 }
 
-/** Returns what to add to the reason of a failed connection if the environment names a proxy, and otherwise nothing. */
+/** Returns a hint to append to a connection error if the environment names a proxy, and otherwise an empty string. */
 export function unusedProxyHint(environment: NodeJS.ProcessEnv): string {
   const name = nameIn(environment);
   return name === undefined

@@ -5,13 +5,13 @@ import { ResponseParser } from '../http1/parser.ts';
 import { Origin } from '../origin.ts';
 import { toHttp1, type HttpRequest } from '../request.ts';
 
-/** An HTTP proxy. No reason that it gives contains its credentials. */
+/** An HTTP proxy. Its error messages never contain its credentials. */
 export class HttpProxy {
   readonly origin: Origin;
-  /** The line with Proxy-Authorization, or nothing. */
+  /** The Proxy-Authorization header line. Empty without credentials. */
   readonly #authorization: string;
 
-  /** Like curl, takes a URL without a scheme for http. Throws if `text` is not the URL of such a proxy. */
+  /** Like curl, assumes http if the URL has no scheme. Throws if `text` is not the URL of such a proxy. */
   constructor(text: string) {
     const url = URL.parse(text.includes('://') ? text.trim() : `http://${text.trim()}`);
     if (url === null || (url.protocol !== 'http:' && url.protocol !== 'https:'))
@@ -40,11 +40,11 @@ export class HttpProxy {
       : `${this.name} refused the user and password (status 407); only Basic authentication is supported`;
   }
 
-  /** Asks for a tunnel on a socket that is connected to the proxy. Calls back with null, or with why there is none. */
+  /** Opens a tunnel on a socket that is connected to the proxy. Calls back with null, or with the failure's reason. */
   openTunnel(socket: Socket, host: string, port: number, done: (problem: string | null) => void): void {
     const target = `${host.includes(':') ? `[${host}]` : host}:${port}`;
     const parser = new ResponseParser();
-    // Like the response to HEAD, this one ends with its headers.
+    // Like a response to HEAD, the response to CONNECT ends with its headers.
     parser.begin({ isHead: true, keepBody: false, keepHeaders: HeaderSelection.none });
     const read = (): void => {
       const bytes = socket.read() as Buffer | null;
@@ -52,10 +52,11 @@ export class HttpProxy {
       const stopped = parser.push(bytes, 0, bytes.length);
       if (stopped !== -1 && !parser.isDone) return read();
       socket.off('readable', read);
-      if (stopped === -1) return done(`${this.name} does not answer as an HTTP proxy: ${parser.error}`);
+      if (stopped === -1) return done(`${this.name} did not respond like an HTTP proxy: ${parser.error}`);
       if (parser.status === 407) return done(this.authenticationProblem);
-      if (parser.status >= 300) return done(`${this.name} opened no tunnel to ${target} (status ${parser.status})`);
-      // A server of HTTP/2 speaks first.
+      if (parser.status >= 300)
+        return done(`${this.name} did not open a tunnel to ${target} (status ${parser.status})`);
+      // An HTTP/2 server sends first, so its bytes may directly follow the proxy's response.
       if (stopped < bytes.length) socket.unshift(bytes.subarray(stopped));
       done(null);
     };

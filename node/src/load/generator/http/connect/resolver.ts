@@ -46,7 +46,7 @@ export class Resolver {
     this.#nowMs = nowMs;
   }
 
-  /** Returns the address of the origin for a turn, or null if its name has to be looked up first. */
+  /** Returns the origin's address for `turn` (exchange.ts), or null if its name has to be looked up first. */
   known(origin: Origin, turn: number, nowMs: number): Address | null {
     const { addresses, refreshMs, expiresMs } = origin.resolution;
     if (addresses === null || nowMs >= expiresMs) return null;
@@ -55,8 +55,8 @@ export class Resolver {
   }
 
   /**
-   * Looks up the name, unless its address is known or the last lookup has just failed, and calls `callback` with the address
-   * for a turn, or with null and an error.
+   * Looks up the name, unless its address is known or the last lookup has just failed, and calls `callback` with the
+   * address for `turn`, or with null and an error.
    */
   resolve(origin: Origin, turn: number, callback: (address: Address | null, error: Error | null) => void): void {
     const address = this.known(origin, turn, this.#nowMs());
@@ -71,8 +71,8 @@ export class Resolver {
   }
 
   /**
-   * Calls `callback` with another address after one has refused a connection, or with null if there is none. Looks up the
-   * name again before it gives up.
+   * Calls `callback` with another address after one has refused a connection, or with null if there is none. Looks up
+   * the name again before it gives up.
    */
   replace(origin: Origin, refused: Address, turn: number, callback: (address: Address | null) => void): void {
     const nowMs = this.#nowMs();
@@ -99,7 +99,7 @@ export class Resolver {
     if (callbacks !== undefined) return void callbacks.push(callback);
     this.#callbacks.set(origin, [callback]);
     this.#lookup(peer.host, (error, found) => {
-      // A name in a local network often has a link-local address beside others, which are enough.
+      // A name in a local network often has a link-local address as well as others, so drop only the refused addresses.
       const allowed = found.filter((address) => this.#refusal(peer, address) === null);
       const refused = allowed.length === 0 && found.length > 0 ? this.#refusal(peer, found[0]!) : null;
       const failure = error !== null && peer !== origin ? new Error(`cannot find the proxy: ${error.message}`) : error;

@@ -12,9 +12,9 @@ const bundles = [
 ];
 
 /**
- * Creates the TLS settings of the connections to targets. They trust the authorities of Node.js, of this machine, and of
- * SSL_CERT_FILE and NODE_EXTRA_CA_CERTS, and have the certificate in CLIENT_CERT_PATH. Throws an error that names the
- * variable if that certificate cannot be used.
+ * Creates the TLS settings of the connections to targets. They trust the authorities of Node.js, of this machine, and
+ * of SSL_CERT_FILE and NODE_EXTRA_CA_CERTS, and present the client certificate in CLIENT_CERT_PATH. Throws an error
+ * that names the variable if that certificate cannot be used.
  */
 export function createTargetContext(environment: Environment, skipVerify: boolean): tls.SecureContext {
   const client = clientCertificate(environment);
@@ -29,7 +29,7 @@ export function createTargetContext(environment: Environment, skipVerify: boolea
   }
 }
 
-/** Most authorities are in several bundles, with lines of different lengths, and parsing each copy would delay the start. */
+/** Most authorities are in several bundles, with different line lengths. Parsing each copy would delay the start. */
 function distinctCertificates(bundleTexts: readonly string[]): string[] {
   const certificates = bundleTexts.flatMap(
     (text) => text.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----/g) ?? [],

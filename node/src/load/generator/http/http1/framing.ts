@@ -109,7 +109,7 @@ const lower = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 const version = lower('HTTP/1.');
 const names = ['connection', 'content-length', 'keep-alive', 'transfer-encoding'] as const;
 type FramingHeader = (typeof names)[number];
-/** By length and first letter, which tell these headers apart. The last five bits of a letter do not depend on its case. */
+/** Keyed by length and first letter, which tell these headers apart. A letter's last five bits ignore its case. */
 const framingHeaders = new Map(
   names.map((name) => [keyOf(name.length, name.charCodeAt(0)), { name, bytes: lower(name) }]),
 );

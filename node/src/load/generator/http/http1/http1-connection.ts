@@ -36,14 +36,14 @@ export class Http1Connection implements Connection {
   #exchange: Exchange | null = null;
   /** Null unless a response is being read. The observer takes it with the response. */
   #parser: ResponseParser | null = null;
-  /** Whether the reader of the body wants no more of it. */
+  /** Whether the body reader has abandoned the response. */
   #isAbandoned = false;
   #cancelLinger: (() => void) | null = null;
   #pacer: ReadPacer | null = null;
   #isUploading = false;
   #isClosed = false;
 
-  /** `proxy` is the peer if it gets the requests themselves. Pass what the socket reads to `received`, or call `listen`. */
+  /** `proxy` is null unless it is used without a tunnel. Pass what the socket reads to `received`, or call `listen`. */
   constructor({ origin, address, socket, clock, owner, observer }: ConnectionParts, proxy: HttpProxy | null) {
     this.origin = origin;
     this.address = address;
@@ -138,7 +138,7 @@ export class Http1Connection implements Connection {
       phases.enter(phase.firstByte, this.#clock.nowMs());
   }
 
-  /** Stops if the target answers or fails first. */
+  /** Stops early if the target responds or the request fails. */
   async #upload(exchange: Exchange, body: StreamedBody): Promise<void> {
     this.#isUploading = true;
     try {
@@ -176,8 +176,8 @@ export class Http1Connection implements Connection {
     const { keepAliveMs, persistent } = this.#parser!.framing;
     this.#parser = null;
     this.keepAliveMs = keepAliveMs;
-    // If a target answers before it has read a large request, the next one would wait behind the rest. A small request
-    // counts as unsent only because TLS confirms a write in the next turn of the event loop.
+    // If a target responds before it has read a large request, the next request would wait behind the unsent rest. A
+    // small request counts as unsent only because TLS confirms a write in the next turn of the event loop.
     const isSent = !this.#isUploading && this.#socket.writableLength <= httpLimits.smallRequestBytes;
     if (isClean && persistent && isSent) this.#owner.release(this, exchange?.userConnections ?? null, nowMs);
     else this.destroy();
@@ -186,7 +186,7 @@ export class Http1Connection implements Connection {
   #abandon(exchange: Exchange, isClean: boolean): void {
     this.#detach();
     this.#observer.onCompleted(exchange, this.#parser!.head());
-    // The user may be gone by the time that the response ends, and no other may get its connection.
+    // A user's own connection cannot linger: the user may be gone when the response ends, and no other may reuse it.
     if (!isClean || exchange.userConnections !== null) return this.destroy();
     this.#cancelLinger = this.#clock.at(exchange.answeredAtMs + httpLimits.lingerMs, () => this.destroy());
   }
@@ -232,6 +232,6 @@ export class Http1Connection implements Connection {
   }
 }
 
-/** A server of HTTP/2 begins with SETTINGS (type 4), or rejects the request with GOAWAY (type 7). */
+/** An HTTP/2 server begins with SETTINGS (type 4), or rejects the request with GOAWAY (type 7). */
 const isHttp2Frame = (bytes: Buffer, length: number): boolean =>
   bytes[0] === 0 && length >= 9 && (bytes[3] === 4 || bytes[3] === 7);

@@ -18,7 +18,7 @@ import { errorName, Http2Stream, type StreamFailure, type StreamOwner } from './
 /** Only plans that speak HTTP/2 pay for loading it. */
 export const loadHttp2 = (): typeof http2 => process.getBuiltinModule('node:http2');
 
-/** The windows of Chrome. With the default of 64 KB, round trips would limit the speed of a download. */
+/** Chrome's flow-control windows. With the default of 64 KB, round trips would limit the speed of a download. */
 const streamWindowBytes = 6 * 1024 * 1024;
 const connectionWindowBytes = 15 * 1024 * 1024;
 
@@ -31,13 +31,14 @@ const sessionOptions: http2.ClientSessionOptions = {
   // Each header counts with at least 32 bytes, so the size of the head is the only limit.
   maxHeaderListPairs: httpLimits.headBytes / 32,
   maxSendHeaderBlockLength: 2 ** 24,
-  // In megabytes. Request bodies that wait for the target count, and the default of 10 would fail responses over them.
+  // In megabytes. Unsent request bodies count towards this limit, so with the default of 10, large uploads would fail
+  // responses.
   maxSessionMemory: 2 ** 16,
 };
 
 /**
  * A socket that serves as many exchanges at once as the server allows. It never takes more, because Node.js would queue
- * them where no phase shows it.
+ * them and the wait would not show in any phase.
  */
 export class Http2Connection implements Connection, StreamOwner {
   readonly origin: Origin;
@@ -62,12 +63,12 @@ export class Http2Connection implements Connection, StreamOwner {
   /** Whether it takes no more requests, and closes after the last response. */
   #isRetired = false;
   #isClosed = false;
-  /** The bytes besides bodies that have been counted for exchanges. */
+  /** The bytes of frames and headers that have already been attributed to exchanges. */
   #overheadSent = 0;
   #overheadReceived = 0;
 
   /**
-   * Calls back at once if the origin's limit of streams is known, since browsers do not wait for the server's settings
+   * Calls back at once if the origin's stream limit is known, since browsers do not wait for the server's settings
    * either. Otherwise it calls back when they have arrived.
    */
   static open(parts: ConnectionParts, onOpened: (result: Http2Connection | OpenFailure) => void): void {
@@ -94,7 +95,8 @@ export class Http2Connection implements Connection, StreamOwner {
     });
     session.on('error', noteFailure);
     session.on('close', () => this.#ended());
-    // The session may wait for its last write, which a broken socket never takes. A TLS alert does not even close it.
+    // Do not rely on the HTTP/2 session's 'close': it may wait forever to write to a broken socket, and a TLS alert
+    // does not close it at all.
     for (const event of ['error', 'close']) socket.on(event, () => setImmediate(() => this.#ended()));
   }
 
@@ -127,7 +129,7 @@ export class Http2Connection implements Connection, StreamOwner {
     if (this.#isClosed) return;
     this.#isClosed = this.#isRetired = true;
     for (const stream of this.#streams) stream.detach();
-    // This may be a callback of the session, which must not be freed under it.
+    // This may run inside a callback of the HTTP/2 session, so the session is destroyed later.
     setImmediate(() => {
       this.#session.destroy();
       this.parts.socket.destroy();
@@ -140,7 +142,7 @@ export class Http2Connection implements Connection, StreamOwner {
     if (this.#streams.size === 0) this.#ended();
   }
 
-  /** Frames and compressed headers cannot be told apart by stream, so each exchange gets those since the last one. */
+  /** Framing and header bytes cannot be split by stream, so an exchange gets all overhead since the last call. */
   countOverhead(exchange: Exchange): void {
     const { bytesRead, bytesWritten } = this.parts.socket;
     const sent = Math.max(0, bytesWritten - this.bodyBytesSent - this.#overheadSent);
@@ -178,7 +180,7 @@ export class Http2Connection implements Connection, StreamOwner {
     return name === 'PROTOCOL_ERROR'
       ? {
           category: 'protocol_error',
-          reason: 'the request or the response breaks HTTP/2 (PROTOCOL_ERROR)',
+          reason: 'the request or the response violates HTTP/2 (PROTOCOL_ERROR)',
           unanswered: null,
         }
       : { category: 'reset_error', reason: `the stream was reset (${name})`, unanswered: null };
@@ -193,7 +195,7 @@ export class Http2Connection implements Connection, StreamOwner {
     if (!this.#hasSettings && !origin.secure && (origin.streamLimit === null || code === 'ERR_HTTP2_ERROR'))
       return { category: 'protocol_error', reason: noHttp2(origin) };
     if (code.startsWith('ERR_HTTP2_') && code !== 'ERR_HTTP2_STREAM_CANCEL')
-      return { category: 'protocol_error', reason: `the target breaks HTTP/2: ${failure!.message}` };
+      return { category: 'protocol_error', reason: `the target violates HTTP/2: ${failure!.message}` };
     return {
       category: 'reset_error',
       reason: origin.secure && !this.#hasSettings ? closedAfterHandshake(origin) : code,

@@ -17,7 +17,7 @@ export interface StreamFailure {
 /** What a stream needs from its connection. */
 export interface StreamOwner {
   readonly parts: Pick<ConnectionParts, 'clock' | 'observer'>;
-  /** The streams add to these. `reads` grows whenever one of them hears from the target. */
+  /** The streams add to these. `reads` grows whenever a stream receives something from the target. */
   bodyBytesSent: number;
   bodyBytesReceived: number;
   reads: number;
@@ -29,7 +29,7 @@ export interface StreamOwner {
   onStreamEnded(stream: Http2Stream, user: UserConnections | null, nowMs: number): void;
 }
 
-/** By their numbers (RFC 9113, section 7). */
+/** The HTTP/2 error names, indexed by code (RFC 9113, section 7). */
 const errorNames = `NO_ERROR PROTOCOL_ERROR INTERNAL_ERROR FLOW_CONTROL_ERROR SETTINGS_TIMEOUT STREAM_CLOSED
   FRAME_SIZE_ERROR REFUSED_STREAM CANCEL COMPRESSION_ERROR CONNECT_ERROR ENHANCE_YOUR_CALM INADEQUATE_SECURITY
   HTTP_1_1_REQUIRED`.split(/\s+/);
@@ -37,14 +37,14 @@ const cancelCode = errorNames.indexOf('CANCEL');
 
 export const errorName = (code: number): string => errorNames[code] ?? `error ${code}`;
 
-/** One exchange on a connection of HTTP/2. */
+/** One exchange on an HTTP/2 connection. */
 export class Http2Stream {
   readonly #owner: StreamOwner;
   readonly #stream: ClientHttp2Stream;
   readonly #readsBefore: number;
   /** Null unless the exchange has a reader for its body. */
   readonly #pacer: ReadPacer | null;
-  /** Null once it has been reported or cancelled. */
+  /** Null once the exchange has been reported or cancelled. */
   #exchange: Exchange | null;
   #response: KeptResponse | null = null;
   /** The bytes that Content-Length still promises. */
@@ -73,7 +73,8 @@ export class Http2Stream {
     stream.on('end', () => this.#onEnd());
     stream.on('error', (error: Error) => (this.#error = error));
     stream.on('close', () => this.onClosed());
-    // Node.js also ends the data of a stream that was cut off, but only after it has closed it. No event shows which.
+    // Node.js emits 'end' for truncated streams too. The only difference is that a complete stream gets its
+    // `push(null)` before it is closed, so intercept that call.
     const push = stream.push.bind(stream);
     stream.push = (bytes: Buffer | null) => {
       if (bytes === null && !stream.closed && !stream.destroyed) {
@@ -94,7 +95,7 @@ export class Http2Stream {
     this.#end(owner.parts.clock.nowMs());
   }
 
-  /** Ends the exchange without a report. */
+  /** Detaches the exchange without calling the observer. */
   detach(): void {
     if (this.#exchange !== null) this.#exchange.connection = null;
     this.#exchange = null;
@@ -122,7 +123,7 @@ export class Http2Stream {
     }
   }
 
-  /** Stops if the target answers or fails first. */
+  /** Stops early if the target responds or the request fails. */
   async #upload(body: StreamedBody): Promise<void> {
     const stream = this.#stream;
     try {
@@ -152,7 +153,7 @@ export class Http2Stream {
   }
 
   #onHead(headers: IncomingHttpHeaders & IncomingHttpStatusHeader, fields: readonly string[]): void {
-    // Over TLS, Node.js may deliver data before it reports the head. Without a listener, it keeps that data until now.
+    // Over TLS, Node.js may deliver data before it reports the head. It buffers that data until this listener is added.
     this.#stream.on('data', (bytes: Buffer) => this.#onData(bytes));
     const exchange = this.#exchange;
     this.#owner.reads++;
@@ -182,7 +183,7 @@ export class Http2Stream {
   #abandon(exchange: Exchange): void {
     const { clock } = this.#owner.parts;
     this.#report(exchange);
-    // The user may be gone by the time that the response ends, and no other may get its connection.
+    // A user's own connection cannot linger: the user may be gone when the response ends, and no other may reuse it.
     if (exchange.userConnections !== null) return this.#end(exchange.answeredAtMs);
     this.detach();
     this.#cancelLinger = clock.at(exchange.answeredAtMs + httpLimits.lingerMs, () => this.#end(clock.nowMs()));

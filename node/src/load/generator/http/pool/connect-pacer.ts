@@ -1,6 +1,6 @@
 import type { EventLoop } from '../../event-loop.ts';
 
-/** New connections get the processor time that other work leaves, up to this use of the event loop. */
+/** New connections get the processor time that other work leaves, up to this utilization of the event loop. */
 const targetUse = 0.9;
 /** The cost of a TLS connection until it has been measured. A plain one costs an eighth. */
 const assumedCostMs = 1.5;
@@ -11,21 +11,22 @@ const maxCostMs = 20;
 const burstMs = 8;
 /** The cost is measured over at least this many connections. */
 const sampleSize = 8;
-/** After so long without a new connection, the last measurement says nothing about the present load. */
+/** After this long without a new connection, the last measurement says nothing about the present load. */
 const staleAfterMs = 100;
 
 /**
  * Spaces new connections so that handshakes never crowd out the reading of responses. It bounds their processor time
- * instead of their number: a distant target has hundreds under way, which cost nothing while they wait. Much of a
- * handshake's work comes a round trip after its start, so all of it is reserved at the start, at the cost of recent ones.
- * That cost includes all other work of the same period, which slows the pace as requests need more of the processor.
+ * instead of their number: a distant target has hundreds of handshakes under way, which cost nothing while they wait.
+ * Much of a handshake's work comes a round trip after its start, so all of that time is reserved at the start,
+ * estimated from recent handshakes. That cost includes all other work of the same period, which slows the pace as
+ * requests need more of the processor.
  */
 export class ConnectPacer {
   readonly #loop: Pick<EventLoop, 'nowMs' | 'busyMs'>;
   #costMs = assumedCostMs;
-  /** The lowest cost so far, which is the closest to that of a handshake alone. */
+  /** The lowest cost so far, which is closest to the cost of a handshake alone. */
   #lowestCostMs = Infinity;
-  /** The time up to which the processor is reserved. */
+  /** The time up to which the processor is reserved for handshakes. */
   #reservedUntilMs = -Infinity;
   #lastStartMs = -Infinity;
   #sample = { busyMs: 0, started: 0, ended: 0, weight: 0 };

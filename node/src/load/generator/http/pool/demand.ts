@@ -5,19 +5,19 @@ import type { Exchange } from '../exchange.ts';
 import type { Linked } from '../linked-list.ts';
 import type { Origin } from '../origin.ts';
 
-/** The need for a connection: that of a request, or one that is opened in advance. */
+/** A pending need for a connection, either for a request or to open the connection in advance. */
 export class Demand implements Linked<Demand> {
   readonly origin: Origin;
   readonly address: Address;
-  /** Null once it has a connection or has given up. */
+  /** Null once the exchange has a connection or was cancelled. */
   exchange: Exchange | null = null;
   /** Gets the connection that is opened in advance, or null if that fails. */
   settle: ((connection: Connection | null) => void) | null = null;
-  /** Since when it has waited for its turn. Null while its connection is being opened. */
+  /** When the demand entered the opener's queue. Null while its connection is being opened. */
   queuedAtMs: number | null = null;
   /** Whether any connection to the address will do. */
   takesAny = false;
-  /** Demands with the same group may share a connection of HTTP/2. */
+  /** Demands with the same group may share an HTTP/2 connection. */
   group: object | null = null;
   attempt: Attempt | null = null;
   previous: Demand | null = null;
@@ -33,6 +33,6 @@ export class Demand implements Linked<Demand> {
 export interface Attempt {
   readonly demands: Demand[];
   readonly dial: Dial;
-  /** From then on no demand joins it, and it is given up as soon as no request waits for it. */
+  /** After this time, no demand joins the attempt, and it is aborted as soon as no request waits for it. */
   readonly endsMs: number;
 }

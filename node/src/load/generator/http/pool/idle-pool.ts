@@ -5,8 +5,8 @@ import { LinkedList } from '../linked-list.ts';
 import type { Origin } from '../origin.ts';
 
 /**
- * Idle connections by address, oldest first. The newest is used first, so that connections that the load no longer needs
- * time out. The owner must call `remove` for each connection that closes.
+ * Idle connections by address, oldest first. The newest is used first, so that connections that the load no longer
+ * needs time out. The owner must call `remove` for each connection that closes.
  */
 export class IdlePool {
   readonly #settings: Plan['pool'];
@@ -16,10 +16,7 @@ export class IdlePool {
     this.#settings = settings;
   }
 
-  /**
-   * Removes the newest idle connection to the address from the pool and returns it. Returns null if none may still be
-   * used.
-   */
+  /** Takes the newest idle connection to the address out of the pool. Returns null if none is still usable. */
   take(address: Address, nowMs: number): Connection | null {
     const idle = this.#byAddress.get(address);
     const newest = idle?.last ?? null;
@@ -75,7 +72,7 @@ export class IdlePool {
 }
 
 /**
- * Leaves a margin, because the server counts from the moment when it sent its response, and a request may cross its end
- * of the connection on the way.
+ * Leaves a margin, because the server's idle timer starts when it sends the response, and it may close the connection
+ * while the next request is on its way.
  */
 const usableMs = (keepAliveMs: number): number => keepAliveMs - Math.min(1000, keepAliveMs / 2);

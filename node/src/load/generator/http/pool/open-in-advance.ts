@@ -16,9 +16,9 @@ interface Parts {
 }
 
 /**
- * Opens enough connections for this many concurrent requests, and leaves them in the pool. Gives up at `untilMs`, and at
- * the first failure, which a later request reports. Resolves with how long the first connection took to open, or null
- * if none opened.
+ * Opens enough connections for this many concurrent requests, and leaves them in the pool. Gives up at `untilMs`, and
+ * at the first failure, which a later request reports. Resolves with how long the first connection took to open, or
+ * null if none opened.
  */
 export async function openInAdvance(
   parts: Parts,
@@ -67,7 +67,8 @@ async function openRange(
     }
   });
   for (const cancel of cancels) cancel();
-  // The oldest is used first, because a server that handles one connection at a time is waiting for that one.
+  // Release in reverse, so that the pool uses the oldest connection first. A server that handles one connection at a
+  // time is waiting on that connection.
   for (const connection of opened.filter(({ hasRoom }) => hasRoom).reverse())
     pool.release(connection, null, clock.nowMs());
   return firstMs;

@@ -10,7 +10,7 @@ import type { Attempt, Demand } from './demand.ts';
 
 /** What the opener needs from its pool. */
 export interface OpenerOwner extends ConnectionOwner {
-  /** Demands that still have their exchange afterwards get another connection. */
+  /** Demands that this call does not assign to the connection are queued again. */
   onOpened(connection: Connection, demands: readonly Demand[]): void;
   onNotOpened(demand: Demand, failure: OpenFailure): void;
   onWaited(exchange: Exchange, waitedMs: number): void;
@@ -25,14 +25,14 @@ const queuedRequestMs = 0.05;
 export class ConnectionOpener {
   /** The connections that have been established so far. */
   opened = 0;
-  /** The requests so far that found the machine without a socket for them. */
+  /** How many requests have had to wait because the machine was out of sockets. */
   waitedForSocket = 0;
   readonly #owner: OpenerOwner;
   readonly #connector: Connector;
   readonly #loop: EventLoop;
   readonly #limits: { readonly maxConnections: number; readonly timeoutMs: number };
   readonly #pacer: ConnectPacer;
-  /** Demands that wait for their turn. Those that are met in the meantime are skipped. */
+  /** Demands that wait until a connection may be opened. A demand that gets a connection meanwhile is skipped. */
   readonly #queue = new Queue<Demand>();
   /** Oldest first. */
   readonly #attempts = new Set<Attempt>();
@@ -59,7 +59,7 @@ export class ConnectionOpener {
   }
 
   /**
-   * Since when the oldest request has waited for its turn. Infinity if none does. A long queue counts as old at once,
+   * When the oldest queued request began to wait. Infinity if the queue is empty. A long queue counts as old at once,
    * because it fills much faster than it ages.
    */
   get waitingSinceMs(): number {
@@ -68,7 +68,7 @@ export class ConnectionOpener {
     return Math.min(oldest.queuedAtMs!, this.#loop.nowMs() - this.#queue.length * queuedRequestMs);
   }
 
-  /** What is lacking to open connections for the requests that wait. Null if none waits. */
+  /** The resource that queued requests are waiting for to get a connection. Null if no request is queued. */
   get shortage(): 'processor' | 'sockets' | null {
     if (this.#nextInQueue() === undefined) return null;
     return this.#isFull || this.#loop.nowMs() < this.#pausedUntilMs ? 'sockets' : 'processor';
@@ -86,7 +86,7 @@ export class ConnectionOpener {
     this.#enqueue(demand);
   }
 
-  /** Ends the wait of a demand for its turn, which is the generator's time and not the target's. */
+  /** Ends a demand's wait in the queue. That wait counts as the generator's time, not the target's. */
   endTurn(demand: Demand): void {
     const { exchange, queuedAtMs } = demand;
     demand.queuedAtMs = null;
@@ -101,7 +101,7 @@ export class ConnectionOpener {
     if (!isAwaited(attempt)) this.#abort(attempt);
   }
 
-  /** Gives up the attempts that no request needs and that do not open. */
+  /** Aborts the attempts that have timed out and that no request is waiting for. */
   expire(nowMs: number): void {
     if (this.#attempts.size === 0) return;
     for (const attempt of this.#attempts) {
@@ -147,7 +147,7 @@ export class ConnectionOpener {
   /** Returns when a connection may be opened for the first demand in the queue. */
   #turnAtMs(demand: Demand): number {
     const hasRoom = this.#open + this.#attempts.size < this.#limits.maxConnections;
-    // Other demands try all the same, and fail if there is no file descriptor left.
+    // A demand that cannot wait for a freed connection tries anyway, and fails if there is no file descriptor left.
     this.#isFull = !hasRoom && canWait(demand);
     return this.#isFull ? Infinity : Math.max(this.#pacer.nextMs, this.#pausedUntilMs);
   }

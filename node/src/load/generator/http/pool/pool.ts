@@ -15,14 +15,14 @@ export type PoolSettings = Pick<Plan, 'timeoutMs' | 'pool' | 'connections'>;
 
 /** What the pool needs from its client. */
 export interface PoolOwner {
-  /** Reports that an exchange has waited for its turn, which is the generator's time and not the target's. */
+  /** Reports how long an exchange waited in the queue. That wait counts as the generator's time, not the target's. */
   onWaited(exchange: Exchange, waitedMs: number): void;
   onNotOpened(exchange: Exchange, address: Address, failure: OpenFailure): void;
 }
 
 /**
- * Gives each request a connection. With shared connections, a request that finds none with room takes whichever comes
- * first, a freed one or a new one.
+ * Gives each request a connection. With shared connections, a request that finds no free connection takes whichever is
+ * ready first: a freed connection or a new one.
  */
 export class ConnectionPool implements OpenerOwner {
   readonly isShared: boolean;
@@ -49,7 +49,7 @@ export class ConnectionPool implements OpenerOwner {
     this.#idle = new IdlePool(connections === 'perRequest' ? { ...pool, maxIdlePerHost: 0 } : pool);
   }
 
-  /** Sends the request as soon as there is a connection for it. `needsNew` rules out those that are open already. */
+  /** Sends the request as soon as there is a connection for it. `needsNew` requires a new connection. */
   send(exchange: Exchange, address: Address, nowMs: number, needsNew: boolean): void {
     const { origin } = exchange.request!;
     const mayShare = !needsNew && origin.use !== 'upgrade';
@@ -74,7 +74,7 @@ export class ConnectionPool implements OpenerOwner {
     this.opener.open(demand, nowMs);
   }
 
-  /** Opens a connection that no request needs yet. Calls back with it, or with null. Pass it to `release` to keep it. */
+  /** Opens a connection that no request needs yet. `settle` gets it, or null. Pass it to `release` to keep it. */
   openInAdvance(origin: Origin, address: Address, settle: (connection: Connection | null) => void): () => void {
     const demand = new Demand(origin, address);
     demand.settle = settle;
@@ -102,7 +102,7 @@ export class ConnectionPool implements OpenerOwner {
     this.opener.cancel(demand, exchange);
   }
 
-  /** Closes connections that have been idle for too long, and those that no request needs and that do not open. */
+  /** Closes connections that have been idle for too long, and aborts timed-out attempts that no request needs. */
   expire(nowMs: number): void {
     this.#idle.expire(nowMs);
     this.opener.expire(nowMs);
@@ -175,7 +175,7 @@ export class ConnectionPool implements OpenerOwner {
     if (withRoom?.delete(connection) === true && withRoom.size === 0) this.#withRoom.delete(connection.address);
   }
 
-  /** Fills busy connections first, so that those that the load does not need time out. */
+  /** Fills busy connections first, so that surplus connections stay idle and time out. */
   #takeShared(address: Address, nowMs: number): Connection | null {
     if (this.#withRoom.size > 0) {
       for (const connection of this.#withRoom.get(address) ?? []) {
