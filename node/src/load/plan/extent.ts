@@ -25,7 +25,7 @@ export function journeyMs(scenario: Scenario): number {
   return Math.round((leastThinkMs(scenario, 'minMs') + leastThinkMs(scenario, 'maxMs')) / 2);
 }
 
-/** Suggests a time to finish: the longest think times and a few seconds for the responses, rounded up to ten seconds. */
+/** Suggests a `gracefulStop`: the longest think times and a few seconds for the responses, rounded up to ten seconds. */
 export function gracefulStopFor(scenario: Scenario): number {
   return Math.min(planLimits.gracefulStopMs, Math.ceil((leastThinkMs(scenario, 'maxMs') + 5_000) / 10_000) * 10_000);
 }

@@ -1,7 +1,7 @@
 import type { FlowNode, Plan, Scenario, Step } from './plan.ts';
 import { builtinVariables } from './template/template.ts';
 
-/** Returns the flow of a scenario, also if its steps simply follow each other. */
+/** Returns the flow of a scenario, which is a plain sequence if it has no `flow`. */
 export function flowOf({ flow, steps }: Scenario): readonly FlowNode[] {
   return flow ?? steps.map((_, step) => ({ type: 'step', step }));
 }
@@ -44,14 +44,14 @@ export function firstSteps(flow: readonly FlowNode[]): readonly number[] {
   return [];
 }
 
-/** Tells a step with `repeat` from a block with `repeat`. */
+/** Returns whether a `repeat` belongs to a single step rather than to a block. */
 export const isRepeatedStep = (node: Extract<FlowNode, { type: 'repeat' }>): boolean => node.group !== null;
 
 /** Lists the setup, the scenarios and the teardown. */
 export const sequencesOf = ({ setup, scenarios, teardown }: Plan): readonly Scenario[] =>
   [setup ?? [], scenarios, teardown ?? []].flat();
 
-/** Lists the variables that a scenario gets from its data or sets, in all or before one of its steps. */
+/** Lists the variables that a scenario gets from its data or sets itself, optionally only before one step. */
 export function variablesSetIn({ tables = [] }: Plan, scenario: Scenario, before?: Step): readonly string[] {
   const names = scenario.data === undefined ? [] : [...tables[scenario.data.table]!.columns];
   for (const node of nodesOf(flowOf(scenario))) {
@@ -65,7 +65,7 @@ export function variablesSetIn({ tables = [] }: Plan, scenario: Scenario, before
   return names;
 }
 
-/** Lists the variables that a scenario, the setup or the teardown starts with, besides those of its data. */
+/** Lists the variables that a scenario, the setup or the teardown starts with, apart from its data. */
 export function sharedVariables(plan: Plan, sequence: Scenario | undefined): readonly string[] {
   const { setup, variables = [] } = plan;
   const ofSetup = setup === undefined || sequence === setup ? [] : variablesSetIn(plan, setup);

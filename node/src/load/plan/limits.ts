@@ -10,7 +10,7 @@ export const planLimits = {
    * a third.
    */
   filesBytes: 4 * 1024 * 1024,
-  /** A file that does not travel. Every node reads all of it before a run, to check its digest. */
+  /** A file that is too large to travel with the plan. Every node reads all of it before a run, to check its digest. */
   largeFileBytes: 4 * 1024 ** 3,
   /** Every generator holds a data file in memory. */
   csvBytes: 1024 ** 3,
@@ -30,7 +30,7 @@ export const planLimits = {
   lexemes: 150_000,
   /** Values in the document with all aliases expanded. This stops "billion laughs" documents before they are built. */
   values: 50_000,
-  /** The length of their texts. Each alias of a long text is one value, but is checked and stored whole. */
+  /** The total length of the texts in those values. Each alias of a long text is one value, but is checked and stored whole. */
   expandedLength: 32 * 1024 * 1024,
   /** More than anyone would fix at once. The list has to fit into an HTTP response. */
   problems: 100,
@@ -47,7 +47,7 @@ export const planLimits = {
   timeoutMs: 3_600_000,
   thinkTimeMs: 86_400_000,
   cacheMs: 24 * 86_400_000,
-  /** Catches typing errors: ten million iterations per second would take a hundred cores. */
+  /** Catches typos: ten million iterations per second would take a hundred cores. */
   ratePerSecond: 10_000_000,
   /** One iteration in about 17 minutes. No load test needs a lower rate. */
   ratePerSecondMin: 0.001,

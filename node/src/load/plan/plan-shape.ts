@@ -23,7 +23,7 @@ const textOrNone = z.string().nullable();
  * the value of the last point after it.
  */
 export const loadCurve = z.strictObject({
-  /** What the plan calls it. */
+  /** The model as the plan names it. */
   model: z.enum(['ramp', 'dailytraffic', 'stages']),
   /**
    * In order of time, from 0 on. Two points at the same time are a jump. `total` is the area under the curve up to the
@@ -34,7 +34,7 @@ export const loadCurve = z.strictObject({
   repeats: z.literal(true).exactOptional(),
 });
 
-/** The run ends after so many, or after `durationMs`, which is the longest allowed if the plan names none. */
+/** The run ends after this many iterations, or after `durationMs` (the maximum, if the plan sets no duration). */
 const iterations = z.number().exactOptional();
 
 /** Rates are in iterations per second, across the cluster. With a curve, `workers` or the rate is its highest value. */
@@ -123,7 +123,7 @@ export const step = z.strictObject({
   body: textOrNone,
   /** The size of a body of random letters and digits, new for each request. Never combined with `body`. */
   bodyBytes: z.number().nullable(),
-  /** A body of another kind. Never combined with the two above. */
+  /** Any other kind of body. Never combined with `body` or `bodyBytes`. */
   content: content.exactOptional(),
   extract: z.array(extraction),
   assertions: z.array(assertion),
@@ -132,7 +132,7 @@ export const step = z.strictObject({
   followRedirects: z.literal(false).exactOptional(),
   /** How long a user reuses the result of the step instead of sending it again. */
   cacheMs: z.number().exactOptional(),
-  /** That of the step, or else of its scenario. Absent if that of the plan applies. */
+  /** From the step or its scenario. Absent if the timeout of the plan applies. */
   timeoutMs: z.number().exactOptional(),
   onFailure: z.literal('continue').exactOptional(),
   /** Absent for a request. */
@@ -195,7 +195,7 @@ const scenario = z.strictObject({
   /** The parts of the flow that have a total time. */
   groups: z.array(z.strictObject({ name: z.string(), kind: z.enum(['group', 'parallel', 'repeat']) })).exactOptional(),
   retry: z.strictObject({ count: z.number(), delayMs: z.number() }).exactOptional(),
-  /** Takes precedence over that of the plan. */
+  /** Takes precedence over `auth` of the plan. */
   auth: auth.exactOptional(),
   /** From the `config` of the scenario, or else of the plan. Absent if a virtual user keeps its cookies. */
   cookies: z.literal('perIteration').exactOptional(),

@@ -3,7 +3,7 @@ import { describeStatus, type ExpectedStatus } from './values/statuses.ts';
 import { clip, formatDurationMs, parseDurationMs, type ParseResult } from './values/units.ts';
 
 export const timeMetrics = ['responseTime', 'serviceTime', 'lateness', 'iterationDuration'] as const;
-/** The parts of a request's time, in the order in which they pass. */
+/** The parts of a request's time, in the order in which they occur. */
 export const phaseMetrics = ['blocked', 'lookup', 'connect', 'tls', 'send', 'firstByte', 'download'] as const;
 /** The time until the first event of a stream, and between its events. */
 export const streamMetrics = ['firstEvent', 'eventGap'] as const;
@@ -23,7 +23,7 @@ export interface Threshold extends Condition {
   readonly scenario?: string;
   readonly step?: string;
   readonly region?: string;
-  /** At most one of these three chooses among the requests. threshold-rules.ts says which metrics take which. */
+  /** At most one of these three filters the requests. threshold-rules.ts says which metrics allow which filter. */
   readonly status?: ExpectedStatus;
   readonly outcome?: (typeof outcomes)[number];
   readonly error?: ErrorCategory;
@@ -33,7 +33,7 @@ export interface Threshold extends Condition {
   readonly abortOnFail?: true;
 }
 
-/** A threshold whose limit is that of an earlier run, times `factor`, plus `offset` in the unit of the limit. */
+/** A threshold whose limit is the value of an earlier run, times `factor`, plus `offset` in the unit of the limit. */
 export interface BaselineThreshold extends Omit<Threshold, 'limit'> {
   /** Its position among all thresholds in the text of the plan. */
   readonly position: number;
@@ -151,7 +151,7 @@ function describeWindow(fromMs: number | undefined, toMs: number | undefined): s
 
 /**
  * Returns whether the value is known only at the end of the threshold's window: too few requests may still become
- * enough, and a rate has no meaning before.
+ * enough, and a rate is not defined earlier.
  */
 export function isKnownOnlyAtEnd({ statistic, operator }: Omit<Condition, 'limit'>): boolean {
   return statistic === 'perSecond' || (statistic === 'count' && (operator === '>' || operator === '>='));
@@ -160,7 +160,7 @@ export function isKnownOnlyAtEnd({ statistic, operator }: Omit<Condition, 'limit
 export const isUpperLimit = ({ operator }: Pick<Condition, 'operator'>): boolean =>
   operator === '<' || operator === '<=';
 
-/** Returns the limit in microseconds if a request that still waits beyond it already counts against the threshold. */
+/** Returns the limit in microseconds if an open request that exceeds it already counts against the threshold. */
 export function overdueLimitUs(threshold: Threshold): number | null {
   const { metric, status, outcome, limit } = threshold;
   const isWhole = metric === 'responseTime' || metric === 'serviceTime' || metric === 'iterationDuration';

@@ -88,7 +88,7 @@ scenarios: [{ name: s, steps: [{ request: { method: GET, path: / }, ${keys} }] }
       { 'content-type': 'application/json' },
       '{}',
     ],
-    ['protocol_error: the stream is broken gzip', 'lines', 200, { 'content-encoding': 'gzip' }, 'plain text'],
+    ['protocol_error: the stream is not valid gzip', 'lines', 200, { 'content-encoding': 'gzip' }, 'plain text'],
     ['', "lines, until: 'event.json.done'", 200, {}, '{"done":false}\n{"done":true}'],
   ])('ends with "%s"', async (expected, format, status, headers, body) => {
     const { failure } = await run(`stream: { format: ${format} }`, (reply) => {

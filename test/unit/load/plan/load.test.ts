@@ -95,7 +95,7 @@ describe('a load is refused', () => {
     ],
     [
       '{model: rps, stages: [{target: 0, duration: 5s}]}',
-      '5:1 load: the load is 0 all the time; give one of its values a number from 0.001 on',
+      '5:1 load: the load is 0 all the time; set one of its values to 0.001 or more',
     ],
   ])('%s', (load, problem) => {
     expect(problemsOf(withLoad(load))).toEqual([problem]);

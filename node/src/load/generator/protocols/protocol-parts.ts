@@ -19,6 +19,6 @@ export interface ProtocolParts {
   readonly platform: HttpPlatform;
   /** Null outside the load. */
   readonly examples: ExampleSource | null;
-  /** Takes what a step sends and receives, before the step ends. Null except in `tutti try`. */
+  /** Receives what a step sends and receives, before the step ends. Null except in `tutti try`. */
   readonly transcript: ((context: StepContext, entry: TranscriptEntry) => void) | null;
 }

@@ -22,7 +22,7 @@ const loaders: Readonly<Record<Exclude<Step['kind'], 'request'>, () => Promise<P
   receive: loadWebSocket,
 };
 
-/** Loads the code that the steps of a plan need, and no other. */
+/** Loads the code that the steps of a plan need, and nothing else. */
 export async function loadProtocols({ scenarios }: Plan): Promise<ProtocolModules> {
   const kinds = new Set<string>(scenarios.flatMap(({ steps }) => steps.map(({ kind }) => kind)));
   const modules = new Map<string, ProtocolModule>();

@@ -22,16 +22,16 @@ import type { StatusCodes } from '../../plan/error-categories.ts';
 /** The value of an Authorization header, or why there is none. */
 export type Credentials = string | { readonly category: ErrorCategory; readonly reason: string };
 
-/** Gives a step its Authorization header. */
+/** Provides the Authorization header of a step. */
 export interface Authorizer {
   /** Returns a promise only if a token has to be fetched first. It never rejects. */
   credentials(variables: Variables, nowMs: number): Credentials | Promise<Credentials>;
-  /** Notes that the target has refused the header, so that a fetched token is replaced. */
+  /** Notes that the target has rejected the header, so that a fetched token is replaced. */
   refused(variables: Variables, header: string): void;
 }
 
 export interface Condition extends CompiledCondition {
-  /** As it can be shown. */
+  /** The text of the condition, without credentials. */
   readonly source: string;
 }
 
@@ -64,8 +64,8 @@ export interface CompiledStep {
 }
 
 /**
- * A part of a flow, with its templates and expressions compiled. Only steps have a row in the report, so the failure of
- * anything else counts for `row`, which is the next one in the plan.
+ * A part of a flow, with its templates and expressions compiled. Only steps have a row in the report, so any other
+ * action counts its failure for `row`, the next step in the plan.
  */
 export type Action =
   | CompiledStep
@@ -107,7 +107,7 @@ export interface CompileOptions {
   /** Not needed for a plan without `auth`. */
   readonly authOf?: (scenario: Scenario, step: Step) => Authorizer | null;
   readonly extractorOf?: (step: Step) => Extractor;
-  /** By default, only those in the plan. */
+  /** By default, only the secrets that the plan itself contains. */
   readonly runSecrets?: RunSecrets;
   /** By default, the scenarios of the plan. */
   readonly scenarios?: readonly Scenario[];
@@ -164,7 +164,7 @@ class FlowCompiler {
       }
       case 'forEach': {
         const { in: source, as, max } = node;
-        // One element more shows whether the list was cut.
+        // One extra element shows whether the list was cut.
         return {
           type: 'forEach',
           row,

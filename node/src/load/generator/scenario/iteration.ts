@@ -10,7 +10,7 @@ import type { UserState } from './user-state.ts';
 import { Variables } from './values/variables.ts';
 
 export interface IterationOwner extends FlowHost {
-  /** `pauseMs` is the think time that its user still has to wait. */
+  /** `pauseMs` is the think time that the user still has to wait. */
   finished(iteration: Iteration, failure: Failure | null, nowMs: number, pauseMs: number): void;
 }
 
@@ -49,7 +49,7 @@ export class Iteration implements IterationState {
     state.beginIteration(scenario.hasNewVisitors);
     this.variables.begin(start.iteration, start.user);
     if (scenario.data !== null) {
-      // A user of an open model who returns is logged in with the account of an earlier row.
+      // In an open model, a returning user keeps the row that it logged in with.
       const row = this.host.isClosedModel ? start.row : (state.row ??= start.row ?? null);
       if (row == null) return this.#endWithoutData(scenario.data.noRow, nowMs);
       scenario.data.setRow(row, this.variables);
@@ -61,7 +61,7 @@ export class Iteration implements IterationState {
     return this.#strand.mask();
   }
 
-  /** Parallel steps wait at the same time, which counts once. */
+  /** Parallel steps can wait at the same time, so overlapping waits are subtracted only once. */
   leaveOut(fromMs: number, toMs: number): void {
     this.startedMs += Math.max(0, toMs - Math.max(fromMs, this.#leftOutUntilMs));
     this.#leftOutUntilMs = Math.max(this.#leftOutUntilMs, toMs);

@@ -13,14 +13,14 @@ import type { Random } from './values/random.ts';
 import { UserStates } from './user-state.ts';
 import type { VariableSources } from './values/variables.ts';
 
-/** New users wait while work of the others has waited for this long. */
+/** No new users start while the work of running users is more than this far behind. */
 const maxBacklogMs = 5;
 
 export interface ScenarioRunnerParts {
   readonly scenarios: readonly CompiledScenario[];
   /** The data of each scenario. Absent if none has any. */
   readonly data?: readonly (DataSource | null)[];
-  /** The ones that the scenarios were compiled with. */
+  /** The protocols that the scenarios were compiled with. */
   readonly protocols: Protocols;
   readonly random: Random;
   readonly sources: VariableSources;
@@ -101,7 +101,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
 
   get acceptsUsers(): boolean {
     const shortage = this.#protocols.find((protocol) => protocol.shortage !== null)?.shortage ?? null;
-    // Holding users back would not help against a lack of sockets, but would hide it.
+    // Delaying new users would not fix a lack of sockets; it would only hide it.
     return shortage === 'sockets' || (shortage === null && this.nowMs() - this.waitingSinceMs <= maxBacklogMs);
   }
 

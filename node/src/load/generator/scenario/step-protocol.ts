@@ -12,7 +12,7 @@ import type { Variables } from './values/variables.ts';
 
 /** What a step keeps open for its inner steps, such as a socket. */
 export interface Scope {
-  /** How it has broken, if no inner step has failed for that. The step that opened it then fails after them. */
+  /** A failure that no inner step has reported. The step that opened the scope reports it after its inner steps. */
   readonly unreportedFailure: { readonly category: ErrorCategory; readonly reason: string } | null;
   /** Called once, when the inner steps have ended or failed. At the end of a run, `Protocol.close` is called instead. */
   close(nowMs: number): void;
@@ -44,7 +44,7 @@ export interface StepContext {
   readonly scope: Scope | null;
   /** The latest request, whose credentials the target may repeat. The protocol sets it. */
   sent: Sent | null;
-  /** Returns the mask that every text must pass before it is recorded. Making one takes time, so call it only for that. */
+  /** Returns the mask that every text must pass before it is recorded. It is slow to build, so call this only to record a text. */
   mask(): SecretMask;
   /** Gives the inner steps their scope. Call it before `end`. */
   open(scope: Scope): void;
@@ -55,23 +55,23 @@ export interface StepContext {
   judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null;
   /** Counts the step and continues the iteration. `reason` explains a failure, unless its category says it all. */
   end(failure: ErrorCategory | null, reason: string, nowMs: number): void;
-  /** Reports that the end of the run has cut off a step that waited for the target, and whether that is a timeout. */
+  /** Reports that the run ended while the step waited for the target. `hasFailed` counts that as a timeout. */
   giveUp(waitedUs: number, hasFailed: boolean): void;
 }
 
 /** Starts one attempt at a step, which calls `context.end` exactly once, possibly before this returns. */
 export type StartStep = (context: StepContext, nowMs: number) => void;
 
-/** What the flow around a step asks of its protocol. */
+/** What the flow around a step requires from its protocol. */
 export interface StepNeeds {
-  /** For one attempt: the timeout of the step, or else that of its scenario or the plan. */
+  /** For one attempt: the timeout of the step, of its scenario or of the plan, whichever is set first. */
   readonly timeoutMs: number;
   /** Whether responses must keep their body, and which of their headers. */
   readonly body: boolean;
   readonly headers: readonly string[];
 }
 
-/** Carries out the steps of one kind for all iterations of a generator. */
+/** Runs the steps of one kind for all iterations of a generator. */
 export interface Protocol {
   /** Throws PLAN_INVALID for a step that validation would refuse. */
   compile(step: Step, checker: ResponseChecker, extractor: Extractor, needs: StepNeeds): StartStep;
@@ -79,11 +79,11 @@ export interface Protocol {
   expire(nowMs: number): void;
   /** The earliest deadline. Infinity if there is none. */
   readonly nextDeadlineMs: number;
-  /** Since when work has waited for the generator. Infinity if none does. */
+  /** When the oldest work that waits for the generator became due. Infinity if none waits. */
   readonly waitingSinceMs: number;
-  /** What is lacking to open connections for the steps that wait. Null if none waits. */
+  /** The resource that keeps waiting steps from getting a connection. Null if no step waits. */
   readonly shortage: 'processor' | 'sockets' | null;
-  /** Records how long the steps that have waited long for the target had done so at this instant. */
+  /** Records the wait time, at `atMs`, of each step that has waited for the target for a second or more. */
   noteLongWaits(atMs: number): void;
   /** Cancels all steps without ending them, and records how long they have waited. The load ended at `loadEndMs`. */
   close(loadEndMs: number): void;

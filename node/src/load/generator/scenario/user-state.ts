@@ -23,7 +23,7 @@ export class UserState {
   /** In open models, the row of the scenario's data. It stays the same if the user returns. */
   row: number | null = null;
   #cached: Map<StepCache, CachedStep> | null = null;
-  /** Whether the current iteration has cookies of its own. Those of the user are set aside until one has not. */
+  /** Whether the current iteration starts without cookies. The user's cookies are set aside meanwhile. */
   #isNewVisitor = false;
   #setAside: CookieJar | null = null;
 
@@ -47,7 +47,7 @@ export class UserState {
     (this.#cached ??= new Map()).set(step, cached);
   }
 
-  /** Sets the variables and cookies of a step as it left them. Returns false if the step has to be sent. */
+  /** Restores the variables and cookies that a cached step set. Returns false if the step has to be sent. */
   recall(step: StepCache, variables: Variables, nowMs: number): boolean {
     const cached = this.#cached?.get(step);
     if (cached === undefined || cached.untilMs <= nowMs) return false;
@@ -69,9 +69,9 @@ export class UserState {
 }
 
 /**
- * Knows the users of a generator. In closed models, the state of a user lasts as long as the run. In open models, each
- * arrival is a new user, except in scenarios with a cached step: there it is one who has finished an iteration and
- * returns, if there is any. So there are as many users as iterations in flight, as with the workers of the Rust tool.
+ * Holds the state of a generator's users. In closed models, a user's state lasts as long as the run. In open models, each
+ * arrival is a new user, except that a scenario with a cached step reuses a user that has finished an iteration. So there
+ * are as many users as iterations in flight, as with the workers of the Rust tool.
  */
 export class UserStates {
   readonly #byNumber: Map<number, UserState> | null;

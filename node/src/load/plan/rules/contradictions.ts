@@ -3,7 +3,7 @@ import type { Finding, Path } from '../problems.ts';
 import { at, listAt } from '../raw-values.ts';
 import { canBothAccept, describeStatus, parseExpectedStatus } from '../values/statuses.ts';
 
-/** Finds assertions of a step that no response can meet, so that the step would always fail. `path` is that of the step. */
+/** Finds assertions of a step that no response can meet, so that the step would always fail. `path` leads to the step. */
 export function contradictions(step: unknown, path: Path): readonly Finding[] {
   const assertions = listAt(step, 'assertions');
   const isHead = String(at(at(step, 'request'), 'method')).toUpperCase() === 'HEAD';

@@ -25,7 +25,7 @@ export function loadFindings(root: unknown): readonly Finding[] {
   const last = curve.points.at(-1)!;
   const highest = Math.max(...curve.points.map(({ value }) => value));
   if (highest < planLimits.ratePerSecondMin || (last.total === 0 && last.value === 0)) {
-    const message = `the load is 0 all the time; give one of its values a number from ${planLimits.ratePerSecondMin} on`;
+    const message = `the load is 0 all the time; set one of its values to ${planLimits.ratePerSecondMin} or more`;
     return [{ path: ['load'], at: 'key', message }];
   }
   if (curve.model !== 'stages') return [];

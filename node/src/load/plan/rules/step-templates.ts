@@ -10,13 +10,13 @@ import { clip } from '../values/units.ts';
 
 /** The variables at some place of the plan. */
 export interface Scope {
-  /** Those that are set on every way to here. */
+  /** The variables that are set on every path to this place. */
   readonly known: Set<string>;
-  /** Those that are set on some ways only. */
+  /** The variables that are set on some paths only. */
   readonly possible: Set<string>;
   /** The data cannot be read, so any name may be a column. */
   readonly isOpen: boolean;
-  /** All that the scenario sets, with the first row that extracts each, or null if none does. */
+  /** Every variable that the scenario sets, with the first row that extracts it, or null if no row does. */
   readonly everSet: ReadonlyMap<string, number | null>;
   readonly typeOf: Place['typeOf'];
   readonly belowTitle: () => readonly string[];
@@ -73,7 +73,7 @@ export class TemplateChecker {
       if (hyphenated !== undefined)
         add(source.indexOf(hyphenated), `a hyphen subtracts in an expression; write vars['${clip(hyphenated)}']`);
       else if (Object.hasOwn(subjectPlaces, name) && !scope.everSet.has(name))
-        add(at, `there is no ${name} here, but only in ${subjectPlaces[name]!}`);
+        add(at, `there is no ${name} here; it exists only in ${subjectPlaces[name]!}`);
       else
         add(
           at,

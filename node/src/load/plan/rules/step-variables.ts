@@ -85,7 +85,7 @@ function scopeOf(given: readonly Setter[], later: readonly Setter[], table?: Dat
   };
 }
 
-/** A title above the names of the columns makes a file with another separator than commas look like a single column. */
+/** A title above the names of the columns makes a file that is not separated by commas look like a single column. */
 function namesBelowTitle(table: DataTable | null | undefined): () => readonly string[] {
   let names: readonly string[] | null = null;
   if (table?.columns.length !== 1 || table.large !== undefined) return () => [];
@@ -113,7 +113,7 @@ const branchOf = (scope: Scope): Scope => ({
   possible: new Set(scope.possible),
 });
 
-/** Adds what a branch has set. Those for which `isCertain` holds are set whichever way the flow takes. */
+/** Adds the variables that a branch has set. `isCertain` says which of them are set on every path. */
 function merge(into: Scope, branch: Scope, isCertain: (name: string) => boolean): void {
   for (const name of branch.possible) into.possible.add(name);
   for (const name of branch.known) (isCertain(name) ? into.known : into.possible).add(name);
@@ -129,7 +129,7 @@ function checkSteps(steps: readonly RawStep[], scope: Scope, checker: TemplateCh
     }
     const [taken, other] = [branchOf(scope), branchOf(scope)];
     const tested = checkBare(condition, [...raw.path, 'if'], scope, checker, { result: 'bool' });
-    // After `if: '!has(vars.x)'`, the variable is set on the other way.
+    // After `if: '!has(vars.x)'`, the variable is set in the `else` branch.
     const isNegated = typeof condition === 'string' && /^\s*!/.test(condition);
     for (const name of tested) (isNegated ? other : taken).known.add(name);
     checkLoop(raw, taken, checker);

@@ -21,7 +21,7 @@ export function thresholdFindings(root: unknown): readonly Finding[] {
   });
 }
 
-/** The keys that choose among requests, and the metrics that are measured separately for each choice. */
+/** The keys that filter requests, each with the metrics that it can filter. */
 const metricsOfFilter: Readonly<Record<string, readonly string[]>> = {
   status: ['requests', 'responseTime', 'serviceTime'],
   outcome: ['requests', 'responseTime', 'serviceTime'],

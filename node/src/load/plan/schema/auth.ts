@@ -28,7 +28,7 @@ export const authSchema = z
         user: named('With `password`: each user gets a token of its own.').optional(),
         password: secret('The password of `user`.').optional(),
       })
-      .meta({ description: 'Fetches a token outside the figures, and renews it before it expires.' }),
+      .meta({ description: 'Fetches a token, and renews it before it expires. These requests are not measured.' }),
     z
       .strictObject({
         type: z.literal('google'),

@@ -92,7 +92,7 @@ export const configSchema = z
       .union([z.literal('1.1'), z.literal('2'), z.literal('auto'), z.literal(1.1), z.literal(2)])
       .meta({
         title: '1.1, 2 or auto',
-        description: '`auto` takes what the server offers by ALPN. With http://, `2` is HTTP/2 in cleartext.',
+        description: '`auto` negotiates the version by ALPN. With http://, `2` is HTTP/2 in cleartext.',
         mask: 'prose',
       })
       .default('1.1'),

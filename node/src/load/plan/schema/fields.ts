@@ -8,7 +8,7 @@ import {
   type ParseResult,
 } from '../values/units.ts';
 
-/** How a text is shown in a plan that is shared (mask/mask-plan.ts). `prose` stays, but for what looks like a secret. */
+/** How a text is shown in a plan that is shared (secrets/mask-plan.ts). `prose` is kept, except for apparent secrets. */
 export type Mask =
   | 'prose'
   | 'url'
@@ -24,7 +24,7 @@ export type Mask =
 
 declare module 'zod' {
   interface GlobalMeta {
-    /** Also applies to the keys below that have none. */
+    /** Also applies to nested keys without a mask of their own. */
     mask?: Mask;
     /** Not every text is valid, so putting a number in quotes would not help. */
     hasSyntax?: true;

@@ -46,7 +46,7 @@ export function unknownKeyHint(path: Path, root: unknown): string {
   return `"${meant.find((name) => hasKey(model, name))!}" belongs to "model: ${modelName}"; known keys: ${known.join(', ')}`;
 }
 
-/** Lists the mappings where a key belongs that is indented too little or too much, or is one for the whole plan. */
+/** Lists the mappings where a misplaced key may belong: one level down, one level up, `config` and `load`. */
 function placesNear(mapping: Path, keys: readonly string[]): readonly Path[] {
   const above = mapping.slice(
     0,

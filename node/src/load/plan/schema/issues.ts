@@ -136,7 +136,7 @@ function emptyValue(path: Path, wanted: string): Finding {
   return { path, shownPath: path.slice(0, -1), at: 'key', message };
 }
 
-/** Returns whether the field takes a number, a switch or a fixed word, so that what was written there is no secret. */
+/** Returns whether the field takes a number, a switch or a fixed word, so that what was written there is not a secret. */
 function isPublic(path: Path, root: unknown): boolean {
   const schema = schemaAt(path, root);
   const isHarmless = ({ type, const: fixed }: JsonSchema): boolean =>

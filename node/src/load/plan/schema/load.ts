@@ -19,7 +19,7 @@ const iterations = z
   .meta({
     title: `a whole number from 1 to ${planLimits.iterations}, or rows`,
     description:
-      'Ends the run after so many iterations across the cluster, or after one for each row of the data. `duration` is then an optional cap.',
+      'Ends the run after this many iterations across the cluster, or after one for each row of the data. `duration` is then an optional cap.',
   })
   .optional();
 

@@ -1,10 +1,9 @@
 import * as z from 'zod';
 import { planLimits } from '../limits.ts';
 import { configSchema } from './config.ts';
-import { plainText, scalarText } from './fields.ts';
+import { plainText, scalarText, wholeNumber } from './fields.ts';
 import { loadSchema } from './load.ts';
 import { scenarioSchema } from './scenario.ts';
-import { standbySchema } from './standby.ts';
 import { stepList } from './step.ts';
 import { thresholdsSchema } from './thresholds.ts';
 
@@ -25,6 +24,28 @@ const metadata = z
     run_id: plainText('text', 'Your own label for the run.').optional(),
   })
   .meta({ title: 'a mapping', description: 'Names and labels.', mask: 'prose' });
+
+const standbySchema = z
+  .strictObject({
+    rps: z
+      .number()
+      .min(0)
+      .max(planLimits.ratePerSecond)
+      .meta({
+        title: `a number from 0 to ${planLimits.ratePerSecond}`,
+        description: 'GET requests to `baseUrl` per second, across the cluster. With 0, the nodes are idle.',
+      })
+      .default(0),
+    workers: wholeNumber('Maximum requests in flight, across the cluster.', {
+      min: 1,
+      max: planLimits.workers,
+    }).default(2),
+  })
+  .meta({
+    title: 'a mapping',
+    description: 'The load of a cluster from the end of the run to the next plan.',
+    mask: 'prose',
+  });
 
 /**
  * The single description of a plan, from which validation, defaults, error messages, the JSON Schema and the reference
@@ -50,7 +71,7 @@ export const planSchema = z
     setup: stepList(
       'Run once for the whole cluster, before the load. Their variables reach every iteration.',
     ).optional(),
-    teardown: stepList('Run once for the whole cluster, after the load, also after a stop.').optional(),
+    teardown: stepList('Run once for the whole cluster, after the load, even if the run was stopped.').optional(),
     scenarios: z
       .array(scenarioSchema)
       .min(1)

@@ -29,7 +29,7 @@ const repeat = z
       'Ends the loop once this holds. For a request, it sees the `response`, and only the last one is judged.',
     ).optional(),
     max: rounds(
-      'Required with `until`: the step fails if the condition does not hold after so many rounds.',
+      'Required with `until`: the step fails if the condition does not hold after this many rounds.',
     ).optional(),
     times: rounds('Instead of `until`: the number of rounds.').optional(),
     every: duration('The pause between two rounds.', thinkTimeBounds).optional(),
@@ -43,11 +43,11 @@ const forEach = z
       { title: 'a variable name', description: 'The variable that holds the element.', mask: 'prose' },
       variableNameProblem,
     ),
-    max: rounds('Elements after so many are left out.').default(planLimits.defaultElements),
+    max: rounds('The maximum number of elements; further ones are skipped.').default(planLimits.defaultElements),
   })
   .meta({ title: 'a mapping with in and as', description: 'Runs the step once for each element of a list.' });
 
-/** All keys of a step but those that hold steps. rules/step-keys.ts says which of them go together. */
+/** All keys of a step except those that hold steps. rules/step-keys.ts says which of them go together. */
 const ownKeys = z.strictObject({
   name: z
     .string()

@@ -32,7 +32,7 @@ const threshold = z
     ),
     scenario: plainText('text', 'Only this scenario.').optional(),
     step: plainText('text', 'Only steps of this name, or the total time of a group.').optional(),
-    region: plainText('text', 'Only nodes of this region. That of `tutti run` is `local`.').optional(),
+    region: plainText('text', 'Only nodes of this region. The region of `tutti run` is `local`.').optional(),
     status: z
       .union([z.number(), z.string(), z.array(z.union([z.number(), z.string()]))])
       .transform((written, context) => valueOrIssue(parseExpectedStatus(written), written, context))
@@ -45,7 +45,7 @@ const threshold = z
       .enum(outcomes)
       .meta({
         title: outcomes.join(' or '),
-        description: 'Only requests that ended like this. For `requests`, `responseTime` and `serviceTime`.',
+        description: 'Only requests with this outcome. For `requests`, `responseTime` and `serviceTime`.',
       })
       .optional(),
     error: z

@@ -91,7 +91,7 @@ it.each<[string, string, Respond]>([
   ['server_error', 'DATA_LOSS', answer([product('p')], { 'grpc-status': '15' })],
   ['server_error', 'UNKNOWN', answer([], { 'grpc-status': '200' })],
   [
-    'server_error: the target answered with HTTP status 502 and no gRPC status',
+    'server_error: the target responded with HTTP status 502 and no gRPC status',
     'UNAVAILABLE',
     only({ ':status': 502 }),
   ],

@@ -151,12 +151,12 @@ it.each([
   [
     'HTTP/1.1 200 OK\r\nContent-Length: 0\r\n',
     200,
-    'protocol_error: the target answered with status 200 instead of opening a WebSocket; check the path',
+    'protocol_error: the target responded with status 200 instead of opening a WebSocket; check the path',
   ],
   [
     `${upgraded}Sec-WebSocket-Accept: x\r\n`,
     101,
-    'protocol_error: the target answered with a wrong Sec-WebSocket-Accept header',
+    'protocol_error: the target responded with a wrong Sec-WebSocket-Accept header',
   ],
 ])('a refused handshake counts with its status: %j', async (head, status, expected) => {
   const port = await raw((socket) => socket.once('data', () => socket.write(`${head}\r\n`)));

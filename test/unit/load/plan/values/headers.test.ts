@@ -51,7 +51,7 @@ describe('a step', () => {
 
   it.each(['Authorisation', 'Host'])('cannot leave out %s, because that would have no effect', (name) => {
     expect(problemsOf(planWith('{Authorization: a}', `path: /, headers: {${name}: null}`))).toEqual([
-      expect.stringContaining('null leaves out a header of customHeaders, but this is none'),
+      expect.stringContaining('null leaves out a header of customHeaders, but this header is not there'),
     ]);
   });
 

@@ -26,7 +26,7 @@ export const grpcHeaders = ['content-type', 'grpc-status', 'grpc-message', 'grpc
 
 const [ok, unknown, internal] = [statusCode('OK'), statusCode('UNKNOWN'), statusCode('INTERNAL')];
 
-/** What gRPC clients make of an answer from a proxy or a load balancer, which has only an HTTP status. */
+/** The gRPC status that clients derive from a response with only an HTTP status, such as a proxy sends. */
 const codesOfHttp: Readonly<Record<number, string>> = {
   400: 'INTERNAL',
   401: 'UNAUTHENTICATED',
@@ -50,8 +50,8 @@ export class CallReader implements ResponseReader {
   readonly #frames = new FrameSplitter();
   #count = 0;
   #latestMs = 0;
-  /** The message of a unary call. It is decoded at the end, so that this delays the reading of no other response. */
-  #answer: Frame | null = null;
+  /** The message of a unary call. It is decoded at the end, so that decoding does not delay other responses. */
+  #unaryMessage: Frame | null = null;
   /** Converts the latest message, and its JSON once that was needed. */
   #convert: (() => string) | null = null;
   #json: MessageJson | null = null;
@@ -89,7 +89,7 @@ export class CallReader implements ResponseReader {
   }
 
   finish(http: Response): Reading {
-    if (this.#answer !== null) this.#decode(this.#answer, http);
+    if (this.#unaryMessage !== null) this.#decode(this.#unaryMessage, http);
     const reading = this.#read(http);
     const { status } = reading.response;
     this.#step.transcript?.(this.#context, {
@@ -123,7 +123,7 @@ export class CallReader implements ResponseReader {
     const [text] = http.headers('grpc-status');
     if (text === undefined && http.status !== 200) {
       const response = this.#responseOf(http, statusCode(codesOfHttp[http.status] ?? 'UNKNOWN'));
-      return { response, reason: `the target answered with HTTP status ${http.status} and no gRPC status` };
+      return { response, reason: `the target responded with HTTP status ${http.status} and no gRPC status` };
     }
     if (text === undefined)
       return broken(
@@ -148,7 +148,7 @@ export class CallReader implements ResponseReader {
       if (this.#problem !== null) return;
       this.#recordEvent(nowMs);
       this.#hasMetCondition = until?.test(this.#context.variables, new Message(this.#toJson().text)) === true;
-    } else if (this.#count === 1) this.#answer = frame;
+    } else if (this.#count === 1) this.#unaryMessage = frame;
     else this.#problem = 'the response has more than one message';
   }
 
@@ -187,7 +187,10 @@ export class CallReader implements ResponseReader {
         problem: null,
       });
     } catch (error) {
-      return (this.#json = { text: '', problem: `no form in JSON: ${clip((error as Error).message, 200)}` });
+      return (this.#json = {
+        text: '',
+        problem: `cannot be converted to JSON: ${clip((error as Error).message, 200)}`,
+      });
     }
   }
 
@@ -228,7 +231,7 @@ class CallResponse implements Response {
 const isGrpc = (response: Response): boolean =>
   /^application\/grpc(?:$|[+;])/i.test(response.headers('content-type')[0] ?? '');
 
-/** The header is percent-encoded UTF-8. What is encoded wrongly stays as it is. */
+/** The header is percent-encoded UTF-8. Invalid escapes are left unchanged. */
 function statusMessageOf(response: Response): string {
   const [text = ''] = response.headers('grpc-message');
   return text.replace(/(?:%[\da-f]{2})+/gi, (run) => Buffer.from(run.replaceAll('%', ''), 'hex').toString());

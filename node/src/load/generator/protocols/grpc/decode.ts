@@ -3,7 +3,7 @@ import { spendWork } from '../../../../lib/work-limit.ts';
 import { messageToJson } from '../../../plan/grpc/json-mapping.ts';
 import { protobuf } from '../../../plan/grpc/protobuf.ts';
 
-/** An empty message takes two bytes on the wire, but all its fields in memory and in JSON. So its size says little. */
+/** An empty message takes two bytes on the wire, but has all its fields in memory, so work is counted by field. */
 
 const subject = 'a gRPC message';
 /** The fields of all messages that have been decoded, whether they were set or not. */

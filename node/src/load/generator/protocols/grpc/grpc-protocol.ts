@@ -17,7 +17,7 @@ import { countDecoding } from './decode.ts';
 import { frameOf } from './framing.ts';
 import type { GrpcStep } from '../../../plan/kinds/grpc/step.ts';
 
-/** Carries out the steps `grpc`. A call is an HTTP/2 request, so the request protocol watches over it. */
+/** Runs the `grpc` steps. A call is an HTTP/2 request, so the request protocol enforces its timeout. */
 export function createProtocol(parts: ProtocolParts): Protocol {
   const sender = new RequestSender(parts.plan, parts.client, parts.examples);
   const roots = parts.plan.protos!.map(unpackDefinitions);
@@ -34,7 +34,7 @@ export function createProtocol(parts: ProtocolParts): Protocol {
   };
 }
 
-/** The headers of an HTTP request that say nothing true about a call. */
+/** The headers of an ordinary HTTP request that do not apply to a call. */
 const httpOnly = /^(?:accept|accept-encoding|content-type|content-length|te|grpc-timeout)$/i;
 
 function compileCall(

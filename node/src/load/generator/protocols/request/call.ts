@@ -14,7 +14,7 @@ import { withCookies } from './request-headers.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
 import { TimedStep } from './timed-step.ts';
 
-/** What a reader has made of a response. */
+/** The result of reading a response. */
 export interface Reading {
   /** The response that is judged and counted. */
   readonly response: Response;
@@ -47,7 +47,7 @@ export interface CallOptions {
   readonly countsVersions: boolean;
 }
 
-/** The request of one step with its redirects. One object serves many steps in turn. */
+/** The request of one step, with its redirects. The object is reused for later steps. */
 export class Call extends TimedStep implements ExchangeHandler, RequestChain {
   receivedCookies: ReceivedCookies[] = [];
   readonly #client: HttpClient;
@@ -116,17 +116,17 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     }
     if (status >= 300 && this.#options.followsRedirects && redirectStatuses.includes(status)) {
       const next = this.#afterRedirect(response);
-      if (typeof next === 'string') this.#answer(response, 'protocol_error', next, nowMs);
+      if (typeof next === 'string') this.#complete(response, 'protocol_error', next, nowMs);
       else this.#redirect(next, nowMs);
-    } else if (this.#reader === null) this.#answer(response, undefined, '', nowMs);
+    } else if (this.#reader === null) this.#complete(response, undefined, '', nowMs);
     else {
       const read = this.#reader.finish(response, nowMs, exchange);
-      this.#answer(read.response, read.failure, read.reason ?? '', nowMs);
+      this.#complete(read.response, read.failure, read.reason ?? '', nowMs);
     }
   }
 
   onError(exchange: Exchange, error: ErrorCategory, nowMs: number): void {
-    // A gRPC server resets the stream at the deadline that it was told, which may be read before the timeout is noticed.
+    // A gRPC server resets the stream at the call's deadline, and that reset may be read before our own timer fires.
     const isOverdue = error === 'reset_error' && nowMs >= exchange.deadlineMs;
     const category = isOverdue ? 'timeout_error' : error;
     if (isOverdue) exchange.failureReason = '';
@@ -180,7 +180,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
   }
 
   /** Judges the response, unless the step is `known` to have failed. */
-  #answer(response: Response, known: ErrorCategory | undefined, reason: string, nowMs: number): void {
+  #complete(response: Response, known: ErrorCategory | undefined, reason: string, nowMs: number): void {
     const { context } = this;
     const failure = known ?? context.judge(response, nowMs - context.plannedMs, this, nowMs);
     this.recordResponse(response, failure, nowMs);

@@ -39,7 +39,7 @@ export class ExampleSource {
   }
 }
 
-/** A request that has ended or was given up. */
+/** A request that has ended, or was cancelled at the end of the run. */
 export interface EndedRequest {
   readonly context: StepContext;
   /** As it was last sent. */
@@ -52,7 +52,7 @@ export interface EndedRequest {
 }
 
 /**
- * Picks the examples of one step. It remembers them for the whole run and reports only those that replace one, so after
+ * Picks the examples of one step. It remembers them for the whole run and reports only new or slower ones, so after
  * the first seconds hardly any are sent to the leader.
  */
 export class ExamplePicker {
@@ -65,7 +65,7 @@ export class ExamplePicker {
     this.#source = source;
   }
 
-  /** Returns whether `offer` may have a use for a request. */
+  /** Returns whether `offer` might keep a request as an example. */
   wants(failure: ErrorCategory | null, ms: number): boolean {
     return failure !== null || ms > this.#slowAboveMs;
   }

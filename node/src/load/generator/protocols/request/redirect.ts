@@ -29,8 +29,8 @@ export function followRedirect(
     return `status ${status} to a ${url.protocol} address, which only an app can open; write followRedirects: false`;
 
   const host = hostOf(request);
-  // A step may name the host in a header of its own, while the connection goes to a certain server. That server only
-  // knows this name, and uses it in its redirects.
+  // A step may set its own Host header while it connects to a specific server. That server knows only the name in the
+  // header, and uses it in its redirects.
   const isOwnHost = url.origin === URL.parse(`${scheme}://${host}`)?.origin;
   const origin = isOwnHost ? request.origin : originOf(url, true);
   const isTrusted = origin === request.origin || isSecureVersion(request.origin, origin);
@@ -52,7 +52,7 @@ export function followRedirect(
   };
 }
 
-/** Returns whether `to` is the same host as `from`, which sends its visitors from http to https. */
+/** Returns whether `to` is the https origin of the same host as the http origin `from`. */
 function isSecureVersion(from: Origin, to: Origin): boolean {
   return from.host === to.host && !from.secure && from.port === 80 && to.secure && to.port === 443;
 }

@@ -87,7 +87,7 @@ function bounded(render: (variables: Variables | null) => Buffer | StreamedBody 
   return (variables) => (variables === null ? render(null) : variables.bounded(() => render(variables)));
 }
 
-/** Nobody writes this text by accident. A body that contains it all the same is not sent, but large files are not searched. */
+/** This text does not occur by accident. A body that does contain it is not sent; large files are not searched. */
 const boundary = 'tutti-end-of-part-5d1f0a7c93e84b62';
 
 /** A form with files (RFC 7578), written as browsers do. */

@@ -13,7 +13,7 @@ export interface HeaderTemplate {
 }
 
 /**
- * Combines the headers of the plan and the step; those of the step take precedence. Adds User-Agent, Accept,
+ * Combines the headers of the plan and the step; the step's headers take precedence. Adds User-Agent, Accept,
  * Accept-Encoding and the Content-Type of the body if neither sets them, and the step does not leave them out.
  */
 export function compileHeaders(plan: Plan, step: Step, body: RequestBody | null): readonly HeaderTemplate[] {

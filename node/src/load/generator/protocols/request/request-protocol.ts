@@ -15,7 +15,7 @@ import { RequestTemplate } from './request-template.ts';
 import { longWaitMs } from './timed-step.ts';
 import type { RequestStep } from '../../../plan/kinds/request/step.ts';
 
-/** Carries out the steps that send an HTTP request. */
+/** Runs the steps that send an HTTP request. */
 export class RequestProtocol implements Protocol {
   readonly #plan: Plan;
   readonly #client: HttpClient;

@@ -12,8 +12,8 @@ import { requestOf } from '../../../plan/kinds/kinds.ts';
 export type SendRequest = (context: StepContext, request: HttpRequest, reader: ResponseReader | null) => void;
 
 /**
- * Sends the HTTP requests of any protocol. The `RequestProtocol` of the same client enforces their timeouts, and gives them
- * up at the end of the run.
+ * Sends the HTTP requests of any protocol. The `RequestProtocol` of the same client enforces their timeouts, and cancels
+ * them at the end of the run.
  */
 export class RequestSender {
   /** Null outside the load. */

@@ -11,7 +11,7 @@ import { requestOf } from '../../../plan/kinds/kinds.ts';
 export class RequestTemplate {
   readonly #method: string;
   readonly #target: Target;
-  /** Those without variables are already rendered. */
+  /** Headers without variables are already rendered. */
   readonly #headers: readonly (HeaderTemplate | NameValue)[];
   readonly #hasHost: boolean;
   readonly #body: RequestBody | null;

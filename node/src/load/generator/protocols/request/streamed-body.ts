@@ -10,7 +10,7 @@ const opened = new WeakMap<LargeFile, StreamedBody>();
 
 /**
  * Returns a body that is read from disk each time it is sent. The file stays open until the process ends, so requests
- * need no descriptors of their own and do not notice if it is replaced. Throws if it cannot be opened or has another size.
+ * need no descriptors of their own and do not notice if it is replaced. Throws if it cannot be opened or its size has changed.
  */
 export function streamedFile(file: LargeFile): StreamedBody {
   const known = opened.get(file);

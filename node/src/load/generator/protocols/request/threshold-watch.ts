@@ -3,7 +3,7 @@ import type { StepMeasurements } from '../../../measure/measurements.ts';
 import { addOverdue, stragglersOf } from '../../../measure/merge.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 
-/** Records what thresholds must know of slow requests, and cannot tell from the second in which those end. */
+/** Records slow requests for thresholds, which would otherwise see them only in the second in which they end. */
 export class ThresholdWatch {
   readonly #limitsUs: readonly number[];
   /** The start of the run, and each `from` and `to`, in ascending order. */
@@ -19,7 +19,7 @@ export class ThresholdWatch {
     this.#runMs = runMs;
   }
 
-  /** Returns where to count a request once more if a time window in which it began is over, and otherwise null. */
+  /** Returns the extra measurements for a request that outlasted a threshold's time window, or null if it did not. */
   stragglers({ measured, plannedMs }: StepContext, nowMs: number): StepMeasurements | null {
     if (this.#windows.length === 0) return null;
     const [startMs, endMs] = [Math.round(this.#runMs(plannedMs)), Math.round(this.#runMs(nowMs))];
@@ -27,7 +27,7 @@ export class ThresholdWatch {
     return stragglersOf(measured, this.#edgesMs.findLast((edgeMs) => edgeMs <= startMs)! / 1_000);
   }
 
-  /** Counts a request for each limit that its wait has passed since it was `earlierUs`. */
+  /** Counts a request as overdue for each limit between `earlierUs` and `waitedUs`. */
   noteWait(context: StepContext, earlierUs: number, waitedUs: number, nowMs: number): void {
     for (const limitUs of this.#limitsUs) {
       if (limitUs < earlierUs || limitUs >= waitedUs) continue;

@@ -6,18 +6,18 @@ import { noStatus, recordAnswer } from '../../../measure/statuses.ts';
 import type { PhaseClock } from '../../http/phase-clock.ts';
 import type { HttpRequest } from '../../http/request.ts';
 import type { Response } from '../../response.ts';
-import { countFailure } from '../../scenario/response/count-failure.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
+import { Histogram } from '../../../measure/histogram/histogram.ts';
 
-/** Shorter waits at the end of a second are normal, and tell nothing. */
+/** Shorter waits are normal, so they are not recorded while a request is still open. */
 export const longWaitMs = 1_000;
-/** A connection that fails sooner was refused or reset at once, so that its time tells nothing about the target. */
+/** A connection that fails sooner was refused or reset at once, so its time says nothing about the target. */
 const minBrokenWaitMs = 100;
 
 /**
- * A step that waits for the target, and the recording of its times in any protocol. Service time is the part of the
+ * Records the times of a step that waits for the target, in any protocol. Service time is the part of the
  * response time in which the target had a request, and the rest is lateness.
  */
 export abstract class TimedStep {
@@ -42,8 +42,8 @@ export abstract class TimedStep {
   protected abstract get fedAtMs(): number | null;
 
   /**
-   * Records a step that the end of the run has cut off. It has failed if it had all the time to finish. One that was sent
-   * later only counts with its wait. One that has hardly waited is left out, and so is a feed that is still alive.
+   * Records a step that the end of the run has cut off. It fails as a timeout if it began before the load ended; a later
+   * step only adds its wait time. A step that has waited less than a second is left out, and so is an active feed.
    */
   giveUp(loadEndMs: number, nowMs: number): void {
     const { measured, plannedMs, segment, startedMs } = this.context;
@@ -60,7 +60,7 @@ export abstract class TimedStep {
 
   /** Records how long the step has waited at this instant. */
   noteWait(atMs: number): void {
-    // A stream that has sent events is being answered, however long it stays open.
+    // A stream that has sent events is not waiting for a response, however long it stays open.
     if ((this.fedAtMs ?? -Infinity) <= this.plannedMs)
       (this.context.measured.longWaitsUs ??= new SparseHistogram()).record((atMs - this.plannedMs) * 1000);
     const earlierUs = this.#notedUs;
@@ -129,7 +129,7 @@ export abstract class TimedStep {
     }
   }
 
-  /** Counts the request among the stragglers if it is one, and returns where its times then belong. */
+  /** Counts the request among the stragglers if it is one, and returns the measurements for its times. */
   #countStraggler(failure: ErrorCategory | null, nowMs: number): StepMeasurements | null {
     const stragglers = this.#watch?.stragglers(this.context, nowMs) ?? null;
     if (stragglers === null) return null;
@@ -149,4 +149,16 @@ export abstract class TimedStep {
     if (this.#picker?.wants(failure, ms))
       this.#picker.offer({ context: this.context, request: this.request, response, failure, ms, isTimed });
   }
+}
+
+/** Counts a step as failed, and records how long its iteration had taken. */
+function countFailure(
+  measured: StepMeasurements,
+  failure: ErrorCategory,
+  iterationMs: number,
+  among: 'failedIterationsUs' | 'givenUpUs' = 'failedIterationsUs',
+): void {
+  measured.failed++;
+  measured.errors.set(failure, (measured.errors.get(failure) ?? 0) + 1);
+  (measured[among] ??= new Histogram()).record(iterationMs * 1000);
 }

@@ -4,7 +4,7 @@ import type { HttpRequest } from '../../http/request.ts';
 const ownHeader = ({ headers }: HttpRequest): string | undefined =>
   headers.find(({ name }) => name.length === 11 && name.toLowerCase() === 'traceparent')?.value;
 
-/** Makes the request begin a sampled trace (W3C Trace Context), unless the plan gives it such a header itself. */
+/** Makes the request begin a sampled trace (W3C Trace Context), unless the plan sets the header itself. */
 export function withTraceparent(request: HttpRequest): HttpRequest {
   if (ownHeader(request) !== undefined) return request;
   // Node.js makes random UUIDs in batches. Their fixed digits go first, because samplers decide by the last ones.

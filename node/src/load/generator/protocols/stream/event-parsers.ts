@@ -26,7 +26,7 @@ export function parserFor(format: NonNullable<RequestStep['stream']>): CreatePar
   return (listener) => serverSentEventParser(library, listener);
 }
 
-/** As in browsers, comments are no events, and an event that lacks its blank line at the end is dropped. */
+/** As in browsers, comments are not events, and an event that lacks its blank line at the end is dropped. */
 function serverSentEventParser({ createParser }: typeof eventsourceParser, listener: EventListener): EventParser {
   const parser = createParser({
     maxBufferSize: maxEventLength,
@@ -47,7 +47,7 @@ function serverSentEventParser({ createParser }: typeof eventsourceParser, liste
   };
 }
 
-/** Each line that is not blank is an event, also a last one without a line break. */
+/** Each line that is not blank is an event, including a last line without a line break. */
 function lineParser(listener: EventListener): EventParser {
   let partial = '';
   const emit = (line: string): void => {

@@ -50,7 +50,7 @@ const subject = 'reading the stream';
 const eventUnits = 20;
 const lineFeed = Buffer.from('\n');
 
-/** Reads one streamed response: times its events as they arrive, and leaves it at the one that `until` asks for. */
+/** Reads one streamed response: times its events as they arrive, and closes it at the first event that meets `until`. */
 class StreamReader implements ResponseReader, EventListener {
   readonly #options: StreamOptions;
   readonly #context: StepContext;
@@ -172,7 +172,7 @@ class StreamReader implements ResponseReader, EventListener {
     this.#kept.append(bytes, 0, bytes.length, 0, this.#options.keptBytes);
   }
 
-  /** An API that is not asked to stream answers with one document, which must not pass for a stream without events. */
+  /** An API that is not asked to stream returns one document, which must not be mistaken for a stream without events. */
   #whyNoStream(head: Response): string | null {
     const [type = ''] = head.headers('content-type');
     if (!this.#options.isSse || this.#events > 0 || this.#text === null || /^text\/event-stream\b/i.test(type))

@@ -27,7 +27,7 @@ export class TextStream {
       return null;
     } catch (error) {
       if (this.#codings.length === 0 || error instanceof LimitExceeded) throw error;
-      return `the stream is broken ${this.#codings.join(' or ')}`;
+      return `the stream is not valid ${this.#codings.join(' or ')}`;
     }
   }
 

@@ -25,7 +25,7 @@ export const closeCodes = {
   abnormal: 1006,
 } as const;
 
-/** Applications define the codes from 3000 on, so those may well stand for success. */
+/** Applications define the codes from 3000 on, so those may mean success. */
 export const isFailure = (code: number): boolean =>
   code !== closeCodes.normal && code !== closeCodes.none && code < 3000;
 

@@ -10,7 +10,7 @@ export const handshakeHeaders = [
   'sec-websocket-extensions',
 ] as const;
 
-/** A plan may have these from a browser's request, but they belong to the handshake. */
+/** A plan may have copied these headers from a browser, but the handshake sets its own. */
 const ownHeaders = /^(?:connection|upgrade|sec-websocket-(?:key|version|extensions))$/i;
 const acceptSuffix = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 
@@ -34,10 +34,10 @@ export function handshakeProblem({ headers }: HttpRequest, response: Response): 
       name.toLowerCase() === header ? value.split(',').map((each) => each.trim()) : [],
     );
   if (response.headers('upgrade')[0]?.toLowerCase() !== 'websocket')
-    return 'the target switched to another protocol than WebSocket';
+    return 'the target switched to a protocol other than WebSocket';
   const accept = createHash('sha1').update(`${sent('sec-websocket-key')[0]!}${acceptSuffix}`);
   if (response.headers('sec-websocket-accept')[0] !== accept.digest('base64'))
-    return 'the target answered with a wrong Sec-WebSocket-Accept header';
+    return 'the target responded with a wrong Sec-WebSocket-Accept header';
   if (response.headers('sec-websocket-extensions').some((value) => value !== ''))
     return 'the target chose a WebSocket extension that was not offered';
   const offered = sent('sec-websocket-protocol');

@@ -13,19 +13,19 @@ export interface ReceivedMessage {
   readonly isBinary: boolean;
   /** When its last byte was read. */
   readonly atMs: number;
-  /** The latest one before it arrived. */
+  /** The latest cause before the message arrived. */
   readonly cause: Cause;
 }
 
 /** The memory that unread messages may take for one socket, and for all sockets of a generator. */
 export const inboxLimits = { socketBytes: 1024 * 1024, generatorBytes: 64 * 1024 * 1024 } as const;
-/** Charged for each message beside its data. This also bounds the messages that one step has to look through. */
+/** Counted for each message in addition to its data. This also bounds the messages that one step has to look through. */
 const overheadBytes = 512;
 
 /** What the inboxes of a generator hold together. */
 export interface InboxTotals {
   bytes: number;
-  /** Those that are not empty. */
+  /** The number of inboxes that are not empty. */
   inboxes: number;
 }
 
@@ -61,7 +61,7 @@ export class Inbox {
     while (this.#messages.length > 0) this.shift();
   }
 
-  /** When all together hold too much, only those that have more than their share give way. */
+  /** If all inboxes together hold too much, only those above their fair share drop messages. */
   get #isOverfull(): boolean {
     const { socketBytes, generatorBytes } = inboxLimits;
     const { bytes, inboxes } = this.#totals;

@@ -41,7 +41,7 @@ export class SocketSet {
   readonly loop: EventLoop;
   readonly all = new Set<OpenSocket>();
   readonly inboxTotals: InboxTotals = { bytes: 0, inboxes: 0 };
-  /** Sockets with a little to parse. They do not wait behind those in `busy`, which may be flooded. */
+  /** Sockets with a little to parse. They do not wait behind the sockets in `busy`, which may be flooded. */
   readonly ready: WorkQueue<OpenSocket>;
   readonly busy: WorkQueue<OpenSocket>;
 
@@ -62,14 +62,14 @@ interface Unparsed {
 export interface SocketParts {
   readonly connection: Socket;
   readonly handshake: HttpRequest;
-  /** Those of the step that opened it. */
+  /** The measurements of the step that opened the socket. */
   readonly measured: StepMeasurements;
   /** Whether any step reads messages. */
   readonly keepsMessages: boolean;
 }
 
 /**
- * A WebSocket after its handshake. Bytes get their time when they are read, and are parsed later, in turns. Reading stops
+ * A WebSocket after its handshake. Bytes are timestamped when they are read, and are parsed later, in turns. Reading stops
  * while much is unparsed, so a target that floods is slowed down by TCP.
  */
 export class OpenSocket implements Scope {
@@ -77,7 +77,7 @@ export class OpenSocket implements Scope {
   /** Null if no step reads messages, or none will any more. */
   inbox: Inbox | null;
   cause: Cause;
-  /** When the message arrived that a step has taken last. */
+  /** The arrival time of the last message that a step took. */
   lastTakenMs = 0;
   waiter: Waiter | null = null;
   /** Null while it is open. */
@@ -112,7 +112,7 @@ export class OpenSocket implements Scope {
     else connection.on('close', () => this.#read(null)).resume();
   }
 
-  /** When the oldest bytes were read that have not been parsed. Infinity if there are none. */
+  /** When the oldest unparsed bytes were read. Infinity if there are none. */
   get unparsedSinceMs(): number {
     return this.#unparsed.first?.atMs ?? Infinity;
   }
@@ -190,7 +190,7 @@ export class OpenSocket implements Scope {
     return createFrameReader()
       .on('message', (data: Buffer, isBinary: boolean) => this.#deliver(data, isBinary))
       .on('ping', (data: Buffer) => {
-        // Answers to a target that pings but does not read would fill the memory.
+        // Pongs to a target that pings but does not read would fill the memory.
         if (this.end === null && !this.#connection.writableNeedDrain) this.#write(frameOf(opcodes.pong, data));
       })
       .on('conclude', (code: number) => {
@@ -215,7 +215,7 @@ export class OpenSocket implements Scope {
     this.#set.all.delete(this);
   }
 
-  /** Counts the close code, and ends the connection in order. */
+  /** Counts the close code, and closes the connection gracefully. */
   #conclude(code: number, category: ErrorCategory, reason: string, nowMs: number): void {
     if (this.#isConcluded) return;
     this.#isConcluded = true;

@@ -27,7 +27,7 @@ export function compileReceive(
   return (context, socket, nowMs) => new Receive(context, socket, step, nowMs).start();
 }
 
-/** A step that reads a feed in a loop is timed from the message before, since no `send` has caused the next one. */
+/** A step that reads a feed in a loop is timed from the previous message, because no `send` has caused the next one. */
 function causeFor(step: CompiledReceive, socket: OpenSocket, cause: Cause): Cause {
   return cause.readers.includes(step)
     ? { plannedMs: socket.lastTakenMs, sentAtMs: socket.lastTakenMs, readers: [] }

@@ -10,7 +10,7 @@ import type { SendStep } from '../../../plan/kinds/websocket/step.ts';
 /** Starts a step inside a WebSocket. */
 export type StartOnSocket = (context: StepContext, socket: OpenSocket, nowMs: number) => void;
 
-/** Waits until a target that reads slowly has taken the message, so that unsent messages cannot fill the memory. */
+/** Waits until a target that reads slowly has accepted the message, so that unsent messages cannot fill the memory. */
 class BlockedSend extends SocketWait {
   override onDrain(nowMs: number): void {
     this.finish(null, '', nowMs);

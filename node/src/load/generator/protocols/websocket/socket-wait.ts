@@ -97,7 +97,7 @@ export abstract class SocketWait extends TimedStep implements Waiter, Linked<Soc
   }
 }
 
-/** The steps that wait on WebSockets. They need no timers, because those with the same timeout expire in order. */
+/** The steps that wait on WebSockets. They need no timers, because steps with the same timeout expire oldest first. */
 export class SocketWaits {
   readonly #lists = new Map<number, LinkedList<SocketWait>>();
   #checkedAtMs = -Infinity;
@@ -113,7 +113,7 @@ export class SocketWaits {
     return earliestMs;
   }
 
-  /** A step fails one call after its deadline, so that a message that arrived in time during a stall is read first. */
+  /** Fails a step only on the second call after its deadline, so that a message that arrived in time is read first. */
   expire(nowMs: number): void {
     const dueMs = this.#checkedAtMs;
     this.#checkedAtMs = nowMs;

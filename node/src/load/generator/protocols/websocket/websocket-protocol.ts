@@ -19,7 +19,7 @@ import type { ReceiveStep, SendStep, WebSocketStep } from '../../../plan/kinds/w
 
 export const createProtocol = (parts: ProtocolParts): Protocol => new WebSocketProtocol(parts);
 
-/** Carries out the steps `websocket`, `send` and `receive`. The handshake is an HTTP request like any other. */
+/** Runs the steps `websocket`, `send` and `receive`. The handshake is an HTTP request like any other. */
 class WebSocketProtocol implements Protocol {
   readonly shortage = null;
   readonly #parts: ProtocolParts;
@@ -87,7 +87,7 @@ class WebSocketProtocol implements Protocol {
     const template = new RequestTemplate(plan, step, parseOptions, (url, dynamic) =>
       client.origin(url, dynamic, 'upgrade'),
     );
-    // Browsers follow no redirect of a handshake either.
+    // Browsers do not follow a redirect of the handshake either.
     const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects: false });
     return (context, nowMs) => {
       const request = template.render(context.variables, context.random);
@@ -116,6 +116,6 @@ class WebSocketProtocol implements Protocol {
 function refusal(response: Response, checker: ResponseChecker): Reading {
   const { status } = response;
   if (status >= 400 || checker.expects(status)) return { response };
-  const reason = `the target answered with status ${status} instead of opening a WebSocket; check the path`;
+  const reason = `the target responded with status ${status} instead of opening a WebSocket; check the path`;
   return { response, reason, failure: 'protocol_error' };
 }

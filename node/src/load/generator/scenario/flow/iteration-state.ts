@@ -19,7 +19,7 @@ export interface FlowHost {
   readonly sources: VariableSources;
   readonly observer: FlowObserver | null;
   readonly nowMs: () => number;
-  /** Returns the segment of the load to which something belongs that begins now. */
+  /** Returns the segment of the load in which rates count a step, group or iteration that begins now. */
   segmentOf(plannedMs: number, nowMs: number): Segment;
   /** Calls `resume` at `untilMs`, unless the run has ended by then. */
   sleep(sleeper: Sleeper, untilMs: number): void;
@@ -45,12 +45,12 @@ export interface IterationState {
   readonly state: UserState;
   readonly variables: Variables;
   readonly startedMs: number;
-  /** The segment of the load in which it began. */
+  /** The segment of the load in which the iteration began. */
   readonly segment: Segment;
-  /** The actions since the iteration last waited for something. */
+  /** The number of actions since the iteration last waited. */
   actionsInARow: number;
-  /** Whether the end of the run has found one of its steps without an answer. */
+  /** Whether one of its steps was still waiting for a response when the run ended. */
   isUnanswered: boolean;
-  /** Takes a wait out of the duration of the iteration. */
+  /** Subtracts a wait from the duration of the iteration. */
   leaveOut(fromMs: number, toMs: number): void;
 }

@@ -2,7 +2,7 @@ import type { ErrorCategory } from '../../../measure/measurements.ts';
 import type { StepContext } from '../step-protocol.ts';
 import type { Variables } from '../values/variables.ts';
 
-/** Why a step failed. `reason` is empty if the category says it all, and its secrets are not hidden yet. */
+/** Why a step failed. `reason` is empty if the category says it all, and is not masked yet. */
 export interface Failure {
   readonly row: number;
   readonly category: ErrorCategory;

@@ -15,14 +15,14 @@ import type { Variables } from '../values/variables.ts';
 import type { IterationState } from './iteration-state.ts';
 import type { Failure } from './observer.ts';
 
-/** Virtual users pause before they fail without a token or data. Otherwise they would fail thousands of times a second. */
+/** A virtual user without a token or data pauses before it fails, or it would fail thousands of times a second. */
 export const pauseBeforeGivingUpMs = 1_000;
 
 /** Runs one step at a time: gets its credentials, sends it, and sends it again for its retries and its `repeat`. */
 export abstract class StepRunner implements StepContext {
   readonly variables: Variables;
   readonly random: Random;
-  /** The planned start of the current attempt, or between steps that of the next one. */
+  /** The planned start of the current attempt, or of the next step if none is running. */
   plannedMs = 0;
   measured!: StepMeasurements;
   segment: Segment = null;
@@ -34,11 +34,11 @@ export abstract class StepRunner implements StepContext {
   protected pausedMs = 0;
   /** Null between steps. */
   protected step: CompiledStep | null = null;
-  /** When the step began, less `pausedMs`. */
+  /** When the step began, minus `pausedMs`. */
   #beganMs = 0;
   /** The segment in which the first round of a repeated step began. */
   #groupSegment: Segment = null;
-  /** Whether the rates count the attempt as a request. That has to wait until its protocol has built the request. */
+  /** Whether the rates have counted the attempt. They count it only after its request has been built. */
   #hasBegun = false;
   #round = 1;
   /** The retries in this round, and whether any round had one. */
@@ -48,7 +48,7 @@ export abstract class StepRunner implements StepContext {
   #fetched: Credentials | null = null;
   #opened: Scope | null = null;
   #endedAttempts = 0;
-  /** What `judge` found: whether `until` holds, why it finally does not, and the result of `retryAfterMs`. */
+  /** What `judge` found: whether `until` holds, why the step failed, and the result of `retryAfterMs`. */
   #holds = false;
   #unmet = '';
   #retryAfterMs: number | null = null;
@@ -122,7 +122,7 @@ export abstract class StepRunner implements StepContext {
     if (repeat !== null && repeat.until !== null) {
       // The condition and the next round may need the values, such as the cursor of a page.
       if (byStatus === null) missing = extractor.extract(view, this.variables);
-      // An early response often lacks what the condition looks at, so that is a failure only in the last round.
+      // An early response often lacks what the condition looks at, so an error fails the step only in the last round.
       const holds = repeat.until.test(this.variables, view);
       this.#holds = holds === true;
       if (!this.#holds && this.#round < repeat.max) return null;
@@ -178,7 +178,7 @@ export abstract class StepRunner implements StepContext {
   }
 
   giveUp(waitedUs: number, hasFailed: boolean): void {
-    // A slow target is not a silent one: the response may have been on its way like those before it.
+    // A wait that is no longer than the slowest earlier response does not show that the target hangs.
     if (hasFailed || waitedUs > this.iteration.scenario.slowestUs[this.step!.row]!) this.iteration.isUnanswered = true;
     if (!hasFailed) return;
     tally(this.measured, this.segment, 'failed');
@@ -219,7 +219,7 @@ export abstract class StepRunner implements StepContext {
     try {
       withWorkLimit(() => step.start(this, nowMs));
     } catch (error) {
-      // After `end`, the error is one of the flow itself, whose counts can then no longer be trusted.
+      // An error after `end` comes from the flow itself, whose counts can then no longer be trusted.
       if (this.#endedAttempts !== endedBefore) throw error;
       this.end('template_error', `the step cannot be sent: ${whyEvaluationFailed(error)}`, nowMs);
     }
@@ -227,7 +227,7 @@ export abstract class StepRunner implements StepContext {
     this.#tallyBegun();
   }
 
-  /** Evaluates something between steps. Returns null if it throws, and `problem` of the variables then says why. */
+  /** Evaluates an expression between steps. Returns null if it throws, and `problem` of the variables then says why. */
   protected evaluate<Result>(evaluate: (variables: Variables) => Result): Result | null {
     try {
       return withWorkLimit(() => evaluate(this.variables));

@@ -12,7 +12,7 @@ type ActionOf<Type> = Extract<Action, { type: Type }>;
 /** A list of actions that a strand is working through. */
 interface Frame {
   readonly outer: Frame | null;
-  /** What the list belongs to. Null for the outermost. */
+  /** The action that contains the list. Null for the outermost list. */
   readonly block: Action | null;
   actions: readonly Action[];
   next: number;
@@ -25,15 +25,15 @@ interface Frame {
   readonly scope: Scope | null;
 }
 
-/** After so many actions without a wait, an iteration lets the generator do its other work. */
+/** After this many actions without a wait, an iteration lets the generator do its other work. */
 const maxActionsInARow = 64;
-/** It does so sooner if the actions are slow, so that many long evaluations in a row cannot silence the generator. */
+/** An iteration yields sooner if its actions are slow, so that many long evaluations cannot block the generator. */
 const maxMsInARow = 500;
 const noElements: readonly Value[] = [];
 
 /**
- * Runs actions one after the other. An iteration has one strand, and one more for each branch of a `parallel`. Whatever
- * ends at once returns to the loop in `#run`, so the stack does not grow with the rounds of a loop.
+ * Runs actions one after the other. An iteration has one strand, and one more for each branch of a `parallel`. An action
+ * that ends at once returns to the loop in `#run`, so the stack does not grow with the rounds of a loop.
  */
 export class Strand extends StepRunner {
   /** Why the strand ended early, and the think times that it skipped. */
@@ -70,7 +70,7 @@ export class Strand extends StepRunner {
     this.#run(nowMs);
   }
 
-  /** Ends a strand instead of beginning it. */
+  /** Fails the strand without running any of its actions. */
   refuse(actions: readonly Action[], failure: Failure, nowMs: number): void {
     this.#report(failure, nowMs);
     this.failure = failure;
@@ -122,7 +122,7 @@ export class Strand extends StepRunner {
     return this.#status === status;
   }
 
-  /** Does the next thing. Unless that ends the strand, it leads to `proceed`, now or later. */
+  /** Runs the next action. Unless the strand ends, this leads to a call of `proceed`, now or later. */
   #advance(nowMs: number): void {
     if (this.step !== null) return this.attempt(this.step, nowMs);
     const frame = this.#frame;
@@ -222,7 +222,7 @@ export class Strand extends StepRunner {
     this.#frame = outer!;
   }
 
-  /** A branch that fails does not stop the others, whose requests are on their way. */
+  /** A branch that fails does not stop the others, whose requests are already in flight. */
   #fork({ inner, group }: ActionOf<'parallel'>, nowMs: number): void {
     this.#decided({ type: 'parallel', branches: inner.length });
     const { plannedMs, activeMs: beganMs } = this;
@@ -270,7 +270,7 @@ export class Strand extends StepRunner {
     this.#decided({ type: 'failed', failure });
   }
 
-  /** Leaves all blocks, and adds up the think times that the failed action and those after it would have had. */
+  /** Leaves all blocks, and adds up the think times that the failed action and the later actions would have had. */
   #fail(failure: Failure, ownThinkMs: number, nowMs: number): void {
     this.failure = failure;
     this.skippedMs = ownThinkMs;

@@ -36,7 +36,7 @@ function thinkMsOf(action: Action, random: Random): number {
   }
 }
 
-/** The pauses of the rounds that are certain to follow `round`. */
+/** Returns the pauses of the rounds that are certain to follow `round`. */
 export function laterRoundsMs(
   loop: Repeat & { readonly inner: readonly Action[] },
   round: number,

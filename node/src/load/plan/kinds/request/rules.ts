@@ -5,7 +5,7 @@ import { at, entriesAt, listAt, textsIn, type PlacedTemplate } from '../../raw-v
 
 const bodies = ['body', 'bodySize', 'bodyFile', 'json', 'form', 'multipart'];
 
-/** `generalHeaders` are the names of those that `config` adds to each request, in lower case. */
+/** `generalHeaders` are the names of the headers that `config` adds to each request, in lower case. */
 export function requestFindings(request: unknown, path: Path, generalHeaders: readonly string[]): readonly Finding[] {
   const [first, ...others] = bodies.filter((key) => at(request, key) !== undefined);
   const findings = others.map((key): Finding => ({
@@ -30,7 +30,7 @@ export function requestFindings(request: unknown, path: Path, generalHeaders: re
     if (value === null && !generalHeaders.includes(lowerName) && !defaultHeaders.includes(lowerName)) {
       // In { Cookie: a,b } YAML reads b as a name of its own, so the name may be part of a secret.
       const message =
-        'a name here has no value; add one, or put text that contains a comma in quotes (null leaves out a header of customHeaders, but this is none)';
+        'a name here has no value; add one, or put text that contains a comma in quotes (null leaves out a header of customHeaders, but this header is not there)';
       findings.push({ path: headerPath, shownPath: [...path, 'headers'], at: 'key', message });
     }
   }

@@ -72,6 +72,20 @@ describe('conditions and loops', () => {
     expect(run.steps.errorReasons.get('template_error')).toMatch(/^if: .*zero/);
   });
 
+  it('cut a long reason, and show no part of a secret wherever the cut falls', () => {
+    const token = 'Zq8'.repeat(20);
+    const reasonOf = (...steps: readonly object[]): string =>
+      [...runFlow({ steps }).steps.errorReasons.values()].join();
+    for (let words = 0; words < 45; words += 5) {
+      const set = { token, key: `${'word '.repeat(words)}${token}${' word'.repeat(200)}` };
+      const reason = reasonOf({ set }, get("/${ {'a': 1}[key] }"));
+      expect(reason).toContain('no such key');
+      expect(reason).not.toContain('Zq8');
+    }
+    const until = `${'user < 0 || '.repeat(70)}false`;
+    expect(reasonOf(get('/', { repeat: { until, max: 1 } }))).toMatch(/^repeat: user < 0.{400,490}$/);
+  });
+
   it('give the reason of each step in the text report', () => {
     const steps = ['${1 / user}', '${randomElement([])}'].map((value) => get(`/${value}`, { onFailure: 'continue' }));
     const report = runFlow({ steps }).report();
