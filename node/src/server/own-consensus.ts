@@ -82,9 +82,7 @@ function checkNodeId(id: string): void {
   throw new TuttiError('SETTINGS_INVALID', message);
 }
 
-/**
- * Returns the timings that CLUSTER_TIMINGS selects. Throws SETTINGS_INVALID if no leader could keep its role with them.
- */
+/** Returns the timings that CLUSTER_TIMINGS selects. Throws SETTINGS_INVALID if they allow no stable leader. */
 export function timingsOf({ timings, heartbeatMs, electionTimeoutMs }: Settings): Timings | 'auto' {
   if (timings === 'auto') return 'auto';
   if (timings !== 'custom') return timingProfiles[timings];

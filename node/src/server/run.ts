@@ -64,14 +64,12 @@ export async function runNode(settings: Settings, warnings: readonly string[]): 
     if (stopping.signal.aborted && TuttiError.from(thrown).code === 'SHUTTING_DOWN') return null;
     throw thrown;
   });
-  if (node === null) {
-    log.info({}, 'node is down');
-    return endProcess(exitCode, log);
+  if (node !== null) {
+    if (settings.insecure) log.warn({}, 'CLUSTER_INSECURE=true: anyone who can reach these ports can start load tests');
+    log.info({ api: `${apiScheme(settings)}://${node.apiAddress}`, data: settings.dataDirectory }, 'node is up');
+    await ended.promise;
+    await node.close();
   }
-  if (settings.insecure) log.warn({}, 'CLUSTER_INSECURE=true: anyone who can reach these ports can start load tests');
-  log.info({ api: `${apiScheme(settings)}://${node.apiAddress}`, data: settings.dataDirectory }, 'node is up');
-  await ended.promise;
-  await node.close();
   log.info({}, 'node is down');
   return endProcess(exitCode, log);
 }

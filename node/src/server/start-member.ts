@@ -31,7 +31,7 @@ const newRunId = (): string => `run-${randomBytes(5).toString('hex')}`;
  * coordinator and the agent, leave the cluster if configured, and close the consensus.
  */
 export async function startMember(node: NodeContext, cluster: ClusterBootstrap): Promise<ApiBackend> {
-  const { settings, hooks, checkPlan, readSecrets, source, files, writeResult, self, opened } = node;
+  const { settings, hooks, checkPlan, readSecrets, source, files, writeResult: write, self, opened } = node;
   const { log, onFatal } = hooks;
   const replicated = recordingHistory(createReplicatedState(), node.history, log);
   const state = (): ClusterState => replicated.state();
@@ -85,10 +85,8 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
   // consensus closes, in case the node has become the leader again.
   opened.push(handOver);
 
-  if (writeResult !== null) {
-    const write = writeResult;
+  if (write !== null)
     opened.push(keepResults({ write, consensus, runtime, state, clock: systemClock, random: Math.random, log }));
-  }
   const delivery =
     source === null ? null : deliverPlans(source, settings, hooks, { checkPlan, consensus, runtime, state, newRunId });
   opened.push(() => delivery?.close());

@@ -38,9 +38,7 @@ export class DesiredStateStore {
     return { numberReplicas, runningSince };
   }
 
-  /**
-   * Returns the new state, which is on disk. Throws DATA_DIR_UNUSABLE if it cannot be written; nothing changes then.
-   */
+  /** Stores and returns the new state. Throws DATA_DIR_UNUSABLE, and changes nothing, if the write fails. */
   change(change: DesiredChange): DesiredState {
     this.#write({ ...this.#stored, ...change });
     return this.current;

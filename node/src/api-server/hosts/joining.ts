@@ -9,10 +9,7 @@ export interface JoiningNode {
   readonly founds: boolean;
 }
 
-/**
- * Returns the settings by which a node joins the cluster. The empty values clear inherited settings that would
- * conflict.
- */
+/** Returns the settings by which a node joins the cluster. Empty values clear conflicting inherited settings. */
 export const joiningSettings = ({ id, name, baseUrl, founds }: JoiningNode): Record<string, string> => ({
   CLUSTER_NODES: '',
   CLUSTER_ROLE: '',
@@ -25,3 +22,6 @@ export const joiningSettings = ({ id, name, baseUrl, founds }: JoiningNode): Rec
   CLUSTER_LEAVE_ON_STOP: 'true',
   CLUSTER_NODE_ID: id,
 });
+
+/** Defaults for many nodes on one machine, which the environment may replace. */
+export const oneMachineDefaults = { CLUSTER_CONFIG_SOURCE: 'api', GENERATORS: '1' };

@@ -25,9 +25,7 @@ type Attempt = HostHealth & { readonly problem: string | null };
 export const retryMs = 5_000;
 const notStarted = { isRunning: false, startedMs: 0, failures: 0, dueMs: 0, problem: null };
 
-/**
- * Runs a provider's turns (rounds of starting and replacing hosts) one at a time, and counts the failures of its hosts.
- */
+/** Runs a provider's turns (rounds of starting and replacing hosts) one at a time, and counts hosts' failures. */
 export class Supervisor {
   readonly attempts = new Map<string, Attempt>();
   /** Resolves when the turns so far have ended. */

@@ -49,9 +49,7 @@ export interface Controller {
   reconcile(run: Run): Promise<void>;
 }
 
-/**
- * Returns how many agents may share the current load, since each needs at least one iteration in flight or one user.
- */
+/** Returns how many agents may share the current load. Each needs at least one iteration in flight or one user. */
 export function maxAgents(run: Run): number {
   return concurrencyOf(currentTerms(run));
 }

@@ -42,10 +42,7 @@ export interface CoordinatorOptions {
   readonly onBug: (error: unknown) => void;
 }
 
-/**
- * Runs on every node. While this node is the leader, it runs the controllers and answers the agents that report to
- * them.
- */
+/** Runs on every node. While this node leads, it runs the controllers and answers the agents that report to them. */
 export class Coordinator {
   readonly #options: CoordinatorOptions;
   readonly #presence: Presence;

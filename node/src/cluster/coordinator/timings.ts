@@ -61,9 +61,7 @@ const startLeadRoundTrips = 4;
 export const startLeadMs = (slowestRoundTripMs: number): number =>
   Math.min(maxStartLeadMs, minStartLeadMs + startLeadRoundTrips * slowestRoundTripMs);
 
-/**
- * The time between two batches of intervals. All nodes' intervals for the same second then fit into one or two batches.
- */
+/** The time between two interval batches. All nodes' intervals for one second then fit into one or two batches. */
 export const batchIntervalMs = 200;
 /** Lets a small cluster catch up quickly after an election. */
 const minBatchLimit = 64;
@@ -105,7 +103,5 @@ export const stuckAfterMs = 20_000;
  */
 export const finishAfterDeadlineMs = 15_000;
 
-/**
- * How long a leader looks for a node that knows when the run began. This is longer than any election or reconnection.
- */
+/** How long a leader looks for a node that knows when the run began. Longer than any election or reconnection. */
 export const runTimeWaitMs = 10_000;

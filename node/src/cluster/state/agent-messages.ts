@@ -135,10 +135,7 @@ export const decodeRunQuestion = (body: Uint8Array): RunQuestion => decode(runQu
 export const encodeRunTimeAnswer = (answer: RunTimeAnswer): Uint8Array => encode(answer);
 export const decodeRunTimeAnswer = (body: Uint8Array): RunTimeAnswer => decode(runTimeAnswer, body);
 
-/**
- * `cuts` are intervals as JSON texts. An agent keeps them in this form, so that it need not encode them again to resend
- * them.
- */
+/** `cuts` are intervals as JSON texts. An agent keeps them encoded, so that resending them is cheap. */
 export function encodeInterval(head: Omit<IntervalMessage, 'cuts'>, cuts: readonly string[]): Uint8Array {
   const text = JSON.stringify(head);
   return new TextEncoder().encode(`${text.slice(0, -1)},"cuts":[${cuts.join(',')}]}`);

@@ -11,11 +11,8 @@ const sets = new WeakMap<object, ReadonlySet<string>>();
 export function byAgent<Element extends { readonly agent: AgentRef }>(
   list: readonly Element[],
 ): ReadonlyMap<string, Element> {
-  const known = indexes.get(list) as ReadonlyMap<string, Element> | undefined;
-  if (known !== undefined) return known;
-  const index = new Map(list.map((element) => [agentKey(element.agent), element]));
-  indexes.set(list, index);
-  return index;
+  const index = indexes.get(list) ?? store(indexes, list, new Map(list.map((each) => [agentKey(each.agent), each])));
+  return index as ReadonlyMap<string, Element>;
 }
 
 /** Returns whether the agent with this key has acknowledged that it is ready for the run. */
@@ -26,18 +23,16 @@ export function isReady(run: Run, key: string): boolean {
 /** Returns the keys of the agents that have a stripe now. */
 export function assignedNow({ tables }: Run): ReadonlySet<string> {
   const slots = tables.at(-1)?.slots ?? [];
-  return remembered(slots, () => slots);
+  return sets.get(slots) ?? store(sets, slots, new Set(slots));
 }
 
 /** Returns the keys of all agents that had a stripe at any time. */
 export function everAssigned({ tables }: Run): ReadonlySet<string> {
-  return remembered(tables, () => tables.flatMap(({ slots }) => slots));
+  return sets.get(tables) ?? store(sets, tables, new Set(tables.flatMap(({ slots }) => slots)));
 }
 
-function remembered(list: object, keys: () => readonly string[]): ReadonlySet<string> {
-  const known = sets.get(list);
-  if (known !== undefined) return known;
-  const set = new Set(keys());
-  sets.set(list, set);
-  return set;
+/** Caches a value that was derived from a list of the replicated state, and returns the value. */
+export function store<Value>(cache: WeakMap<object, Value>, list: object, value: Value): Value {
+  cache.set(list, value);
+  return value;
 }

@@ -30,9 +30,7 @@ export type CommandBody =
       readonly kind: 'submitRun';
       readonly runId: string;
       readonly submissionId: string;
-      /**
-       * The source of the plan, under whose name the decision on the plan is kept, or null if a client submitted it.
-       */
+      /** The name under which the decision on the plan is kept, or null if a client submitted the plan. */
       readonly source: string | null;
       readonly planText: string;
       /**
@@ -47,9 +45,7 @@ export type CommandBody =
       readonly missing: readonly string[];
       readonly submittedAtUnixMs: number;
     }
-  /**
-   * Records why the leader got no plan to run from the source that all nodes share. A null `reason` clears the problem.
-   */
+  /** Records why the leader got no plan to run from the shared source. A null `reason` clears the problem. */
   | {
       readonly kind: 'noteSource';
       readonly source: string;

@@ -118,10 +118,7 @@ export interface Run {
   /** The reason for each stripe table after the first. */
   readonly changes: readonly { readonly fromMs: number; readonly reason: string }[];
   readonly horizonMs: number;
-  /**
-   * The run time at which the leader last moved the horizon; 0 if the horizon is still the one that was set with the
-   * start.
-   */
+  /** The run time at which the leader last moved the horizon, or 0 if the horizon has not moved since the start. */
   readonly horizonMovedAtMs: number;
   /** The periods without load, in chronological order. */
   readonly standstills: readonly Standstill[];
@@ -170,10 +167,7 @@ export type HookOutcome =
   | { readonly state: 'succeeded'; readonly durationMs: number }
   | { readonly state: 'failed' | 'skipped'; readonly durationMs?: number; readonly reason: string };
 
-/**
- * How a run's fixed number of iterations is distributed among the agents (ADR 131). In an open model, all blocks are
- * empty.
- */
+/** Which agent holds which of a fixed number of iterations (ADR 131). In an open model, all blocks are empty. */
 export interface DealtIterations {
   readonly undealt: readonly Block[];
   readonly holders: readonly IterationHolder[];

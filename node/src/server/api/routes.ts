@@ -233,9 +233,7 @@ function submissionId(request: FastifyRequest): string {
   return `${keyPrefix}${key}`;
 }
 
-/**
- * Puts the client's own key into the message, without the prefix that separates such keys from other submission ids.
- */
+/** Puts the client's own key into the message, without the prefix that its submission id has. */
 function withClientsKey(error: TuttiError, id: string): TuttiError {
   if (error.code !== 'KEY_REUSED') return error;
   const shownKey = `the Idempotency-Key "${id.slice(keyPrefix.length)}"`;

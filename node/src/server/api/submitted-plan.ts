@@ -36,10 +36,7 @@ export function acceptPlans(server: FastifyInstance): void {
   );
 }
 
-/**
- * Reads the plan and its files from a request. Rejects with PLAN_INVALID, or with status 400 for a form that has no
- * plan.
- */
+/** Reads the plan and its files from a request. Rejects with PLAN_INVALID, or with 400 if a form has no plan. */
 export async function submittedPlan(request: FastifyRequest, fileName = 'plan'): Promise<SubmittedPlan> {
   const body = request.body as Buffer;
   const contentType = request.headers['content-type'] ?? '';

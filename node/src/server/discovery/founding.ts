@@ -38,17 +38,20 @@ export function encodeFounding({ founders, clusterId }: Founding): string {
 
 /** Returns null if the text is not a founding in this format. */
 export function decodeFounding(text: string): Founding | null {
-  let json: unknown;
+  const read = parseJson(schema, text);
+  if (read === null) return null;
+  const { founders, clusterId } = read;
+  const isUnique = new Set(founders.map(({ id }) => id)).size === founders.length;
+  return isUnique ? { founders, clusterId } : null;
+}
+
+/** Returns null if the text is not JSON or does not match the schema. */
+export function parseJson<Value>(schema: z.ZodType<Value>, text: string): Value | null {
   try {
-    json = JSON.parse(text);
+    return schema.parse(JSON.parse(text));
   } catch {
     return null;
   }
-  const read = schema.safeParse(json);
-  if (!read.success) return null;
-  const { founders, clusterId } = read.data;
-  const isUnique = new Set(founders.map(({ id }) => id)).size === founders.length;
-  return isUnique ? { founders, clusterId } : null;
 }
 
 export type FoundingStep =

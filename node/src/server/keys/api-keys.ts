@@ -31,9 +31,7 @@ export class ApiKeys implements ApiCertificate {
     return this.#files.onRenewed(callback);
   }
 
-  /**
-   * Watches the files, and logs which new keys are used and which are rejected. Returns the function that stops this.
-   */
+  /** Watches the files, and logs whether new keys are used or rejected. Returns the function that stops this. */
   watch(watch: WatchOptions): Close {
     const purpose = 'new connections to the API';
     return this.#files.watch({ ...watch, purpose, check: () => undefined, describe: () => ({}) });

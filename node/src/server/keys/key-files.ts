@@ -61,9 +61,7 @@ export class KeyFiles<Keys extends ParsedKeys> {
     return () => this.#renewals.delete(callback);
   }
 
-  /**
-   * Watches the files, and logs which new keys are used and which are rejected. Returns the function that stops this.
-   */
+  /** Watches the files, and logs whether new keys are used or rejected. Returns the function that stops this. */
   watch({ clock, unixMs, log, check, purpose, describe }: KeyFilesWatch<Keys>): Close {
     const stopWatching = watchFiles({
       files: this.#files.map(({ holder }) => holder),

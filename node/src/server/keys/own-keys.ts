@@ -11,10 +11,7 @@ export interface TlsFiles {
   readonly ca: string;
 }
 
-/**
- * This node's keys for mutual TLS. After the files change, new connections use the new keys; open ones keep the old
- * ones.
- */
+/** This node's keys for mutual TLS. When the files change, only new connections use the new keys. */
 export class OwnKeys {
   readonly #files: KeyFiles<NodeKeys>;
 
@@ -44,9 +41,7 @@ export class OwnKeys {
     return this.#files.onRenewed(callback);
   }
 
-  /**
-   * Watches the files, and logs which new keys are used and which are rejected. Returns the function that stops this.
-   */
+  /** Watches the files, and logs whether new keys are used or rejected. Returns the function that stops this. */
   watch({ nodeId, ...watch }: WatchOptions & { readonly nodeId: string }): Close {
     return this.#files.watch({
       ...watch,

@@ -88,9 +88,7 @@ const policy = (importMap: string): readonly string[] => [
   `img-src 'self' http://*:*${icon} https://*:*${icon}`,
 ];
 
-/**
- * The modules of the first view are preloaded, so that a distant browser needs no round trip for each level of imports.
- */
+/** Preloads the modules of the first view, which saves a distant browser a round trip for each level of imports. */
 const html = (importMap: string, scripts: readonly string[]): string => `<!doctype html>
 <html lang="en">
 <head>

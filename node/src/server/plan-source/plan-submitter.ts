@@ -20,9 +20,7 @@ export interface PlanSubmitterOptions {
   readonly log: Log;
 }
 
-/**
- * Submits the plans of a source that all nodes share. If a plan does not become a run, tells the cluster why (ADR 90).
- */
+/** Submits the plans of a source that all nodes share. Tells the cluster why if a plan is not run (ADR 90). */
 export class PlanSubmitter {
   readonly #options: PlanSubmitterOptions;
   #waiting: SourcedPlan | null = null;

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { ContainerOptions, Mount } from 'dockerode';
-import { joiningSettings } from '../joining.ts';
+import { joiningSettings, oneMachineDefaults } from '../joining.ts';
 
 /** The label whose value is the cluster's name. Containers and volumes without this label are never touched. */
 export const clusterLabel = 'tutti.cluster';
@@ -32,12 +32,7 @@ export interface ContainerTemplate {
   readonly apiPorts: { readonly first: number; readonly last: number };
 }
 
-/** Defaults for many nodes on one machine, which the environment may replace. */
-const defaults = { CLUSTER_CONFIG_SOURCE: 'api', GENERATORS: '1' };
-
-/**
- * Returns the host:port at which the other nodes reach this one, since the name of a container is also its host name.
- */
+/** Returns the host:port at which other nodes reach this node. A container's name is also its host name. */
 export const nodeName = (id: string): string => `${id}:${clusterPort}`;
 
 /** Returns the settings of one node. */
@@ -46,7 +41,7 @@ export function containerEnvironment(
   { id, founds }: { readonly id: string; readonly founds: boolean },
 ): Record<string, string> {
   return {
-    ...defaults,
+    ...oneMachineDefaults,
     ...environment,
     ...joiningSettings({ id, name: nodeName(id), baseUrl, founds }),
     CLUSTER_BIND_ADDR: `0.0.0.0:${clusterPort}`,
@@ -55,10 +50,7 @@ export function containerEnvironment(
   };
 }
 
-/**
- * Returns the container of a node, with the same restricted privileges as in docker-compose.yml, and its volume as its
- * disk.
- */
+/** Returns a node's container, with its volume as its disk and the restricted privileges of docker-compose.yml. */
 export function nodeContainer(
   template: ContainerTemplate,
   node: { readonly id: string; readonly founds: boolean },

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Environment } from '../../../settings/fields.ts';
-import { joiningSettings } from '../joining.ts';
+import { joiningSettings, oneMachineDefaults } from '../joining.ts';
 import type { StoredHost } from './stored-hosts.ts';
 
 export interface NodePlace {
@@ -13,9 +13,6 @@ export interface NodePlace {
   readonly secretFile: string | null;
 }
 
-/** Defaults for many nodes on one machine, which the environment may replace. */
-const defaults = { CLUSTER_CONFIG_SOURCE: 'api', GENERATORS: '1' };
-
 /** Returns a node's environment: the api-server's environment plus the node's own settings. */
 export function nodeEnvironment(
   environment: Environment,
@@ -25,7 +22,7 @@ export function nodeEnvironment(
   const given = Object.fromEntries(Object.entries(environment).filter(([, value]) => value !== ''));
   const address = hostName(host);
   return {
-    ...defaults,
+    ...oneMachineDefaults,
     ...given,
     ...joiningSettings({ id: host.id, name: address, baseUrl, founds }),
     CLUSTER_BIND_ADDR: address,

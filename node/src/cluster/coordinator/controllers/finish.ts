@@ -99,9 +99,7 @@ export class FinishController implements Controller {
     else await propose({ kind: 'abortRun', runId: run.id, reason: stop.abortReason });
   }
 
-  /**
-   * Returns whether the agent has been gone for too long, or has sent nothing for `limitMs` while it was awaited.
-   */
+  /** Returns whether the agent has been gone too long, or has sent nothing for `limitMs` while it was awaited. */
   #isSilent(key: string, limitMs: number): boolean {
     const { clock, presence } = this.#context;
     // An agent that was never connected to this leader may still connect.

@@ -1,5 +1,5 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { byAgent } from '../../state/by-agent.ts';
+import { byAgent, store } from '../../state/by-agent.ts';
 import { awaitsTeardown } from '../../state/reducer/setup-teardown.ts';
 import type { Run } from '../../state/state.ts';
 import { assignedAgents, maxAgents, readyAgents, type Controller, type LeaderContext } from '../context.ts';
@@ -155,11 +155,7 @@ function timesLost(run: Run, key: string): number {
 const nodesByTable = new WeakMap<readonly string[], ReadonlySet<string>>();
 
 function nodesOf(run: Run, slots: readonly string[]): ReadonlySet<string> {
-  const known = nodesByTable.get(slots);
-  if (known !== undefined) return known;
-  const nodes = new Set(slots.map((key) => nodeOf(run, key)));
-  nodesByTable.set(slots, nodes);
-  return nodes;
+  return nodesByTable.get(slots) ?? store(nodesByTable, slots, new Set(slots.map((key) => nodeOf(run, key))));
 }
 
 function nodeOf(run: Run, key: string): string {

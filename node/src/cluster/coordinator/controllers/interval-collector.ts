@@ -133,9 +133,7 @@ export class IntervalCollector {
   }
 }
 
-/**
- * Drops the intervals that have been counted. Returns the number of the one to count next, or null if there is none.
- */
+/** Drops the intervals that have been counted. Returns the number of the next interval to count, or null. */
 function nextNumber(
   intervals: Map<number, ReceivedInterval>,
   progress: Run['agents'][number] | undefined,

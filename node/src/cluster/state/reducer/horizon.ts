@@ -53,10 +53,7 @@ export function assignStripes(run: Run, command: CommandOf<'assignStripes'>): Ru
   };
 }
 
-/**
- * Returns whether the horizon and the stripes may still change. They are final once the end of the run has been
- * ordered.
- */
+/** Returns whether the horizon and the stripes may still change. They are final once the run is draining. */
 export function mayChangeLoad(run: Run): boolean {
   return run.phase.name === 'scheduled' || run.phase.name === 'running';
 }

@@ -11,9 +11,7 @@ const maxSubmissions = 100;
 /** Each node with a plan file is one source. This is far more than a cluster has members. */
 const maxSources = 100;
 
-/**
- * Returns the result for a submission id that was used before: the run of the same plan, or a refusal of another plan.
- */
+/** Returns the result for a repeated submission id: the run of the same plan, or a refusal of another plan. */
 export function resultOfRepeat({ submissionId, runId, planHash }: Submission, again: string): CommandResult {
   if (again === planHash) return { ok: true, runId };
   const message = `${submissionId} was already used for another plan (run ${runId}): use a new key for a new plan`;
@@ -115,10 +113,7 @@ function createRun(state: ClusterState, command: CommandOf<'submitRun'>): ApplyR
   return { state: { ...state, run, submissions, sources }, result: { ok: true, runId: id } };
 }
 
-/**
- * Records the leader's problem with the source that all nodes share, so that every node can report it. A null reason
- * clears it.
- */
+/** Records the leader's problem with the shared source, so that every node can report it. A null reason clears it. */
 export function noteSource(state: ClusterState, { source, reason, isWaiting }: CommandOf<'noteSource'>): ApplyResult {
   const sourceProblem = reason === null ? null : { source, reason, isWaiting };
   return { state: { ...state, sourceProblem }, result: { ok: true, runId: '' } };

@@ -37,10 +37,7 @@ export interface HttpServerOptions {
   readonly certificate?: ApiCertificate | null;
   readonly log: Log;
   readonly limits?: {
-    /**
-     * The time limit from the first to the last byte of a request, so that a slow client cannot hold a connection
-     * forever.
-     */
+    /** The time limit for receiving a whole request, so that a slow client cannot hold a connection forever. */
     readonly requestTimeoutMs: number;
     /** How often node:http looks for requests that take too long. Its default is longer than the time limit. */
     readonly timeoutCheckMs: number;

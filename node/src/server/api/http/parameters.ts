@@ -5,9 +5,7 @@ import { badRequest } from './errors.ts';
 
 /** Parameters that clients add to bypass caches or to have JSON indented. They never select a different response. */
 const withoutMeaning = /^(?:_.*|[\d.]+|t|ts|timestamp|cb|nocache|cachebust(?:er)?|rand(?:om)?|pretty)$/i;
-/**
- * Parameters by which a client may try to select a run, a part of a run or a report format. A GET ignores all others.
- */
+/** Parameters that look as if they selected a run, a part of a run or a report format. A GET ignores all others. */
 const selecting =
   /^(?:(?:test_?)?run.*|id|tenant|submission.*|plan.*|format|scenario|step|region|node.*|from|to|since|until|limit)$/i;
 const maxShownLength = 100;

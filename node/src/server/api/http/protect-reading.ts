@@ -2,9 +2,7 @@ import type { FastifyInstance } from 'fastify';
 import { authorizing } from '../routes.ts';
 import type { TokenGuard } from './token-guard.ts';
 
-/**
- * These routes reveal nothing about the cluster or its runs, and the page must load before it can ask for the token.
- */
+/** These routes reveal nothing about the cluster or its runs, and the page must load to ask for the token. */
 const open: ReadonlySet<string> = new Set(['/ready', '/', '/page/*']);
 /** Consul and container health checks poll these routes, and need only the status 200. */
 const probes: ReadonlySet<string> = new Set(['/health', '/health/cluster']);

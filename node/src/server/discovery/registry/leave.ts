@@ -16,10 +16,7 @@ export interface LeaveOnStopOptions {
   readonly founding: Founding;
 }
 
-/**
- * With CLUSTER_LEAVE_ON_STOP, a stopped node leaves the cluster and deletes everything about its membership from its
- * disk.
- */
+/** With CLUSTER_LEAVE_ON_STOP, a stopped node leaves the cluster and deletes its membership from its disk. */
 export class LeaveOnStop implements Departure {
   readonly #options: LeaveOnStopOptions;
   #hasLeft = false;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { TuttiError } from '../../../lib/errors.ts';
-import type { Identify, LocatedNode } from '../founding.ts';
+import { type Identify, type LocatedNode, parseJson } from '../founding.ts';
 import type { KeyStore } from './registry.ts';
 
 const timeoutMs = 5_000;
@@ -48,14 +48,7 @@ export async function releaseName(options: Omit<ClaimOptions, 'identify'>, withi
 }
 
 /** Returns null if the text is not a claim. Then no process holds the name. */
-export function parseClaim(text: string): Claim | null {
-  try {
-    const read = schema.safeParse(JSON.parse(text));
-    return read.success ? read.data : null;
-  } catch {
-    return null;
-  }
-}
+export const parseClaim = (text: string): Claim | null => parseJson(schema, text);
 
 async function isAlive({ address }: Claim, self: LocatedNode, identify: Identify): Promise<boolean> {
   for (let question = 0; question < maxQuestions; question += 1) {

@@ -17,9 +17,7 @@ export interface KeyStore {
   readonly failureCode: ErrorCode;
   /** Resolves with null if there is no such key. */
   read(key: string, timeoutMs: number): Promise<StoredKey | null>;
-  /**
-   * Writes the text if the key still has this version or, with null, does not exist. Resolves with true if it wrote.
-   */
+  /** Writes the text if the key still has this version or, with null, does not exist. Resolves with true if so. */
   writeIf(key: string, text: string, version: string | null, timeoutMs: number): Promise<boolean>;
   deleteIf(key: string, version: string, timeoutMs: number): Promise<void>;
   /**
