@@ -106,7 +106,7 @@ function candidatesAfter(program: Command, words: readonly string[], current: st
   return argument.name() === 'plan' ? 'files' : plain(argument.argChoices ?? []);
 }
 
-/** The flags of settings all take a `<value>`, so their names tell. */
+/** The flags of settings all take a `<value>`, so only a flag's name shows that it takes a file. */
 const takesFile = ({ flags }: Option): boolean => /\b(file|dir|directory|path)\b/.test(flags);
 
 /** Returns the choices of an option, also those in a placeholder such as `[true|false]`. */

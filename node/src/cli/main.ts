@@ -22,7 +22,7 @@ Examples:
   tutti validate examples/checkout.yaml        check a plan without sending load
   tutti try examples/checkout.yaml             run it once, and show each request and response
   tutti run examples/minimal.yaml              run it on this machine alone
-  tutti node --help                            shows how to start a cluster
+  tutti node --help                            see how to start a cluster
   tutti submit examples/checkout.yaml --wait   run it on a cluster
 
 Exit codes:

@@ -39,7 +39,7 @@ export function printLine(line: string): void {
   console.log(visibleText(line));
 }
 
-/** Like `printLine`, but for what is not the result of the command: it goes to stderr. */
+/** Like `printLine`, but to stderr, for notes that are not the result of the command. */
 export function printNote(line: string): void {
   console.error(visibleText(line));
 }
@@ -90,7 +90,7 @@ export interface ReportOptions {
   readonly json?: boolean;
   readonly out?: readonly string[];
   readonly plan?: PlanOrigin;
-  /** Replaces the report in the summary for people, but not in JSON or files. */
+  /** Replaces the report in the terminal summary, but not in JSON or files. */
   readonly forTerminal?: RunReport | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Returns the most frequent value, and the first of several. */
+/** Returns the most frequent value. In a tie, the first value wins. */
 export function mostFrequent<Value>(values: readonly Value[]): Value | undefined {
   const counts = new Map<Value, number>();
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);

@@ -29,24 +29,24 @@ export interface Imported {
   readonly format: Format;
   /** The text of a valid plan. */
   readonly plan: string;
-  /** The same as data, and the scenarios that it was written from. */
+  /** The parsed plan, and the draft scenarios that it was written from. */
   readonly parsed: Plan;
   readonly scenarios: readonly DraftScenario[];
-  /** The requests or operations of the file that the plan sends. */
+  /** How many requests or operations of the file the plan sends. */
   readonly taken: number;
   readonly extractions: number;
   /** What the plan reads from the machine, such as `secret.password`. */
   readonly needs: readonly string[];
-  /** For each of them, what the user has to supply. */
+  /** For each name in `needs`, what the user has to supply. */
   readonly hints: ReadonlyMap<string, string>;
-  /** The values that the file has for them. They must not be shown or stored. */
+  /** The values of the secrets, as found in the file. They must not be shown or stored. */
   readonly secrets: SecretValues;
   /** The addresses that get requests besides the base URL. */
   readonly otherBases: readonly string[];
   readonly omissions: Omissions;
 }
 
-/** The options that only one format has. */
+/** The options that apply to only one file format. */
 const formatOfOption = {
   host: 'HAR',
   static: 'HAR',
@@ -60,14 +60,17 @@ const formatOfOption = {
 export type Importer = (lessons?: Lessons) => Imported;
 
 /**
- * Reads a HAR file, curl commands, an OpenAPI document or a Postman collection, without any effect. Rejects with
- * PLAN_INVALID if the text is none of these, and with SETTINGS_INVALID for another format's option.
+ * Reads a HAR file, curl commands, an OpenAPI document or a Postman collection. Sends and writes nothing. Rejects with
+ * PLAN_INVALID for any other text, and with SETTINGS_INVALID for an option of another file format.
  */
 export async function openImport(text: string, options: ImportOptions = {}): Promise<Importer> {
   const { format, content } = withinLimits(() => recognize(text));
   for (const [option, owner] of Object.entries(formatOfOption))
     if (option in options && owner !== format)
-      throw new TuttiError('SETTINGS_INVALID', `--${option} is for ${owner}, but this is ${format}; leave it out`);
+      throw new TuttiError(
+        'SETTINGS_INVALID',
+        `--${option} is for ${owner}, but this file is ${format}; remove the option`,
+      );
   const read = await readers[format]();
   const write = (lessons: Lessons): Imported => {
     const [omissions, secrets] = [new Omissions(), new Secrets()];
@@ -81,7 +84,7 @@ export async function openImport(text: string, options: ImportOptions = {}): Pro
   return (lessons = noLessons) => withinLimits(() => write(lessons));
 }
 
-/** The limit on a file's depth does not cover what its texts hold, such as a recorded body or nested commands. */
+/** Turns stack overflows and exceeded limits into PLAN_INVALID. A recorded body can be nested deeper than its file. */
 function withinLimits<Result>(read: () => Result): Result {
   try {
     return read();
@@ -91,18 +94,19 @@ function withinLimits<Result>(read: () => Result): Result {
   }
 }
 
-/** Does what all formats need: hides secrets, makes texts unique, and moves addresses to `--base-url`. */
+/** Hides secrets, makes texts unique, and points addresses to `--base-url`. All file formats need this. */
 function finished(draft: Draft, { options, lessons, omissions, secrets, uniqueTexts }: ReaderParts): Draft {
   const steps = stepsOf(draft.scenarios);
   for (const step of steps) step.request = secrets.hideNamed(withPlanHeaders(step.request, omissions));
   secrets.hideKnown(steps.map(({ request }) => request)).forEach((request, at) => (steps[at]!.request = request));
-  for (const [text, field] of lessons.uniqueTexts) uniqueTexts.add(text, field, 'the site takes each text only once');
+  for (const [text, field] of lessons.uniqueTexts)
+    uniqueTexts.add(text, field, 'the site accepts each value only once');
   const base = baseOf(draft);
   for (const step of steps) {
     step.request = uniqueTexts.applyTo(step.request);
     if (options.baseUrl !== undefined) step.request = withOrigin(step.request, base, options.baseUrl);
     if (hasStandIn(step.request) && step.source !== '')
-      omissions.note('uploads with a stand-in for their content', step.source);
+      omissions.note('uploads whose content is a placeholder', step.source);
   }
   const scenarios = draft.scenarios.map((scenario) => {
     const templates = JSON.stringify(stepsOf(scenario.steps).map(({ request, extract }) => [request, extract]));
@@ -112,7 +116,7 @@ function finished(draft: Draft, { options, lessons, omissions, secrets, uniqueTe
   return { ...draft, scenarios };
 }
 
-/** A plan whose users all work on the thing of the recording passes, so the user has to hear of each such value. */
+/** Lists the hard-coded ids. With such an id, all users work on the same recorded item, and the run still passes. */
 function noteFixedIds(steps: readonly DraftStep[], omissions: Omissions): void {
   const seen = new Set<string>();
   for (const step of steps)
@@ -175,7 +179,7 @@ function validPlan(
   }
 }
 
-/** Returns times that let a long journey reach a steady load and finish, or null if those of the plan do. */
+/** Returns a longer `duration` and `gracefulStop` if iterations are too long for the plan's values, or else null. */
 function timesFor({ durationMs, scenarios }: Plan): Readonly<Record<string, string>> | null {
   const finishMs = Math.max(...scenarios.map(gracefulStopFor));
   if (2 * Math.max(...scenarios.map(journeyMs)) <= durationMs || 2 * finishMs <= durationMs) return null;
@@ -185,7 +189,7 @@ function timesFor({ durationMs, scenarios }: Plan): Readonly<Record<string, stri
   };
 }
 
-/** A step that cannot stay. Without a problem of its own, the plan has no room for it. */
+/** A step that must be removed. If `problem` is absent, the reason is that the plan is too large. */
 interface Refusal {
   readonly step: DraftStep;
   readonly problem?: string;

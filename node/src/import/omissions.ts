@@ -10,7 +10,7 @@ export const tooLarge = 'more than a plan can hold';
 export class Omissions {
   /** The requests of the file that have no step, by reason. */
   readonly leftOut = new Map<string, string[]>();
-  /** What is missing from the steps, by kind. */
+  /** The details that the steps lack, such as headers or scripts, by kind. */
   readonly untranslated = new Map<string, string[]>();
   /** The values that look like ids but are the same in every iteration, each with its place. */
   readonly fixed = new Set<string>();

@@ -5,7 +5,7 @@ import type { Draft } from './plan/draft-plan.ts';
 import type { Secrets } from './values/secrets.ts';
 import type { UniqueTexts } from './values/unique-texts.ts';
 
-/** Makes a draft of the content of a file. It leaves out what it cannot read, and says so in `omissions`. */
+/** Turns the content of a file into a draft plan. Entries that it cannot read are listed in `omissions`. */
 export type Reader = (content: unknown, parts: ReaderParts) => Draft;
 
 export interface ReaderParts {
@@ -17,12 +17,12 @@ export interface ReaderParts {
 }
 
 export interface ImportOptions {
-  /** Replaces the address that most requests have. */
+  /** Replaces the base URL that most requests have. */
   readonly baseUrl?: string;
-  /** HAR: also these hosts, and also images, scripts and the like. */
+  /** HAR: also import requests to these hosts, and requests for images, scripts, styles and fonts. */
   readonly host?: readonly string[];
   readonly static?: boolean;
-  /** OpenAPI: only operations with one of these tags or below one of these paths, and also those that delete. */
+  /** OpenAPI: import only operations with one of these tags or paths. `deletes` includes DELETE operations. */
   readonly tag?: readonly string[];
   readonly path?: readonly string[];
   readonly deletes?: boolean;
@@ -30,16 +30,16 @@ export interface ImportOptions {
   readonly environment?: unknown;
 }
 
-/** What the plays of a replay have shown so far. */
+/** What a replay has learned so far. The next version of the plan is written with it. */
 export interface Lessons {
-  /** By the number of an entry, the responses that plays got in its place and that were like the recorded one. */
+  /** By the number of a recorded entry, the replayed responses that matched the recorded response. */
   readonly responses: ReadonlyMap<number, readonly Response[]>;
-  /** The texts that the site takes only once, with the name of their field. */
+  /** The texts that the site accepts only once, each with the name of its field. */
   readonly uniqueTexts: ReadonlyMap<string, string>;
   readonly reversed: ReadonlySet<string>;
 }
 
 export const noLessons: Lessons = { responses: new Map(), uniqueTexts: new Map(), reversed: new Set() };
 
-/** Returns the error for a file that cannot be imported. The command puts the name of the file before the message. */
+/** Returns the error for a file that cannot be imported. The command prefixes it with the file's name. */
 export const refuse = (message: string): TuttiError => new TuttiError('PLAN_INVALID', message);

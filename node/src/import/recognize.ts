@@ -1,6 +1,6 @@
 import { isNestedDeeper } from '../lib/text/json-depth.ts';
 import { planLimits } from '../load/plan/limits.ts';
-import { parseJsonAsMeant, parseYamlAsMeant } from './pasted/documents.ts';
+import { parseLenientJson, parseLenientYaml } from './pasted/documents.ts';
 import { withoutWrapping } from './pasted/wrapping.ts';
 import { refuse } from './reader.ts';
 import { recordOf } from './text/json.ts';
@@ -12,13 +12,13 @@ const maxYamlBytes = 10 * 1024 * 1024;
 
 const isJson = (text: string): boolean => /^\s*(?:\{|\[\s*[[\]{"])/.test(text);
 const isYaml = (text: string): boolean => /(?:^|(?<![^])\s+)["'“‘]?(?:openapi|swagger)["'”’]?[^\S\n]*:/m.test(text);
-/** A command may follow a prompt or another command, or supply a variable. */
+/** A curl command may follow a prompt or another command, or be part of an assignment such as `ID=$(curl ...)`. */
 const isCurl = (text: string): boolean =>
   /(?:^|[$>%❯;&|(`]|\b(?:do|then|sudo|time))[^\S\n]*curl(?:\.exe)?\s/im.test(text);
 
 /**
- * Tells the format of a file and parses it, also if it was pasted from a web page or a word processor. Throws
- * PLAN_INVALID, with the cause, if it is none of the formats.
+ * Detects the format of a file and parses it, even if it was pasted from a web page or a word processor. Throws
+ * PLAN_INVALID with the cause if the format is unknown.
  */
 export function recognize(file: string): { readonly format: Format; readonly content: unknown } {
   const text = withoutWrapping(file, { isCommand: isCurl, isDocument: (part) => isJson(part) || isYaml(part) });
@@ -28,7 +28,7 @@ export function recognize(file: string): { readonly format: Format; readonly con
   const content = recordOf(isDocument ? parseDocument(text) : null);
   if (Array.isArray(recordOf(content.log).entries)) return { format: 'HAR', content };
   if ('openapi' in content || 'swagger' in content) return { format: 'OpenAPI', content };
-  // Postman's API wraps what its app exports.
+  // Postman's API wraps the collection in an object, whereas its app exports the collection itself.
   const collection = recordOf(content.collection ?? content);
   if (Array.isArray(collection.item)) return { format: 'Postman', content: collection };
   if (Array.isArray(content.values))
@@ -44,8 +44,8 @@ export function recognize(file: string): { readonly format: Format; readonly con
 function parseDocument(text: string): unknown {
   if (isJson(text) && isNestedDeeper(text, planLimits.jsonDepth))
     throw refuse(`it is nested more than ${planLimits.jsonDepth} levels deep; remove the deepest part`);
-  if (isJson(text)) return parseJsonAsMeant(text);
+  if (isJson(text)) return parseLenientJson(text);
   if (text.length > maxYamlBytes)
     throw refuse(`it has more than ${maxYamlBytes / 1024 ** 2} MiB, the limit for YAML; convert it to JSON`);
-  return parseYamlAsMeant(text);
+  return parseLenientYaml(text);
 }

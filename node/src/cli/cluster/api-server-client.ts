@@ -43,7 +43,7 @@ export class ApiServerClient {
     return this.#request<readonly Host[]>('GET', '/hosts');
   }
 
-  /** Returns null if the node does not answer. */
+  /** Returns null if the node does not respond. */
   async health({ apiUrl }: Host): Promise<ClusterHealth | null> {
     const request = { method: 'GET', path: '/health/cluster', headers: this.#authorization, body: null } as const;
     try {
@@ -58,7 +58,7 @@ export class ApiServerClient {
     const headers = { ...(body !== undefined && { 'content-type': 'application/json' }), ...this.#authorization };
     const request = { method, path, headers, body: body === undefined ? null : JSON.stringify(body) };
     try {
-      // `sendRequest` has checked that this is an answer to this path.
+      // `sendRequest` has checked that this is the response for this path.
       return (await sendRequest(this.#url, request, timeoutMs, { ca: this.#ca })) as Answer;
     } catch (thrown) {
       const error = TuttiError.from(thrown);

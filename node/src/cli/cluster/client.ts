@@ -8,22 +8,22 @@ const retryIntervalMs = 200;
 const readTimeoutMs = 3_000;
 /** Must exceed the five seconds that a new leader waits for missing members before it accepts a plan. */
 const changeTimeoutMs = 6_000;
-/** Plans with files are sent over slow lines too. */
+/** The slowest upload speed that timeouts allow for. A plan with files can be large. */
 const slowestBytesPerMs = 1_000;
 /** Every node gets at least this long, however little time is left: a healthy node on a slow network needs it. */
 const leastTimeoutMs = 1_000;
 
 /**
- * Sends requests to whichever of the given nodes answers. If a node is unreachable, hangs, has no leader or is not a
- * tutti node, the client tries the next one, until `patienceMs` has passed and it has tried every node. A request may
- * therefore arrive twice, so it must be safe to repeat: a submission carries its Idempotency-Key, and a stop names its
- * run.
+ * Sends requests to the first of the given nodes that responds. If a node is unreachable, hangs, has no leader or is
+ * not a tutti node, the client tries the next node, until `patienceMs` has passed and it has tried every node. A
+ * request may therefore arrive twice, so it must be safe to repeat: a submission carries its Idempotency-Key, and a
+ * stop names its run.
  */
 export class ClusterClient {
   readonly #authorization: Readonly<Record<string, string>>;
   readonly #patienceMs: number;
   readonly #ca: readonly string[] | null;
-  /** In the order to try them: the node that answered most recently comes first, and nodes that hang come last. */
+  /** In the order to try them: the node that responded most recently comes first, and nodes that hang come last. */
   #nodes: readonly string[];
   readonly #hung = new Set<string>();
 
@@ -57,7 +57,7 @@ export class ClusterClient {
     return this.#request<Body>({ method: 'POST', path, headers, body }, timeoutMs, neededMs);
   }
 
-  /** Sends a GET request to every node at once and returns the answers that arrive in time. */
+  /** Sends a GET request to every node at once and returns the responses that arrive in time. */
   async everyNode<Body extends object>(
     path: string,
     timeoutMs: number,
@@ -104,7 +104,7 @@ export class ClusterClient {
         const longestMs = authorized.method === 'GET' ? readTimeoutMs : postTimeoutMs + sendMs;
         const timeoutMs = Math.round(Math.max(leastTimeoutMs, Math.min(longestMs, share)));
         try {
-          // `sendRequest` has checked that this is a tutti node's answer to this path; the caller knows its type.
+          // `sendRequest` has checked that this is a tutti node's response for this path; the caller knows its type.
           const answer = (await sendRequest(node, authorized, timeoutMs, { ca: this.#ca })) as Body;
           this.#answered(node);
           return answer;
@@ -151,7 +151,7 @@ export class ClusterClient {
 
 /**
  * Returns what to add to the message about a timeout. A node that is looking for a leader, or waits for something else,
- * still answers questions about itself at once; one that hangs does not.
+ * still reports its own health at once. A node that hangs does not.
  */
 async function whyNoAnswer(
   node: string,

@@ -40,7 +40,7 @@ export function addClusterAdminCommand(program: Command): void {
   const command = (name: string, description: string): Command =>
     addClusterOptions(cluster.command(name).description(description), patienceSeconds);
 
-  command('nodes', 'List the members, as the node that answers sees them.').action(nodes);
+  command('nodes', 'List the members, as seen by the node that responds.').action(nodes);
   command('transfer <node>', 'Make this node the leader.').action((to: string, options: ClusterOptions) =>
     change('/leadership/transfer', { target_node_id: to }, options),
   );
@@ -51,7 +51,7 @@ export function addClusterAdminCommand(program: Command): void {
   command('add <node> <address>', 'Add a running node, at the host:port where the members reach it.')
     .addHelpText('after', addHelp)
     .action(add);
-  command('remove <node>', 'Remove a node for good.').action((id: string, options: ClusterOptions) =>
+  command('remove <node>', 'Remove a node permanently.').action((id: string, options: ClusterOptions) =>
     change('/nodes/remove', { node_id: id }, options),
   );
 }

@@ -33,7 +33,7 @@ export function addClusterCommands(program: Command): void {
   command('reload', 'Read the plan from its source (CLUSTER_CONFIG_SOURCE) now, and run it if it is new.')
     .addHelpText(
       'after',
-      '\nA plan that has already been accepted does not run again. With CLUSTER_CONFIG_SOURCE=file, the node that answers reads its own file.\n' +
+      '\nA plan that has already been accepted does not run again. With CLUSTER_CONFIG_SOURCE=file, the node that responds reads its own file.\n' +
         '\nExample:\n  tutti reload --node http://127.0.0.1:8081\n',
     )
     .action(reload);
@@ -74,7 +74,7 @@ async function status(options: ClusterOptions): Promise<void> {
       `  node   ${member.id ?? '(never connected)'} ${member.connected ? 'connected' : `NOT CONNECTED: ${member.reason ?? ''}`}`,
     );
   for (const { address, reason } of cluster.problems) {
-    // The problems of a plan file have a line each.
+    // A plan file can have several problems, one on each line.
     const [first, ...others] = reason.split('\n');
     printLine(`  problem at ${address}: ${first}`);
     for (const line of others) printLine(`    ${line}`);

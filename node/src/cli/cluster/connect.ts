@@ -24,7 +24,7 @@ export interface ClusterOptions extends ConnectionOptions {
 
 /** Adds the options of every command that talks to the nodes of a cluster. */
 export function addClusterOptions(command: Command, patienceSeconds = defaultPatienceSeconds): Command {
-  const nodeHelp = `nodes to try in turn until one answers: URL[,URL...] [TUTTI_NODES, default: ${defaultNode}]`;
+  const nodeHelp = `nodes to try in turn until one responds: URL[,URL...] [TUTTI_NODES, default: ${defaultNode}]`;
   return addConnectionOptions(command, nodeHelp, patienceSeconds).option('--json', 'print the output as JSON');
 }
 
@@ -69,7 +69,7 @@ export function clientOf(options: ConnectionOptions): ClusterClient {
   if (bad?.includes('@') === true)
     throw new TuttiError(
       'SETTINGS_INVALID',
-      `--node: a URL like ${defaultNode} has no user name or password; name a file with the token by --token-file`,
+      `--node: a URL like ${defaultNode} has no user name or password; put the token in a file and pass --token-file`,
     );
   if (bad !== undefined)
     throw new TuttiError('SETTINGS_INVALID', `--node: '${bad}' is not a URL like ${defaultNode} (ports 1 to 65535)`);

@@ -25,9 +25,7 @@ export class LeaderChanges {
   #lostAtMs: number | null = null;
   #lastSentence = '';
 
-  /**
-   * Returns a sentence if the answers of the nodes show a change, else null. Returns null until a leader has been seen.
-   */
+  /** Returns a sentence if the nodes report a change, or else null. Returns null until a leader has been seen. */
   observe(answers: readonly LeaderView[], nowMs: number): string | null {
     const term = Math.max(0, ...answers.map((answer) => answer.term));
     // A node that is cut off may still name the leader of an earlier term.

@@ -11,7 +11,7 @@ export interface NodeRequest {
   readonly body: string | Buffer | null;
 }
 
-/** A field that every tutti node includes in its answer, by path. Another server may also answer 200 with JSON. */
+/** By path, a field that every tutti node's response has. Another server may also respond 200 with JSON. */
 const expectedField: Readonly<Record<string, string>> = {
   '/health/cluster': 'node_id',
   '/run': 'runId',
@@ -41,9 +41,9 @@ export interface NodeConnection {
 }
 
 /**
- * Sends one request to one node. Rejects with the error in the node's answer, with TIMEOUT if no complete answer arrives
- * in time, with PEER_UNREACHABLE if nothing answers or the answer is not a tutti node's, and with OUTCOME_UNKNOWN if the
- * connection failed after a change may have arrived.
+ * Sends one request to one node. Rejects with the error in the node's response, with TIMEOUT if no complete response
+ * arrives in time, with PEER_UNREACHABLE if nothing responds or the server is not a tutti node, and with
+ * OUTCOME_UNKNOWN if the connection failed after a change may have arrived.
  */
 export async function sendRequest(
   node: string,
@@ -56,7 +56,7 @@ export async function sendRequest(
   const isError = status < 200 || status >= 300;
   const error = isError ? errorOf(status, answer) : null;
   if (error !== null) throw error;
-  // With HEALTH_AUTH_ENABLED, this is all that a question about a node's health gets without the token.
+  // With HEALTH_AUTH_ENABLED, a health request without the token gets only this field.
   if (answer !== null && 'needs_token' in answer)
     throw new TuttiError('UNAUTHORIZED', `this node shows its state only with its API token; ${tokenRemedy}`);
   const field = expectedField[request.path.split('?')[0]!];
@@ -116,7 +116,7 @@ const remedies: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'renew its certificate (API_TLS_CERT_FILE), and compare the clocks of both machines',
 };
 
-/** OpenSSL's words for an answer that is not TLS. */
+/** OpenSSL's messages for a response that is not TLS. */
 const isNotTls = /wrong version number|packet length too long/i;
 
 /** Returns the remedy to append to the message about this error, or an empty text if none is known. */
@@ -139,7 +139,7 @@ function jsonObject(text: string): object | null {
   }
 }
 
-/** Returns the error that the answer contains, or null if it does not have the form of tutti's errors. */
+/** Returns the error in a response, or null if it does not have the form of tutti's errors. */
 function errorOf(status: number, answer: object | null): TuttiError | null {
   const { error } = (answer ?? {}) as {
     readonly error?: { readonly code?: unknown; readonly message?: unknown } | null;
@@ -154,7 +154,7 @@ function errorOf(status: number, answer: object | null): TuttiError | null {
   return new TuttiError('PEER_FAILED', `the server answered ${status} ${code}: ${message}`, { cause: { code } });
 }
 
-/** Returns the code in a node's answer if only the HTTP API has it, such as BAD_REQUEST, and otherwise null. */
+/** Returns the code in a node's response if only the HTTP API has it, such as BAD_REQUEST, and otherwise null. */
 export function apiCodeOf({ code, cause }: TuttiError): string | null {
   return code === 'PEER_FAILED' ? ((cause as { readonly code?: string } | undefined)?.code ?? null) : null;
 }

@@ -11,7 +11,7 @@ const pollIntervalMs = 500;
 export interface ClusterView {
   readonly desired: DesiredState;
   readonly hosts: readonly Host[];
-  /** One for each host; null if its node does not answer. */
+  /** The health of each host's node; null if the node does not respond. */
   readonly health: readonly (ClusterHealth | null)[];
 }
 
@@ -25,7 +25,7 @@ export function whatIsMissing({ desired, hosts, health }: ClusterView): string |
   const stuck = health.flatMap((one) => one?.problems ?? []).find(({ no_quorum }) => no_quorum !== undefined);
   if (stuck !== undefined && health.every((one) => one !== null && one.state !== 'leader')) return stuck.reason;
   const due = hosts.filter((host, index) => runningSince !== null && startOf(host, health[index]) < runningSince);
-  if (due.length > 0) return `${due.length} of ${hosts.length} nodes are still to be restarted`;
+  if (due.length > 0) return `${due.length} of ${hosts.length} nodes still have to restart`;
   if (hosts.length !== wanted) return `${hosts.length} hosts instead of ${wanted}`;
   const failed = hosts.find(({ problem }) => problem !== null);
   if (failed !== undefined) return `the node at ${failed.name} is not running: ${failed.problem}`;
@@ -34,8 +34,8 @@ export function whatIsMissing({ desired, hosts, health }: ClusterView): string |
 }
 
 /**
- * Resolves with the hosts once the cluster is as desired, also if somebody changes that meanwhile. Calls `say` whenever
- * something else is missing. Rejects with TIMEOUT.
+ * Resolves with the hosts once the cluster has reached its desired state, even if that state changes meanwhile. Calls
+ * `say` whenever the reason for waiting changes. Rejects with TIMEOUT.
  */
 export async function reachDesiredState(
   client: ApiServerClient,
@@ -51,7 +51,7 @@ export async function reachDesiredState(
     if (missing !== told) say(missing);
     told = missing;
     if (performance.now() >= givingUpAt) {
-      const message = `the cluster is not as desired after ${patienceMs / 1_000} s: ${missing}. It goes on trying.`;
+      const message = `the cluster has not reached its desired state after ${patienceMs / 1_000} s: ${missing}. It keeps trying.`;
       throw new TuttiError('TIMEOUT', message);
     }
     await delay(pollIntervalMs);

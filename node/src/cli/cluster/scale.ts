@@ -39,12 +39,12 @@ export function addRestartCommand(program: Command): void {
 function addChangeOptions(command: Command): Command {
   const help = `the address of the api-server [API_SERVER_BASE_URL, default: ${defaultApiServer}]`;
   return addCredentialOptions(command.option('--api-server <url>', help))
-    .option('--wait', 'show what is missing until the cluster is as desired')
+    .option('--wait', 'wait until the change is complete, and show the progress')
     .option('--patience <seconds>', 'with --wait: how long to wait', '600')
     .option('--json', 'print the output as JSON');
 }
 
-/** Changes the desired state, and says so. With --wait it ends once the cluster is as desired. */
+/** Changes the desired state and prints it. With --wait, waits until the cluster has reached that state. */
 async function change(
   wanted: DesiredChange | { readonly runningSince: 'now' },
   describe: (state: DesiredState) => string,

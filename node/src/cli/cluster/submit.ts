@@ -36,7 +36,7 @@ export async function submit(
     return printLine(`${accepted.created ? 'accepted as' : 'already accepted as'} ${accepted.run_id}`);
   }
   const report = await followRun(client, accepted.run_id, progressLine(options), options);
-  // Only the result tells by which rules the cluster has counted.
+  // Only the result shows which release's rules the cluster used to count rates.
   if (rateLimitsIn(loaded) > rateLimitsIn(written) && !hasLoadRates(report.run))
     printNote(
       'warning: the rates of this run cannot be compared with the baseline, because the cluster counted them by the rules ' +
@@ -87,9 +87,9 @@ export async function sendPlan(
   }
 }
 
-/** The nodes that name no `readable_format` are also those that refuse the part `largeFiles`. */
+/** Nodes without `readable_format` in their health are too old to accept the form part `largeFiles`. */
 function predatesLargeFiles(client: ClusterClient): Promise<boolean> {
-  // Without an answer, the node's own refusal is the best explanation.
+  // If this request fails, the node's original error is the best explanation.
   return client.get('/health').then(
     (health) => !('readable_format' in health),
     () => false,

@@ -24,7 +24,7 @@ export function addWatchCommand(program: Command): void {
     .option('--quiet', 'show no progress')
     .addHelpText(
       'after',
-      '\nThe exit code is that of the run. Ctrl-C ends only this command, not the run.\n' +
+      '\nThe command exits with the exit code of the run. Ctrl-C ends only this command, not the run.\n' +
         '\nExample:\n  tutti watch --node http://127.0.0.1:8081,http://127.0.0.1:8082 --out result.json\n',
     )
     .action(watch);
@@ -139,7 +139,7 @@ export async function resultOf(client: ClusterClient, runId: string): Promise<Ru
 const replaced = (runId: string, next: string): TuttiError =>
   new TuttiError('RUN_NOT_FOUND', `${runId} has ended, and ${next} has started since`);
 
-/** The leader answers `/run`, so this alone decides when the run has ended. */
+/** Polls until the run has ended. Only `/run` decides that, because it comes from the leader. */
 async function pollProgress(
   client: ClusterClient,
   runId: string,
@@ -155,8 +155,8 @@ async function pollProgress(
 }
 
 /**
- * Passes on the most advanced replica of the run each second, until `signal` is aborted. Nodes that are down, cut off or
- * too old to serve `/live` add nothing, and never hold up the progress.
+ * Calls `onLive` each second with the most advanced replica of the run, until `signal` is aborted. Nodes that are down,
+ * cut off or too old to serve `/live` are ignored, and never delay the progress.
  */
 async function pollLiveRun(
   client: ClusterClient,

@@ -27,23 +27,23 @@ export function addImportCommand(program: Command): void {
   program
     .command('import <file>')
     .description(
-      'Write a plan from a HAR file, curl commands, an OpenAPI document or a Postman collection; - is standard input. Sends nothing, except with --replay.',
+      'Write a plan from a HAR file, curl commands, an OpenAPI document or a Postman collection (- for standard input). Sends no requests unless you add --replay.',
     )
     .option('--out <file>', 'write the plan to this file instead of standard output')
-    .option('--force', 'replace that file if it exists')
-    .option('--base-url <url>', 'send the requests here instead', (url) => {
+    .option('--force', 'overwrite the --out file if it exists')
+    .option('--base-url <url>', 'send the requests to this URL instead of the one in the file', (url) => {
       const problem = baseUrlProblem(url);
       if (problem !== null) throw new InvalidArgumentError(problem);
       return url;
     })
-    .option('--replay', 'play the plan against the site and mend it, up to 6 times; this logs in and creates things')
-    .option('--yes', 'replay without asking')
-    .option('--host <name>', 'HAR: also take the requests to this other site; may be repeated', repeated)
-    .option('--static', 'HAR: also take images, scripts, styles and fonts')
-    .option('--tag <name>', 'OpenAPI: take the operations with this tag; may be repeated', repeated)
-    .option('--path <path>', 'OpenAPI: take the operations at and below this path; may be repeated', repeated)
-    .option('--deletes', 'OpenAPI: also take the operations that delete')
-    .option('--environment <file>', 'Postman: take the values of variables from this environment')
+    .option('--replay', 'run the plan up to 6 times and correct it; this logs in and creates data on the site')
+    .option('--yes', 'with --replay: do not ask for confirmation')
+    .option('--host <name>', 'HAR: also import the requests to this other site; may be repeated', repeated)
+    .option('--static', 'HAR: also import images, scripts, styles and fonts')
+    .option('--tag <name>', 'OpenAPI: import only the operations with this tag; may be repeated', repeated)
+    .option('--path <path>', 'OpenAPI: import only the operations at and below this path; may be repeated', repeated)
+    .option('--deletes', 'OpenAPI: also import DELETE operations')
+    .option('--environment <file>', 'Postman: read variables from this exported environment')
     .addHelpText('after', '\nExample:\n  tutti import shop.har --out plan.yaml --replay\n')
     .action(importFile);
 }
@@ -53,11 +53,11 @@ async function importFile(
   { out = '-', force, environment, replay, yes, ...options }: Options,
 ): Promise<void> {
   if (yes && !replay)
-    throw new TuttiError('SETTINGS_INVALID', '--yes answers the question of --replay; add that, or leave it out');
+    throw new TuttiError('SETTINGS_INVALID', '--yes works only with --replay; add --replay, or remove --yes');
   const { importLimits, openImport } = await import('../../import/import-plan.ts');
   const isInTheWay = out !== '-' && force !== true && statSync(out, { throwIfNoEntry: false })?.isFile() === true;
   if (isInTheWay) throw new TuttiError('SETTINGS_INVALID', `${visibleText(out)} exists; add --force to replace it`);
-  // A replay changes the site, so its plan must not be lost to a mistyped folder.
+  // A replay changes the site, so check first that its plan can be written.
   if (replay && out !== '-') writing(out, () => accessSync(dirname(out), constants.W_OK));
   const read = (path: string): Promise<string> => readInput(path, importLimits.fileBytes);
   const given = environment !== undefined && {
@@ -96,16 +96,16 @@ async function readInput(path: string, maxBytes: number): Promise<string> {
   try {
     return decodeUnicode(bytes);
   } catch (error) {
-    // Some recorders copy binary bodies into the file as they are, which spoils only those entries.
+    // Some recorders copy binary bodies into a HAR file unencoded. That damages only those entries.
     if (/^\s*\{\s*"log"/.test(bytes.toString('utf8', 0, 100))) return bytes.toString();
     throw invalidFile((error as Error).message);
   }
 }
 
 async function parseEnvironment(text: string): Promise<unknown> {
-  const { parseJsonAsMeant } = await import('../../import/pasted/documents.ts');
+  const { parseLenientJson } = await import('../../import/pasted/documents.ts');
   try {
-    return parseJsonAsMeant(text.replace(/^\ufeff/, ''));
+    return parseLenientJson(text.replace(/^\ufeff/, ''));
   } catch {
     throw invalidFile('it is not valid JSON; export the environment from Postman again');
   }

@@ -18,14 +18,14 @@ import { secretCommands, section } from './summary.ts';
 
 export interface ReplayOutcome {
   readonly imported: Imported;
-  /** Whether every step answered as it should, and the lines that say so. */
+  /** Whether every step got the expected response, and the lines that tell the user. */
   readonly works: boolean;
   readonly verdict: readonly string[];
 }
 
 /**
- * Says what a replay will do, asks unless `yes` is set, and replays. Before it sends anything, it rejects with NOT_SET_UP
- * if a secret is missing, and with SETTINGS_INVALID if it cannot ask or the answer is no.
+ * Describes the replay, asks for confirmation unless `yes` is set, and replays. Before it sends anything, it rejects
+ * with NOT_SET_UP if a secret is missing, and with SETTINGS_INVALID if it cannot ask or the user declines.
  */
 export async function replayImport(
   importer: Importer,
@@ -42,7 +42,7 @@ export async function replayImport(
   );
   for (const line of announcement(first, origins, originOf)) printNote(line);
   if (!yes) await confirm(canAsk);
-  const asExpected = `answer as ${first.format === 'HAR' ? 'recorded' : first.format === 'OpenAPI' ? 'documented' : 'expected'}`;
+  const asExpected = `respond as ${first.format === 'HAR' ? 'recorded' : first.format === 'OpenAPI' ? 'documented' : 'expected'}`;
   const count = ({ same, total }: PlayResult): string => `${same} of ${total} steps ${asExpected}`;
   const mask = new SecretMask();
   const shown = (detail: string): string => clip(mask.excerpt(detail), 300);
@@ -53,7 +53,7 @@ export async function replayImport(
       played.differing === null
         ? ''
         : `; in "${played.differing.step.name}", ${shown(played.differing.difference.details[0]!)}`;
-    printNote(`Play ${++plays}: ${count(played)}${differs}.${next === null ? '' : ` The next play ${next}.`}`);
+    printNote(`Attempt ${++plays}: ${count(played)}${differs}.${next === null ? '' : ` The next attempt ${next}.`}`);
   });
   printNote('');
   if (result.differing === null) {
@@ -65,7 +65,7 @@ export async function replayImport(
   return { imported, works: false, verdict: ['', headline, ...details, `Likely cause: ${difference.cause}.`] };
 }
 
-/** A recording has its secrets. The examples of a description are none, and other files may have stale ones. */
+/** Reads the values that the file lacks. OpenAPI has only examples, and curl and Postman may have stale secrets. */
 async function machineValues(imported: Imported, settings: Settings): Promise<SecretValues> {
   const { format, needs, secrets } = imported;
   const usesFile = format === 'HAR' || (format !== 'OpenAPI' && settings.planSecretsDir === null);
@@ -79,7 +79,7 @@ async function machineValues(imported: Imported, settings: Settings): Promise<Se
   }
 }
 
-/** Returns a function that gives the origin of a step's base, which may be relative or have variables of the machine. */
+/** Returns a function that finds the origin of a step's base, which may be relative or contain `${env.NAME}`. */
 function originFinder(imported: Imported, secrets: SecretValues): (base: string) => string {
   const { baseUrl } = locatedPlan(imported, secrets);
   return (base) => {
@@ -112,7 +112,7 @@ function announcement(
     withSecrets.includes(origin) ? `${origin}, with a password or a token` : origin,
   );
   return [
-    `A replay plays the plan up to ${maxPlays} times. Each time it logs in, creates and changes what the plan does.`,
+    `The replay runs the plan up to ${maxPlays} times. Each attempt really logs in, and creates and changes data.`,
     ...section('It sends requests to:', hosts),
     ...section('These requests change something:', shortList(changes, maxChanges)),
     '',
@@ -124,7 +124,7 @@ async function confirm(canAsk: boolean): Promise<void> {
   if (!canAsk || !process.stdin.isTTY || !process.stderr.isTTY)
     throw new TuttiError(
       'SETTINGS_INVALID',
-      'Nothing was sent, because there is no terminal to ask on. Add --yes to replay.',
+      'Nothing was sent, because there is no terminal to ask for confirmation. Add --yes to replay.',
     );
   process.stderr.write('Replay? [y/N] ');
   const lines = createInterface({ input: process.stdin, terminal: false });

@@ -2,30 +2,28 @@ import { shortList } from '../../import/collections.ts';
 import type { Imported } from '../../import/import-plan.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 
-/** A recording of a large application can have hundreds. */
+/** A recording of a large application can have hundreds of hard-coded ids. */
 const maxFixed = 40;
 
 export const section = (title: string, lines: readonly string[]): readonly string[] =>
   lines.length === 0 ? [] : ['', title, ...lines.map((line) => `  ${line}`)];
 
-/** Returns the lines that say what an import did, and what to do next. `works` is what a replay has found. */
+/** Returns the lines that say what an import did, and what to do next. `works` is the result of a replay. */
 export function summaryOf(imported: Imported, plan: string, works?: boolean): readonly string[] {
   const { omissions, otherBases } = imported;
   const next =
-    works === true
-      ? 'Read the comments in the plan, then run it:'
-      : 'Read the comments in the plan, then send it once:';
+    works === true ? 'Read the comments in the plan, then run it:' : 'Read the comments in the plan, then try it once:';
   return [
     headline(imported),
     ...section('Left out:', omissions.describeLeftOut()),
     ...section('Not translated:', omissions.describeUntranslated()),
     ...section('These look like ids, but are the same in every iteration:', shortList(omissions.fixed, maxFixed)),
-    ...section("Besides its base URL, these get the plan's load too:", otherBases),
+    ...section('Besides its base URL, the plan also sends load to:', otherBases),
     ...section('The plan reads passwords and tokens from files. Create them:', secretCommands(imported)),
     ...section('The plan reads these from the environment:', environmentHints(imported)),
     ...section(next, [`${settingsOf(imported)}tutti ${works === true ? 'run' : 'try'} ${plan}`]),
     ...(works === undefined && imported.format === 'HAR'
-      ? ['', 'With --replay, the command checks the plan against the site, and corrects wrong guesses.']
+      ? ['', 'Add --replay to check the plan against the site and correct wrong guesses.']
       : []),
   ];
 }

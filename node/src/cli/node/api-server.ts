@@ -7,7 +7,7 @@ import { addFlags, flagsOf } from './setting-flags.ts';
 
 const shared: readonly SettingName[] = ['apiAuthTokenFile', 'insecure', 'logFormat', 'logLevel'];
 
-/** Adds `tutti api-server`, which runs the nodes of a cluster and keeps their number. */
+/** Adds `tutti api-server`, which runs the nodes of a cluster and replaces those that fail. */
 export function addApiServerCommand(program: Command): void {
   const command = program
     .command('api-server')
@@ -34,6 +34,6 @@ Example:
     });
 }
 
-/** Returns the flags as variables, in which form the nodes get them. */
+/** Converts the flags to environment variables, which is how the nodes get them. */
 const variablesOf = (flags: Flags): Record<string, string> =>
   Object.fromEntries(Object.entries(flags).map(([name, value]) => [settings[name as SettingName].env, value]));

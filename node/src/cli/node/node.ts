@@ -6,7 +6,7 @@ import { settings, type SettingName } from '../../settings/schema.ts';
 import { fail } from '../output.ts';
 import { addFlags, flagsOf } from './setting-flags.ts';
 
-/** Settings of other commands. */
+/** These settings belong to other commands. */
 const notForNodes: readonly string[] = [
   'metricsAddress',
   ...Object.keys(credentialsSettings),

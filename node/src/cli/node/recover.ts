@@ -24,11 +24,11 @@ interface RecoverOptions {
 export function addRecoverCommand(program: Command): void {
   const command = program
     .command('recover')
-    .description('Make a new cluster from the data of one node, after a majority has lost its disks for good.');
+    .description('Make a new cluster from the data of one node, after most voters have permanently lost their disks.');
   addFlags(command, ['dataDirectory', 'nodeId']);
   command
-    .option('--inspect', 'only show what this node has, to compare it with others; changes nothing')
-    .option('--json', 'print what this node has as JSON')
+    .option('--inspect', 'only show the state of this node, to compare it with other nodes; changes nothing')
+    .option('--json', 'print the state of this node as JSON')
     .option('--yes', 'make the new cluster')
     .addHelpText(
       'after',
@@ -38,8 +38,8 @@ becomes the only voter of a new cluster. Start it, and then the others, one afte
 For a node whose state is in PostgreSQL, set CLUSTER_POSTGRES_URL, and name its data directory or its id.
 
 Example:
-  tutti recover --data-dir /var/lib/tutti --inspect    on each machine whose disk is left
-  tutti recover --data-dir /var/lib/tutti --yes        on the one that has the most
+  tutti recover --data-dir /var/lib/tutti --inspect    on each machine whose disk has survived
+  tutti recover --data-dir /var/lib/tutti --yes        on the machine with the newest log
 `,
     )
     .action((options: Record<string, string> & RecoverOptions) => recover(flagsOf(options), options));
@@ -67,7 +67,7 @@ async function recover(flags: Flags, { inspect, json, yes }: RecoverOptions): Pr
   const member = await locate(flags);
   const survivor = await inspectMember(member, log);
   if (flags.nodeId !== undefined && flags.nodeId !== survivor.nodeId) {
-    throw new TuttiError('SETTINGS_INVALID', `--node-id: the data directory is that of "${survivor.nodeId}"`);
+    throw new TuttiError('SETTINGS_INVALID', `--node-id: the data directory belongs to "${survivor.nodeId}"`);
   }
   if (json) printJson(survivor, true);
   else for (const line of describe(survivor, new Date())) printLine(line);
@@ -84,9 +84,9 @@ async function recover(flags: Flags, { inspect, json, yes }: RecoverOptions): Pr
   const clusterId = await recoverMember({ ...place, stateMachine: replicated.stateMachine, log });
   const { hosts, run } = replicated.state();
   printNote(`"${survivor.nodeId}" is now the only voter of the new cluster ${clusterId}`);
-  if (run !== null) printNote(`it has the result of ${run.id}, as far as that was merged`);
+  if (run !== null) printNote(`it has the result of ${run.id}, with the measurements that had been merged`);
   if (!isVoter(survivor.membership, survivor.nodeId)) {
-    printNote('it was no voter: from now on, give it that role in CLUSTER_ROLE and in every list of nodes');
+    printNote('it was not a voter: from now on, make it a voter in CLUSTER_ROLE and in every list of nodes');
   }
   printNote(
     hosts === null
@@ -112,26 +112,26 @@ function describe({ committedIndex, last, membership, nodeId, writtenAt }: Survi
   return [
     `node        "${nodeId}", ${role} of cluster ${clusterId}`,
     `last entry  term ${last.term}, index ${last.index}`,
-    `committed   ${certain}${later === 0 ? '' : `; how many of the ${later} later ones were, the disk does not tell`}`,
+    `committed   ${certain}${later === 0 ? '' : `; the ${later} later entries may or may not be committed`}`,
     `written     ${written}`,
     `voters      ${names(voters.map(({ id }) => id))}`,
     `learners    ${learners.length === 0 ? 'none' : names(learners)}`,
   ];
 }
 
-/** Says what the new cluster may lack, and what to check before. */
+/** Says what the new cluster may lose, and what to check first. */
 function warnings({ last, membership, nodeId }: Survivor): readonly string[] {
   const others = names(membership.voters.flatMap(({ id }) => (id === nodeId ? [] : [id])));
   const notVoter =
-    '- It had no vote, so it may be further behind than any voter. If the disk of a voter is left, recover that.';
+    '- It was not a voter, so it may be behind every voter. If a voter's disk has survived, recover that node instead.';
   return [
     '',
     `With --yes, "${nodeId}" becomes the only voter of a new cluster:`,
     `- It keeps all its entries. What the others acknowledged after index ${last.index} is lost.`,
     ...(isVoter(membership, nodeId) ? [] : [notVoter]),
     `- It gives up the disks of ${others}. Nodes with these names can only come back with empty data directories.`,
-    `- If any of these disks is left, run \`tutti recover --inspect\` there too. Recover the node with the highest term; if the terms are equal, the one with the highest index.`,
-    `- If a majority of the voters can still be started, start them instead. Their cluster would go on beside the new one.`,
+    `- If any of these disks has survived, run \`tutti recover --inspect\` there too. Recover the node with the highest term; if the terms are equal, the one with the highest index.`,
+    `- If a majority of the voters can still be started, start them instead. Otherwise their cluster would keep running beside the new cluster.`,
     'Nothing has been changed.',
   ];
 }

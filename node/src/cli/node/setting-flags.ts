@@ -11,7 +11,7 @@ export class SettingOption extends Option {
     this.#schema = schema;
   }
 
-  /** Returns the values of a setting that has only a few. Its schema names them as `choices` when it refuses another. */
+  /** Returns the allowed values of an enumerated setting. Its schema lists them in the error for a wrong value. */
   values(): readonly string[] {
     const issue = this.#schema.safeParse('?').error?.issues[0];
     return issue?.code === 'custom' ? ((issue.params?.['choices'] as readonly string[] | undefined) ?? []) : [];

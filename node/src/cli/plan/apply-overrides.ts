@@ -39,7 +39,7 @@ export function applyOverrides(original: string, overrides: PlanOverrides): Over
   const readable = [original, withoutLookAlikes(original)]
     .map((text) => ({ text, root: readDocument(text).document?.value }))
     .find(({ root }) => Array.isArray(at(root, 'scenarios')));
-  // The parser says what is wrong with such a text.
+  // Leave such a text unchanged, so that the parser reports what is wrong with it.
   if (readable === undefined) return { text: original, locate: (problem) => problem };
   checkOverrides(readable.root, overrides);
   let { text } = readable;
@@ -87,7 +87,7 @@ function checkOverrides(root: unknown, { rate, users, duration, var: variables =
       `${option} replaces the stages, which say when the run ends; add --duration`,
     );
   }
-  // Expressions may put a name next to a minus, and a name may contain one.
+  // A minus counts as a word boundary, because an expression may have one next to a name: `${count-1}`.
   const unused = variables.find(([name]) => !new RegExp(`(?<!\\w)${name}(?!\\w)`).test(textsOf(root)));
   if (unused !== undefined)
     throw new TuttiError('SETTINGS_INVALID', `--var ${unused[0]}: the plan has no such variable; check its spelling`);
@@ -125,7 +125,7 @@ function changesOf(root: unknown, { rate, users, duration, baseUrl, var: variabl
   return changes;
 }
 
-/** Expressions and JSON bodies would treat a text differently from the number or the switch that it replaces. */
+/** Returns whether an option's text has the type of the number or boolean that it replaces, and so needs no quotes. */
 function hasSameType(own: unknown, text: string): boolean {
   if (typeof own === 'boolean') return text === 'true' || text === 'false';
   return typeof own === 'number' && /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/.test(text);
@@ -167,7 +167,7 @@ function editIn(text: string, mapping: Mapping, key: string, value: string | nul
     const comma = mapping.flow === true ? (/^(?:\s|#.*)*,/.exec(text.slice(end))?.[0] ?? '') : '';
     return { start: keyStart, end: end + comma.length, text: '' };
   }
-  // An anchor stands before the value, so its aliases follow the option.
+  // Replacing only the value keeps its YAML anchor, so aliases get the new value too.
   if (isScalar(pair.value) && valueStart < end) return { start: valueStart, end, text: value };
   return { start: keyStart, end, text: `${key}: ${value}` };
 }

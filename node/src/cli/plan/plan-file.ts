@@ -23,7 +23,7 @@ export interface LoadedPlan {
   readonly text: string;
   /** Absent if the plan names no files. */
   readonly files?: PlanFiles;
-  /** Says where its large files are on this machine. */
+  /** The parsed plan, with the locations of its large files on this machine. */
   readonly plan: Plan;
 }
 
@@ -117,7 +117,7 @@ async function readFileBeside(folder: string, name: string): Promise<Buffer | nu
 const isInput = (file: string): boolean => file === '-' || file === '/dev/stdin';
 
 async function readPlan(file: string, displayName: string): Promise<string> {
-  // A program may take any time to write a plan, so there is no limit. But people should know what the command waits for.
+  // There is no timeout, because a program may take long to write a plan. A notice says what the command waits for.
   const notice = setTimeout(() => console.error(`waiting for a plan from ${displayName}`), noticeAfterMs);
   try {
     // A parent process may have connected standard input to a socket, which cannot be opened by its path.

@@ -36,7 +36,7 @@ export function addPlanOptions(command: Command): Command {
   return addTargetOptions(command);
 }
 
-/** Adds those options of `PlanOverrides` that leave the load as it is. */
+/** Adds the options of `PlanOverrides` that do not change the load. */
 export function addTargetOptions(command: Command): Command {
   return command
     .option('--base-url <url>', "where to send the load, instead of the plan's baseUrl")

@@ -7,7 +7,7 @@ import { urlDefaults, type PlanOverrides } from './plan-overrides.ts';
 
 export const isUrl = (plan: string): boolean => /^https?:\/\//i.test(plan);
 
-/** Returns whether people probably mean a URL, and have left out its first part. */
+/** Returns whether an argument is probably a URL without its scheme, such as `localhost:8080`. */
 export const isUrlWithoutScheme = (plan: string): boolean =>
   /^(localhost|[\w.-]+:\d+|([\w-]+\.)+[\w-]+(?=[/?]))([/?]|$)/i.test(plan);
 

@@ -16,7 +16,7 @@ import type { LoadedPlan } from '../plan/plan-file.ts';
 
 /**
  * Turns the thresholds that refer to the baseline into numbers, in the text of the plan, so that nodes and reports see
- * ordinary thresholds. It says each limit, and warns of the thresholds that it has to skip.
+ * ordinary thresholds. Prints each limit, and warns about the thresholds that it has to skip.
  */
 export async function applyBaseline(
   loaded: LoadedPlan,

@@ -10,12 +10,12 @@ const resultTimeoutMs = 30_000;
 const { signal: never } = new AbortController();
 
 /**
- * Returns the runs that any of the client's nodes keeps, since one that was away or joined later lacks some. Rejects as
- * the client does, and with UPGRADE_NEEDED if the nodes keep no runs.
+ * Returns the runs of all the client's nodes, because a node that was down or joined later lacks some. Rejects as the
+ * client does, and with UPGRADE_NEEDED if the nodes are too old to keep runs.
  */
 export async function clusterRuns(client: ClusterClient): Promise<RunList> {
   const answers = await client.everyNode<RunList>('/runs', listTimeoutMs, never);
-  // Asking again has the client's patience, and says why it fails.
+  // If no node responded, `get` retries for the client's patience, and explains a failure.
   const lists = answers.length > 0 ? answers : [await client.get<RunList>('/runs').catch(explainOlderNode)];
   const byKey = new Map(lists.flatMap(({ runs }) => runs).map((run) => [run.key, run]));
   return { runs: newestFirst([...byKey.values()]), problems: [...new Set(lists.flatMap(({ problems }) => problems))] };
@@ -27,7 +27,7 @@ function explainOlderNode(thrown: unknown): never {
   throw new TuttiError('UPGRADE_NEEDED', message, { cause: thrown });
 }
 
-/** Returns a result of `clusterRuns` from a node that has it undamaged. Rejects with the error of the first node. */
+/** Returns the result of a run from any node that has an intact copy. Rejects with the first node's error. */
 export async function clusterResult(client: ClusterClient, key: string): Promise<RunReport> {
   const path = `/runs/${encodeURIComponent(key)}`;
   try {

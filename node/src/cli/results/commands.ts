@@ -18,7 +18,7 @@ function parseLimit(text: string): number {
 export function addResultCommands(program: Command): void {
   const runsCommand = program
     .command('runs [bucket]')
-    .description('List the kept runs of this machine, a cluster or a gs:// bucket, with the trend of each plan.')
+    .description('List the saved runs of this machine, a cluster or a gs:// bucket, with the trend of each plan.')
     .option('--plan <name>', 'list only the runs of plans with this in their name')
     .option('--limit <count>', 'list at most this many runs', parseLimit, 20)
     .addOption(new Option('--local', 'list the runs of this machine even if TUTTI_NODES is set').conflicts('node'))
@@ -40,7 +40,7 @@ export function addResultCommands(program: Command): void {
   addConnectionOptions(addOutOption(reportCommand), nodeHelp);
   const compareCommand = program
     .command('compare <before> <after>')
-    .description('Say what changed from one result to another, and whether that is more than noise.')
+    .description('Show what changed from one result to another, and whether the change is more than noise.')
     .option('--json', 'print the comparison as JSON')
     .addHelpText(
       'after',

@@ -15,10 +15,10 @@ export interface CompareOptions extends ConnectionOptions {
   readonly out?: readonly string[];
 }
 
-/** Runs `tutti compare`. Its exit code says whether the comparison was made; thresholds on a baseline fail a pipeline. */
+/** Runs `tutti compare`. A regression does not change the exit code; use thresholds on a baseline for that. */
 export async function compare(before: string, after: string, options: CompareOptions): Promise<void> {
   const { json, out = [] } = options;
-  // JSON is left out, because it could replace one of the results.
+  // `--out` refuses JSON, because the file could overwrite one of the compared results.
   const unknown = out.find((name) => !['html', 'md'].includes(formatOfName(name)));
   if (unknown !== undefined)
     throw new TuttiError(

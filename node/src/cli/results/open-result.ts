@@ -41,7 +41,7 @@ async function openRun(name: string, client: ClusterClient | null): Promise<RunR
   const remote = client === null || isHere ? noRuns : await clusterRuns(client).catch(nullForOlderNode);
   const run = findRun([...own.runs, ...(remote?.runs ?? [])], name);
   if (run !== null) return own.runs.includes(run) ? history.open(run.key) : clusterResult(client!, run.key);
-  // The cluster has its current or last run even while no disk has it.
+  // The cluster's replicated state has the current or last run, even before any history has it.
   const current = await client?.get<RunReport>(`/result?run_id=${encodeURIComponent(name)}`).catch(() => undefined);
   if (current?.run.id === name) return current;
   const damaged = [...own.problems, ...(remote?.problems ?? [])].find(

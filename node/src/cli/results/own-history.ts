@@ -11,7 +11,7 @@ export function ownHistory(limits?: HistoryLimits): History {
   return new History(join(isAbsolute(state) ? state : join(homedir(), '.local', 'state'), 'tutti', 'runs'), limits);
 }
 
-/** Puts a result into the user's history. Never rejects: a failure is a warning, and the run counts as it went. */
+/** Saves a result in the user's history. Never rejects: a failure is only a warning, and keeps the exit code. */
 export async function keepRun(report: RunReport, limits: HistoryLimits): Promise<void> {
   try {
     await ownHistory(limits).keep(report.run.id, Date.now(), () => report);

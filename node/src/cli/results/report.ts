@@ -7,7 +7,7 @@ export interface ReportOptions extends ConnectionOptions {
   readonly out?: readonly string[];
 }
 
-/** Runs `tutti report` and `tutti result RUN`. The exit code says whether the report was made, and not how the run went. */
+/** Runs `tutti report` and `tutti result RUN`. The exit code is about the report, not about how the run went. */
 export async function report(name: string, options: ReportOptions): Promise<void> {
   const result = await openResult(name, options);
   await checkOutputFiles(options.out);

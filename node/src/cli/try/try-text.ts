@@ -15,7 +15,7 @@ import type { TriedStep } from '../../load/run/trial/try-scenario.ts';
 import type { SecretMask } from '../../load/secrets/secret-mask.ts';
 
 const shownCharacters = 1_000;
-/** Secrets are looked for in a longer part, because one may cross the end of what is shown. */
+/** More text is masked than shown, because a secret may cross the end of the shown part. */
 const maskedCharacters = 64 * 1024;
 
 const shownValue = (name: string, value: string, mask: SecretMask): string =>
@@ -27,7 +27,7 @@ export function describeStep(step: TriedStep, mask: SecretMask, colors: Colors):
     lines.map((line) => `   ${line.split('\t').map(visibleText).join('\t')}`.trimEnd());
   const entries = (direction: TranscriptEntry['direction']): readonly string[] =>
     step.transcript.flatMap((entry) => (entry.direction === direction ? describeEntry(entry, mask) : []));
-  // Only steps without redirects send messages.
+  // A step that sends messages has no redirects, so its messages are listed only once.
   const exchanges = step.exchanges.flatMap(({ request, response }) => [
     ...describeRequest(request, mask),
     ...entries('sent'),
@@ -85,13 +85,13 @@ function wordsOf(
       return `if ${masked(decision.source)}: ${decision.holds}`;
     case 'forEach': {
       const { source, rounds, isCut } = decision;
-      return `forEach in ${masked(source)}: ${formatCounted(rounds, 'element')}${isCut ? '; max leaves out the rest' : ''}`;
+      return `forEach in ${masked(source)}: ${formatCounted(rounds, 'element')}${isCut ? '; the rest exceed max and are skipped' : ''}`;
     }
     case 'element':
       return `element ${decision.round} of ${decision.of}: ${valueOf(decision.name)}`;
     case 'round': {
       const { round, max, until } = decision;
-      if (until === null) return `round ${round} of ${max} has ended`;
+      if (until === null) return `round ${round} of ${max} ended`;
       return `round ${round} of at most ${max}, until ${masked(until.source)}: ${until.holds}`;
     }
     case 'retry':
@@ -101,7 +101,7 @@ function wordsOf(
     case 'group':
       return `${masked(groups[decision.group]!.name)} ${decision.hasFailed ? 'failed after' : 'took'} ${formatMs(decision.ms)}`;
     case 'continued':
-      return `step ${decision.row + 1} has failed, and the iteration goes on (onFailure: continue)`;
+      return `step ${decision.row + 1} failed; the iteration continues (onFailure: continue)`;
     case 'failed':
       return `FAILED: ${masked(decision.failure.reason)}`;
   }
@@ -137,7 +137,7 @@ function describeRequest({ method, url, headers, body, streamedBytes }: SentRequ
   return [
     `${method} ${mask.sent(url)}`,
     ...headers.map((line) => mask.header(line)),
-    ...(streamedBytes === undefined ? [] : ['', `(${formatBytes(streamedBytes)}, read from disk as they are sent)`]),
+    ...(streamedBytes === undefined ? [] : ['', `(${formatBytes(streamedBytes)}, streamed from disk)`]),
     ...(body.length === 0 ? [] : ['', ...describeBody(text, body.length, (each) => mask.sent(each))]),
   ].map((line) => `> ${line}`);
 }
@@ -156,7 +156,7 @@ function describeResponse(
 }
 
 function describeBody(text: string | null, bytes: number, mask: (text: string) => string): readonly string[] {
-  if (text === null) return [`(${formatBytes(bytes)} that are not text)`];
+  if (text === null) return [`(${formatBytes(bytes)} of binary data)`];
   const masked = mask(text.slice(0, maskedCharacters));
   const lines = masked.slice(0, shownCharacters).split(/\r?\n/);
   if (masked.length <= shownCharacters) return lines;

@@ -74,7 +74,7 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
     tokens.close();
   }
   if (mask !== noMask && printers.some(({ hasHidden }) => hasHidden))
-    printNote('*** stands for what looks like a secret; --show-secrets shows it');
+    printNote('*** hides values that look like secrets; add --show-secrets to see them');
 }
 
 function scenariosOf({ scenarios }: Plan, name: string | undefined): readonly Scenario[] {

@@ -1,9 +1,9 @@
 import type { ShellVariables } from './shell-variables.ts';
 
-/** `%ID%`, but not the `%C3%` of `%C3%BC`. */
+/** Matches a variable such as `%ID%`, but not the `%C3%` of `%C3%BC`. */
 const variable = /%(?![\da-f]{2}(?:%|\w*%[\da-f]{2}))([a-z_]\w+)%/gi;
 
-/** Returns whether a text shows signs of Windows' cmd. A variable is one only if nothing points to bash. */
+/** Returns whether a text is written for Windows' cmd. `%NAME%` counts only if nothing points to bash. */
 export const isForCmd = (text: string): boolean =>
   /^[^\S\n]*curl(?:\.exe)?\s+(?:--?\S+\s+)*\^"|\s\^[^\S\n]*\n|^@?(?:set "?\w+=|echo off)/im.test(text) ||
   (!/\s['‘]|\\\n|\$/.test(text) && [...text.matchAll(variable)].some(([all]) => all === all.toUpperCase()));
@@ -26,10 +26,10 @@ export function cmdCommands(text: string, variables: ShellVariables): readonly (
     });
 }
 
-/** Outside of quotes, cmd takes the character after a caret as it is, also after a line break. */
+/** Removes carets and splits at `&` and `|`. Outside quotes, a caret escapes the next character or line break. */
 function unescaped(text: string): readonly string[] {
   const lines = [''];
-  // Chrome puts a caret before each quote, so only in a text without these is a typographic one meant as syntax.
+  // Chrome writes `^"` for every quote, so in its output a typographic quote is data, not syntax.
   const isTyped = !text.includes('^"');
   for (const [all, escaped] of text.matchAll(/"[^"\n]*"?|\^\n?(.)|./gs)) {
     const plain = isTyped && all.length === 1 ? all.replace(/[“”„″]/, '"').replace(/\s/, ' ') : all;

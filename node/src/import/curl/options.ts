@@ -55,7 +55,7 @@ export const lastValue = (options: readonly Option[], wanted: string): string | 
   options.findLast(([name]) => name === wanted)?.[1];
 export const has = (options: readonly Option[], name: string): boolean => lastValue(options, name) !== undefined;
 
-/** Word processors turn both `-` and `--` into one dash, so the name has to tell which it was. */
+/** Word processors turn both `-` and `--` into one dash, so the option's name decides which it was. */
 function withPlainDashes(word: string): string {
   const [, dashes = '', name = ''] = /^([-\u2010-\u2015\u2212]{1,2})([a-z#].*)/is.exec(word) ?? [];
   if (/^-*$/.test(dashes)) return word;

@@ -7,8 +7,8 @@ export const typographicQuotes = `${singleQuotes}“”„″«»`;
 const afterWord = String.raw`(?=[^\S\n]*(?:$|[\n\\|;&>)])|\s+(?:[-–—'"${typographicQuotes}]|\w+://))`;
 
 /**
- * Reads a text that begins with a typographic quote at `start`. Returns its content with the quotes that were typed,
- * and where it ends, or null if it is not closed.
+ * Reads a string that begins with a typographic quote at `start`. Returns its content, with plain quotes restored, and
+ * its end. Returns null if the string is not closed.
  */
 export function readTypographic(
   text: string,
@@ -16,7 +16,7 @@ export function readTypographic(
 ): { content: string; isSingle: boolean; end: number } | null {
   const isSingle = singleQuotes.includes(text[start]!);
   const closing = String.raw`(?<!\\)[${isSingle ? `${singleQuotes}'` : '“”„″«»"'}]`;
-  // An apostrophe is the same character as a closing quote, so what follows has to tell them apart.
+  // An apostrophe is the same character as a closing quote, so the text after it decides.
   const ends = [afterWord, String.raw`(?=\s)`].map((after) =>
     text.slice(start + 1).search(new RegExp(closing + after)),
   );

@@ -5,7 +5,7 @@ import {
   headerOf,
   mapValues,
   nameOf,
-  outline,
+  withoutIds,
   type Request,
   standInContent,
 } from '../http/request.ts';
@@ -22,7 +22,7 @@ import { type Command, commandsIn } from './shell-words.ts';
 const dataOption = /^(?:data(?:-.*)?|json)$/;
 const translated =
   /^(?:url.*|data.*|json|form.*|header|get|head|request|upload-file|user.*|referer|cookie|oauth2-bearer|insecure|http2.*)$/;
-/** They change what curl shows, or ask for what tutti does anyway. */
+/** These options only change curl's output, or ask for what tutti does anyway. */
 const withoutEffect =
   /^(?:[sSvifowDc#N]|silent|show-error|verbose|include|fail.*|output|write-out|dump-header|cookie-jar|compressed|location|globoff|http1\.1|basic|no-buffer)$/;
 const headerOptions: Readonly<Record<string, string>> = {
@@ -86,7 +86,7 @@ function readCommand({ words, input, gives }: Command, parts: Parts): DraftStep 
   const method = methodOf(options, body);
   if (variables.isIn(method.toLowerCase())) throw new Error('its method is a variable');
   const shown = variables.shown(target.path);
-  const source = `${method} ${variables.shown(host)}${outline(shown)}`;
+  const source = `${method} ${variables.shown(host)}${withoutIds(shown)}`;
   const sendable = (fields: readonly Field[]): readonly Field[] => fields.filter(({ name }) => !variables.isIn(name));
   const marked = { method, ...target, query: sendable(target.query), headers: sendable(headers), body };
   const template = (text: string): string => variables.template(text);
@@ -99,7 +99,7 @@ function readCommand({ words, input, gives }: Command, parts: Parts): DraftStep 
   if (gives !== undefined)
     step.extract.push({ value: { type: 'jsonPath', name: gives.variable, jsonPath: jsonPathOf(gives.path) } });
   if (body?.kind === 'text' && /^\s*[[{].*[“”„\u00a0]/s.test(body.text))
-    omissions.note('bodies that are no JSON because of typographic quotes or no-break spaces', source);
+    omissions.note('bodies that are not valid JSON because of typographic quotes or no-break spaces', source);
   if (headers.some(({ value }) => /[“”„\u00a0]/.test(value)))
     omissions.note('headers with typographic quotes or no-break spaces', source);
   if (has(options, 'insecure')) config.skipTlsVerify = true;
@@ -122,14 +122,14 @@ function addressOf(options: readonly Option[], variables: ShellVariables): strin
 }
 
 interface Address {
-  /** Only its base is a template. */
+  /** The parts of the URL. Only `base` is a template so far. */
   readonly target: Pick<Request, 'base' | 'path' | 'query'>;
   readonly host: string;
   /** `user:password`, or empty. */
   readonly login: string;
 }
 
-/** `new URL` cannot take an address apart if its scheme or its port is a variable. */
+/** Splits a URL, which `new URL` cannot do if its scheme or its port is a variable. */
 function targetOf(url: string, variables: ShellVariables): Address {
   const [, scheme = '', user = '', host = '', rest = ''] = /^(\w+:\/\/)?(?:([^/?#]*)@)?([^/?#]*)(.*)$/s.exec(url)!;
   const login = user === '' ? '' : decodeURIComponent(user.includes(':') ? user : `${user}:`);
@@ -214,7 +214,7 @@ function dataOf([option, value]: Option): string {
   return (equals > 0 ? value.slice(0, equals + 1) : '') + encodeURIComponent(value.slice(equals + 1).toWellFormed());
 }
 
-/** A command can name any file of this machine, so none is read. */
+/** Returns the body. Files such as `@data.json` are never read, because a pasted command could name any file. */
 function bodyOf(
   data: readonly Option[],
   form: readonly Option[],

@@ -7,15 +7,15 @@ import { isCredentialName, isSecret } from '../values/secrets.ts';
 const maxValueLength = 1024 * 1024;
 
 interface Unknown {
-  /** How names and messages show it. */
+  /** The name of the variable in step names and messages. */
   readonly name: string;
-  /** Is called only for what a request uses, so that nothing else is listed. */
+  /** Called only if a request uses the variable, so that the summary lists no unused variables. */
   readonly template: () => string;
 }
 
 /**
- * Expands the variables of a shell. Where the text gives no value, a marker of letters and digits takes its place,
- * which survives the parsing of addresses, forms and JSON, and becomes a variable of the plan afterwards.
+ * Expands shell variables. A variable without a known value becomes a marker of letters and digits. The marker survives
+ * the parsing of URLs, forms and JSON, and then becomes a variable of the plan.
  */
 export class ShellVariables {
   /** By a name such as `env.ID`, what the user has to supply. */
@@ -39,7 +39,7 @@ export class ShellVariables {
   assign(name: string, value: string): void {
     const { secrets } = this.#parts;
     if (value.length > maxValueLength) throw new Error(`the value of ${name} is longer than 1 MiB`);
-    // Options, headers and addresses have to stay readable; their secrets are found where they are used.
+    // A value that is an option, a header or a URL must still be parsed. Its secrets are hidden where it is used.
     const isHidden = isSecret(name, value) && !this.isIn(value) && !/^[-/]|^[\w-]+: |:\/\//.test(value);
     this.#values.set(name, isHidden ? this.#mark(name, () => secrets.named(name, value)) : value);
   }
@@ -70,7 +70,7 @@ export class ShellVariables {
     );
   }
 
-  /** Stands in for `$(command)`, which is never run. Its arguments may be passwords, so only the program is named. */
+  /** Returns a marker for `$(command)`, which never runs. Messages omit its arguments, which may be passwords. */
   outputOf(command: string, variable?: string): string {
     const [program = 'command'] = /[A-Za-z][\w.-]*(?=\s|$)/.exec(command) ?? [];
     if (program === 'uuidgen' && variable === undefined) return this.#mark(program, () => placeholder('uuid'));
@@ -93,7 +93,7 @@ export class ShellVariables {
     return text.match(this.marker)?.[0] === text;
   }
 
-  /** Returns whether a host without a scheme begins with a variable that holds one, and says so in its hint. */
+  /** Returns whether a host begins with a variable that must include the scheme. If so, adds that to its hint. */
   startsAddress(host: string): boolean {
     if (!host.startsWith(this.#prefix) || /[.:]/.test(host)) return false;
     const name = `env.${this.shown(host.match(this.marker)![0]).slice(1)}`;

@@ -21,7 +21,7 @@ export function commandsIn(pasted: string, variables: ShellVariables): readonly 
   return commands.filter(({ words }) => words.length > 0);
 }
 
-/** `$(command)` with one level of brackets inside, `` `command` ``, `${NAME...}`, `$NAME`, and PowerShell's `$env:NAME`. */
+/** Matches `$(command)` with one level of brackets inside, `` `command` ``, `${NAME...}`, `$NAME` and `$env:NAME`. */
 const expansion =
   /\$\((?<command>(?:'[^']*'|"(?:[^"\\]|\\.)*"|\([^()]*\)|[^()'"])*)\)|`(?<old>[^`]*)`|\$\{(?<braced>\w+)(?<modifier>(?:[^{}]|\{[^{}]*\})*)\}|\$(?:env:)?(?<name>[A-Za-z_]\w*|\d)/sy;
 /** A line goes on after a backslash, or after PowerShell's backtick. */
@@ -78,7 +78,7 @@ class BashReader {
       this.#at = quoted.end;
       return quoted.isSingle ? quoted.content : this.#expanded(quoted.content, '"');
     }
-    // Between letters it is an apostrophe.
+    // Before a letter, this character is an apostrophe.
     if (this.#take(/’(?=\p{L})/uy)) return next;
     throw new Error(
       `line ${this.#lineAt(start)} has the typographic quote ${next} outside of quotes; write " or ' instead`,

@@ -1,5 +1,5 @@
 import { changesSomething, graphqlOperations, type Request } from '../http/request.ts';
-import { cookieStem, type Outcome, outcomeOf, ownTitleOf, sessionCookieOf } from '../http/response-summary.ts';
+import { cookieStem, type ResponseSummary, summarize, ownTitleOf, sessionCookieOf } from '../http/response-summary.ts';
 import { locationOf, type Response } from '../http/response.ts';
 import type { DraftStep } from '../plan/draft-plan.ts';
 import { jsonPathOf } from '../text/json.ts';
@@ -8,23 +8,23 @@ import { looksLikeId } from '../values/id-names.ts';
 
 /** What the assertions of a step are made from. */
 export interface Evidence {
-  /** As it was recorded. */
+  /** The request as it was recorded, without templates. */
   readonly request: Request;
   readonly recorded: Response;
-  /** What the plays of a replay got. Only what they all have too is asserted. */
+  /** The responses during a replay. The step asserts only what all of them share with the recorded response. */
   readonly played: readonly Response[];
   readonly isLogin: boolean;
-  /** The page that the person was on before. */
-  readonly before: Outcome | null;
+  /** The page that the user was on before the request. */
+  readonly before: ResponseSummary | null;
   /** Returns whether a text has something that differs from one iteration to the next, such as an id or a typed name. */
   readonly varies: (text: string) => boolean;
   /** What `--base-url` puts before the path. */
   readonly pathPrefix: string;
 }
 
-/** Gives a step the assertions that tell its success from a refusal, even from one with status 200. */
-export function addChecks(step: DraftStep, evidence: Evidence): void {
-  const all = [evidence.recorded, ...evidence.played].map(outcomeOf);
+/** Adds the assertions that distinguish success from failure, even if a failure has status 200. */
+export function addAssertions(step: DraftStep, evidence: Evidence): void {
+  const all = [evidence.recorded, ...evidence.played].map(summarize);
   // The plan sends no conditional headers, so it gets the content.
   const statuses = [...new Set(all.map(({ status }) => (status === 304 ? 200 : status)))];
   step.expectedStatus = statuses.length === 1 ? statuses[0]! : statuses.sort((a, b) => a - b);
@@ -44,22 +44,22 @@ export function addChecks(step: DraftStep, evidence: Evidence): void {
 
 const expression = (expect: string): object => ({ type: 'expression', expect });
 
-function pathCheck(all: readonly Outcome[], { varies, pathPrefix }: Evidence): string {
+function pathCheck(all: readonly ResponseSummary[], { varies, pathPrefix }: Evidence): string {
   const [recorded, ...played] = all.map(({ path }, at) => (at === 0 ? pathPrefix + path : path).split('/'));
   const segments = recorded!.map((segment, at) => {
     const isFixed = !looksLikeId(segment) && !/\d{3}|;/.test(segment) && !varies(percentDecoded(segment));
     return isFixed && played.every((each) => each[at] === segment) ? segment : null;
   });
   if (!segments.includes(null)) return `response.path == ${JSON.stringify(recorded!.join('/'))}`;
-  // A number stays a number, which tells `/issues/7` from `/issues/new`.
+  // A numeric segment must stay numeric, so that `/issues/new` does not pass for `/issues/7`.
   const anyAt = (at: number): string =>
     [recorded!, ...played].every((each) => /^\d+$/.test(each[at] ?? '')) ? '[0-9]+' : '[^/]+';
   const regex = segments.map((segment, at) => (segment === null ? anyAt(at) : escapeRegex(segment))).join('/');
   return `response.path.matches(${JSON.stringify(`^${regex}$`)})`;
 }
 
-function jsonChecks({ extract }: DraftStep, all: readonly Outcome[], { request }: Evidence): readonly object[] {
-  const [recorded] = all as [Outcome];
+function jsonChecks({ extract }: DraftStep, all: readonly ResponseSummary[], { request }: Evidence): readonly object[] {
+  const [recorded] = all as [ResponseSummary];
   if (all.some(({ keys }) => keys === null)) return [];
   const isGraphql = graphqlOperations(request).length > 0 && all.every(({ errors }) => errors.length === 0);
   const ofGraphql = isGraphql ? [recorded.keys!.length === 0 ? '$[*].errors' : '$.errors'] : [];
@@ -70,7 +70,7 @@ function jsonChecks({ extract }: DraftStep, all: readonly Outcome[], { request }
     ...flags.map(([path, value]) => ({ type: 'jsonPath', path, expected: value })),
   ];
   if (!changesSomething(request)) return checks;
-  // A refusal lacks what the request was sent for.
+  // The response to a rejected change lacks the result, such as the new id, so assert that it is there.
   const extracted = extract
     .map(({ value }) => value.jsonPath)
     .find((path) => path !== undefined && !path.includes('[?'));
@@ -82,19 +82,22 @@ function jsonChecks({ extract }: DraftStep, all: readonly Outcome[], { request }
   return path === undefined ? checks : [...checks, { type: 'jsonPath', path }];
 }
 
-/** Some sites answer with a word, such as `OK` or `{"result": "in"}`. After any other change, a word may be data. */
-function textChecks(all: readonly Outcome[], { request, recorded, isLogin, varies }: Evidence): readonly object[] {
-  const [{ shortText, words, flags }] = all as [Outcome];
+/** Asserts a one-word result such as `OK`. Words in JSON count only after a login; elsewhere they may be data. */
+function textChecks(
+  all: readonly ResponseSummary[],
+  { request, recorded, isLogin, varies }: Evidence,
+): readonly object[] {
+  const [{ shortText, words, flags }] = all as [ResponseSummary];
   if (!changesSomething(request) || locationOf(recorded) !== '') return [];
   const isVerdict =
     shortText !== null &&
     (isLogin || /^"?(?:ok|done|true|success\w*|saved|created|updated|deleted)\W*$/i.test(shortText));
   if (isVerdict && !varies(shortText)) return [expression(`response.body.trim() == ${JSON.stringify(shortText)}`)];
-  const telling = isLogin ? [...words].filter(([path]) => !flags.has(path)) : [];
-  return telling.slice(0, 3).map(([path, expected]) => ({ type: 'jsonPath', path, expected }));
+  const distinctive = isLogin ? [...words].filter(([path]) => !flags.has(path)) : [];
+  return distinctive.slice(0, 3).map(([path, expected]) => ({ type: 'jsonPath', path, expected }));
 }
 
-function loginChecks(all: readonly Outcome[]): readonly object[] {
+function loginChecks(all: readonly ResponseSummary[]): readonly object[] {
   const cookie = sessionCookieOf(all[0]!);
   const stem = cookieStem(cookie ?? '');
   if (cookie === undefined || !all.every(({ cookies }) => cookies.some(({ name }) => name.startsWith(stem)))) return [];
@@ -106,28 +109,28 @@ function loginChecks(all: readonly Outcome[]): readonly object[] {
   ];
 }
 
-/** A form that is refused comes back, often at the same path as the answer to one that is accepted. */
+/** Asserts on the content of a page, because a rejected form often comes back at the same path as an accepted one. */
 function pageChecks(
-  all: readonly Outcome[],
+  all: readonly ResponseSummary[],
   { request, recorded, isLogin, before, varies }: Evidence,
 ): readonly object[] {
-  const [outcome] = all as [Outcome];
+  const [summary] = all as [ResponseSummary];
   if (!changesSomething(request) || !recorded.mimeType.includes('html') || locationOf(recorded) !== '') return [];
   if (isLogin) {
     const passwordInput = { type: 'bodyMatches', regex: `<input[^>]*type=["']?password`, not: true };
-    return all.some(({ asksForPassword }) => asksForPassword) || new RegExp(passwordInput.regex).test(recorded.text())
+    return all.some(({ hasPasswordInput }) => hasPasswordInput) || new RegExp(passwordInput.regex).test(recorded.text())
       ? []
       : [passwordInput];
   }
   const isSafe = (text: string): boolean =>
     text.length >= 6 && !/\d/.test(text) && !varies(text) && recorded.text().includes(text);
-  const success = outcome.successes
+  const success = summary.successes
     .map((text) => text.replace(/^[^\p{L}]+/u, ''))
     .filter((text) => isSafe(text) && !before?.successes.some((each) => each.includes(text)))
     .filter((text) => all.every(({ successes }) => successes.some((each) => each.includes(text))))
     .sort((a, b) => b.length - a.length)[0];
-  const isOnlySign = !outcome.wasRedirected && all.every(({ title }) => title === outcome.title);
-  const title = ownTitleOf(outcome) ?? '';
+  const isOnlySign = !summary.wasRedirected && all.every(({ title }) => title === summary.title);
+  const title = ownTitleOf(summary) ?? '';
   const text = success ?? (isOnlySign && isSafe(title) && title !== (before && ownTitleOf(before)) ? title : undefined);
   return text === undefined ? [] : [{ type: 'bodyContains', text: literal(text) }];
 }

@@ -13,8 +13,8 @@ const cookiesSentBy = ({ headers }: Request): readonly Field[] =>
     .map(([, name = '', value = '']) => ({ name, value }));
 
 /**
- * Returns the requests without the cookies that a response of the recording sets, which are left to the user's jar. Each
- * other cookie gets a header of its own, because a script may have set it to a value from a response.
+ * Returns the requests without the cookies that a recorded response sets, since the cookie jar handles those. Every
+ * other cookie gets its own header, because a script may have set it to a value from a response.
  */
 export function withScriptCookies(entries: readonly Entry[]): readonly Request[] {
   const set = new Set(entries.flatMap(({ response }) => cookiesSetBy(response)).map(({ name }) => name));
@@ -25,14 +25,14 @@ export function withScriptCookies(entries: readonly Entry[]): readonly Request[]
   });
 }
 
-/** Leaves out the cookies that have no variable, and adds the names of the others to `kept`. */
+/** Removes the cookies whose value has no variable, and adds the names of the other cookies to `kept`. */
 export function withoutFixedCookies(request: Request, kept: Set<string>): Request {
   const headers = request.headers.filter((header) => !isCookie(header) || literalOf(header.value) === null);
   for (const { value } of headers.filter(isCookie)) kept.add(value.split('=')[0]!);
   return { ...request, headers };
 }
 
-/** Names the cookies that the plan does not have. */
+/** Tells the user which recorded cookies the plan does not send. */
 export function noteCookies(entries: readonly Entry[], kept: ReadonlySet<string>, omissions: Omissions): void {
   const set = new Set<string>();
   let hasCredentials = false;
@@ -40,7 +40,7 @@ export function noteCookies(entries: readonly Entry[], kept: ReadonlySet<string>
     hasCredentials ||= request.headers.some(({ name }) => /^(?:cookie|authorization)$/i.test(name));
     for (const { name } of cookiesSentBy(request))
       if (!set.has(name) && !kept.has(name))
-        omissions.note('cookies from before the recording (if one was a login, record the login too)', name);
+        omissions.note('cookies from before the recording (if one holds a login, record the login too)', name);
     for (const { name } of cookiesSetBy(response)) set.add(name);
   }
   const isOfChrome = entries.some(({ request }) => headerOf(request.headers, 'user-agent')?.includes('Chrome/'));

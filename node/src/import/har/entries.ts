@@ -1,7 +1,15 @@
 import { getPublicSuffix } from 'tough-cookie';
 import { mostFrequent } from '../collections.ts';
 import { parseBody, parseUrl } from '../http/parse-body.ts';
-import { type Body, type Field, headerOf, outline, type Request, standInContent, valuesOf } from '../http/request.ts';
+import {
+  type Body,
+  type Field,
+  headerOf,
+  withoutIds,
+  type Request,
+  standInContent,
+  valuesOf,
+} from '../http/request.ts';
 import type { Omissions } from '../omissions.ts';
 import type { RecordedResponse } from '../plan/draft-plan.ts';
 import type { ReaderParts } from '../reader.ts';
@@ -21,16 +29,16 @@ export interface Entry {
   readonly source: string;
   readonly request: Request;
   readonly response: RecordedResponse;
-  /** Whether the browser went to another page with it. */
+  /** Whether the request opened a new page in the browser. */
   readonly isNavigation: boolean;
   readonly isHttp2: boolean;
   /** Whether the recorder has left out the content of the response. */
   readonly lacksContent: boolean;
-  /** NaN if the recorder does not say. A page can act on a response before its body has ended. */
+  /** NaN if not recorded. `answeredMs` is when the response began, since a page can act before the body ends. */
   readonly startedMs: number;
   readonly answeredMs: number;
   readonly endedMs: number;
-  /** Those of a WebSocket. */
+  /** The messages, if the request opened a WebSocket. */
   readonly messages: readonly Message[];
 }
 
@@ -45,7 +53,7 @@ export function readEntries(log: Readonly<Record<string, unknown>>, omissions: O
   return all.every(({ startedMs }) => Number.isFinite(startedMs)) ? all.sort((a, b) => a.startedMs - b.startedMs) : all;
 }
 
-/** Returns the entries that are worth a step. */
+/** Returns the entries that become steps, and notes why the others are left out. */
 export function chooseEntries(all: readonly Entry[], { options, omissions }: ReaderParts): readonly Entry[] {
   const site = siteOfRecording(all);
   const hosts = (options.host ?? []).map((host) => host.toLowerCase());
@@ -55,8 +63,8 @@ export function chooseEntries(all: readonly Entry[], { options, omissions }: Rea
   const reasonAgainst = (entry: Entry): string | null => {
     const { request, response } = entry;
     const { url, status } = response;
-    if (options.static !== true && isStatic(entry)) return 'images, scripts, styles and fonts (--static takes them)';
-    if (isElsewhere(url)) return 'to other sites (--host NAME takes one)';
+    if (options.static !== true && isStatic(entry)) return 'images, scripts, styles and fonts (--static includes them)';
+    if (isElsewhere(url)) return 'to other sites (--host NAME includes a site)';
     if (request.method === 'OPTIONS' && headerOf(request.headers, 'access-control-request-method') !== undefined)
       return 'preflight requests of the browser';
     if (isReplacedBySocket(entry, sockets)) return 'polls that a WebSocket has replaced';
@@ -71,12 +79,12 @@ export function chooseEntries(all: readonly Entry[], { options, omissions }: Rea
   });
   const others = all.filter((entry) => isElsewhere(entry.response.url) && !isStatic(entry));
   const logins = [
-    ...givingTokens(others, chosen),
+    ...tokenSources(others, chosen),
     ...others.filter((entry) => entry.isNavigation && sendsPassword(entry)),
   ];
   for (const { response } of logins)
     omissions.note(
-      'the login at another site, without which the plan cannot work for long; that site would then get the load too',
+      'a login at another site, which the plan needs once its token expires; if you include that site, it gets load too',
       `add --host ${response.url.host}`,
     );
   return chosen;
@@ -88,7 +96,7 @@ const sendsPassword = ({ request }: Entry): boolean =>
 export const isStream = ({ response }: Entry): boolean => response.mimeType.startsWith('text/event-stream');
 
 /** Returns the entries whose responses contain a token that one of `users` first sent afterwards. */
-function givingTokens(entries: readonly Entry[], users: readonly Entry[]): readonly Entry[] {
+function tokenSources(entries: readonly Entry[], users: readonly Entry[]): readonly Entry[] {
   const firstSentMs = new Map<string, number>();
   for (const { request, startedMs } of users)
     for (const [value, { name }] of valuesOf(request)) {
@@ -113,7 +121,7 @@ const siteOf = ({ hostname }: URL): string =>
     ? hostname
     : (getPublicSuffix(hostname, { allowSpecialUseDomain: true, ignoreError: true }) ?? hostname);
 
-/** The first page says whose site it is. Trackers may get more requests than the site itself. */
+/** Returns the site of the first page. Counting requests could pick a tracker, so that is only the fallback. */
 function siteOfRecording(entries: readonly Entry[]): string | undefined {
   const answered = entries.filter((entry) => entry.response.status > 0 && !isStatic(entry));
   const page = answered.find(({ request }) => headerOf(request.headers, 'accept')?.startsWith('text/html'));
@@ -143,7 +151,7 @@ function readEntry(raw: unknown, number: number): Entry {
     headerOf(headers, 'accept')?.startsWith('text/html') === true &&
     headerOf(headers, 'x-requested-with') === undefined;
   return {
-    source: `${method} ${url.host}${outline(url.pathname)}`,
+    source: `${method} ${url.host}${withoutIds(url.pathname)}`,
     request: withoutHandshake({ method, ...target, headers, body }, status),
     response: {
       number,

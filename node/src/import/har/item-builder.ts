@@ -1,14 +1,14 @@
-import { changesSomething, outline, type Request } from '../http/request.ts';
-import { type Outcome, outcomeOf, ownTitleOf } from '../http/response-summary.ts';
+import { changesSomething, withoutIds, type Request } from '../http/request.ts';
+import { type ResponseSummary, summarize, ownTitleOf } from '../http/response-summary.ts';
 import { type DraftStep, isMessage, type RecordedResponse } from '../plan/draft-plan.ts';
 import type { ReaderParts } from '../reader.ts';
-import { addChecks } from './assertions.ts';
+import { addAssertions } from './assertions.ts';
 import type { Correlator, Findings } from './correlation/correlator.ts';
 import { type Entry, isStream } from './entries.ts';
 import { type Hop, leavesSite, stepsOfChain } from './redirects.ts';
 import type { Item } from './timeline.ts';
 
-/** A request that waits for longer while others begin is a long poll. */
+/** A request is a long poll if a whole other request starts this much later and still ends first. */
 const minPollMs = 5_000;
 
 /** What all steps of a recording share. */
@@ -24,7 +24,7 @@ export interface Recording extends ReaderParts {
 export class ItemBuilder {
   readonly #recording: Recording;
   readonly #itemOf = new Map<DraftStep, Item>();
-  #page: Outcome | null = null;
+  #page: ResponseSummary | null = null;
 
   constructor(recording: Recording) {
     this.#recording = recording;
@@ -40,14 +40,14 @@ export class ItemBuilder {
     const finish = (hops: readonly Hop[]): DraftStep => this.#finish(hops, first.entry.request, findings);
     const steps = isRequest ? stepsOfChain(chain, correlator.variables, base).map(finish) : [first.step];
     const outcome =
-      first.entry.isNavigation || last.entry.response.mimeType.includes('html') ? outcomeOf(last.entry.response) : null;
+      first.entry.isNavigation || last.entry.response.mimeType.includes('html') ? summarize(last.entry.response) : null;
     if (outcome?.title) this.#page = outcome;
     const { connection } = last;
     const item: Item = {
       steps,
       needs: [...findings.needs].flatMap((step) => this.#itemOf.get(step) ?? []),
       changesSomething: changesSomething(first.entry.request),
-      page: first.entry.isNavigation && isRequest ? (ownTitleOf(outcome!) ?? outline(outcome!.path)) : null,
+      page: first.entry.isNavigation && isRequest ? (ownTitleOf(outcome!) ?? withoutIds(outcome!.path)) : null,
       startedMs: first.entry.startedMs,
       endedMs: last.entry.answeredMs,
       ...(isRequest && staysOpen(last.entry, entries) && { closedMs: last.entry.endedMs }),
@@ -57,7 +57,7 @@ export class ItemBuilder {
     return item;
   }
 
-  /** Completes the step of the first hop, which follows the redirects to the others. `request` began their chain. */
+  /** Completes the step of the first hop, which follows the other hops as redirects. `request` began the chain. */
   #finish(hops: readonly Hop[], request: Request, { offered, guesses, isLogin }: Findings): DraftStep {
     const { omissions, lessons, options, base, correlator } = this.#recording;
     const [{ step }, { entry }] = [hops[0]!, hops.at(-1)!];
@@ -70,16 +70,18 @@ export class ItemBuilder {
       omissions.leaveOut('reached by a redirect, which tutti follows automatically', hop.entry.source);
     if (step.inner !== undefined) return step;
     if (recorded.status >= 400)
-      step.comments.push(`The recording has status ${recorded.status} here. Remove the step if that was an accident.`);
+      step.comments.push(
+        `This request got status ${recorded.status} in the recording. Remove the step if that was not intended.`,
+      );
     else if (leavesSite(entry) && !step.extract.some(({ value }) => value.header === 'Location')) {
       step.keys.followRedirects = false;
-      step.comments.push('The redirect leads to another site, which gets no load.');
+      step.comments.push('The redirect leads to another site, so the step does not follow it.');
     } else if (isStream(entry)) {
       step.keys.stream = { format: 'sse', until: 'true' };
-      step.comments.push('The stream is left after its first event.');
+      step.comments.push('The step closes the stream after its first event.');
     }
     const prefix = entry.request.base === base ? URL.parse(options.baseUrl ?? '')?.pathname : undefined;
-    addChecks(step, {
+    addAssertions(step, {
       request,
       recorded,
       played: lessons.responses.get(recorded.number) ?? [],

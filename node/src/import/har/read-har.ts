@@ -16,10 +16,10 @@ import { chainsOf, type Hop } from './redirects.ts';
 import { namesOf } from './step-names.ts';
 import { arrange } from './timeline.ts';
 
-/** Enough to fill a plan, although redirects become no steps. */
+/** Twice the steps of a plan, because redirects do not become steps. */
 const maxEntries = 2 * planLimits.stepsInAll;
 
-/** Makes one scenario of a recording: its actions and pauses, the values that pass between them, and its checks. */
+/** Turns a recording into one scenario, with its actions, pauses, assertions and the values passed between steps. */
 export const readHar: Reader = (content, parts) => {
   const { omissions } = parts;
   const all = readEntries(recordOf(recordOf(content).log), omissions);
@@ -64,11 +64,11 @@ export const readHar: Reader = (content, parts) => {
     config: { cookies: 'perIteration', ...(entries.some(({ isHttp2 }) => isHttp2) && { httpVersion: 'auto' }) },
     base,
     redirectOrigins: entries.map(({ request }) => request.base),
-    scenarios: [{ name: 'visit', set: correlator.madeVariables, steps: arrange(items, busy, omissions) }],
+    scenarios: [{ name: 'visit', set: correlator.generatedVariables, steps: arrange(items, busy, omissions) }],
   };
 };
 
-/** The provider of a single sign-on may get more requests than the site itself. */
+/** Returns the most frequent origin, ignoring single sign-on providers, which may get more requests than the site. */
 function baseOf(entries: readonly Entry[]): string | undefined {
   const providers = entries.filter(({ request }) => startsSignOn(request)).map(({ request }) => request.base);
   const bases = entries.map(({ request }) => request.base);
@@ -81,7 +81,7 @@ function inOrder(chains: readonly (readonly Hop[])[]): readonly (readonly Hop[])
   return chains.map(timeOf).every(Number.isFinite) ? chains.toSorted((a, b) => timeOf(a) - timeOf(b)) : chains;
 }
 
-/** A Referer matters where forms are checked, and its query may be a token. */
+/** Keeps the Referer except on GET, because sites check it on forms. Drops its query, which may hold a token. */
 function withPlainReferer(request: Request): Request {
   const headers = request.headers.flatMap(({ name, value }) => {
     if (!/^referer$/i.test(name)) return [{ name, value }];

@@ -6,7 +6,7 @@ import type { Variables } from './correlation/variables.ts';
 import type { Entry } from './entries.ts';
 import type { Connection } from './timeline.ts';
 
-/** An entry of the recording with the step that is made of it. */
+/** An entry of the recording and its step. A request and its redirects form a chain of hops. */
 export interface Hop {
   readonly entry: Entry;
   readonly step: DraftStep;
@@ -16,7 +16,7 @@ export interface Hop {
   readonly isOptional?: boolean;
 }
 
-/** Returns each request that the person or a page made, followed by those that its redirects led to. */
+/** Groups the hops into chains: a request of the user or a page, followed by the requests that it was redirected to. */
 export function chainsOf(hops: readonly Hop[]): readonly (readonly Hop[])[] {
   const address = (url: URL | null): string | undefined => url?.href.replace(/#.*/, '');
   const chainOf = new Map<Hop, Hop[]>();
@@ -36,8 +36,8 @@ export const leavesSite = ({ response }: Entry): boolean =>
   locationOf(response) !== '' && URL.parse(locationOf(response), response.url.href)?.host !== response.url.host;
 
 /**
- * Divides a chain into steps, and returns the hops of each. tutti follows redirects within a step, which sees only its
- * last response and all cookies. So each request up to a redirect that matters for itself is a step of its own.
+ * Divides a chain into steps, and returns the hops of each. A step that follows redirects sees only the last response
+ * and the cookies. So if the plan needs a redirect itself, each request up to that redirect becomes its own step.
  */
 export function stepsOfChain(
   hops: readonly Hop[],
@@ -47,7 +47,7 @@ export function stepsOfChain(
   const [first, last] = [hops[0]!, hops.at(-1)!];
   const suppliesValue = (hop: Hop): boolean =>
     hop !== last && hop.step.extract.some(({ value }) => value.type !== 'cookie');
-  // A form that is refused comes back at the same path, so only the redirect shows that it was accepted.
+  // A rejected form comes back at the same path, so only the redirect shows that the form was accepted.
   const returnsToForm =
     hops.length > 1 &&
     changesSomething(first.entry.request) &&
@@ -62,7 +62,7 @@ export function stepsOfChain(
     const next = hops[at + 1]!;
     const location = variables.extracted(hop.step, { type: 'header', header: 'Location' }, 'location');
     next.step.request = redirected(hop.step.request, hop.entry, next.entry, location, base);
-    hop.step.comments.push(`${reason}, so the next step follows this one.`);
+    hop.step.comments.push(`${reason}, so the next step follows this step's redirect.`);
   });
   const { step } = hops[count - 1]!;
   for (const hop of hops.slice(count)) {
@@ -72,10 +72,10 @@ export function stepsOfChain(
   return [...hops.slice(0, count - 1).map((hop) => [hop]), hops.slice(count - 1)];
 }
 
-/** Returns the request that follows the redirect in a variable. */
+/** Returns the request that follows a redirect whose `Location` is in `variable`. */
 function redirected(request: Request, from: Entry, to: Entry, variable: string, base: string | undefined): Request {
   const written = locationOf(from.response);
-  // A browser keeps the fragment to itself.
+  // A browser does not send the fragment.
   const location = written.includes('#') ? `${variable}.split('#')[0]` : variable;
   const hasHost = /^(?:https?:|\/\/)/i.test(written);
   // A variable directly after a host would be taken for a part of it.
@@ -83,7 +83,7 @@ function redirected(request: Request, from: Entry, to: Entry, variable: string, 
   const names = new Set(to.request.headers.map(({ name }) => name.toLowerCase()));
   return {
     method: to.request.method,
-    // Nothing is written before the path of a step that has the plan's own base.
+    // The writer omits the plan's own base URL, so an absolute `Location` becomes the whole path.
     base: hasHost ? (base ?? '') : to.request.base,
     path: followsHost
       ? `/${placeholder(`${location}.substring(1)`)}`
@@ -94,7 +94,7 @@ function redirected(request: Request, from: Entry, to: Entry, variable: string, 
   };
 }
 
-/** Returns what a relative `Location` takes from the address that was requested. */
+/** Returns the part of the requested URL that must precede a relative `Location`. */
 function missingStart(location: string, { protocol, pathname }: URL): string {
   if (location.startsWith('//')) return protocol;
   if (/^(?:https?:|\/)/i.test(location)) return '';

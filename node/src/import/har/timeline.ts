@@ -2,13 +2,13 @@ import { planLimits } from '../../load/plan/limits.ts';
 import type { Omissions } from '../omissions.ts';
 import { type DraftNode, type DraftStep, isMessage, stepsOf, type ThinkTime } from '../plan/draft-plan.ts';
 
-/** A request with its redirects, or a message, and when it happened. Times are NaN if the recorder does not say. */
+/** A request with its redirects, or a message, and when it happened. Times that were not recorded are NaN. */
 export interface Item {
   readonly steps: readonly DraftStep[];
   /** The items that it takes values from. */
   readonly needs: readonly Item[];
   readonly changesSomething: boolean;
-  /** The title of the page that it goes to, or else its path. Null if the browser stays on its page. */
+  /** The title of the page that the request opens, or else its path. Null if the browser stays on its page. */
   readonly page: string | null;
   readonly startedMs: number;
   readonly endedMs: number;
@@ -20,25 +20,25 @@ export interface Item {
 /** A connection that stays open for messages. Its protocol supplies these values. */
 export interface Connection {
   readonly closedMs: number;
-  /** Returns the inner steps of a connection that holds only its own messages. `keepsPace` keeps the pauses between them. */
+  /** Returns the inner steps of a connection that holds only its messages. `keepsPace` keeps their pauses. */
   readonly stepsApart: (opening: Item, messages: readonly Item[], keepsPace: boolean) => readonly DraftNode[];
   /** Tells the user that the plan closes the connection before the steps that overlapped it. */
   readonly noteEarlyClose: () => void;
 }
 
-/** Shorter gaps are the work of the browser, and longer ones are breaks of the person who recorded. */
+/** A shorter gap is the browser at work. A longer gap is a break that the user took while recording. */
 export const [minPauseMs, maxPauseMs] = [500, 30_000];
-/** No person clicks again so soon after a form was answered, so a script has changed the page. */
+/** If a page opens this soon after the response to a form, a script opened it, not the user. */
 const maxScriptedMs = 200;
 /** Recorders round their times. */
 const minOverlapMs = 2;
-/** Each thing that stays open beside others takes two of the levels that a plan has, and an action takes three. */
+/** A plan's nesting is limited. Each connection or stream that stays open takes two levels, and an action three. */
 const maxOpenDepth = planLimits.flowDepth - 6;
 
 /**
- * Arranges items as the browser made them: a group for each action of the person with the pause after it, `parallel` for
- * requests that overlapped, and connections around what happened while they were open. `busy` has the start and the end
- * of every request, even of those that the plan leaves out.
+ * Arranges items as the browser sent them: a group and a pause for each action of the user, `parallel` for requests
+ * that overlapped, and connections around what happened while they were open. `busy` has the start and the end of every
+ * request, including those that the plan leaves out.
  */
 export function arrange(
   items: readonly Item[],
@@ -86,7 +86,7 @@ class Timeline {
     });
   }
 
-  /** `depth` counts the levels that open things take around the items. */
+  /** `depth` is the number of levels that open connections and streams take around the items. */
   arrange(items: readonly Item[], depth: number): DraftNode[] {
     const nodes: DraftNode[] = [];
     let action: Item[] = [];
@@ -156,7 +156,7 @@ class Timeline {
   }
 }
 
-/** Returns the later items that began while one was open. If they open something themselves, that ends with them. */
+/** Returns the later items that began while an item was open, and all messages of connections that these open. */
 function whileOpen({ closedMs, steps }: Item, later: readonly Item[]): readonly Item[] {
   const opened = new Set(steps);
   let count = 0;
@@ -172,7 +172,7 @@ const connectionOf = ({ steps }: Item): DraftStep | undefined => steps[0]!.messa
 
 const inOrder = (steps: readonly DraftStep[]): DraftNode => (steps.length === 1 ? steps[0]! : { steps });
 
-/** Users who all wait for the same time would march in step. */
+/** Returns a range of ±30 %, because users who all wait equally long would send their requests in waves. */
 export function thinkTimeOf(ms: number): ThinkTime {
   const seconds = (share: number): string => `${Math.round((ms * share) / 100) / 10}s`;
   return { min: seconds(0.7), max: seconds(1.3) };
@@ -185,7 +185,7 @@ function stagesOf(items: readonly Item[]): readonly (readonly (readonly Item[])[
     const lanes = stages.at(-1) ?? [];
     const overlaps = (other: Item): boolean =>
       other.endedMs - item.startedMs >= minOverlapMs && !isMessage(item.steps[0]!);
-    // An earlier response may have caused the request, so a change keeps its place among the others.
+    // A request that changes something keeps its order relative to the requests that it did not overlap.
     const mustFollow = (other: Item): boolean =>
       item.needs.includes(other) || (!overlaps(other) && (other.changesSomething || item.changesSomething));
     const bound = lanes.filter((lane) => lane.some(mustFollow));

@@ -3,20 +3,21 @@ import type { Omissions } from '../omissions.ts';
 import { type Field, mapValues, type Request } from './request.ts';
 
 /** Headers that the client writes itself, or that belong to one connection. */
-const ofClient =
+const clientHeader =
   /^(?::.*|authority|content-length|transfer-encoding|accept-encoding|connection|keep-alive|te|upgrade|expect|proxy-.*)$/;
-/** Headers about the browser and its cache. With the conditional ones, the target would answer 304 instead of working. */
-const ofBrowser =
+/** Headers about the browser and its cache. Conditional headers would get a 304 instead of causing work. */
+const browserHeader =
   /^(?:sec-.*|priority|dnt|upgrade-insecure-requests|pragma|cache-control|if-none-match|if-modified-since)$/;
 
-/** Leaves out the headers that a plan cannot or should not send, and joins those of the same name. */
+/** Removes the headers that a plan cannot or should not send, and joins headers of the same name. */
 export function withPlanHeaders(request: Request, omissions: Omissions): Request {
   const kept = new Map<string, Field>();
   for (const { name, value } of request.headers) {
     const key = name.toLowerCase();
     if (isImplied(key, value, request)) continue;
     const earlier = kept.get(key)?.value;
-    if (ofClient.test(key) || ofBrowser.test(key)) omissions.note('headers of the browser or the connection', key);
+    if (clientHeader.test(key) || browserHeader.test(key))
+      omissions.note('headers of the browser or the connection', key);
     else if (headerProblem(name, value) !== null) omissions.note('headers that HTTP does not allow', key);
     else
       kept.set(key, {
@@ -28,8 +29,8 @@ export function withPlanHeaders(request: Request, omissions: Omissions): Request
 }
 
 /**
- * Points the addresses in a request's values to another origin. Sites refuse forms whose `Origin` is elsewhere, and
- * would send a user back to the recorded site after a login.
+ * Replaces the recorded origin in a request's values. Otherwise the site would refuse forms because of their `Origin`,
+ * and would redirect users to the recorded site after a login.
  */
 export function withOrigin(request: Request, recorded: string, wanted: string): Request {
   const [from, to] = [URL.parse(recorded)?.origin, URL.parse(wanted)?.origin];
@@ -37,7 +38,7 @@ export function withOrigin(request: Request, recorded: string, wanted: string): 
   return mapValues(request, (value) => (`${value}/`.startsWith(`${from}/`) ? to + value.slice(from.length) : value));
 }
 
-/** Returns whether tutti sends the same without being told. */
+/** Returns whether tutti sends this header by default. */
 function isImplied(name: string, value: string, { base, body }: Request): boolean {
   if (name === 'host') return value === URL.parse(base)?.host;
   if (name === 'accept') return value === '*/*';

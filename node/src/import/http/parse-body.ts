@@ -1,12 +1,12 @@
 import { parseJson, Unquoted } from '../text/json.ts';
 import { type Body, type Field, type Request, standInContent } from './request.ts';
 
-/** Longer bodies would drown the plan. */
+/** Longer bodies would make the plan unreadable. */
 export const maxBodyLength = 32 * 1024;
 
 const isText = (text: string): boolean => text.length <= maxBodyLength && !/[\0-\b\x0e-\x1f\ufffd]|\p{Cs}/u.test(text);
 
-/** Splits an address, without its user and password. Throws unless its scheme is http, https, ws or wss. */
+/** Splits a URL, and drops its user and password. Throws unless its scheme is http, https, ws or wss. */
 export function parseUrl(text: string): Pick<Request, 'base' | 'path' | 'query'> {
   const url = URL.parse(text.replace(/^ws/i, 'http'));
   if (url === null || !/^https?:$/.test(url.protocol)) throw new Error('its address is not an http or https URL');
@@ -28,7 +28,7 @@ export function parseFields(text: string): readonly Field[] | null {
   }
 }
 
-/** Takes a body apart if its type allows that. */
+/** Parses a body as JSON, a form or multipart if possible, and otherwise keeps it as text or as a size. */
 export function parseBody(text: string, contentType = ''): Body | null {
   if (text === '') return null;
   const fields = /^multipart\/form-data/i.test(contentType) ? parseMultipart(text) : null;
@@ -36,7 +36,7 @@ export function parseBody(text: string, contentType = ''): Body | null {
   if (!isText(text)) return { kind: 'size', bytes: Buffer.byteLength(text) };
   const value = parseJson(text);
   if (value !== undefined) return { kind: 'json', value };
-  // curl calls every body a form, also XML.
+  // By default, curl labels every body as a form, even XML.
   const isForm = /^application\/x-www-form-urlencoded/i.test(contentType) && !/^\s*[<[{]/.test(text);
   const form = isForm ? parseFields(text) : null;
   return form?.every(({ isFlag }) => !isFlag) === true ? { kind: 'form', fields: form } : { kind: 'text', text };
@@ -63,8 +63,8 @@ function parseMultipart(text: string): readonly Field[] | null {
 }
 
 /**
- * Takes a body apart whose variables match `variable`. One without quotes, as in `{"n": {{count}}}`, is no JSON yet, so
- * it is parsed as a marked text.
+ * Like `parseBody`, for a body with variables that match `variable`. An unquoted variable, as in `{"n": {{count}}}`, is
+ * not valid JSON, so it is quoted and marked before parsing.
  */
 export function parseBodyWithVariables(text: string, contentType: string, variable: RegExp): Body | null {
   const marked = text.replace(new RegExp(String.raw`"(?:[^"\\]|\\.)*"|${variable.source}`, 'g'), (token) =>

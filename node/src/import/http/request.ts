@@ -2,12 +2,12 @@ import { recordOf, textOf, Unquoted } from '../text/json.ts';
 import { looksRandom } from '../text/names.ts';
 import { literal } from '../text/templates.ts';
 
-/** A request with the texts of the file, or after `toTemplates` with templates. */
+/** A request from the imported file. Its values are plain texts at first, and templates after `toTemplates`. */
 export interface Request {
   readonly method: string;
-  /** The origin, and a path that all requests share. Empty if `path` says it all. */
+  /** The origin, plus a path prefix that all requests share. Empty if `path` is the whole URL. */
   readonly base: string;
-  /** Percent-encoded. Has the query too if that cannot be decoded. */
+  /** Percent-encoded. Includes the query if the query cannot be decoded. */
   readonly path: string;
   readonly query: readonly Field[];
   readonly headers: readonly Field[];
@@ -28,33 +28,33 @@ export type Body =
   | { readonly kind: 'json'; readonly value: unknown }
   | { readonly kind: 'form' | 'multipart'; readonly fields: readonly Field[] }
   | { readonly kind: 'text'; readonly text: string }
-  /** Stands in for a body that a plan cannot hold. */
+  /** Replaces a body that a plan cannot hold. */
   | { readonly kind: 'size'; readonly bytes: number }
   /** A binary message of a WebSocket. */
   | { readonly kind: 'binary'; readonly base64: string }
   /** Opens a WebSocket. */
   | { readonly kind: 'socket'; readonly subprotocols: readonly string[] };
 
-/** Where a value stands. `name` is that of its field, or in a path the segment before it. */
+/** Where a value is in a request. `name` is the name of its field or, in a path, the segment before it. */
 export interface Place {
   readonly in: 'path' | 'query' | 'header' | 'field' | 'json' | 'number' | 'text';
   readonly name: string;
   /** In JSON, the keys of the objects around it, from the outside in. */
   readonly parents?: readonly string[];
-  /** In JSON, the keys that lead to the value. Unlike `name` and `parents`, a key `value` is not replaced by its label. */
+  /** In JSON, the keys that lead to the value. Unlike in `name`, no label replaces the key `value`. */
   readonly keys?: readonly string[];
 }
 
-/** What a plan has in place of a file that is not at hand. */
+/** The placeholder for the content of an uploaded file that the import does not have. */
 export const standInContent = 'content of the file';
-export const standInComment = 'The content of the upload is a stand-in: name your own with `file` or `bodyFile`.';
+export const standInComment = 'The content of this upload is a placeholder. Set your own with `file` or `bodyFile`.';
 export const hasStandIn = ({ body }: Request): boolean =>
   body?.kind === 'size' || (body?.kind === 'multipart' && body.fields.some(({ value }) => value === standInContent));
 
 export const headerOf = (headers: readonly Field[], name: string): string | undefined =>
   headers.find((header) => header.name.toLowerCase() === name)?.value;
 
-/** Returns a copy of the request with other values. `change` gets them in the order in which they are sent. */
+/** Returns a copy of the request with each value replaced. Calls `change` in the order in which values are sent. */
 export function mapValues(
   request: Request,
   change: (value: string, place: Place) => string,
@@ -95,7 +95,7 @@ export function mapValues(
     if (old.kind === 'socket') return { kind: 'socket', subprotocols: old.subprotocols.map(subprotocol) };
     return { kind: old.kind, fields: fields(old.fields, 'field') };
   };
-  // A slash within a variable, as in `${a / b}`, ends no segment.
+  // A slash within a variable, as in `${a / b}`, does not end a segment.
   const segments = request.path.split(/\/(?![^{}/]*\})/);
   return {
     ...request,
@@ -142,14 +142,14 @@ export function changesSomething(request: Request): boolean {
 export const toTemplates = (request: Request, find?: (value: string, place: Place) => string | null): Request =>
   mapValues(request, (value, place) => find?.(value, place) ?? literal(value), literal);
 
-/** Returns a path without what looks like an id or a token, for names and messages. */
-export const outline = (path: string): string =>
+/** Returns a path with `:id` in place of ids and tokens, for names and messages. */
+export const withoutIds = (path: string): string =>
   path.replace(/\?.*/s, '').replace(/[^/]+/g, (segment) => (isId(segment) ? ':id' : segment));
 
-/** Such as `app.3f2a91.js` and `contact-form-7`. */
+/** File names and words that only look random, such as `app.3f2a91.js` and `contact-form-7`. */
 const fileOrWords = /^[a-z][\w.-]*\.[a-z]{2,5}\d?$|^[a-z_-]+\d{1,2}$/i;
 export const isId = (segment: string): boolean =>
   /^\d+$/.test(segment) || (looksRandom(segment) && !fileOrWords.test(segment));
 
 /** Returns a name such as `POST /orders/:id`. */
-export const nameOf = ({ method, path }: Request): string => `${method} ${outline(path) || '/'}`;
+export const nameOf = ({ method, path }: Request): string => `${method} ${withoutIds(path) || '/'}`;

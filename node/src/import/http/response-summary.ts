@@ -1,14 +1,14 @@
 import type { HtmlElement } from '../../load/generator/scenario/response/html-document.ts';
 import { jsonPathOf, recordOf, textOf } from '../text/json.ts';
-import { bodyOf, cookiesSetBy, lineageOf, locationOf, type Response, type SetCookie, textIn } from './response.ts';
+import { bodyOf, cookiesSetBy, withAncestors, locationOf, type Response, type SetCookie, textIn } from './response.ts';
 
-/** What a response says about how its request went. Many sites refuse with status 200. */
-export interface Outcome {
+/** The signs of success or failure in a response. Many sites report a failure with status 200. */
+export interface ResponseSummary {
   readonly status: number;
-  /** Where its redirects ended, or where it leads if it is one itself. */
+  /** The path of the response or, if the response is a redirect, the path that it leads to. */
   readonly path: string;
   readonly wasRedirected: boolean;
-  /** The cookies that it and its redirects set. */
+  /** The cookies that the response and the redirects before it set. */
   readonly cookies: readonly SetCookie[];
   /** The keys of a JSON object that have a value. Null if the body is not JSON. */
   readonly keys: readonly string[] | null;
@@ -16,23 +16,23 @@ export interface Outcome {
   readonly flags: ReadonlyMap<string, string>;
   /** The JSONPaths of lists of errors that are empty. */
   readonly emptyErrors: readonly string[];
-  /** By JSONPath, the words and switches at the top of a JSON object that are not about a person. */
+  /** By JSONPath, the short words and booleans at the top level of a JSON body, except those about the user. */
   readonly words: ReadonlyMap<string, string>;
   /** A body that is only a word or two, such as `OK`, or else null. */
   readonly shortText: string | null;
   readonly title: string;
-  readonly asksForPassword: boolean;
-  /** The pieces of text in a page's messages of success. */
+  readonly hasPasswordInput: boolean;
+  /** The text nodes of a page's success messages. */
   readonly successes: readonly string[];
-  /** The messages of errors in a page or in JSON. */
+  /** The error messages in a page or in JSON. */
   readonly errors: readonly string[];
 }
 
-const outcomes = new WeakMap<Response, Outcome>();
+const summaries = new WeakMap<Response, ResponseSummary>();
 
-export function outcomeOf(response: Response): Outcome {
-  if (!outcomes.has(response)) outcomes.set(response, readOutcome(response));
-  return outcomes.get(response)!;
+export function summarize(response: Response): ResponseSummary {
+  if (!summaries.has(response)) summaries.set(response, readSummary(response));
+  return summaries.get(response)!;
 }
 
 const errorClass =
@@ -42,7 +42,7 @@ const successClass =
 /** Buttons and badges have the same colours as messages. */
 const notMessage = /\b(?:btn|button|badge|label|icon|progress)/;
 
-function readOutcome(response: Response): Outcome {
+function readSummary(response: Response): ResponseSummary {
   const { url, status, redirects = [] } = response;
   const { text, json, html } = bodyOf(response);
   const marked =
@@ -54,7 +54,7 @@ function readOutcome(response: Response): Outcome {
       return pattern.test(names) && !notMessage.test(names) && isShown(element) && /^.{4,400}$/.test(textIn(element));
     });
   const failures = messages(errorClass);
-  const ofJson = new JsonOutcome(json);
+  const ofJson = new JsonSigns(json);
   const fields = Object.entries(recordOf(json));
   return {
     status,
@@ -73,7 +73,7 @@ function readOutcome(response: Response): Outcome {
     ),
     shortText: /^\s*("?[\p{L} _.!-]{1,30}"?|[01])\s*$/u.exec(text.slice(0, 100))?.[1]?.trim() || null,
     title: html?.find('title', null)[0]?.replace(/\s+/g, ' ') ?? '',
-    asksForPassword: (html?.elements('input[type=password]').length ?? 0) > 0,
+    hasPasswordInput: (html?.elements('input[type=password]').length ?? 0) > 0,
     successes: messages(successClass)
       .filter((each) => !failures.includes(each))
       .flatMap(piecesOf),
@@ -82,7 +82,7 @@ function readOutcome(response: Response): Outcome {
 }
 
 const isShown = (element: HtmlElement): boolean =>
-  !lineageOf(element).some(
+  !withAncestors(element).some(
     ({ name, attribs }) =>
       /^(?:template|noscript)$/.test(name) ||
       attribs.hidden !== undefined ||
@@ -92,8 +92,8 @@ const isShown = (element: HtmlElement): boolean =>
 const piecesOf = ({ children }: HtmlElement): readonly string[] =>
   children.flatMap((child) => ('attribs' in child ? piecesOf(child) : 'data' in child ? [child.data.trim()] : []));
 
-/** Looks at the top of a document, where APIs and the payloads of GraphQL put their verdict. */
-class JsonOutcome {
+/** Finds signs of success or failure at the top level of a JSON body, and in GraphQL's `data`. */
+class JsonSigns {
   readonly flags = new Map<string, string>();
   readonly emptyErrors: string[] = [];
   readonly errors: string[] = [];
@@ -123,8 +123,8 @@ const isSuccess = (key: string, value: unknown): boolean =>
   (/^(?:result|outcome)$/i.test(key) && /^(?:created|updated|saved|deleted|done|accepted)$/i.test(textOf(value))) ||
   (/^error$/i.test(key) && value === false);
 
-/** Returns the cookie that a login most probably keeps its session in. */
-export function sessionCookieOf({ cookies }: Outcome): string | undefined {
+/** Returns the name of the cookie that most likely holds the login session. */
+export function sessionCookieOf({ cookies }: ResponseSummary): string | undefined {
   const candidates = cookies.filter(
     ({ name, value }) => !/[cx]srf|forgery|flash|message|test|lang|locale/i.test(name) && value.length >= 8,
   );
@@ -132,9 +132,9 @@ export function sessionCookieOf({ cookies }: Outcome): string | undefined {
   return (named ?? candidates.find(({ isHttpOnly }) => isHttpOnly))?.name;
 }
 
-/** The name of a cookie may end in a hash of the site's address, or in its port. */
+/** Returns a cookie's name without a suffix that depends on the site, such as a port or a hash of its address. */
 export const cookieStem = (name: string): string => /^\D{4,}?(?=[\da-f]{8}|\d)/i.exec(name)?.[0] ?? name;
 
-/** Returns the start of a page's title, which usually goes on with the name of the site. */
-export const ownTitleOf = ({ title }: Outcome): string | undefined =>
+/** Returns the first part of a page's title. The rest is usually the name of the site. */
+export const ownTitleOf = ({ title }: ResponseSummary): string | undefined =>
   title.split(/\s+[|‹›«»–—·•:-]+\s+/).find((part) => /\p{L}{2}/u.test(part));

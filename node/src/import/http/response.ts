@@ -10,9 +10,9 @@ export interface Response {
   readonly status: number;
   readonly headers: readonly Field[];
   readonly mimeType: string;
-  /** Decodes the body, which is not worth it for most entries of a recording. */
+  /** Decodes the body on demand, because most bodies of a recording are never needed. */
   readonly text: () => string;
-  /** The responses that led to it, if its step followed redirects. */
+  /** The redirects that led to this response, if the step followed any. */
   readonly redirects?: readonly Response[];
 }
 
@@ -23,7 +23,7 @@ export interface ParsedBody {
   readonly html: HtmlDocument | null;
 }
 
-/** A parsed page takes many times its size, and a recording can have a thousand, so only the latest are kept. */
+/** Caches only the latest bodies: a parsed page takes many times its size, and a recording can have a thousand. */
 const parsed = new Map<Response['text'], ParsedBody>();
 const maxParsed = 16;
 
@@ -54,14 +54,14 @@ function parseResponseJson(text: string): unknown {
 
 export const textIn = (element: HtmlElement): string => DomUtils.textContent(element).replace(/\s+/g, ' ').trim();
 
-/** Returns the element and those around it, from the inside out. */
-export function lineageOf(element: HtmlElement): readonly HtmlElement[] {
+/** Returns the element and its ancestors, from the inside out. */
+export function withAncestors(element: HtmlElement): readonly HtmlElement[] {
   const lineage = [element];
   for (let { parent } = element; parent !== null && 'attribs' in parent; { parent } = parent) lineage.push(parent);
   return lineage;
 }
 
-/** Returns where a redirect leads, as the response writes it. Empty if the response is none. */
+/** Returns the `Location` header of a redirect, or an empty text for any other response. */
 export const locationOf = ({ status, headers }: Response): string =>
   [301, 302, 303, 307, 308].includes(status) ? (headerOf(headers, 'location') ?? '') : '';
 
@@ -70,7 +70,7 @@ export interface SetCookie extends Field {
   readonly isDeleted: boolean;
 }
 
-/** Some recorders join the cookies of a response by line breaks. */
+/** Returns the cookies that a response sets. Some recorders join them with line breaks in one header. */
 export function cookiesSetBy({ headers }: Response): readonly SetCookie[] {
   const lines = headers.flatMap(({ name, value }) => (/^set-cookie$/i.test(name) ? value.split('\n') : []));
   return lines.flatMap((line) => {

@@ -9,7 +9,7 @@ export type Fields = Readonly<Record<string, unknown>>;
 export interface Operation {
   readonly method: string;
   readonly path: string;
-  /** Such as `GET /orders/{id}`. */
+  /** The name of the operation in messages, such as `GET /orders/{id}`. */
   readonly source: string;
   /** The operation, with the parameters and servers of its path. */
   readonly fields: Fields;
@@ -37,7 +37,7 @@ export class ApiDocument {
     this.operations = this.#readOperations();
   }
 
-  /** Follows `$ref`. If it leads out of the document or nowhere, this throws, or with `isLenient` returns the reference. */
+  /** Follows `$ref`. Throws if the target is not in this file, or with `isLenient` returns the reference itself. */
   resolve(value: unknown, isLenient = false): Fields {
     let node = recordOf(value);
     for (let hops = 0; typeof node.$ref === 'string'; hops++) {
@@ -55,13 +55,13 @@ export class ApiDocument {
     return keysOf(reference).reduce<unknown>((parent, key) => (parent as Fields | undefined)?.[key], this.root);
   }
 
-  /** A parameter of the operation replaces the one of its path that has the same name. Throws like `resolve`. */
+  /** Returns the parameters. An operation's parameter overrides its path's parameter. Throws like `resolve`. */
   parametersOf({ fields }: Operation): readonly Fields[] {
     const all = listOf(fields.parameters).map((each) => this.resolve(each));
     return [...new Map(all.map((each) => [`${textOf(each.in)} ${textOf(each.name)}`, each])).values()];
   }
 
-  /** Returns the media type that the operation is best sent as, or null if it has no body. Throws like `resolve`. */
+  /** Returns the preferred media type of the request body, or null if there is no body. Throws like `resolve`. */
   bodyOf({ fields }: Operation): { readonly type: string; readonly media: Fields } | null {
     const types = Object.entries(recordOf(this.resolve(fields.requestBody).content));
     const [type, media] =
@@ -71,7 +71,7 @@ export class ApiDocument {
     return type === undefined ? null : { type: type.includes('*') ? 'application/json' : type, media: recordOf(media) };
   }
 
-  /** Returns the successful response that says most, and its JSON if it has any. */
+  /** Returns a success response, preferably one with a JSON body, and its JSON media type. */
   responseOf({ fields }: Operation): { readonly response: Fields; readonly media: Fields | undefined } {
     const all = Object.entries(recordOf(fields.responses));
     const successes = all.filter(([status]) => /^2|^303$/.test(status));
@@ -103,7 +103,7 @@ export class ApiDocument {
   #readOperations(): readonly Operation[] {
     return Object.entries(recordOf(this.root.paths)).flatMap(([path, raw]) => {
       const item = this.resolve(raw, true);
-      // An item that lies in another file may hold any operations.
+      // A path item in another file has unknown operations. One entry stands for them, to be reported as unreadable.
       if (item.$ref !== undefined) return [{ method: 'GET', path, source: `GET ${path}`, fields: item }];
       return Object.entries(item).flatMap(([key, operation]) => {
         if (!methods.includes(key)) return [];
@@ -161,7 +161,7 @@ export const keysOf = (pointer: string): readonly string[] =>
     .slice(1)
     .map((key) => unescape(key).replaceAll('~1', '/').replaceAll('~0', '~'));
 
-/** For what only looks at an operation. The step of the operation reports why it cannot be read. */
+/** Returns null instead of throwing. Use it for look-ups: building the operation's step reports the error. */
 export function unlessUnreadable<Result>(read: () => Result): Result | null {
   try {
     return read();

@@ -6,13 +6,13 @@ import { type ApiDocument, type Fields, keysOf, type Operation, unlessUnreadable
 import { type Member, membersOf } from './members.ts';
 import { Schema } from './schema.ts';
 
-/** Where an operation has the value that a later one needs. */
-export type IdSource = { readonly giver: Operation } & (
+/** Where an operation provides a value that a later operation needs. */
+export type IdSource = { readonly producer: Operation } & (
   | { readonly in: 'response'; readonly jsonPath: string; readonly key: string }
   | { readonly in: 'header' | 'end of header' | 'request'; readonly key: string }
 );
 
-/** What a parameter or a field asks for. */
+/** Describes the value that a parameter or a field needs. */
 interface Wanted {
   /** The words of its name. */
   readonly name: string;
@@ -34,11 +34,11 @@ const stem = (words: string): string => singular(words).replace(/(?<=s|x|ch|sh)e
 const nounOf = (collection: string): string => stem(spaced(collection.split('/').at(-1)!));
 const withoutId = (words: string): string => stem(withoutIdWord(words));
 
-/** Finds the operations that give ids: by `links`, or else by the names of paths and fields. */
+/** Finds the operations that provide ids: by `links`, or else by the names of paths and fields. */
 export class IdSources {
   readonly #document: ApiDocument;
   readonly #operations: readonly Operation[];
-  /** By `linkKey`. */
+  /** The sources that `links` declare, by `linkKey`. */
   readonly #links = new Map<string, IdSource>();
   readonly #creatorsByNoun: ReadonlyMap<string, readonly Operation[]>;
   readonly #members = new Map<Operation, readonly Member[]>();
@@ -46,7 +46,7 @@ export class IdSources {
   constructor(document: ApiDocument, operations: readonly Operation[]) {
     this.#document = document;
     this.#operations = operations;
-    for (const giver of operations) this.#addLinks(giver);
+    for (const producer of operations) this.#addLinks(producer);
     const nounOfOperation = (each: Operation): string => nounOf(collectionOf(each));
     const creators = operations.filter((each) => each.method === 'POST' && nounOfOperation(each) !== '');
     this.#creatorsByNoun = groupBy(creators, nounOfOperation);
@@ -81,17 +81,19 @@ export class IdSources {
     const named = withoutId(wanted.name);
     // In `/orders/{shop_id}/{id}` and `/reports/{order_id}`, the name says more than the path.
     const byName = named === wanted.noun || !isIdName(written) ? [] : this.#creators(named, collection);
-    const byPath = this.#creators(wanted.noun, collection).filter((giver) => this.#givesSameKind(giver, collection));
-    // What a list returns belongs to somebody else, so it is only read.
+    const byPath = this.#creators(wanted.noun, collection).filter((producer) =>
+      this.#givesSameKind(producer, collection),
+    );
+    // The items of a list belong to other users, so only GET operations may use their ids.
     const lists = this.#operations.filter(
       (each) => method === 'GET' && each.method === 'GET' && shapeOf(each.path) === collection,
     );
-    const isOwn = (giver: Operation): boolean => isFirst && wanted.isLast && collectionOf(giver) === collection;
+    const isOwn = (producer: Operation): boolean => isFirst && wanted.isLast && collectionOf(producer) === collection;
     return [
       linked,
-      ...byPath.filter(isOwn).map((giver) => this.#sourceIn(giver, wanted)),
-      ...byName.map((giver) => this.#sourceIn(giver, { ...wanted, noun: named, isLast: true })),
-      ...[...byPath, ...lists].map((giver) => this.#sourceIn(giver, wanted)),
+      ...byPath.filter(isOwn).map((producer) => this.#sourceIn(producer, wanted)),
+      ...byName.map((producer) => this.#sourceIn(producer, { ...wanted, noun: named, isLast: true })),
+      ...[...byPath, ...lists].map((producer) => this.#sourceIn(producer, wanted)),
     ].filter((source) => source !== undefined);
   }
 
@@ -106,42 +108,46 @@ export class IdSources {
     // A number that is called `milestone` is an id, but one that is called `rating` in `POST /ratings` is not.
     const creators =
       isIdName(written) || (isNumeric && noun !== nounOf(collection)) ? this.#creators(noun, collection) : [];
-    return [linked, ...creators.map((giver) => this.#sourceIn(giver, wanted))].filter((source) => source !== undefined);
+    return [linked, ...creators.map((producer) => this.#sourceIn(producer, wanted))].filter(
+      (source) => source !== undefined,
+    );
   }
 
-  /** Returns the operations that create such things for the owner of `collection`, the nearest first. */
+  /** Returns the operations that create a `noun` under the same parent as `collection`, the nearest first. */
   #creators(noun: string, collection: string): readonly Operation[] {
-    const distance = (giver: Operation): number =>
-      collectionOf(giver) === collection
+    const distance = (producer: Operation): number =>
+      collectionOf(producer) === collection
         ? -1
-        : Math.abs(scopeOf(collectionOf(giver)).length - scopeOf(collection).length);
+        : Math.abs(scopeOf(collectionOf(producer)).length - scopeOf(collection).length);
     return (this.#creatorsByNoun.get(noun) ?? [])
-      .filter((giver) => {
-        const scope = scopeOf(collectionOf(giver));
-        const isForAdmins = /\/admin\//.test(giver.path) && !collection.includes('/admin/');
+      .filter((producer) => {
+        const scope = scopeOf(collectionOf(producer));
+        const isForAdmins = /\/admin\//.test(producer.path) && !collection.includes('/admin/');
         return !isForAdmins && (collection.startsWith(scope) || scope.startsWith(scopeOf(collection)));
       })
       .sort((a, b) => distance(a) - distance(b));
   }
 
-  /** Things of one name in two places may be unrelated, which the schemas of the responses show. */
-  #givesSameKind(giver: Operation, collection: string): boolean {
-    if (collectionOf(giver) === collection) return true;
+  /** Collections with the same name may be unrelated, so compare the schemas of their responses. */
+  #givesSameKind(producer: Operation, collection: string): boolean {
+    if (collectionOf(producer) === collection) return true;
     const reader = this.#operations.find(
       ({ method, path }) => method === 'GET' && shapeOf(path).replace(/(?:\/\{\})+$/, '/') === `${collection}/`,
     );
-    const [read, given] = [reader, giver].map(
+    const [read, given] = [reader, producer].map(
       (each) => each && recordOf(this.#document.responseOf(each).media?.schema).$ref,
     );
     return read === undefined || given === undefined || read === given;
   }
 
-  #sourceIn(giver: Operation, wanted: Wanted): IdSource | undefined {
-    const { response, media } = this.#document.responseOf(giver);
-    const isEnvelope = (key: string): boolean => stem(spaced(key)) === nounOf(collectionOf(giver));
-    const members = getOrAdd(this.#members, giver, () => (media ? membersOf(this.#document, media, isEnvelope) : []));
+  #sourceIn(producer: Operation, wanted: Wanted): IdSource | undefined {
+    const { response, media } = this.#document.responseOf(producer);
+    const isEnvelope = (key: string): boolean => stem(spaced(key)) === nounOf(collectionOf(producer));
+    const members = getOrAdd(this.#members, producer, () =>
+      media ? membersOf(this.#document, media, isEnvelope) : [],
+    );
     const inResponse = (path: Member['path']): IdSource => ({
-      giver,
+      producer,
       in: 'response',
       jsonPath: jsonPathOf(path),
       key: String(path.at(-1)),
@@ -149,23 +155,23 @@ export class IdSources {
     const [exact, similar] = namesFor(wanted, members);
     const found = find(exact, members);
     if (found !== undefined) return inResponse(found.path);
-    const body = giver.method === 'POST' ? unlessUnreadable(() => this.#document.bodyOf(giver)) : null;
+    const body = producer.method === 'POST' ? unlessUnreadable(() => this.#document.bodyOf(producer)) : null;
     const sent = find(exact, body ? membersOf(this.#document, body.media).filter(({ path }) => path.length === 1) : []);
     const key = sent && String(sent.path[0]);
-    if (key !== undefined && !isIdName(key)) return { giver, in: 'request', key };
+    if (key !== undefined && !isIdName(key)) return { producer, in: 'request', key };
     const other = find(similar, members);
     if (other !== undefined) return inResponse(other.path);
-    if (giver.method !== 'POST' || !wanted.isLast) return undefined;
+    if (producer.method !== 'POST' || !wanted.isLast) return undefined;
     const location = Object.keys(recordOf(response.headers)).find((name) => /^location$/i.test(name));
-    if (location !== undefined) return { giver, in: 'end of header', key: location };
+    if (location !== undefined) return { producer, in: 'end of header', key: location };
     const required = unlessUnreadable(() => Schema.of(this.#document, body?.media.schema).required);
-    if (key !== undefined && required?.has(key) === true) return { giver, in: 'request', key };
+    if (key !== undefined && required?.has(key) === true) return { producer, in: 'request', key };
     // Frameworks describe a response without a declared type as any JSON.
     return media !== undefined && members.length === 0 && isIdName(wanted.name) ? inResponse(['id']) : undefined;
   }
 
-  #addLinks(giver: Operation): void {
-    for (const raw of Object.values(recordOf(this.#document.responseOf(giver).response.links))) {
+  #addLinks(producer: Operation): void {
+    for (const raw of Object.values(recordOf(this.#document.responseOf(producer).response.links))) {
       const { operationId, operationRef, parameters } = this.#document.resolve(raw, true);
       const [, path, method = ''] = keysOf(textOf(operationRef));
       const target = this.#operations.find((each) =>
@@ -173,11 +179,11 @@ export class IdSources {
           ? each.source === `${method.toUpperCase()} ${path ?? ''}`
           : each.fields.operationId === operationId,
       );
-      // What another operation only reads is not this plan's to change.
-      if (target === undefined || (giver.method === 'GET' && target.method !== 'GET')) continue;
+      // The plan must not change an item that it has only read, and did not create.
+      if (target === undefined || (producer.method === 'GET' && target.method !== 'GET')) continue;
       for (const [name, expression] of Object.entries(recordOf(parameters))) {
-        const source = linkedSource(giver, textOf(expression));
-        const key = linkKey(target, name.replace(/^(?:path|query)\./, ''), giver.method === 'GET');
+        const source = linkedSource(producer, textOf(expression));
+        const key = linkKey(target, name.replace(/^(?:path|query)\./, ''), producer.method === 'GET');
         if (source !== null && !this.#links.has(key)) this.#links.set(key, source);
       }
     }
@@ -190,23 +196,23 @@ function linkKey({ path, source }: Operation, name: string, isOnlyFor = false): 
   return at === -1 || isOnlyFor ? `${source} ${name}` : shapeOf(path.slice(0, at));
 }
 
-function linkedSource(giver: Operation, expression: string): IdSource | null {
+function linkedSource(producer: Operation, expression: string): IdSource | null {
   const [, place, rest = ''] =
     /^\{?\$(response\.body#|response\.header\.|request\.body#)([^{}]+)\}?$/.exec(expression) ?? [];
   if (place === undefined) return null;
   if (place === 'response.header.')
-    return { giver, in: /^location$/i.test(rest) ? 'end of header' : 'header', key: rest };
+    return { producer, in: /^location$/i.test(rest) ? 'end of header' : 'header', key: rest };
   const path = keysOf(rest).map((key) => (/^\d+$/.test(key) ? Number(key) : key));
   const key = String(path.at(-1));
   return place === 'request.body#'
-    ? { giver, in: 'request', key }
-    : { giver, in: 'response', jsonPath: jsonPathOf(path), key };
+    ? { producer, in: 'request', key }
+    : { producer, in: 'response', jsonPath: jsonPathOf(path), key };
 }
 
 const find = (names: readonly string[], members: readonly Member[]): Member | undefined =>
   names.map((name) => members.find((each) => each.name.replaceAll(' ', '') === name.replaceAll(' ', ''))).find(Boolean);
 
-/** Returns the names under which a response may have the value: those that clearly mean it, and those that may. */
+/** Returns the names that a response may use for the value: the certain names, then the possible names. */
 function namesFor(
   { name, noun, isNumeric, description, isLast }: Wanted,
   members: readonly Member[],

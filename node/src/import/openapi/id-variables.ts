@@ -7,13 +7,13 @@ import type { Operation } from './document.ts';
 import type { IdSource } from './id-sources.ts';
 import { tokenVariable } from './security.ts';
 
-/** A parameter of a path that no step gives a value. */
+/** A path parameter for which no step provides a value. */
 interface Guess {
   readonly name: string;
   readonly hint: string;
   readonly example: string;
   readonly operation: Operation;
-  /** The operation that would give the value if it were chosen. */
+  /** The operation that would provide the value if the user included it. */
   readonly creator: Operation | undefined;
 }
 
@@ -31,7 +31,7 @@ export class IdVariables {
 
   /** Makes the step of a source set a variable, and returns its name. Returns null if the step lacks the value. */
   take(source: IdSource, step: DraftStep, hint: string, comment: string): string | null {
-    const key = `${source.giver.source} ${source.in} ${source.in === 'response' ? source.jsonPath : source.key}`;
+    const key = `${source.producer.source} ${source.in} ${source.in === 'response' ? source.jsonPath : source.key}`;
     const name = this.#names.variableFor(key, hint);
     const extract = (value: Readonly<Record<string, string>>): void => {
       if (!step.extract.some((each) => each.value.name === value.name)) step.extract.push({ value, comment });
@@ -61,9 +61,9 @@ export class IdVariables {
     if (this.guessed.has(variable)) return variable;
     this.guessed.set(variable, {
       value: encodeURIComponent(example.toWellFormed()),
-      comment: `a guess, for ${operation.path}`,
+      comment: `a guessed value for ${operation.path}`,
     });
-    const remedy = creator === undefined ? '' : ` (--path ${creator.path} takes the operation that creates it)`;
+    const remedy = creator === undefined ? '' : ` (--path ${creator.path} includes the operation that creates it)`;
     this.#omissions.fixed.add(`{${name}} = ${example} in ${operation.source}${remedy}`);
     return variable;
   }

@@ -7,14 +7,14 @@ import { type Member, membersOf } from './members.ts';
 /** An operation that takes a user and a password. */
 export interface Login {
   readonly operation: Operation;
-  /** The words of the fields that take them. */
+  /** The names of the fields for the user and the password, as `spaced` returns them. */
   readonly user: string;
   readonly password: string;
   /** The extraction that finds the token in the response, or null if the response shows none. */
   readonly token: Readonly<Record<string, string>> | null;
 }
 
-/** These patterns are for the words of a name. */
+/** These patterns match names as `spaced` returns them, the best first. */
 const userFields = [
   /^user ?name$/,
   /^(?:login|user|identifier|identity|account)(?: name| id)?$/,

@@ -5,10 +5,10 @@ import { Schema } from './schema.ts';
 
 const limits = { depth: 4, members: 500 };
 
-/** A text or a number within a body. */
+/** A string or a number within a body. */
 export interface Member {
   readonly path: readonly (string | number)[];
-  /** The words of its keys, without those of an envelope such as `data`, as in `owner login`. */
+  /** The words of all keys on its path, such as `owner login`, without envelopes such as `data`. */
   readonly name: string;
   /** The words of its own key. */
   readonly key: string;

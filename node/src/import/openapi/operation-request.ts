@@ -7,12 +7,12 @@ import { type ApiDocument, type Fields, type Operation, unlessUnreadable } from 
 import type { Purpose, Sampler } from './sampler.ts';
 import { Schema } from './schema.ts';
 
-/** The request of an operation with its required parameters. Its texts are no templates yet, except the base. */
+/** The request of an operation with its required parameters. Only its `base` is a template so far. */
 export interface SampleRequest {
   readonly request: Request;
   readonly inPath: readonly Field[];
   readonly cookies: readonly Field[];
-  /** The parameters without an example, and `the body`. */
+  /** The names of the parameters whose values were generated, and `the body` if the body was. */
   readonly madeUp: readonly string[];
   readonly problems: readonly string[];
 }
@@ -27,7 +27,7 @@ export function sampleRequest(
   const { method, path } = operation;
   document.resolve(operation.fields);
   const [madeUp, problems]: [string[], string[]] = [[], []];
-  // Each of these would cost the user a secret.
+  // The user would have to supply a secret for each optional credential.
   const withoutOptionalCredentials = (example: unknown, { schema }: Fields): unknown => {
     if (example !== recordOf(example)) return example;
     const required = unlessUnreadable(() => Schema.of(document, schema).required) ?? new Set();
@@ -89,7 +89,7 @@ const fieldsOf = (name: string, value: unknown): Field[] =>
 
 function bodyOf(contentType: string, value: unknown): Body | null {
   if (/json/.test(contentType)) {
-    // Examples of JSON are often written as a text.
+    // Documents often write a JSON example as a string.
     return parseBody(typeof value === 'string' && /^\s*[[{]/.test(value) ? value : JSON.stringify(value ?? {}));
   }
   if (!/^multipart|urlencoded/.test(contentType))

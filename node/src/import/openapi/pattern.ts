@@ -3,13 +3,13 @@ import { getOrAdd } from '../collections.ts';
 import { createContext, Script } from 'node:vm';
 import { type AST, RegExpParser } from '@eslint-community/regexpp';
 
-/** In the order in which they are preferred. The last ones serve patterns for other scripts. */
+/** The characters to try, in order of preference. The last ones are for patterns in non-Latin alphabets. */
 const alphabet = Array.from(
   'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ1234567890-_.!@#$%&*+=:/?,;~^|()[]{}<>\'"`\\ éÉαжЖאبあア中한\t\n',
 );
 /** Ends the work on a pattern such as `(a{1000}){1000}`. */
 const maxSteps = 20_000;
-/** A pattern from a file may backtrack for hours, and only a script can be interrupted. */
+/** A pattern from a file may backtrack for hours, so it runs in a `vm` script, which has a timeout. */
 const matching = { script: new Script('regex.test(text)'), context: createContext({}), timeout: 1000 };
 
 const posixClasses: Readonly<Record<string, string>> = {
@@ -22,7 +22,7 @@ const posixClasses: Readonly<Record<string, string>> = {
   space: '\\s',
 };
 
-/** The `pattern` of a schema. If it cannot be read, it matches nothing and has no texts. */
+/** The `pattern` of a schema. An invalid pattern matches nothing and yields no texts. */
 export class Pattern {
   #regex: RegExp | null = null;
   #tree: AST.Pattern | null = null;
@@ -59,7 +59,7 @@ export class Pattern {
     }
   }
 
-  /** Yields a few texts that are likely to match, and to have a length within the bounds. `nth` gives other ones. */
+  /** Yields a few texts that probably match and have a length within the bounds. Each `nth` gives other texts. */
   *texts(minLength: number, maxLength: number, nth: number): Generator<string> {
     for (const length of new Set([1, 8, 16].map((each) => Math.min(Math.max(each, minLength), maxLength))))
       for (let choice = 0; choice < 4 && this.#regex !== null; choice++) {
@@ -72,7 +72,7 @@ export class Pattern {
   }
 }
 
-/** Translates an escape of another dialect. With the flag `u`, a needless escape such as `\-` would be an error. */
+/** Translates an escape from another dialect. With the flag `u`, a needless escape such as `\-` is an error. */
 function inJavaScript(escape: string): string {
   if (escape === '\\A') return '^';
   if (/[zZ]/.test(escape)) return '$';

@@ -37,8 +37,8 @@ export const readOpenApi: Reader = (content, parts) => {
   return {
     name: textOf(recordOf(document.root.info).title) || 'API',
     comments: [
-      'Each tag is a scenario. The document does not say in which order users call its operations, or how often:',
-      'arrange the steps and set weights. Until then, a step that fails ends its iteration only if others need its values.',
+      'Each tag is a scenario. The document does not say in which order or how often users call the operations,',
+      'so reorder the steps and set weights. A failed step ends its iteration only if later steps need its values.',
     ],
     variables: variables.guessed,
     hints: new Map([...security.hints, ['env.BASE_URL', address]]),
@@ -53,7 +53,7 @@ function chosenOperations(document: ApiDocument, security: Security, parts: Read
   for (const [operation, reason] of reasons) {
     const login = reason === null ? security.loginBefore(operation) : undefined;
     if (login !== undefined)
-      reasons.set(login.operation, 'that log in: the scenarios that need it do that first, once for each user');
+      reasons.set(login.operation, 'that log in (scenarios that need a login start with it, once per user)');
   }
   for (const [{ source }, reason] of reasons) if (reason !== null) parts.omissions.leaveOut(reason, source);
   return document.operations.filter((operation) => reasons.get(operation) === null);
@@ -79,10 +79,10 @@ function reasonAgainst({ method, path, fields }: Operation, { options }: ReaderP
   ];
   if (isChosen.length > 0 && !isChosen.includes(true)) return 'not chosen by --tag or --path';
   if (method === 'TRACE') return 'with the method TRACE, which tutti does not send';
-  return method === 'DELETE' && options.deletes !== true ? 'that delete (--deletes takes them)' : null;
+  return method === 'DELETE' && options.deletes !== true ? 'that delete (--deletes includes them)' : null;
 }
 
-/** Public operations do not mind credentials, and the plan then states them once. */
+/** Gives public operations the most common `auth` too. They ignore it, and the plan can then state it once. */
 function shareAuth(steps: readonly DraftStep[]): void {
   const usual = mostFrequent(steps.flatMap(({ auth }) => (auth === undefined ? [] : [JSON.stringify(auth)])));
   const { auth, request } = steps.find((step) => JSON.stringify(step.auth) === usual) ?? {};

@@ -13,24 +13,24 @@ const limits = { values: 400, depth: 10, optionalFields: 12 };
 export interface Sample {
   /** Undefined if no value is possible. */
   readonly value: unknown;
-  /** What the value does not satisfy, each with its field. */
+  /** The constraints that the value violates, each with its field. */
   readonly problems: readonly string[];
 }
 
 export interface Purpose {
-  /** The request changes something that exists, so it needs values that differ from those that created it. */
+  /** Whether the request updates an item. It then needs other values than those that created the item. */
   readonly isChange: boolean;
-  /** Returns whether another operation gives the id that a field asks for. */
+  /** Returns whether another operation provides the id that a field needs. */
   readonly hasId: (name: string) => boolean;
   /** Returns whether a field is sent although the schema does not require it. */
   readonly isWanted: (name: string) => boolean;
 }
 
 interface Place {
-  /** Such as `lines[0].count`. */
+  /** The path of the value in the body, such as `lines[0].count`. */
   readonly path: string;
   readonly name: string;
-  /** Values with different numbers differ, if the schema allows it. */
+  /** Selects among the possible values: different numbers give different values, if the schema allows it. */
   readonly nth: number;
   /** The `properties` of the objects around the value. */
   readonly around: readonly unknown[];
@@ -38,7 +38,7 @@ interface Place {
   readonly work: { left: number; readonly purpose: Purpose };
 }
 
-/** Makes up the smallest values that satisfy schemas and still give the server something to do. */
+/** Generates the smallest values that satisfy schemas and still give the server something to do. */
 export class Sampler {
   readonly #document: ApiDocument;
   readonly #scalars = new Scalars();
@@ -47,7 +47,7 @@ export class Sampler {
     this.#document = document;
   }
 
-  /** `name` is that of a parameter, and empty for a body. Throws if a reference that it needs leads nowhere. */
+  /** `name` is the parameter's name, or empty for a body. Throws if a needed `$ref` cannot be resolved. */
   sample(schema: unknown, name: string, purpose: Purpose): Sample {
     const work = { left: limits.values, purpose };
     const nth = purpose.isChange ? 1 : 0;
@@ -65,15 +65,16 @@ export class Sampler {
   }
 
   #variant(schema: Schema, place: Place): Sample {
-    if (--place.work.left < 0 || place.depth > limits.depth) return failed(place, 'the schema requires too much');
+    if (--place.work.left < 0 || place.depth > limits.depth)
+      return failed(place, 'the schema requires too many values or levels');
     const { type } = schema;
     if (schema.isFile) return { value: standInContent, problems: [] };
     if ((type !== 'object' && type !== 'array') || schema.choices !== null) return this.#scalar(schema, place);
     const [example] = schema.examples;
     if (typeof example === 'object' || (place.depth === 0 && example !== undefined))
       return { value: example, problems: [] };
-    const isCircle = schema.all('properties').some((each) => place.around.includes(each));
-    const sample = isCircle
+    const isRecursive = schema.all('properties').some((each) => place.around.includes(each));
+    const sample = isRecursive
       ? this.#leaf(schema, place)
       : type === 'array'
         ? this.#array(schema, place)
@@ -85,7 +86,7 @@ export class Sampler {
     const given = [...schema.examples, ...schema.all('default').filter((each) => each !== null && each !== '')];
     const fits = (value: unknown): boolean => this.#scalars.violation(schema, value) === null;
     const fitting = given.filter(fits);
-    // The only example is what created the thing, so a change needs another value.
+    // The first example created the item, so an update takes the second, or else a generated value.
     const wanted = fitting[place.nth];
     if (wanted !== undefined) return { value: wanted, problems: [] };
     const isInBody = place.depth > 0 && place.nth === Number(place.work.purpose.isChange);
@@ -118,21 +119,21 @@ export class Sampler {
     const problems = items.flatMap((item) => item.problems);
     if (problems.length > 0)
       return min === 0 && typeof (value[0] ?? {}) === 'object' ? { value: [], problems: [] } : { value, problems };
-    const hasTwins = isUnique && new Set(value.map((each) => JSON.stringify(each))).size < value.length;
-    if (!hasTwins && min <= max) return { value, problems };
-    // The values after the first of a short list such as an enum may repeat, although enough of them exist.
+    const hasDuplicates = isUnique && new Set(value.map((each) => JSON.stringify(each))).size < value.length;
+    if (!hasDuplicates && min <= max) return { value, problems };
+    // A short enum may run out of values when `nth` is above 0, so start again from its first value.
     if (place.nth > 0) return this.#array(schema, { ...place, nth: 0 });
-    return { ...failed(place, `found no list that satisfies ${hasTwins ? 'uniqueItems' : 'minItems'}`), value };
+    return { ...failed(place, `found no list that satisfies ${hasDuplicates ? 'uniqueItems' : 'minItems'}`), value };
   }
 
-  /** An object within one of its own kind ends the circle if it requires no further objects. */
+  /** Samples an object nested in an object of the same schema. One such level is allowed, unless it can be null. */
   #leaf(schema: Schema, place: Place): Sample {
     const isSecond = schema
       .all('properties')
       .every((each) => place.around.indexOf(each) === place.around.lastIndexOf(each));
     return isSecond && !schema.isNullable
       ? this.#object(schema, place)
-      : failed(place, 'the schema requires itself without end');
+      : failed(place, 'the schema is endlessly recursive');
   }
 
   #object(schema: Schema, place: Place): Sample {
@@ -149,7 +150,7 @@ export class Sampler {
         .map((name) => ({ name, rank: rankOf(name, firstVariant(name), place.work.purpose) }))
         .filter(({ rank }) => rank < Infinity)
         .sort((a, b) => a.rank - b.rank);
-      // Many documents mark nothing as required, so a new thing gets all of its plain fields.
+      // Many documents mark nothing as required, so a new item gets all of its simple fields.
       const plain = place.work.purpose.isChange ? 0 : optional.filter(({ rank }) => rank <= ranks.name).length;
       const count = Math.max(min - names.size, Math.min(plain, limits.optionalFields), place.depth < 2 ? 1 : 0);
       for (const { name } of optional.slice(0, Math.min(count, max))) names.add(name);
@@ -177,7 +178,7 @@ const failed = ({ path }: Place, why: string): Sample => ({
   problems: [`${path || 'the body'}: ${why}`],
 });
 
-/** A server accepts any prose, whereas other texts may have to name something, and a new name may move the thing. */
+/** Prose is safest to send. Other texts may have to refer to something, and a new name may change an item's URL. */
 const ranks = { prose: 0, title: 1, checked: 2, text: 3, name: 4, flag: 5, nested: 6, reference: 7 };
 
 /** Returns how well an optional field suits a sample. Lower is better. */

@@ -5,14 +5,14 @@ import { placeholder } from '../text/templates.ts';
 import { Pattern } from './pattern.ts';
 import type { Schema } from './schema.ts';
 
-/** A text that has to be longer would drown the plan. */
+/** The longest generated text. A longer text would make the plan unreadable. */
 const maxTextLength = 4096;
 
 const sampleWord = 'sample';
 /** Stands for random letters while a sample is checked against its schema. */
 const randomPart = 'qzjxkvbw';
 
-/** A sample has a fixed day, which a plan replaces by one that is so many days from the time of the request. */
+/** Samples use these fixed dates. The plan replaces each with the date `offset` days from the request. */
 const days = {
   past: { fixed: '2020-03-17', offset: -7 },
   today: { fixed: '2024-03-19', offset: 0 },
@@ -25,7 +25,7 @@ const randomLetters = placeholder(`randomString(${randomPart.length}, "abcdefghi
 const uniqueName = (letters: string): string => sampleWord + letters;
 const uniqueEmail = (letters: string): string => `${letters}@example.com`;
 
-/** By the text of a sample, the template that keeps a date in the past or the future, or makes a name unique. */
+/** Maps a sample value to the template that replaces it: a date relative to now, or a unique name. */
 export const changingSamples: ReadonlyMap<string, string> = new Map([
   ...[uniqueName, uniqueEmail].map((write) => [write(randomPart), write(randomLetters)] as const),
   ...Object.values(days).flatMap(({ fixed, offset }) => {
@@ -37,7 +37,7 @@ export const changingSamples: ReadonlyMap<string, string> = new Map([
   }),
 ]);
 
-/** Returns the text for a field of a body that servers usually want to be unique, if it is one. */
+/** Returns a sample that becomes unique if servers usually require that of the field, or else undefined. */
 export function uniqueText({ type, format, choices }: Schema, name: string): string | undefined {
   const word = wordsOf(name).at(-1) ?? '';
   if (type !== 'string' || choices !== null) return undefined;
@@ -58,7 +58,7 @@ function dayFor(words: string, nth: number): string {
   return new Date(Date.parse(fixed) + nth * 86_400_000).toISOString().slice(0, 10);
 }
 
-/** The addresses are reserved for examples. Each function gets a number from 1, and the words of the field's name. */
+/** Sample values by `format`, with addresses reserved for examples. Each gets a number from 1 and the field's name. */
 const formats: readonly (readonly [RegExp, (number: number, words: string) => string])[] = [
   [/^date$/, (number, words) => dayFor(words, number - 1)],
   [/^date-?time$/, (number, words) => `${dayFor(words, number - 1)}T12:00:00Z`],
@@ -82,7 +82,7 @@ const formats: readonly (readonly [RegExp, (number: number, words: string) => st
   [/^timezone$/, () => 'UTC'],
 ];
 
-/** Many documents state no format, although the server checks the one that the name implies. */
+/** Infers a `format` from a field's name. Many documents state none, although the server checks it. */
 function impliedFormat(words: string): string {
   if (/\b(?:url|uri|website|homepage)$/.test(words)) return 'uri';
   const named =
@@ -90,11 +90,11 @@ function impliedFormat(words: string): string {
   return named.exec(words)?.[1]!.replace(' ', '') ?? '';
 }
 
-/** Makes up texts and numbers, and checks them against schemas. */
+/** Generates strings and numbers, and checks them against schemas. */
 export class Scalars {
   readonly #patterns = new Map<string, Pattern>();
 
-  /** Yields values for a field, the most natural first. Not all of them fit. `nth` gives other ones. */
+  /** Yields values for a field, the most natural first. Some may violate the schema. Each `nth` gives others. */
   *candidates(schema: Schema, name: string, nth: number): Generator {
     const { choices } = schema;
     if (choices !== null) {

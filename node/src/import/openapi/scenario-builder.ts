@@ -21,18 +21,18 @@ export interface BuilderParts extends ReaderParts {
   readonly sampler: Sampler;
   readonly security: Security;
   readonly sources: IdSources;
-  /** Also knows the operations that were not chosen. */
+  /** Like `sources`, but includes the operations that the plan leaves out. */
   readonly allSources: IdSources;
   readonly variables: IdVariables;
 }
 
-/** Makes the steps of one scenario, each after those that give its token and its ids. */
+/** Builds the steps of one scenario. Each step comes after the steps that provide its token and its ids. */
 export class ScenarioBuilder {
   readonly #own: readonly Operation[];
   readonly #parts: BuilderParts;
   /** In the order in which they run. Null for an operation that cannot be read. */
   readonly #steps = new Map<Operation, DraftStep | null>();
-  /** The operations whose steps are being made. They cannot give ids to the steps that they need themselves. */
+  /** The operations whose steps are being built. This prevents cycles: they cannot provide ids yet. */
   readonly #open = new Set<Operation>();
 
   constructor(operations: readonly Operation[], parts: BuilderParts) {
@@ -65,7 +65,7 @@ export class ScenarioBuilder {
     const { source, fields } = operation;
     const login = security.logins.find((each) => each.operation === operation);
     const { request, inPath, cookies, madeUp, problems } = sampleRequest(document, sampler, operation, {
-      hasId: (name) => sources.ofField(operation, name, false).some(({ giver }) => giver !== operation),
+      hasId: (name) => sources.ofField(operation, name, false).some(({ producer }) => producer !== operation),
       isWanted: (name) => [login?.user, login?.password].includes(spaced(name)) || sources.isLinked(operation, name),
     });
     const before = security.loginBefore(operation);
@@ -90,10 +90,11 @@ export class ScenarioBuilder {
     });
     const statuses = Object.keys(recordOf(fields.responses)).filter((status) => /^[23]\d\d$/.test(status));
     if (statuses.length > 0) step.documentedStatuses = statuses.map(Number);
-    if (madeUp.length > 0 && login === undefined) step.comments.push(`Made up from the schema: ${madeUp.join(', ')}.`);
-    // One circle of schemas causes the same problem in many fields.
+    if (madeUp.length > 0 && login === undefined)
+      step.comments.push(`Generated from the schema: ${madeUp.join(', ')}.`);
+    // One recursive schema causes the same problem in many fields.
     for (const problem of problems.slice(0, 5)) {
-      step.comments.push(`Correct ${problem}.`);
+      step.comments.push(`Fix this value: ${problem}.`);
       omissions.note('values that do not satisfy their schema', `${source}: ${problem}`);
     }
     security.addTo(step, operation);
@@ -107,7 +108,7 @@ export class ScenarioBuilder {
     return step;
   }
 
-  /** Returns the template for a value that is a credential, an id or a date, or null. `ids` are those of the path. */
+  /** Returns the template for a credential, an id or a date, or null. `ids` has the variables of the path. */
   #templateFor(
     operation: Operation,
     login: Login | undefined,
@@ -146,16 +147,21 @@ export class ScenarioBuilder {
     if (variable !== undefined) return variable;
     const creator = allSources
       .ofParameter(operation, parameter)
-      .find(({ giver }) => giver.method === 'POST' && !sources.has(giver));
-    return variables.guess({ name, hint, example, operation, creator: creator?.giver });
+      .find(({ producer }) => producer.method === 'POST' && !sources.has(producer));
+    return variables.guess({ name, hint, example, operation, creator: creator?.producer });
   }
 
   /** Returns the variable of the first source whose step can run before the operation. */
   #firstVariable(operation: Operation, sources: readonly IdSource[], name: string, hint: string): string | undefined {
     for (const source of sources) {
-      const step = this.#stepOf(source.giver);
+      const step = this.#stepOf(source.producer);
       if (step === null) continue;
-      const variable = this.#parts.variables.take(source, step, hint, `Taken to be the ${name} of ${operation.path}.`);
+      const variable = this.#parts.variables.take(
+        source,
+        step,
+        hint,
+        `Assumed to be the ${name} of ${operation.path}.`,
+      );
       if (variable === null) continue;
       // The steps that need the id cannot go on without it.
       delete step.keys.onFailure;
@@ -165,6 +171,6 @@ export class ScenarioBuilder {
   }
 }
 
-/** Returns the name of a field. In `{"category": {"id": 7}}` it is `category.id`, because the id is not the request's own. */
+/** Returns a field's name. In `{"category": {"id": 7}}` it is `category.id`, as the id is not the request's own. */
 const fieldNameOf = ({ name, keys = [name] }: Place): string =>
   keys.at(-1) === 'id' && keys.at(-2) ? keys.slice(-2).join('.') : (keys.at(-1) ?? '');

@@ -1,17 +1,17 @@
 import { listOf, recordOf, textOf } from '../text/json.ts';
 import { type ApiDocument, type Fields, missingReference } from './document.ts';
 
-/** Choices within choices multiply, so only the first are looked at. */
+/** Nested `oneOf` and `anyOf` multiply the variants, so only the first few are considered. */
 const maxVariants = 8;
 
-/** The keywords that show the type of a schema that names none. */
+/** The keywords that imply the type of a schema without `type`. */
 const keywordsOfType = {
   object: ['properties', 'required', 'additionalProperties'],
   array: ['items', 'prefixItems', 'minItems'],
   number: ['minimum', 'maximum', 'exclusiveMinimum', 'exclusiveMaximum', 'multipleOf'],
 };
 
-/** A schema after its references are followed and its choices made: a value has to satisfy all of its parts. */
+/** A schema with its references resolved and one option of each `oneOf` chosen. A value must satisfy all parts. */
 export class Schema {
   readonly parts: readonly Fields[];
 
@@ -53,7 +53,7 @@ export class Schema {
     return this.parts.map((part) => part[keyword]).filter((value) => value !== undefined);
   }
 
-  /** Some generators write bounds in quotes. */
+  /** Returns the numeric values of a keyword. Some generators write them in quotes. */
   numbers(keyword: string): readonly number[] {
     return this.all(keyword)
       .map((value) => parseFloat(textOf(value)))
@@ -69,7 +69,7 @@ export class Schema {
     return [Math.max(0, ...this.numbers(`min${of}`)), Math.min(...this.numbers(`max${of}`))];
   }
 
-  /** The type that all parts allow, and other than null if possible. Empty if the schema does not say. */
+  /** The type that all parts allow, preferably not `null`. Empty if the schema has no type. */
   get type(): string {
     const lists = this.all('type').map((type) => [type].flat().map(textOf));
     const allows = (list: readonly string[], type: string): boolean =>
@@ -97,7 +97,7 @@ export class Schema {
     return isRaw || this.format === 'binary' || this.type === 'file';
   }
 
-  /** The values that `enum` and `const` leave, or null if there is no such limit. */
+  /** The values that `enum` and `const` allow, or null if the schema has neither. */
   get choices(): readonly unknown[] | null {
     // Some generators write an empty enum where they mean none.
     const enums = this.all('enum')

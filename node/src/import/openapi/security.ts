@@ -13,7 +13,7 @@ import { Schema } from './schema.ts';
 /** The variable that a login step sets. */
 export const tokenVariable = 'token';
 
-/** Meets the security requirements of operations, and names the secrets that this takes. */
+/** Adds the credentials that operations require, and names the secrets that the user must supply for them. */
 export class Security {
   /** By the name of a secret, what the user has to supply. */
   readonly hints = new Map<string, string>();
@@ -21,7 +21,7 @@ export class Security {
   readonly #document: ApiDocument;
   readonly #parts: ReaderParts;
   readonly #schemes: ReadonlyMap<string, Fields>;
-  /** The operations that `auth` calls. */
+  /** The token endpoints, which the plan calls through its `auth` section. */
   readonly #tokenOperations = new Set<Operation>();
   /** Whether the plan logs in to get its token or session. */
   readonly #logsIn: boolean;
@@ -40,11 +40,11 @@ export class Security {
     this.#logsIn = this.#tokenOperations.size > 0 || [...used].some((key) => this.#loginFor(key) !== undefined);
   }
 
-  /** Returns why an operation is no step of its own, or null. */
+  /** Returns why an operation is left out of the plan, or null. */
   reasonAgainst(operation: Operation): string | null {
-    if (this.#tokenOperations.has(operation)) return 'that give the token, which the plan fetches by its `auth`';
+    if (this.#tokenOperations.has(operation)) return 'that issue the token, which the plan fetches with `auth`';
     return this.#logsIn && (endsLogin(operation) || renewsToken(operation))
-      ? 'that would end or replace the login of the plan'
+      ? 'that would end or replace the plan's login'
       : null;
   }
 
@@ -55,7 +55,7 @@ export class Security {
       .find(Boolean);
   }
 
-  /** Returns whether other operations need this one to have logged in. */
+  /** Returns whether any operation needs this login. */
   isNeeded({ operation }: Login): boolean {
     return this.#document.operations.some((each) => this.loginBefore(each)?.operation === operation);
   }
@@ -68,7 +68,7 @@ export class Security {
       if (kind === 'basic') step.auth = { type: 'basic', ...this.#account() };
       else if (flowOf(scheme).tokenUrl !== undefined) step.auth = this.#oauth(scheme, operation);
       else if (this.#loginFor(key) !== undefined) {
-        // A session cookie is left to the user's jar.
+        // The cookie jar handles a session cookie.
         if (scheme.in !== 'cookie')
           addKey(step, kind === 'apiKey' ? scheme : authorization, prefixOf(scheme) + placeholder(tokenVariable));
       } else if (kind === 'bearer')
@@ -80,7 +80,7 @@ export class Security {
     }
   }
 
-  /** Returns the secret for a field that takes a password or a token. One password serves all, so none gets changed. */
+  /** Returns the secret for a password or token field. Old and new passwords share one, so it never changes. */
   secretFor(field: string, { source }: Operation): string {
     return isAccountPasswordName(field) ? this.password() : this.secret(field, `the value of ${field} in ${source}`);
   }
@@ -111,7 +111,7 @@ export class Security {
     return isLogin ? keys.filter((key) => this.#loginFor(key) === undefined) : keys;
   }
 
-  /** Returns the operation that gives what a scheme asks for, if the scheme does not name one itself. */
+  /** Returns the login that provides a scheme's token or cookie, unless the scheme has its own token URL. */
   #loginFor(key: string): Login | undefined {
     const scheme = this.#schemes.get(key) ?? {};
     const [login] = this.logins;
@@ -126,12 +126,12 @@ export class Security {
   #oauth(scheme: Fields, operation: Operation): Auth {
     const flow = flowOf(scheme);
     const isForUser = flow === recordOf(scheme.flows).password;
-    const giver = this.#operationAt(textOf(flow.tokenUrl));
-    const demands = (field: string): boolean => !isForUser || (giver !== undefined && this.#demands(giver, field));
+    const producer = this.#operationAt(textOf(flow.tokenUrl));
+    const demands = (field: string): boolean => !isForUser || (producer !== undefined && this.#demands(producer, field));
     const scope = literal(Object.keys(recordOf(flow.scopes)).join(' '));
     return {
       type: 'oauth2',
-      tokenUrl: this.#tokenUrl(textOf(flow.tokenUrl), giver, this.#document.serverOf(operation)),
+      tokenUrl: this.#tokenUrl(textOf(flow.tokenUrl), producer, this.#document.serverOf(operation)),
       // A plan has to name a client, even if the server knows none.
       clientId: demands('client id') ? this.secret('client id', 'the id of the OAuth client') : 'tutti',
       ...(demands('client secret') && { clientSecret: this.secret('client secret', 'the secret of the OAuth client') }),
@@ -141,18 +141,18 @@ export class Security {
   }
 
   /** Returns whether the token operation requires a credential of the client, in its form or by Basic authentication. */
-  #demands(giver: Operation, field: string): boolean {
-    if (this.#requiredBy(giver).some((key) => kindOf(this.#schemes.get(key) ?? {}) === 'basic')) return true;
-    if (!inputsOf(this.#document, giver).includes(field)) return false;
+  #demands(producer: Operation, field: string): boolean {
+    if (this.#requiredBy(producer).some((key) => kindOf(this.#schemes.get(key) ?? {}) === 'basic')) return true;
+    if (!inputsOf(this.#document, producer).includes(field)) return false;
     const required = unlessUnreadable(
-      () => Schema.of(this.#document, this.#document.bodyOf(giver)?.media.schema).required,
+      () => Schema.of(this.#document, this.#document.bodyOf(producer)?.media.schema).required,
     );
     return [...(required ?? [])].some((name) => spaced(name) === field);
   }
 
   /** A plan appends a path to its base URL, so the token comes from the server that `--base-url` names. */
-  #tokenUrl(written: string, giver: Operation | undefined, server: string): string {
-    if (giver !== undefined && this.#document.serverOf(giver) === server) return literal(giver.path);
+  #tokenUrl(written: string, producer: Operation | undefined, server: string): string {
+    if (producer !== undefined && this.#document.serverOf(producer) === server) return literal(producer.path);
     if (/^https?:\/\//i.test(written)) return literal(written);
     const prefix = pathOf(server);
     if (!written.startsWith('/')) return literal(`/${written.replace(/^\.\//, '')}`);
@@ -183,13 +183,13 @@ function kindOf({ type, scheme }: Fields): string {
   return type === 'http' ? textOf(scheme).toLowerCase() : textOf(type);
 }
 
-/** Returns the flow that needs no browser. */
+/** Returns the OAuth flow that needs no browser: client credentials, or else password. */
 function flowOf(scheme: Fields | undefined): Fields {
   const { clientCredentials, password } = recordOf(scheme?.flows);
   return recordOf(clientCredentials ?? password);
 }
 
-/** OpenAPI 2.0 has no bearer scheme, so documents call the header a key and describe the word before the token. */
+/** Returns the word before the token. OpenAPI 2.0 has no bearer scheme, so the word is in the description. */
 function prefixOf(scheme: Fields): string {
   if (kindOf(scheme) !== 'apiKey') return 'Bearer ';
   if (!/^authorization$/i.test(textOf(scheme.name))) return '';

@@ -3,11 +3,11 @@ import type { TuttiError } from '../../lib/errors.ts';
 import { withoutLookAlikes } from '../../load/plan/yaml/look-alikes.ts';
 import { refuse } from '../reader.ts';
 
-/** A text in plain quotes, a text in typographic ones, a comment, a space that JSON does not know, a minus, and a last comma. */
+/** Matches plain and typographic strings, comments, unusual spaces, typographic minus signs and trailing commas. */
 const jsonToken =
   /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|[“”„″](.*?)(?:(?<!\\)[“”″"](?=\s*(?:[:}\]]|,\s*[-–\d“”„"{[tfn]|$))|$)|\/\/.*|[^\S \t\r\n]|\u200b|[–−](?=\d)|,(?=\s*[}\]])/gm;
 
-/** Writes the syntax of JSON as it was typed before a word processor changed it. Texts in plain quotes stay as they are. */
+/** Undoes what a word processor did to the syntax of JSON. Strings in plain quotes stay as they are. */
 export const repairJson = (text: string): string =>
   text.replace(jsonToken, (token, quoted?: string) => {
     if (quoted !== undefined)
@@ -20,7 +20,7 @@ export const repairJson = (text: string): string =>
   });
 
 /** Parses JSON, and repairs it only if that fails. Throws PLAN_INVALID with the place and the likely cause. */
-export function parseJsonAsMeant(text: string): unknown {
+export function parseLenientJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -30,7 +30,7 @@ export function parseJsonAsMeant(text: string): unknown {
       return JSON.parse(repaired);
     } catch (error) {
       const [, position] = / at position (\d+)/.exec((error as Error).message) ?? [];
-      // Where V8 names no position, it names the character.
+      // If V8's message has no position, it has the character.
       const [, token] = /^Unexpected token '(.)'/u.exec((error as Error).message) ?? [];
       const at = position === undefined ? (token && suspectIn(token) ? repaired.indexOf(token) : -1) : Number(position);
       throw notValid('JSON', repaired, at);
@@ -38,8 +38,8 @@ export function parseJsonAsMeant(text: string): unknown {
   }
 }
 
-/** Parses YAML with the look-alikes that plans may have too. Throws PLAN_INVALID with the place and the likely cause. */
-export function parseYamlAsMeant(text: string): unknown {
+/** Parses YAML, accepting typographic look-alikes. Throws PLAN_INVALID with the place and the likely cause. */
+export function parseLenientYaml(text: string): unknown {
   const typed = withoutLookAlikes(text).replace(/(?<=^ *)[–—−](?=\s)|(?<=: +)[–−](?=\d)/gm, '-');
   const meant = typed === text ? text : withValuesOf(text, typed);
   try {
@@ -52,7 +52,7 @@ export function parseYamlAsMeant(text: string): unknown {
 
 export const nestedTooDeeply = (): TuttiError => refuse('it is nested too deeply; remove the deepest part');
 
-/** Restores the values that are in plain quotes or in blocks. Both texts have the same positions. */
+/** Copies quoted and block values back from `original` into `typed`. Both texts have the same length. */
 function withValuesOf(original: string, typed: string): string {
   let [text, at, isBlock] = ['', 0, false];
   for (const token of new Lexer().lex(original)) {
@@ -71,12 +71,12 @@ const suspects = [
   [/[“”„″‘’]/, 'has a typographic quote; write " instead'],
   [/[\u2010-\u2015\u2212]/, 'has a typographic dash; write - instead'],
   [/[^\S \t\r\n]|\u200b/, 'has a no-break or invisible space; write a plain one'],
-  [/^\s*(?:```|~~~)/, 'is a fence of Markdown; remove it'],
+  [/^\s*(?:```|~~~)/, 'is a Markdown code fence; remove it'],
 ] as const;
 
 const suspectIn = (text: string): string | undefined => suspects.find(([pattern]) => pattern.test(text))?.[1];
 
-/** The message of the parser quotes the file, which may have a password there. `at` is -1 if it is not known. */
+/** Avoids the parser's message, which quotes the file and could show a password. `at` is -1 if unknown. */
 function notValid(format: 'JSON' | 'YAML', text: string, at: number): TuttiError {
   if (at === -1) return refuse(`it is not valid ${format}; is it complete?`);
   const lines = text.slice(0, at).split('\n');

@@ -3,13 +3,13 @@ export interface Tests {
   readonly isDocument: (text: string) => boolean;
 }
 
-/** Keeps the line breaks, so that messages name the lines of the file. */
+/** Removes all but the line breaks, so that line numbers in messages still match the file. */
 const blank = (text: string): string => text.replace(/[^\n]+/g, '');
 
 const fenced = /^[^\S\n]*(`{3,}|~{3,})[^`\n]*\n([^]*?)(?:^[^\S\n]*\1[`~]*[^\S\n]*$|(?![^]))/gm;
 const leadingComment = /\s*(?:(?:#|\/\/|::|rem\s).*|\/\*[^]*?\*\/|<!--[^]*?-->)/iy;
 
-/** Removes what surrounds pasted code: the fences of Markdown with the prose between them, and comments at the start. */
+/** Removes what surrounds pasted code: Markdown fences, the prose between them, and comments at the start. */
 export function withoutWrapping(file: string, tests: Tests): string {
   const text = file.replace(/^[\ufeff\u200b]+/, '');
   const lines = withoutLeadingComments(text.includes('\n') ? text : text.replaceAll('\r', '\n'));
@@ -24,7 +24,7 @@ function withoutLeadingComments(text: string): string {
   return blank(text.slice(0, end)) + text.slice(end);
 }
 
-/** Returns the blocks with commands, or else the first with a document. */
+/** Returns the fenced blocks with commands, or else the first block with a document. */
 function codeIn(text: string, { isCommand, isDocument }: Tests): string {
   const blocks = [...text.matchAll(fenced)];
   const outside = text.replace(fenced, '');

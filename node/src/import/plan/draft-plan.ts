@@ -1,18 +1,18 @@
 import type { Request } from '../http/request.ts';
 import type { Response } from '../http/response.ts';
 
-/** What a reader has made of a file. Its texts are templates, except names and comments. */
+/** A plan as a reader has built it from a file. Its texts are templates, except names and comments. */
 export interface Draft {
   readonly name: string;
   readonly scenarios: readonly DraftScenario[];
   readonly variables?: ReadonlyMap<string, Commented<string>>;
-  /** By the name of a secret or a variable of the machine, such as `secret.user`: what the user has to put there. */
+  /** What the user has to supply for each secret or environment variable, by a name such as `secret.user`. */
   readonly hints?: ReadonlyMap<string, string>;
-  /** Remarks at the top of the plan. */
+  /** Comments at the top of the plan. */
   readonly comments?: readonly string[];
   /** The base URL, if it is not the address that most steps have. */
   readonly base?: string | undefined;
-  /** The origins that its redirects lead to. */
+  /** The origins that the plan's redirects lead to. */
   readonly redirectOrigins?: readonly string[];
   /** Further keys of `config`. */
   readonly config?: Readonly<Record<string, string | boolean>>;
@@ -30,7 +30,7 @@ export interface DraftScenario {
   readonly set?: ReadonlyMap<string, Commented<string>>;
 }
 
-/** Steps that belong together. Without any, it is only a pause. */
+/** Steps that belong together. A group without steps is only a pause. */
 export interface DraftGroup {
   readonly name?: string;
   readonly steps: readonly DraftNode[];
@@ -47,14 +47,14 @@ export type DraftNode = DraftStep | DraftGroup;
 
 export interface DraftStep {
   name: string;
-  /** The entry of the file, as the list of what was left out calls it. Empty if an earlier step stands for it. */
+  /** How the summary names the step's entry in the file. Empty for a message, and for a copy of another step. */
   readonly source: string;
   /** The name before the writer numbered it: `GET /cart` for `GET /cart (2)`. */
   baseName?: string;
   request: Request;
   /** Whether the step logs in, or follows the redirect of a login. */
   isLogin?: boolean;
-  /** Returns the keys that a step of another kind has in place of `request`. `written` has the parts of its request. */
+  /** For a step that is not a plain request, returns the keys to write in place of `request`. */
   readonly action?: (request: Request, written: { readonly target: object; readonly body: object }) => object;
   /** Present if the step opens a connection: the steps that run while the connection is open. */
   inner?: readonly DraftNode[];
@@ -67,10 +67,10 @@ export interface DraftStep {
   readonly setBefore: Map<string, string>;
   readonly setAfter: Map<string, string>;
   expectedStatus?: number | string | readonly number[];
-  /** Those besides the status, as a plan writes them. */
+  /** The assertions other than the status, in the syntax of a plan. */
   assertions?: readonly object[];
   thinkTime?: ThinkTime;
-  /** The statuses of success that a description of the API names. A replay expects one of them. */
+  /** The success statuses that the OpenAPI document lists. A replay expects one of them. */
   documentedStatuses?: readonly number[];
   recorded?: Recorded;
   /** Further keys of the step. */
@@ -79,13 +79,13 @@ export interface DraftStep {
 
 /** What a replay needs to know about a recorded step. */
 export interface Recorded {
-  /** The response to its request, and those to the redirects that it follows. */
+  /** The response to the step's request, then the responses to the redirects that it follows. */
   readonly responses: readonly RecordedResponse[];
-  /** The values that it sends because a response offered them. Nobody typed these. */
+  /** The values in the request that came from a response, so the user did not type them. */
   readonly offered: ReadonlySet<string>;
-  /** For each value that is in doubt, whether it was guessed to vary. `Lessons.reversed` turns a guess around. */
+  /** For each uncertain value, whether the import guessed that it varies. `Lessons.reversed` reverses a guess. */
   readonly guesses: ReadonlyMap<string, boolean>;
-  /** Whether it changes something, or follows the redirect of a step that does. */
+  /** Whether the step changes something on the site, or follows the redirect of a step that does. */
   readonly isChange: boolean;
 }
 
@@ -94,7 +94,7 @@ export interface RecordedResponse extends Response {
   readonly number: number;
 }
 
-/** As a plan writes it. */
+/** The `auth` section, in the syntax of a plan. */
 export type Auth = { readonly type: 'basic' | 'bearer' | 'oauth2' } & Readonly<Record<string, string>>;
 
 export function createStep(name: string, source: string, request: Request): DraftStep {

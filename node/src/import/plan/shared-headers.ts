@@ -7,20 +7,20 @@ import type { Auth, DraftStep } from './draft-plan.ts';
 const hasName = (one: Field, other: Field): boolean => one.name.toLowerCase() === other.name.toLowerCase();
 const isSame = (one: Field, other: Field): boolean => hasName(one, other) && one.value === other.value;
 
-/** Returns the headers that take fewer lines in `customHeaders`, although the steps without them have to say so. */
+/** Returns the headers that make the plan shorter in `customHeaders`, even if some steps must then remove them. */
 export function sharedHeaders(steps: readonly DraftStep[], base: string): readonly Field[] {
   const auth = sharedAuth(steps, base);
   const all = steps.flatMap((step) => (auth === undefined ? step.request.headers : headersOf(step, auth, base)));
   return [...groupBy(all, ({ name }) => name.toLowerCase())].flatMap(([name, headers]) => {
     const value = mostFrequent(headers.map((header) => header.value));
     const same = headers.filter((header) => header.value === value);
-    // These would interfere with the type of a form and with `auth`.
+    // A shared Content-Type would override that of a form, and a shared Authorization would conflict with `auth`.
     const isOwn = name === 'content-type' || (name === 'authorization' && steps.some((step) => step.auth));
     return !isOwn && same.length > 1 + steps.length - headers.length ? same.slice(0, 1) : [];
   });
 }
 
-/** Returns how the headers of a step differ from the shared ones. Null removes one. */
+/** Returns how the headers of a step differ from the shared headers. The value null removes a shared header. */
 export function ownHeaders(
   step: DraftStep,
   shared: { readonly base: string; readonly headers: readonly Field[]; readonly auth: Auth | undefined },
@@ -33,14 +33,14 @@ export function ownHeaders(
   return headers.size > 0 ? headers : undefined;
 }
 
-/** Returns the `auth` of all steps, or one of OAuth, which no header can replace. */
+/** Returns the `auth` that all steps share. If they differ, returns an OAuth `auth`, which no header can replace. */
 export function sharedAuth(steps: readonly DraftStep[], base: string): Auth | undefined {
   const own = steps.filter(({ request }) => request.base === base).map(({ auth }) => auth);
   const isShared = own.every((auth) => JSON.stringify(auth) === JSON.stringify(own[0]));
   return isShared ? own[0] : own.find((auth) => auth?.type === 'oauth2');
 }
 
-/** Adds the credentials that the `auth` of the scenario does not cover. */
+/** Returns the headers of a step, plus Authorization if the scenario's `auth` does not cover the step. */
 function headersOf({ request, auth }: DraftStep, shared: Auth | undefined, base: string): readonly Field[] {
   if (auth === undefined || (request.base === base && JSON.stringify(auth) === JSON.stringify(shared)))
     return request.headers;

@@ -20,7 +20,7 @@ import {
 } from './draft-plan.ts';
 import { ownHeaders, sharedAuth, sharedHeaders } from './shared-headers.ts';
 
-/** Writes a number of JSON with all its digits, and a variable in its place without quotes. */
+/** Writes a JSON number with all its digits, or the variable that replaces the number, without quotes. */
 const unquoted: ScalarTag = {
   tag: '!unquoted',
   default: true,
@@ -29,7 +29,7 @@ const unquoted: ScalarTag = {
   stringify: ({ value }) => (value as Unquoted).text,
 };
 
-/** What the steps of a scenario need not repeat. */
+/** The values that the steps of a scenario share, and so need not repeat. */
 interface Shared {
   readonly base: string;
   readonly headers: readonly Field[];
@@ -41,11 +41,11 @@ export interface WrittenPlan {
   readonly text: string;
   /** The addresses that the steps name besides the base URL. */
   readonly otherBases: readonly string[];
-  /** By the field that holds it, such as `scenarios[0].steps[1]`. A step comes after its inner steps. */
+  /** The steps by their path in the plan, such as `scenarios[0].steps[1]`. Inner steps come before their parent. */
   readonly steps: ReadonlyMap<string, DraftStep>;
 }
 
-/** Writes a draft as a person would, with a modest load. */
+/** Writes a draft as readable YAML, with a load of one iteration per second. */
 export function writePlan(draft: Draft, baseUrl: string | undefined): WrittenPlan {
   const document = new Document(null, { customTags: [unquoted], aliasDuplicateObjects: false });
   const steps = requestsOf(draft.scenarios);
@@ -67,7 +67,10 @@ export function writePlan(draft: Draft, baseUrl: string | undefined): WrittenPla
     version: '1.0',
     metadata: { name: shortName(draft.name) },
     config: { baseUrl: baseUrl ?? base, duration: '30s', ...draft.config, customHeaders: mappingOf(headers), auth },
-    load: { model: 'rps', target: commented(new Scalar(1), 'iterations per second, to begin with', 'comment') },
+    load: {
+      model: 'rps',
+      target: commented(new Scalar(1), 'iterations per second; raise this once the plan works', 'comment'),
+    },
     variables: variablesOf(draft.variables),
     scenarios,
   });
@@ -92,7 +95,7 @@ function variablesOf(variables: ReadonlyMap<string, Commented<string>> = new Map
   return variables.size > 0 ? mapping : undefined;
 }
 
-/** Returns the address that the steps do not repeat. */
+/** Returns the base URL of the plan. */
 export function baseOf({ base, scenarios }: Draft): string {
   const bases = stepsOf(scenarios).map(({ request }) => request.base);
   return base ?? mostFrequent(bases.filter(Boolean)) ?? placeholder('env.BASE_URL');
@@ -106,7 +109,7 @@ class StepWriter {
     this.#document = document;
   }
 
-  /** `field` is that of the list. `set` comes before its steps. */
+  /** `field` is the path of the list in the plan. `set` becomes its first step. */
   list(nodes: readonly DraftNode[], field: string, shared: Shared, set?: DraftScenario['set']): YAMLSeq {
     const list = new YAMLSeq();
     const add = (item: Node): void => {
@@ -132,11 +135,11 @@ class StepWriter {
   }
 
   #group({ name: wanted, steps, isParallel, thinkTime: pause }: DraftGroup, field: string, shared: Shared): Node {
-    const thinkTime = pause && this.#inLine(pause);
+    const thinkTime = pause && this.#inline(pause);
     if (steps.length === 0) return commented(this.#node({ set: {}, thinkTime }), 'This step only waits.');
     const name = wanted && shared.names.unique(shortName(wanted));
     if (!isParallel) return this.#node({ name, steps: this.list(steps, `${field}.steps`, shared), thinkTime });
-    // A `set` stays in the branch of its step.
+    // A step and its `set` steps must stay in the same branch.
     const branches = steps.map((node) => ('steps' in node || !hasSets(node) ? node : { steps: [node] }));
     return this.#node({ name, parallel: this.list(branches, `${field}.parallel`, shared), thinkTime });
   }
@@ -150,11 +153,11 @@ class StepWriter {
     const node = this.#node({
       name: step.name,
       ...this.#action(step, shared),
-      extract: unlessEmpty(step.extract.map(({ value, comment }) => commented(this.#inLine(value), comment))),
-      assertions: unlessEmpty([...status, ...(step.assertions ?? [])].map((each) => this.#inLine(each))),
+      extract: unlessEmpty(step.extract.map(({ value, comment }) => commented(this.#inline(value), comment))),
+      assertions: unlessEmpty([...status, ...(step.assertions ?? [])].map((each) => this.#inline(each))),
       ...step.keys,
       steps: inner.length === 0 ? undefined : this.list(inner, `${field}.steps`, shared),
-      thinkTime: step.thinkTime && this.#inLine(step.thinkTime),
+      thinkTime: step.thinkTime && this.#inline(step.thinkTime),
     });
     node.commentBefore = commentOf([...step.comments, ...(hasStandIn(request) ? [standInComment] : [])]);
     return node;
@@ -173,7 +176,7 @@ class StepWriter {
     if (body.kind === 'text') return { body: body.text };
     if (body.kind === 'size') return { bodySize: `${Math.min(body.bytes, planLimits.bodyBytes)}B` };
     if (body.kind === 'json') return { json: withQuotes(this.#node(body.value)) };
-    if (body.kind === 'multipart') return { multipart: body.fields.map((part) => this.#inLine(part)) };
+    if (body.kind === 'multipart') return { multipart: body.fields.map((part) => this.#inline(part)) };
     const form = new Map<string, string[]>();
     for (const { name, value } of body.fields) form.set(name, [...(form.get(name) ?? []), value]);
     return { form: new Map([...form].map(([name, values]) => [name, values.length === 1 ? values[0] : values])) };
@@ -183,7 +186,7 @@ class StepWriter {
     return this.#document.createNode(value, { aliasDuplicateObjects: false });
   }
 
-  #inLine(value: object): Node {
+  #inline(value: object): Node {
     return this.#document.createNode(value, { flow: true });
   }
 }
@@ -205,7 +208,7 @@ function inParts(nodes: readonly DraftNode[]): readonly DraftNode[] {
   const sets = nodes
     .flatMap((node) => ('steps' in node ? [] : [node.setBefore, node.setAfter]))
     .filter(({ size }) => size > 0);
-  // The start of a scenario may add a step.
+  // Leaves room for the `set` step at the start of a scenario.
   if (nodes.length + sets.length < planLimits.stepsPerScenario) return nodes;
   const size = sets.length === 0 ? planLimits.stepsPerScenario - 1 : Math.floor((planLimits.stepsPerScenario - 1) / 3);
   return Array.from({ length: Math.ceil(nodes.length / size) }, (_, part) => ({
@@ -214,7 +217,7 @@ function inParts(nodes: readonly DraftNode[]): readonly DraftNode[] {
   }));
 }
 
-/** `queryParams` holds each name once, and always with a value. */
+/** Returns `path` and `queryParams`. A query with a repeated name, or a name without a value, stays in the path. */
 function targetOf({ base, path, query }: Request, sharedBase: string): object {
   const whole = joined([base === sharedBase ? '' : base, path]) || '/';
   const queryParams = mappingOf(query);
@@ -238,7 +241,7 @@ const mappingOf = (fields: readonly Field[]): Map<string, string> | undefined =>
 const shortName = (name: string): string =>
   visibleText(name.replace(/\s+/g, ' ').trim()).slice(0, 60).toWellFormed() || 'unnamed';
 
-/** Text from the file cannot leave a comment, because it loses its line breaks. */
+/** Escapes line breaks, so that text from the imported file cannot break out of a comment. */
 const commentOf = (lines: readonly string[]): string | null =>
   lines.map((line) => ` ${visibleText(line)}`).join('\n') || null;
 

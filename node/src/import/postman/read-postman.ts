@@ -14,7 +14,7 @@ interface Parts extends ReaderParts {
   readonly variables: PostmanVariables;
 }
 
-/** Deeper folders add their requests to the group above, because a plan allows only so many levels. */
+/** The requests of deeper folders join the enclosing group, because a plan's nesting is limited. */
 const maxGroupDepth = 4;
 
 /** Makes one scenario of a collection, in the order of Postman's runner. Folders become groups. */
@@ -43,10 +43,10 @@ const variableLists = (item: Item): readonly unknown[] => [
   ...listOf(item.item).map(recordOf).flatMap(variableLists),
 ];
 
-/** Postman names a request after its address unless told otherwise, and that may contain a key. */
+/** Ignores a name that is a URL. That is Postman's default, and the URL may contain an API key. */
 const nameOfItem = ({ name }: Item): string => (/:\/\/|\?\S+=/.test(textOf(name)) ? '' : textOf(name));
 
-/** `folders` are the collection and the folders down to the one that is read. */
+/** Reads the last of `folders`, which lead from the collection down to it. */
 function readItems(folders: readonly Item[], parts: Parts): DraftNode[] {
   return listOf(folders.at(-1)!.item)
     .map(recordOf)
@@ -85,7 +85,7 @@ function readItem(item: Item, folders: readonly Item[], parts: Parts): DraftStep
   return step;
 }
 
-/** Reads the scripts of one kind, from those of the collection to that of the request. */
+/** Reads the pre-request or the test scripts of the collection, the folders and the request, in that order. */
 function scriptsOf(items: readonly Item[], listen: 'prerequest' | 'test'): readonly ScriptFindings[] {
   return items
     .flatMap(({ event }) => [event].flat().map(recordOf))
@@ -110,14 +110,14 @@ function noteUntranslated(
 ): void {
   for (const computed of new Set(scripts.flatMap((script) => script.computed))) {
     omissions.note('variables that a script computes', computed);
-    comments.push(`Its script computes {{${computed}}}, which is not translated.`);
+    comments.push(`Not translated: a Postman script computes {{${computed}}}.`);
   }
   if (scripts.some(({ controlsFlow }) => controlsFlow)) {
     omissions.note('scripts that jump or send requests; use if, repeat or a step instead', name);
-    comments.push('Its script jumps to other requests or sends some, which is not translated.');
+    comments.push('Not translated: a Postman script jumps to another request or sends its own requests.');
   }
   if (scripts.some(({ doesMore }) => doesMore))
-    omissions.note('lines of scripts that neither keep a value nor check a status', name);
+    omissions.note('script lines that neither set a variable nor check a status', name);
 }
 
 function addAuth(step: DraftStep, auth: Item, { variables, secrets, omissions }: Parts): void {
@@ -158,6 +158,6 @@ function addAuth(step: DraftStep, auth: Item, { variables, secrets, omissions }:
     };
   } else if (type !== '' && type !== 'noauth') {
     omissions.note('kinds of authentication', type);
-    step.comments.push(`It needs ${type} authentication, which tutti does not have.`);
+    step.comments.push(`This request needs ${type} authentication, which tutti does not support.`);
   }
 }

@@ -48,7 +48,7 @@ const enabledFields = (list: unknown): Field[] =>
 
 type Target = Pick<Request, 'base' | 'path' | 'query'>;
 
-/** `new URL` cannot take an address with variables apart. A user and a password in it are skipped. */
+/** Splits a URL, which `new URL` cannot do if it has variables. A user and a password are skipped. */
 const addressParts = /^(?<scheme>[a-z]+:\/\/)?(?:[^/?@]*@)?(?<host>[^/?#]*)(?<path>[^?#]*)\??(?<search>[^#]*)/is;
 
 function targetOf(raw: unknown, variables: PostmanVariables): Target {
@@ -95,7 +95,7 @@ function queryOf(list: unknown, search: string): readonly Field[] {
   return parseFields(written) ?? parseFields(written.replaceAll('%', '%25')) ?? [];
 }
 
-/** A variable at the start of an address often ends with a path, such as /api/v1. */
+/** Returns the path, such as /api/v1, in the value of the variable that a URL begins with. */
 function basePathOf(address: string, variables: PostmanVariables): string {
   const [variable = ''] = /^\{\{[^{}]+\}\}(?=\/)/.exec(address) ?? [];
   return /^\w+:\/\/[^/]+(\/[^?{]*?)\/?$/.exec(variables.withAddress(variable))?.[1] ?? '';

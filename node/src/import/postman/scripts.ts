@@ -1,15 +1,15 @@
 import { type AnyNode, type CallExpression, parse } from 'acorn';
 import { jsonPathOf } from '../text/json.ts';
 
-/** What a script keeps in a variable: a part of the response, or a text in which Postman's variables are not yet replaced. */
+/** What a script stores in a variable: a part of the response, or a text that may contain `{{variables}}`. */
 export type Kept = { readonly extraction: Readonly<Record<string, string>> } | { readonly text: string };
 
 export interface ScriptFindings {
   readonly kept: ReadonlyMap<string, Kept>;
   readonly statuses: readonly number[];
-  /** The variables that it sets to something that cannot be translated. */
+  /** The variables that the script sets to a value that cannot be translated. */
   readonly computed: readonly string[];
-  /** Whether it does more, such as checking a body, and whether it jumps or sends requests. */
+  /** Whether the script does anything else, such as checking a body, and whether it jumps or sends requests. */
   readonly doesMore: boolean;
   readonly controlsFlow: boolean;
 }
@@ -23,7 +23,7 @@ const status = /^(?:pm\.response\.code|responseCode\.code)$/;
 const statusCheck =
   /^pm\.response\.to\.have\.status$|^pm\.expect\((?:pm\.response|responseCode)\.code\)\.to\.(?:be\.)?(?:eql?|equals?|oneOf)$/;
 
-/** Finds the lines of a script that keep a value or check a status. The script is parsed, and never run. */
+/** Finds the statements of a script that set a variable or check a status. The script is parsed, never run. */
 export function readScript(source: string): ScriptFindings {
   const reader = new ScriptReader();
   try {
@@ -83,7 +83,7 @@ class ScriptReader implements ScriptFindings {
     else if (!callee.startsWith('console.')) this.doesMore = true;
   }
 
-  /** A condition around a part of the response usually only checks that it is there. One around a text is a choice. */
+  /** An `if` around an extraction is usually just a guard. An `if` around a fixed text cannot be translated. */
   #keep(name: string, value: Value, isConditional: boolean): void {
     if (value === null || 'statuses' in value || ('text' in value && isConditional)) this.computed.push(name);
     else if ('json' in value)

@@ -41,7 +41,7 @@ const reference = /\{\{([^{}]+)\}\}/g;
 const nameBeforeValue = /([\w.-]+)\\?["']? ?[:=>] ?\\?["']?$/;
 /** Variables may refer to each other in a circle. */
 const maxDepth = 5;
-/** For one text. Values that each name many other variables multiply. */
+/** Limits the expansion of one text, which grows exponentially if values refer to many other variables. */
 const maxExpanded = { length: 1024 * 1024, references: 2_000 };
 
 /** Translates Postman's `{{name}}`, in the order in which the requests run. */
@@ -49,7 +49,7 @@ export class PostmanVariables {
   /** The variables that the plan has to declare. */
   readonly declared = new Map<string, Commented<string>>();
   readonly #values = new Map<string, { readonly value: string; readonly isMarkedSecret: boolean }>();
-  /** The text that a script has assigned last, or null for a value of a response. */
+  /** By variable, the text that a script assigned last, or null if the value comes from a response. */
   readonly #setByScripts = new Map<string, string | null>();
   readonly #names = new Names();
   readonly #parts: ReaderParts;
@@ -71,7 +71,7 @@ export class PostmanVariables {
     return this.#planName(name);
   }
 
-  /** Adds what a script assigns to the variables of a `set`. Scripts of a folder assign the same before each request. */
+  /** Adds a script's assignment to `set`. Skips repeats, since a folder's script runs before each request. */
   assign(name: string, text: string, set: Map<string, string>): void {
     if (this.#setByScripts.get(name) === text && !text.includes('{{')) return;
     const { secrets } = this.#parts;
@@ -85,7 +85,7 @@ export class PostmanVariables {
     return this.#setByScripts.has(name);
   }
 
-  /** Replaces the variables at the start of an address by their values, because a base URL has none. */
+  /** Replaces the variables in the scheme and host with their values, because a base URL cannot have variables. */
   withAddress(url: string): string {
     this.#expansion = { length: 0, references: 0 };
     let address = url;
@@ -98,7 +98,7 @@ export class PostmanVariables {
     return address;
   }
 
-  /** `field` is the name of what the text is the value of. */
+  /** Converts a text with `{{variables}}` to a template. `field` is the name of the field that holds the text. */
   template(text: string, field = '', depth = 0): string {
     if (depth === 0) this.#expansion = { length: 0, references: 0 };
     return substitute(text, reference, ({ 1: name = '', index }) => {
@@ -117,10 +117,10 @@ export class PostmanVariables {
       const hidden = secrets.hideWithin(literal(value));
       if (hidden !== literal(value)) return hidden;
       if (!this.#values.has(name))
-        this.#parts.omissions.note('variables without a value (--environment FILE gives them one)', name);
+        this.#parts.omissions.note('variables without a value (set them with --environment FILE)', name);
       this.declared.set(
         this.#planName(name),
-        this.#values.has(name) ? { value } : { value: name, comment: 'the collection has no value for it' },
+        this.#values.has(name) ? { value } : { value: name, comment: 'the collection gives no value; set one here' },
       );
       return placeholder(this.#planName(name));
     });

@@ -1,18 +1,18 @@
-import { changesSomething, outline } from '../http/request.ts';
-import { cookieStem, type Outcome, outcomeOf, sessionCookieOf } from '../http/response-summary.ts';
+import { changesSomething, withoutIds } from '../http/request.ts';
+import { cookieStem, type ResponseSummary, summarize, sessionCookieOf } from '../http/response-summary.ts';
 import { bodyOf, type Response } from '../http/response.ts';
 import type { DraftStep } from '../plan/draft-plan.ts';
 import { recordOf, textOf } from '../text/json.ts';
 import { wordsOf } from '../text/names.ts';
 import { looksLikeId } from '../values/id-names.ts';
 
-/** What a step did in a play. */
+/** What a step did during a replay. */
 export interface PlayedStep {
-  /** The response to its request, and those to its redirects. Empty for a message, and if no response came. */
+  /** The response to the request, then those to its redirects. Empty for a message, or without a response. */
   readonly responses: readonly Response[];
   /** Why the plan counts it as failed, or null. */
   readonly failure: { readonly kind: 'unbuilt' | 'unanswered' | 'token' | 'judged'; readonly reason: string } | null;
-  /** Whether it fails an assertion about its body or its cookies, which no id in a path or a status explains. */
+  /** Whether an assertion on the body or the cookies failed, rather than one on the status or the path. */
   readonly failsOnContent?: boolean;
 }
 
@@ -22,13 +22,13 @@ export interface Difference {
   readonly cause: string;
   /** Whether the site may have counted it as a failed login. */
   readonly isRefusedLogin: boolean;
-  /** Whether the site says that it has such a thing already. */
+  /** Whether the site says that such an item already exists. */
   readonly isDuplicate?: boolean;
-  /** Null if the site did not answer, so that no other value in the request would help. */
+  /** Null if there was no response, in which case changing a value in the request cannot help. */
   readonly status: number | null;
 }
 
-/** Returns how a step differs from its recording, or from its documentation. `others` are the recording's other responses. */
+/** Returns how a step differs from its recording or documentation. `others` are the other recorded responses. */
 export function differenceOf(
   step: DraftStep,
   { responses, failure, failsOnContent }: PlayedStep,
@@ -40,20 +40,20 @@ export function differenceOf(
     return { details: [reason], cause: causes[kind], isRefusedLogin: kind === 'token', status: null };
   }
   const recorded = step.recorded?.responses.at(-1);
-  const played = response && outcomeOf(response);
+  const played = response && summarize(response);
   const compared =
     recorded !== undefined && played !== undefined
-      ? fromRecording(step, outcomeOf(recorded), played, others)
+      ? fromRecording(step, summarize(recorded), played, others)
       : fromDocumentation(step, played, failure?.reason);
-  // An assertion on the answer to a change is what tells it from a refusal, so a replay never gives it up.
+  // Only its assertions show that a change was accepted, so a replay never drops an assertion on a change.
   const details =
     compared.length === 0 && failsOnContent === true && step.recorded?.isChange === true ? [failure!.reason] : compared;
   if (details.length === 0) return null;
   const isLoggedOut =
     played?.status === 401 ||
-    (played?.asksForPassword === true && recorded !== undefined && !outcomeOf(recorded).asksForPassword);
+    (played?.hasPasswordInput === true && recorded !== undefined && !summarize(recorded).hasPasswordInput);
   const isLogin = step.isLogin === true;
-  const known = recorded === undefined ? [] : outcomeOf(recorded).errors;
+  const known = recorded === undefined ? [] : summarize(recorded).errors;
   const said =
     played?.errors.find((error) => !known.includes(error)) ?? (response === undefined ? '' : plainTextOf(response));
   return {
@@ -68,7 +68,7 @@ export function differenceOf(
 /** Returns the reason that a response gives for a refusal, or an empty text. */
 function plainTextOf(response: Response): string {
   const { text, json, html } = bodyOf(response);
-  const { title, successes, shortText } = outcomeOf(response);
+  const { title, successes, shortText } = summarize(response);
   if (response.status < 400)
     return textOf(recordOf(json).message ?? recordOf(json).msg) || (shortText ?? successes.join(' ').trim());
   return html === null ? text.slice(0, 1000).replace(/\s+/g, ' ').trim() : title;
@@ -76,7 +76,7 @@ function plainTextOf(response: Response): string {
 
 function fromDocumentation(
   { documentedStatuses = [] }: DraftStep,
-  played: Outcome | undefined,
+  played: ResponseSummary | undefined,
   failure?: string,
 ): readonly string[] {
   const isDocumented = played === undefined || documentedStatuses.includes(played.status) || played.wasRedirected;
@@ -87,8 +87,8 @@ function fromDocumentation(
 
 function fromRecording(
   step: DraftStep,
-  recorded: Outcome,
-  played: Outcome,
+  recorded: ResponseSummary,
+  played: ResponseSummary,
   others: readonly Response[],
 ): readonly string[] {
   const { isChange } = step.recorded!;
@@ -96,7 +96,7 @@ function fromRecording(
   if (!isSameStatus(step, recorded.status, played.status))
     differences.push(`the status is ${played.status}, but was ${recorded.status}`);
   if (!isSamePath(recorded.path, played.path, others))
-    differences.push(`it ends at ${outline(played.path)}, but ended at ${outline(recorded.path)}`);
+    differences.push(`it ends at ${withoutIds(played.path)}, but ended at ${withoutIds(recorded.path)}`);
   if (differences.length > 0 || recorded.status >= 400 || played.status >= 400) return differences;
   const cookie = step.isLogin === true ? sessionCookieOf(recorded) : undefined;
   const checks: readonly (readonly [differs: boolean, detail: string])[] = [
@@ -104,14 +104,14 @@ function fromRecording(
       cookie !== undefined && !played.cookies.some(({ name }) => name.startsWith(cookieStem(cookie))),
       `it sets no cookie ${cookie ?? ''}`,
     ],
-    [played.asksForPassword && !recorded.asksForPassword && recorded.title !== '', 'the page asks for a password'],
+    [played.hasPasswordInput && !recorded.hasPasswordInput && recorded.title !== '', 'the page asks for a password'],
     [
       (isChange || played.keys !== null) && played.errors.length > recorded.errors.length,
       'the response has an error, and the recorded one had none',
     ],
     [
       isChange && recorded.successes.length > 0 && played.successes.length === 0,
-      'the page lacks the recorded message of success',
+      'the page lacks the recorded success message',
     ],
     ...[...recorded.flags].map(
       ([path, value]) => [played.flags.get(path) !== value, `${path} is not ${value}`] as const,
@@ -125,7 +125,7 @@ function fromRecording(
   return checks.flatMap(([differs, detail]) => (differs ? [detail] : []));
 }
 
-/** A thing that the recording made is there now, so reading or replacing it may succeed in another way. */
+/** An item that the recording created now exists, so a GET or PUT of it may succeed with another status. */
 function isSameStatus({ request }: DraftStep, recorded: number, played: number): boolean {
   if (recorded === played || (recorded === 304 && played === 200)) return true;
   const succeeds = (status: number): boolean => status >= 200 && status < 300;
@@ -133,7 +133,7 @@ function isSameStatus({ request }: DraftStep, recorded: number, played: number):
   return request.method === 'PUT' && succeeds(recorded) && succeeds(played);
 }
 
-/** A segment may differ if it is an id or a slug, which a page that the recording knows under that path is not. */
+/** Paths may differ in ids and slugs. A slug does not count if it leads to another recorded page or to a login. */
 function isSamePath(recorded: string, played: string, others: readonly Response[]): boolean {
   const [before, now] = [recorded.split('/'), played.split('/')];
   if (before.length !== now.length) return false;
@@ -149,7 +149,10 @@ function isSamePath(recorded: string, played: string, others: readonly Response[
   });
 }
 
-function jsonDifference({ keys: recorded }: Outcome, { keys: played }: Outcome): readonly [boolean, string] {
+function jsonDifference(
+  { keys: recorded }: ResponseSummary,
+  { keys: played }: ResponseSummary,
+): readonly [boolean, string] {
   if (recorded === null) return [false, ''];
   if (played === null) return [true, 'the body is not JSON'];
   // Keys with digits are probably ids.
@@ -158,31 +161,31 @@ function jsonDifference({ keys: recorded }: Outcome, { keys: played }: Outcome):
   return [missing.length > names.length / 2, `the JSON lacks ${missing.slice(0, 5).join(', ')}`];
 }
 
-/** A title may show a name or a number. It differs if it has nothing in common with the recorded one, or is another page's. */
+/** Titles may contain names and numbers, so one shared word is enough, unless the title belongs to another page. */
 function isSameTitle(recorded: string, played: string, others: readonly Response[]): boolean {
   const words = (title: string): readonly string[] => wordsOf(title).filter((word) => !/\d/.test(word));
   if (recorded === '' || words(recorded).join() === words(played).join()) return true;
-  const isOtherPage = others.some((other) => other.mimeType.includes('html') && outcomeOf(other).title === played);
+  const isOtherPage = others.some((other) => other.mimeType.includes('html') && summarize(other).title === played);
   return !isOtherPage && words(played).some((word) => words(recorded).includes(word));
 }
 
 const causes = {
-  unbuilt: 'an earlier response lacks a value that this step needs. Compare the two with tutti try',
-  unanswered: 'the site cannot be reached from here, or is not the one of the recording',
+  unbuilt: 'an earlier response lacks a value that this step needs. Run tutti try to see the responses',
+  unanswered: 'the site cannot be reached from here, or is not the site that was recorded',
   token: 'the server refuses the credentials',
 } as const;
 
 function causeOf(step: DraftStep, status: number, isLogin: boolean, isLoggedOut: boolean): string {
-  if (status === 429) return 'the site limits how often this may be done';
+  if (status === 429) return 'the site limits the rate of this request';
   if (isLogin)
     return 'the login is refused. The password may have changed, or the site wants a captcha or a one-time code';
   if (isLoggedOut) return 'the user is not logged in. Record the login too, in a private window, and check the secrets';
   if (status === 403) return 'the request lacks a token that a script computes, or the user may not do this';
-  if (status === 404 || status === 410) return 'an id in the request is fixed, and that thing does not exist any more';
-  if (status >= 500) return 'the site fails at this request; its log says why';
+  if (status === 404 || status === 410) return 'the request has a hard-coded id, and that item no longer exists';
+  if (status >= 500) return 'the site fails on this request; check its log';
   if (step.recorded?.isChange ?? changesSomething(step.request))
     return step.recorded === undefined
-      ? 'the site refuses a value of the request, which may be made up'
-      : 'the site takes a value of the request only once, or the recording has used up what the step needs';
-  return "the site's data have changed since the recording, or an earlier step did not do its work";
+      ? 'the site rejects a value in the request, perhaps a generated sample'
+      : 'the site accepts a value in the request only once, or the recording used up something that the step needs';
+  return "the site's data have changed since the recording, or an earlier step had no effect";
 }

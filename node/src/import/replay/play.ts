@@ -13,10 +13,10 @@ import { refuse } from '../reader.ts';
 import type { PlayedStep } from './difference.ts';
 import type { Play } from './replay.ts';
 
-/** Long enough for most work that a site does in the background. */
+/** The longest pause in a fast replay. It is long enough for most work that a site does in the background. */
 const shortThinkMs = 500;
 
-/** Returns the plan with its base URL filled in. Throws PLAN_INVALID if the values do not make one. */
+/** Returns the plan with its base URL filled in. Throws PLAN_INVALID if the result is not a valid URL. */
 export function locatedPlan({ parsed }: Imported, secrets: SecretValues): Plan {
   const located = withBaseUrl(parsed, secrets);
   if (!located.ok) throw refuse(located.message);
@@ -24,8 +24,8 @@ export function locatedPlan({ parsed }: Imported, secrets: SecretValues): Plan {
 }
 
 /**
- * Returns what plays a plan against its site, with the code of the generators. It sends nothing to other origins than
- * `origins`, and their https versions. `secretsOf` returns the values that a plan reads. `mask` learns the secrets of each play.
+ * Returns a function that runs a plan once with the generators' code. It sends requests only to `origins` and their
+ * https versions. `secretsOf` returns the values that a plan reads. `mask` learns the secrets of each attempt.
  */
 export function createPlay(
   origins: readonly string[],
@@ -33,17 +33,17 @@ export function createPlay(
   settings: Settings & { readonly mask?: SecretMask },
 ): Play {
   const allowed = new Set(origins.flatMap((origin) => [origin, origin.replace(/^http:(?=[^:]*$)/, 'https:')]));
-  return async (imported, keepsPace, goOn) => {
+  return async (imported, keepsPace, onStep) => {
     const secrets = secretsOf(imported);
     const located = locatedPlan(imported, secrets);
-    const plan = keepsPace ? located : { ...located, scenarios: located.scenarios.map(hurried) };
+    const plan = keepsPace ? located : { ...located, scenarios: located.scenarios.map(withShortPauses) };
     const tokens = new NodeTokens(plan, settings);
     const end = new AbortController();
     try {
       for (const [at, scenario] of plan.scenarios.entries()) {
         const steps = stepsOf(imported.scenarios[at]!.steps);
         const report = (row: number, played: PlayedStep): void => {
-          if (!end.signal.aborted && !goOn(steps[row] ?? steps.at(-1)!, played)) end.abort();
+          if (!end.signal.aborted && !onStep(steps[row] ?? steps.at(-1)!, played)) end.abort();
         };
         const listener: Parameters<typeof tryScenario>[2] = {
           onStep: (tried) => report(tried.row, playedOf(tried, scenario.steps[tried.row]!)),
@@ -54,7 +54,7 @@ export function createPlay(
           },
           refusalOf({ url }) {
             const { origin } = new URL(url);
-            if (end.signal.aborted) return 'the play has ended';
+            if (end.signal.aborted) return 'the attempt has ended';
             return allowed.has(origin) ? null : `it leads to ${origin}, which is not one of the plan's hosts`;
           },
         };
@@ -68,7 +68,7 @@ export function createPlay(
   };
 }
 
-function hurried(scenario: Scenario): Scenario {
+function withShortPauses(scenario: Scenario): Scenario {
   const short = ({ minMs }: { readonly minMs: number }): { minMs: number; maxMs: number } => {
     const ms = Math.min(minMs, shortThinkMs);
     return { minMs: ms, maxMs: ms };

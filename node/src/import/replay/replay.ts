@@ -6,24 +6,24 @@ import type { Lessons } from '../reader.ts';
 import { type TypedText, typedTextsOf } from '../values/unique-texts.ts';
 import { type Difference, differenceOf, type PlayedStep } from './difference.ts';
 
-/** Each play logs in and creates things. */
+/** A play is one attempt to run the plan. There are few, because each logs in and creates data on the site. */
 export const maxPlays = 6;
 
 /**
- * Runs one iteration of each scenario, and tells `goOn` of each step until that returns false. Unless `keepsPace`, it
- * shortens the think times.
+ * Runs one iteration of each scenario, and calls `onStep` after each step until it returns false. Shortens the think
+ * times unless `keepsPace` is set.
  */
 export type Play = (
   imported: Imported,
   keepsPace: boolean,
-  goOn: (step: DraftStep, played: PlayedStep) => boolean,
+  onStep: (step: DraftStep, played: PlayedStep) => boolean,
 ) => Promise<void>;
 
 export interface PlayResult {
-  /** The steps that answered as recorded, of `total`. */
+  /** How many of the `total` steps got the expected response. */
   readonly same: number;
   readonly total: number;
-  /** The first step that did not. */
+  /** The first step that got another response. */
   readonly differing: { readonly step: DraftStep; readonly difference: Difference } | null;
 }
 
@@ -31,20 +31,20 @@ export interface Replayed extends PlayResult {
   readonly imported: Imported;
 }
 
-/** What the replay tries besides what the responses show. */
+/** The changes that an attempt makes to the plan, besides what earlier responses have shown. */
 interface Attempt extends Omit<Lessons, 'responses'> {
   readonly keepsPace: boolean;
 }
 
-interface Mend {
+interface Correction {
   readonly attempt: Attempt;
-  /** Completes "the next play ...". */
+  /** Completes the sentence "The next attempt ...". */
   readonly change: string;
 }
 
 /**
- * Plays a plan, compares each response with the recorded one, mends the plan and plays again, until a plan works that has
- * been played twice or nothing is left to try. `onPlayed` hears of each play, and of what the next one changes.
+ * Runs a plan, compares each response with the recorded one, corrects the plan and runs it again. Stops when the plan
+ * has worked twice or nothing is left to try. Calls `onPlayed` after each attempt, with what the next changes.
  */
 export async function replay(
   importer: Importer,
@@ -53,47 +53,48 @@ export async function replay(
 ): Promise<Replayed> {
   const responses = new Map<number, readonly Response[]>();
   const build = (attempt: Attempt): Imported => importer({ ...attempt, responses });
-  /** The attempt without the latest mend, until that has helped. */
+  /** The last attempt that is known to be good. A correction joins it only after it has helped. */
   let proven: Attempt = { uniqueTexts: new Map(), reversed: new Set(), keepsPace: false };
   let [attempt, imported] = [proven, build(proven)];
-  let mended: Replayed | null = null;
+  let beforeCorrection: Replayed | null = null;
   const tried = new Set<string>();
-  let [wholePlays, refusedLogins] = [0, 0];
+  let [successes, refusedLogins] = [0, 0];
   for (let plays = 1; ; plays++) {
     const { failedCheck, ...played } = await playOnce(imported, attempt.keepsPace, play, responses);
-    const hasHelped: boolean = mended === null || endOf(played, imported) > endOf(mended, imported);
+    const hasHelped: boolean = beforeCorrection === null || endOf(played, imported) > endOf(beforeCorrection, imported);
     if (hasHelped) proven = attempt;
-    // A mend that did not help is undone, and so is what it made the site say.
-    const result: Replayed = hasHelped ? { ...played, imported } : mended!;
+    // A correction that did not help is undone, and the result from before the correction counts.
+    const result: Replayed = hasHelped ? { ...played, imported } : beforeCorrection!;
     const rebuilt = build(proven);
     const step = result.differing?.step;
     const isChanged = requestsOf(rebuilt, step) !== requestsOf(result.imported, step);
     if (played.differing?.difference.isRefusedLogin === true) refusedLogins++;
-    if (played.differing === null && failedCheck === null) wholePlays++;
-    // A site that calls something a duplicate will do so again, so that need not wait for a play with the other values.
-    const needsMend = result.differing !== null && (!isChanged || result.differing.difference.isDuplicate === true);
-    const mend = needsMend
-      ? mendsFor(result, proven).find(({ change }) => !tried.has(`${keyOf(step!)} ${change}`))
+    if (played.differing === null && failedCheck === null) successes++;
+    // A duplicate stays a duplicate, so correct it now, even if other requests have changed too.
+    const needsCorrection =
+      result.differing !== null && (!isChanged || result.differing.difference.isDuplicate === true);
+    const correction = needsCorrection
+      ? correctionsFor(result, proven).find(({ change }) => !tried.has(`${keyOf(step!)} ${change}`))
       : undefined;
-    mended = mend === undefined ? null : result;
-    let next = mend ?? null;
-    if (mend !== undefined) tried.add(`${keyOf(step!)} ${mend.change}`);
+    beforeCorrection = correction === undefined ? null : result;
+    let next = correction ?? null;
+    if (correction !== undefined) tried.add(`${keyOf(step!)} ${correction.change}`);
     else if (isChanged) next = { attempt: proven, change: 'takes other values from the responses' };
     else if (failedCheck !== null)
-      next = rebuilt.plan === imported.plan ? null : { attempt: proven, change: 'asserts less' };
-    else if (result.differing === null && wholePlays < 2)
-      next = { attempt: proven, change: 'shows whether it works twice' };
+      next = rebuilt.plan === imported.plan ? null : { attempt: proven, change: 'loosens the assertions' };
+    else if (result.differing === null && successes < 2)
+      next = { attempt: proven, change: 'checks that the plan works twice' };
     if (plays === maxPlays || refusedLogins === 2) next = null;
     const outcome = { ...result, differing: result.differing ?? failedCheck };
     onPlayed({ ...played, differing: played.differing ?? failedCheck }, next?.change ?? null);
-    // Requests that were never sent are not written as if they had worked.
+    // After a success, return the plan that was really sent, not a rebuilt plan with untested requests.
     if (next === null) return { ...outcome, imported: isChanged && outcome.differing === null ? imported : rebuilt };
     attempt = next.attempt;
     imported = attempt === proven ? rebuilt : build(attempt);
   }
 }
 
-/** Adds the responses that are like the recorded ones to `responses`. `failedCheck` is a step that only its assertions fail. */
+/** Adds the matching responses to `responses`. `failedCheck` is a step that matches but fails an assertion. */
 async function playOnce(
   imported: Imported,
   keepsPace: boolean,
@@ -112,7 +113,7 @@ async function playOnce(
       found.differing = { step, difference };
       return false;
     }
-    // The last responses belong together even if the number of redirects differs.
+    // If the number of redirects differs, only the final responses correspond.
     const lastPair = played.responses.length > 0 && own.length > 0 ? [-1] : [];
     const pairs = own.length === played.responses.length ? [...own.keys()] : lastPair;
     for (const at of pairs) {
@@ -128,15 +129,15 @@ async function playOnce(
   return { same: same.size, total: steps.length, ...found };
 }
 
-/** Tells a step from the others, also in a plan that was written anew. */
+/** Returns a key that identifies a step, even after the plan has been rebuilt. */
 const keyOf = ({ recorded, source, name }: DraftStep): string =>
   String(recorded?.responses[0]!.number ?? `${source} ${name}`);
 
-/** Returns the position in a plan of the step at which a play ended. */
+/** Returns the position of the step at which an attempt failed, or Infinity. */
 const endOf = ({ differing }: PlayResult, { scenarios }: Imported): number =>
   differing === null ? Infinity : stepsOf(scenarios).findIndex((step) => keyOf(step) === keyOf(differing.step));
 
-/** Returns what a plan sends, up to a step if there is one. */
+/** Returns a text for comparing the requests and extractions of two plans, up to the step `last`. */
 function requestsOf({ scenarios }: Imported, last: DraftStep | undefined): string {
   const steps = stepsOf(scenarios);
   const count = last === undefined ? steps.length : steps.findIndex((step) => keyOf(step) === keyOf(last)) + 1;
@@ -149,25 +150,25 @@ function requestsOf({ scenarios }: Imported, last: DraftStep | undefined): strin
   return sent + JSON.stringify(taken);
 }
 
-/** Lists what may make a refused step work, the most likely first. */
-function mendsFor({ differing, imported }: Replayed, base: Attempt): readonly Mend[] {
+/** Lists the corrections that may make a rejected step work, the most likely first. */
+function correctionsFor({ differing, imported }: Replayed, base: Attempt): readonly Correction[] {
   const { step, difference } = differing!;
   if (difference.status === null) return [];
   const steps = stepsOf(imported.scenarios);
   const isLogin = step.isLogin === true;
-  // The refusal of a form may show only after its redirect, in a step of its own.
+  // A form's rejection may show only after its redirect, which can be a separate step.
   const sender =
     steps
       .slice(0, steps.indexOf(step) + 1)
       .find((each) => each.recorded !== undefined && each.recorded.offered === step.recorded?.offered) ?? step;
-  // A form may repeat the name of the account, and another name would not get past the login.
+  // A form may repeat the account's name. That name must stay, or the login would fail.
   const ofLogins = steps
     .slice(0, steps.indexOf(sender))
     .flatMap((each) => (each.recorded && each.isLogin ? valuesOf(each.request).map(([value]) => value) : []));
   const kept = new Set([...(sender.recorded?.offered ?? []), ...ofLogins]);
   const typed = isLogin || !changesSomething(sender.request) ? [] : typedTextsOf(sender.request, kept);
-  const unique = (texts: readonly TypedText[]): readonly Mend[] => {
-    // A later request of the same kind would be refused too, and there are not enough plays to find each.
+  const unique = (texts: readonly TypedText[]): readonly Correction[] => {
+    // Correct similar requests too: they would also be rejected, and there are too few attempts to find each.
     const alike = steps
       .filter((each) => each !== sender && each.baseName === sender.baseName)
       .flatMap(({ request, recorded }) => typedTextsOf(request, new Set([...kept, ...(recorded?.offered ?? [])])))
@@ -180,12 +181,12 @@ function mendsFor({ differing, imported }: Replayed, base: Attempt): readonly Me
     return texts.length === 0 ? [] : [{ attempt: { ...base, uniqueTexts }, change: `makes ${fields} unique` }];
   };
   const guesses = [...(step.recorded?.guesses ?? [])].filter(([key]) => !base.reversed.has(key));
-  const reversing = (wasVarying: boolean, change: string): readonly Mend[] => {
+  const reversing = (wasVarying: boolean, change: string): readonly Correction[] => {
     const keys = guesses.flatMap(([key, varies]) => (varies === wasVarying ? [key] : []));
     return keys.length === 0 ? [] : [{ attempt: { ...base, reversed: new Set([...base.reversed, ...keys]) }, change }];
   };
   const reversed = [
-    ...reversing(false, 'makes an id anew, or takes it from a response'),
+    ...reversing(false, 'generates a new id, or takes it from a response'),
     ...reversing(true, 'sends an id as it was recorded'),
   ];
   const [identifying, all] = [unique(typed.filter(({ isIdentifying }) => isIdentifying)), unique(typed)];

@@ -2,7 +2,7 @@ import { literal } from './templates.ts';
 
 import { parse } from 'lossless-json';
 
-/** A number in JSON as the file spells it, or a variable in its place. */
+/** A JSON number with its original digits, or the variable that replaces the number. */
 export class Unquoted {
   readonly text: string;
 
@@ -11,7 +11,7 @@ export class Unquoted {
   }
 }
 
-/** Parses JSON, with numbers as `Unquoted`. Returns undefined if it is none, or would lose a key. */
+/** Parses a JSON object or list, with numbers as `Unquoted`. Returns undefined if that fails or would lose a key. */
 export function parseJson(text: string): unknown {
   if (!/^\s*[[{]/.test(text) || text.includes('"__proto__"')) return undefined;
   try {
@@ -21,7 +21,7 @@ export function parseJson(text: string): unknown {
   }
 }
 
-/** The files have no schema that their writers obey, so the readers take what they can use. */
+/** Returns the value if it is an object, or else an empty object. Real files often break their schema. */
 export const recordOf = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Record<string, unknown>) : {};
 

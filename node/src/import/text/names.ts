@@ -10,12 +10,12 @@ export const wordsOf = (name: string): readonly string[] =>
       .match(/[A-Z]+(?![a-z])\d*|[A-Z]?[a-z]+\d*|\d+/g) ?? []
   ).map((word) => word.toLowerCase());
 
-/** Returns what a text has in common with the slug that a site makes of it. */
+/** Returns only the letters and digits, in lower case, so that `My Post` equals its slug `my-post`. */
 export const lettersOf = (text: string): string => wordsOf(text).join('');
 
 export const singular = (word: string): string => word.replace(/ies$/, 'y').replace(/(?<![su])s$/, '');
 
-/** Random values have digits or are long, and have no spaces. */
+/** Returns whether a value looks random: it has no spaces, and has digits or is long with several capitals. */
 export const looksRandom = (value: string): boolean =>
   value.length >= 8 && !/\s/.test(value) && (/\d/.test(value) || /^(?=.*[A-Z].*[A-Z].*[A-Z]).{20,}$/.test(value));
 
@@ -25,14 +25,14 @@ const otherWords =
   'true type var vars void while int uint double bool string bytes list map env event message response secret';
 const reserved = new Set<string>([...builtinVariables, ...celWords.split(' '), ...otherWords.split(' ')]);
 
-/** Gives out each name once. */
+/** Hands out unique names. */
 export class Names {
   readonly #taken = new Set<string>();
   readonly #variables = new Map<string, string>();
-  /** Where the search for a free number goes on, so that thousands of equal names do not take quadratic time. */
+  /** The next number to try for each name, so that thousands of equal names do not take quadratic time. */
   readonly #nextNumbers = new Map<string, number>();
 
-  /** Returns the name itself, or with a number in brackets or after `separator`. */
+  /** Returns the name if it is free, and otherwise numbers it: `cart (2)`, or `cart_2` with the separator `_`. */
   unique(name: string, separator?: string): string {
     let free = name;
     const key = JSON.stringify([name, separator]);

@@ -1,9 +1,9 @@
 import { isSecretName, scanTemplate } from '../../load/plan/template/template.ts';
 
-/** Returns the template that stands for a text, whatever it contains. */
+/** Escapes a text, so that a plan does not read any of it as a variable. */
 export const literal = (text: string): string => text.replaceAll('${', () => '$${');
 
-/** Returns the text that a template stands for, or null if it has variables. */
+/** Reverses `literal`. Returns null if the template has variables. */
 export function literalOf(template: string): string | null {
   const { parts } = scanTemplate(template);
   return parts.every((part) => typeof part === 'string') ? parts.join('') : null;
@@ -11,7 +11,7 @@ export function literalOf(template: string): string | null {
 
 export const placeholder = (expression: string): string => `\${${expression}}`;
 
-/** Joins templates. A `$` at the end of one would turn the variable after it into text. */
+/** Joins templates. Escapes a `$` at the end of a template, because it would turn the next variable into text. */
 export const joined = (templates: readonly string[]): string =>
   templates
     .filter((template) => template !== '')
@@ -54,10 +54,10 @@ export const mapLiterals = (template: string, change: (text: string) => string):
 
 export const escapeRegex = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
-/** Returns a text in the quotes of an expression. */
+/** Returns a text as a CEL string literal. */
 export const celText = (text: string): string => `'${JSON.stringify(text).slice(1, -1).replaceAll("'", "\\'")}'`;
 
-/** Returns the text as it is if it is not percent-encoded UTF-8. */
+/** Decodes a percent-encoded text. Returns the text unchanged if it is not valid UTF-8. */
 export function percentDecoded(text: string): string {
   try {
     return decodeURIComponent(text);
@@ -66,7 +66,7 @@ export function percentDecoded(text: string): string {
   }
 }
 
-/** Returns the expression whose value is the text of a template. */
+/** Converts a template to a CEL expression with the same value. */
 export const expressionOf = (template: string): string =>
   scanTemplate(template)
     .parts.map((part) => (typeof part === 'string' ? JSON.stringify(part) : asText(part.variable)))

@@ -4,7 +4,7 @@ import { literalOf } from '../text/templates.ts';
 
 /** What the name of a value says about it. */
 export interface Meaning {
-  /** An id names a thing for good. A state, such as a version or a cursor, changes with it. */
+  /** An id identifies an item permanently. A state, such as a version or a cursor, changes with the item. */
   readonly role: 'id' | 'state' | 'other';
   /** The kind of thing, such as `post` for `comment_post_ID`. Empty if the name does not say. */
   readonly subject: string;
@@ -18,7 +18,7 @@ const fillers = setOf(
   'api rest ajax json php html htm aspx jsp cgi graphql data result content edge node variable input payload attribute param body ' +
     'create add new insert save store submit update edit change set delete remove get show view list detail by one for',
 );
-/** Numbers under these names count or choose something. */
+/** Numbers with these names are counts or choices, not ids. */
 const countWords = setOf(
   'page limit offset size count total quantity qty amount price step tab sort position start end from to year month day v q w h x y',
 );
@@ -32,18 +32,18 @@ export const withoutIdWord = (words: string): string => words.replace(/ ?\b(?:id
 const lastNoun = (words: readonly string[]): string =>
   words.map(singular).findLast((word) => !fillers.has(word) && /^(?!v\d)[a-z]/.test(word)) ?? '';
 
-/** Returns what the last telling word of some keys or path segments names. */
+/** Returns the last meaningful noun in a list of keys or path segments: `order` for `api`, `orders`, `create`. */
 export const subjectOf = (names: readonly string[]): string =>
   lastNoun(names.filter((name) => !isId(name)).flatMap(wordsOf));
 
-/** Returns what a request is about: by its GraphQL operation, the route in its query, or its path. */
+/** Returns the kind of item that a request is about, from its GraphQL operation, its query's route or its path. */
 export function subjectOfRequest(request: Request): string {
   const route = request.query.find(({ name }) => /route$|^(?:r|action|path)$/i.test(name))?.value ?? '';
   const operations = graphqlOperations(request).map(({ name }) => name);
   return subjectOf([...request.path.split('/'), ...route.split('/'), ...operations]);
 }
 
-/** `owner` is the subject of a bare `id`. In an address, as in `/issues/7` and `?issue=7`, a noun alone names an id. */
+/** Interprets a name. `owner` is the subject of a bare `id`. In a URL, a noun alone names an id: `/issues/7`. */
 export function meaningOf(name: string, owner: string, isInAddress = false): Meaning {
   const words = wordsOf(name);
   const last = singular(words.at(-1) ?? '');
@@ -57,11 +57,11 @@ export function meaningOf(name: string, owner: string, isInAddress = false): Mea
   return { role: isInAddress ? 'id' : 'other', subject: lastNoun(words) || (isInAddress ? owner : '') };
 }
 
-/** One letter abbreviates a word, as in `?p=5` for a post. */
+/** Compares two subjects. A single letter matches a word that begins with it, as in `?p=5` for a post. */
 export const isSameSubject = (one: string, other: string): boolean =>
   one !== '' && other !== '' && (one === other || one === other[0] || other === one[0]);
 
-/** Numbers, codes such as `PRJ-7`, and random texts. Words such as `v2`, `oauth2` and `2fa` are none. */
+/** Matches numbers, codes such as `PRJ-7`, and random texts, but not words such as `v2`, `oauth2` and `2fa`. */
 export const looksLikeId = (value: string): boolean =>
   /^(?!0+$)\d+$|^[A-Z]+-\d+$/.test(value) ||
   (looksRandom(value) && isId(value) && !value.includes('/')) ||
@@ -71,7 +71,7 @@ export const looksLikeId = (value: string): boolean =>
 export interface Part {
   readonly value: string;
   readonly index: number;
-  /** The word before it if that is its name, as in `issues/7`, `id=7`, `"id": 7` and `<id>7`. */
+  /** The name of the value, if the previous word is one, as in `issues/7`, `id=7`, `"id": 7` and `<id>7`. */
   readonly name: string;
   /** The word before the name. */
   readonly owner: string;
@@ -102,7 +102,7 @@ export function* partsOf(text: string): Generator<Part> {
   }
 }
 
-/** Lists the values of a request that look like ids but have no variable, such as `posts/5`. Its values are templates. */
+/** Lists the hard-coded values that look like ids, such as `posts/5`, in a request whose values are templates. */
 export function fixedIdsIn(request: Request): readonly string[] {
   const isFixedId = (value: string, name: string, isInPath: boolean): boolean =>
     looksLikeId(value) && (meaningOf(name, '', isInPath).role === 'id' || /^[\da-f]{8}-[\da-f-]{27}$/i.test(value));

@@ -21,15 +21,15 @@ const accountPasswordName =
   /^(?:(?:new|old|current|confirm|repeat|re|user) )?(?:pass ?(?:wo?r?d)?|pwd)\d?(?: (?:confirm\w*|repeat|again))?$/;
 const tokenName =
   /csrf|xsrf|signature|jwt|sessid|assertion|saml response|(?:access|private|app) ?key|\b(?:auth|sid|bearer)$|^(?:sig|sign|otp)$/;
-/** Discount codes and the keys of settings are short, whereas those that prove something are long. */
+/** These names mark a secret only if the value is long and random. A discount code, for example, is short. */
 const ambiguousName = /^(?:code|cookie|appid|ticket)$|(?<!api |access |private |app |secret |idempotency )\bkey$/;
-/** Fields such as `token_type` and `passwordUrl` are about a secret, but hold none. */
+/** Fields such as `token_type` and `passwordUrl` describe a secret, but do not hold one. */
 const aboutSecret = /(?:type|url|uri|method|mode|name|hint|expires|length)$/i;
 /** In a path, a token follows a segment such as these. */
 const beforeToken = /token|reset|verif|confirm|invit|^keys?$/i;
 
 const jsonWebToken = /eyJ[\w-]+\.[\w-]+\.[\w-]*/g;
-/** A name and its value in a text. The value is only looked ahead to, because it may contain further pairs. */
+/** Match a name and its value in a text. The value is in a lookahead, because it may contain further pairs. */
 const namedValues = [
   // <wsse:Password Type="text">value</wsse:Password>
   /<(?:[\w-]+:)?(?<name>[\w.-]{1,40})(?=(?:\s[^<>]*)?>(?:<!\[CDATA\[)?(?<value>[^<]+?)(?:\]\]>)?<\/)/dg,
@@ -59,12 +59,12 @@ export function isSecret(name: string, value: string): boolean {
   return passwordName.test(spaced(name)) || (value.length >= 4 && !/^\d{1,7}$/.test(value));
 }
 
-/** Takes passwords and tokens out of requests, and names the files that the user has to supply instead. */
+/** Replaces the passwords and tokens in requests with `${secret.NAME}`, which the user supplies in files. */
 export class Secrets {
   readonly #names = new Names();
   readonly #byValue = new Map<string, string>();
 
-  /** Returns `${secret.NAME}`, with the same name for the same value. A secret without a value goes by its name. */
+  /** Returns `${secret.NAME}`. Equal values get the same name, and so do secrets with no value but the same hint. */
   named(hint: string, value = ''): string {
     const words = wordsOf(hint.replace(/^x-/i, '')).slice(-4).join('_');
     const key = value === '' ? `\0${words}` : value;
@@ -72,7 +72,7 @@ export class Secrets {
     return placeholder(`secret.${name}`);
   }
 
-  /** The values that the file has, by names such as `secret.password`. Only a replay reads them. */
+  /** The values found in the imported file, by names such as `secret.password`. Only a replay reads them. */
   get values(): Readonly<Record<string, string>> {
     const known = [...this.#byValue].filter(([value]) => !value.startsWith('\0'));
     return Object.fromEntries(known.map(([value, name]) => [`secret.${name}`, value]));
@@ -85,7 +85,7 @@ export class Secrets {
       : { user: literal(user), password: this.named('password', password) };
   }
 
-  /** Replaces what a name or a shape marks as a secret. The texts of the request are templates. */
+  /** Replaces the values whose name or shape marks them as secrets. The values of the request are templates. */
   hideNamed(request: Request): Request {
     return mapValues(request, (template, place) => {
       const value = literalOf(template);
@@ -100,7 +100,7 @@ export class Secrets {
     return mapLiterals(hidden, (text) => substitute(text, jsonWebToken, ([token]) => this.named('token', token)));
   }
 
-  /** Replaces the secrets that were found elsewhere, unless they could be ordinary words. */
+  /** Replaces further occurrences of the secrets found so far, unless they could be ordinary words. */
   hideKnown(requests: readonly Request[]): readonly Request[] {
     const known = [...this.#byValue.keys()].filter(looksRandom).sort((a, b) => b.length - a.length);
     if (known.length === 0) return requests;
@@ -131,7 +131,7 @@ export class Secrets {
       : basicHeader(this.login(pair[1]!, pair[2]!));
   }
 
-  /** A session can have any name. Several such cookies become one secret, so that the user copies them at once. */
+  /** A session cookie can have any name. If there are several candidates, the whole header becomes one secret. */
   #hideCookies(header: string): string {
     const cookie = /(?<=(?:^|;)\s*([^=;\s]+)=)[^;]+/g;
     const mayBeSession = ([value, name = '']: RegExpExecArray): boolean =>
@@ -148,9 +148,9 @@ export class Secrets {
   }
 }
 
-/** Returns the template of the header `Authorization`, given those of a user and a password. */
+/** Returns the template of a Basic `Authorization` header, given the templates of a user and a password. */
 export const basicHeader = ({ user, password }: { readonly user: string; readonly password: string }): string =>
   `Basic ${placeholder(`base64(${expressionOf(joined([user, ':', password]))})`)}`;
 
-/** Returns whether a name or a shape marks a part of a text as a secret. */
+/** Returns whether a text contains something whose name or shape marks it as a secret. */
 export const holdsSecret = (text: string): boolean => new Secrets().hideWithin(literal(text)) !== literal(text);

@@ -6,17 +6,17 @@ import { isSecret } from './secrets.ts';
 export interface TypedText {
   readonly text: string;
   readonly field: string;
-  /** Whether its field usually tells one thing from all others. */
+  /** Whether the field usually has to be unique, as a name or an email address does. */
   readonly isIdentifying: boolean;
 }
 
 const identifying =
   /(?:name|title|subject|slug|e?mail|login|user|handle|identifier|key|code|sku|label|ref(?:erence)?|alias|number|phone|isbn)$/;
-/** These name a choice or a button, or hold code. */
+/** Fields with these names hold a choice, a button or code, not text that a user typed. */
 const neverTyped =
   /^(?:query|operation name|submit|commit|save|action|method|type|status|state|time ?zone|locale|lang(?:uage)?)$|submit$/;
 
-/** Lists the texts in the body of a request that a person may have typed. Its values are templates. */
+/** Lists the texts in a request's body that a user may have typed. The values of the request are templates. */
 export function typedTextsOf(request: Request, offered: ReadonlySet<string> = new Set()): readonly TypedText[] {
   const inBody = valuesOf({ ...request, path: '', query: [], headers: [] });
   return inBody.flatMap(([template, { in: where, name }]) => {
@@ -34,7 +34,7 @@ const [lowercase, uppercase, digits] = ['abcdefghijklmnopqrstuvwxyz', 'ABCDEFGHI
 export const randomText = (length: number, characters: string): string =>
   placeholder(`randomString(${length}, '${characters}')`);
 
-/** Ten letters do not repeat in a million iterations, and fit most rules for names. */
+/** Ten random letters rarely repeat in a million iterations, and fit most rules for names. */
 const suffix = randomText(10, lowercase);
 
 /** Returns a template for a text of the same kind that differs in each iteration. */
@@ -44,19 +44,19 @@ function uniqueTemplate(text: string): string {
     return substitute(text, /[A-Z]+|(?<!\+\d*)\d+|(?<=\+\d{3})\d+/g, ([run]) =>
       randomText(run.length, /\d/.test(run) ? digits : uppercase),
     );
-  // The suffix goes before the domain of an address, the extension of a file and the closing tags of markup.
+  // The suffix goes before the domain of an email address, the extension of a file, or closing HTML tags.
   const { index } = /@[^@\s]+$|(?<=^\S+)\.[a-z]{2,5}$|(?:\s*<[^<>]*>){0,20}$/.exec(text)!;
   return joined([literal(text.slice(0, index)), /\s/.test(text) ? ' ' : '', suffix, literal(text.slice(index))]);
 }
 
-/** The texts that each iteration makes different from those of all others. */
+/** Replaces recorded texts with variables that get a new, unique value in each iteration. */
 export class UniqueTexts {
-  /** What an iteration sets for them. */
+  /** The variables that each iteration sets. */
   readonly variables = new Map<string, { readonly value: string; readonly comment: string }>();
   readonly #names = new Names();
   readonly #byText = new Map<string, string>();
 
-  /** Returns the template that stands for the text from now on. `reason` becomes a comment. */
+  /** Registers a text, and returns the template that replaces it. `reason` becomes a comment in the plan. */
   add(text: string, field: string, reason: string): string {
     if (!this.#byText.has(text)) {
       const name = this.#names.variable(`unique ${wordsOf(field).slice(-2).join(' ') || 'text'}`);
@@ -66,10 +66,10 @@ export class UniqueTexts {
     return placeholder(this.#byText.get(text)!);
   }
 
-  /** Replaces the texts wherever a request repeats them, such as in the form that edits a thing, or in a search. */
+  /** Replaces the registered texts wherever a request repeats them, such as in an edit form or a search. */
   applyTo(request: Request): Request {
     if (this.#byText.size === 0) return request;
-    // A single word within a longer text is probably not the same thing.
+    // Only phrases are replaced inside a longer text, because a single word may match by chance.
     const phrases = [...this.#byText.keys()].filter((text) => /\S[\s@]\S/.test(text));
     const pattern = new RegExp(`(?<!\\w)(?:${phrases.map(escapeRegex).join('|') || '(?!)'})(?!\\w)`, 'g');
     return mapValues(request, (template, place) => {

@@ -12,14 +12,14 @@ import type { Message } from './read-socket.ts';
 /** A conversation can have thousands of messages, and each is a row of the report. */
 const maxSent = 20;
 const maxReceived = 200;
-/** A later message is probably not an answer, but a heartbeat or news from other users, which a plan cannot wait for. */
+/** A later message is probably not a reply, but a heartbeat or a broadcast, which a plan cannot wait for. */
 const maxAnswerMs = 2_000;
-const caveat = 'Some messages of WebSockets are missing or fixed (see above), so check that the site does their work.';
+const caveat = 'Some WebSocket messages are missing or hard-coded (see above). Check that the site still acts on them.';
 const typeKeys = ['type', 'event', 'action', 'op', 'method', 'cmd', 'command', 'msg_type', 'msg', 'kind', 'target'];
 
 /**
- * Makes a step of each message of a WebSocket. It wants those of the client, and the first one of the server after the
- * opening, after a message of the client or after one of the requests that began at `causesMs`.
+ * Makes a step of each message of a WebSocket. A message from the server is optional unless it is the first after the
+ * opening, after a message from the client, or after one of the requests that began at `causesMs`.
  */
 export function messagesOf(socket: Hop, causesMs: readonly number[], omissions: Omissions): readonly Hop[] {
   const { entry } = socket;
@@ -37,7 +37,7 @@ export function messagesOf(socket: Hop, causesMs: readonly number[], omissions: 
     if (message.isSent && (message.isBinary || problem !== null)) omissions.replayCaveats.add(caveat);
     if (problem === null) hops.push({ ...hopOf(message, atMs, socket), isOptional: !message.isSent && !isAnswer });
     else if (message.isSent) {
-      omissions.note(`messages of WebSockets ${problem}`, entry.source);
+      omissions.note(`WebSocket messages ${problem}`, entry.source);
       causeMs = -Infinity;
     }
   }
@@ -49,7 +49,7 @@ function problemOf({ isSent, isBinary, data }: Message, number: number): string 
   if (number > maxSent) return `after the first ${maxSent}`;
   if (data.length > maxBodyLength) return `of more than ${maxBodyLength / 1024} KiB`;
   const content = isBinary ? Buffer.from(data, 'base64').toString('latin1') : '';
-  // A UUID is the id of a session or a message, and opens nothing.
+  // A UUID is the id of a client session or a message, not a credential.
   return holdsSecret(content.replace(/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi, ''))
     ? 'that are binary and hold a password or a token'
     : null;
@@ -77,14 +77,14 @@ const send: NonNullable<DraftStep['action']> = ({ body }, written) => {
   return { send: body?.kind === 'text' ? { text: body.text } : written.body };
 };
 
-/** Returns what a message calls itself, and the condition that finds such a message among others. */
+/** Returns the type of a message, and the condition that matches messages of this type. */
 function typeOf({ isBinary, data }: Message, json: unknown): { readonly type: string; readonly until?: string } {
   const isWord = (text: string): boolean => /^[\w .:/-]{1,40}$/.test(text) && !looksRandom(text);
   if (isBinary) return { type: 'binary' };
   const key = typeKeys.find((each) => typeof recordOf(json)[each] === 'string' && isWord(textOf(recordOf(json)[each])));
   const type = textOf(recordOf(json)[key ?? '']);
   if (key !== undefined) return { type, until: `message.json.${key} == ${JSON.stringify(type)}` };
-  // Many protocols put the name of an event first in a list, after a code.
+  // Protocols such as Socket.IO put the name of the event first in a list, after a code: `42["chat", ...]`.
   const [quoted, event = ''] = /(?<=^\d*(?:\/[\w-]+,\d*)?\[)"([^"]+)"/.exec(data) ?? [];
   if (quoted !== undefined && isWord(event)) return { type: event, until: `message.text.contains(${celText(quoted)})` };
   return { type: data.length <= 12 && /^\d*[a-z]*$/i.test(data) ? data : 'message' };

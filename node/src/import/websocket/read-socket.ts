@@ -22,7 +22,7 @@ interface Exchange {
 
 export const opensSocket = (status: number): boolean => status === 101;
 
-/** Removes the headers of the handshake, which tutti sends itself. Of a request that opens a WebSocket, keeps the subprotocols. */
+/** Removes the handshake headers, which tutti sends itself. A WebSocket's subprotocols move to the body. */
 export function withoutHandshake(request: Request, status: number): Request {
   const subprotocols = headerOf(request.headers, 'sec-websocket-protocol')?.match(/[^,\s]+/g) ?? [];
   const headers = request.headers.filter(({ name }) => !/^sec-websocket-/i.test(name));
@@ -39,7 +39,7 @@ export const readMessages = (entry: Readonly<Record<string, unknown>>): readonly
     return { isSent: type === 'send', data: textOf(data), isBinary: opcode === 2, atMs };
   });
 
-/** A session that moves to a WebSocket ends its last poll, and refuses any later one. */
+/** Detects a poll that overlaps or follows a session's upgrade to a WebSocket. The server would refuse it. */
 export function isReplacedBySocket({ request, response, endedMs }: Exchange, sockets: readonly Exchange[]): boolean {
   const isOfSession = (socket: Exchange): boolean =>
     socket.request.path === request.path &&

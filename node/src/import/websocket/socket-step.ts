@@ -30,7 +30,10 @@ function closedMsOf({ startedMs, endedMs, messages }: Entry, entries: readonly E
   return entries.find((each) => each.isNavigation && each.startedMs > startedMs)?.startedMs ?? entries.at(-1)!.endedMs;
 }
 
-/** Returns the messages of a WebSocket that runs apart from the other steps. Without those, only answers to its own are certain. */
+/**
+ * Returns the steps of a WebSocket that runs apart from the other steps. It waits only for replies to its own messages
+ * and for values that a step needs, because the other steps may have caused the remaining messages.
+ */
 function stepsApart(socket: Item, messages: readonly Item[], keepsPace: boolean): readonly DraftNode[] {
   let previousMs = socket.startedMs;
   const waitUntil = (atMs: number): readonly DraftGroup[] =>

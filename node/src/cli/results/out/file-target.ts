@@ -66,7 +66,7 @@ async function check(name: string, isDevice: boolean): Promise<void> {
   if (found === null) await rm(await realpath(name));
 }
 
-/** A writable file may be in a read-only directory, belong to another user, or be mounted into a container. */
+/** Errors after which a file can be overwritten but not replaced, as in a read-only directory or a bind mount. */
 const notReplaceable = new Set<string | undefined>(['EACCES', 'EPERM', 'EBUSY', 'EROFS', 'ENOTSUP', 'ENOSYS']);
 
 async function write(name: string, text: string): Promise<void> {
@@ -90,7 +90,7 @@ async function withoutLinks(name: string): Promise<string> {
   return next === null ? name : withoutLinks(resolve(await realpath(dirname(name)), next));
 }
 
-/** Writes a file beside the old one, which it replaces only when it is complete. */
+/** Writes a temporary file, and renames it over the old file once it is complete. */
 async function replace(file: string, text: string, old: Stats | null): Promise<void> {
   const temporary = join(await realpath(dirname(file)), `.tutti-${randomBytes(6).toString('hex')}.tmp`);
   const handle = await open(temporary, 'wx');
@@ -108,7 +108,7 @@ async function replace(file: string, text: string, old: Stats | null): Promise<v
   }
 }
 
-/** Lets the file grow first, so that a full disk shows before any of the old content is gone. */
+/** Overwrites in place. Appends first, so that a full disk is noticed before any old content is lost. */
 async function overwrite(file: string, bytes: Buffer, oldSize: number): Promise<void> {
   const handle = await open(file, 'r+');
   try {

@@ -2,13 +2,13 @@ import { TuttiError } from '../../../lib/errors.ts';
 import type { ShownPlan } from '../../../report/formats.ts';
 import type { ClusterClient } from '../../cluster/client.ts';
 
-/** The text of the plan with its secrets, the cluster that has it, or why there is none. */
+/** Where a report gets its plan: the unmasked text, the cluster that has it, or the reason why there is none. */
 export type PlanOrigin =
   | { readonly text: string }
   | { readonly client: Pick<ClusterClient, 'get'> }
   | { readonly missing: string };
 
-/** Returns the plan of a run without its secrets, or why it cannot be had. A report is worth having without it. */
+/** Returns the masked plan of a run, or why it is unavailable. The report is written in either case. */
 export async function shownPlan(origin: PlanOrigin, runId: string): Promise<ShownPlan> {
   if ('missing' in origin) return origin;
   if ('text' in origin) return { masked: (await import('../../../load/secrets/mask-plan.ts')).maskPlan(origin.text) };

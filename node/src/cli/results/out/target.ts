@@ -3,13 +3,13 @@ import type { ReportFormat } from '../../../report/formats.ts';
 /** Where `--out` writes. Both functions reject with an error whose message is a whole sentence that names the place. */
 export interface Target {
   readonly format: ReportFormat;
-  /** Finds out before the run what would keep `write` from succeeding. Leaves nothing behind. */
+  /** Checks before the run that `write` can succeed. Leaves nothing behind. */
   check(): Promise<void>;
   /** Writes the whole text, or leaves what was there. */
   write(text: string): Promise<void>;
 }
 
-/** What a target rejects with. Anything else is a bug. */
+/** The error that a target rejects with. Any other error is a bug. */
 export class TargetProblem extends Error {
   static cannotWrite(name: string, why: string, cause?: unknown): TargetProblem {
     return new TargetProblem(`--out: cannot write ${name}: ${why}`, { cause });

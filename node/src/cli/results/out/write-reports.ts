@@ -13,7 +13,7 @@ async function targetOf(name: string): Promise<Target> {
   return name.startsWith('gs://') ? (await import('./bucket-target.ts')).bucketTarget(name) : fileTarget(name);
 }
 
-/** Rejects with SETTINGS_INVALID, and a line for each name to which a report could not or should not be written. */
+/** Checks that a report can be written to each name. Rejects with SETTINGS_INVALID and a line for each problem. */
 export function checkTargets(names: readonly string[]): Promise<void> {
   return forEachTarget(names, 'SETTINGS_INVALID', (target) => target.check());
 }
@@ -24,7 +24,7 @@ export interface WriteOptions {
   readonly say: (line: string) => void;
 }
 
-/** Writes the report to every name that it can. Then rejects with OUTPUT_FAILED, and a line for each of the others. */
+/** Writes the report to as many names as possible. Then rejects with OUTPUT_FAILED if any of them failed. */
 export function writeReports(report: RunReport, { names, plan, say }: WriteOptions): Promise<void> {
   let asked: Promise<ShownPlan> | undefined;
   const textOf = async (format: ReportFormat): Promise<string> => {
@@ -36,7 +36,7 @@ export function writeReports(report: RunReport, { names, plan, say }: WriteOptio
   };
   return forEachTarget(names, 'OUTPUT_FAILED', async (target, name) => {
     await target.write(await textOf(target.format));
-    // A name such as report.pdf promises another format.
+    // The user who names report.pdf expects another format, so say that the file is JSON.
     const isSurprising = target.format === 'json' && !/\.json$|^\/dev\/(?!shm\/)/i.test(name);
     say(`result written to ${name}${isSurprising ? ' as JSON' : ''}`);
   });
@@ -57,7 +57,7 @@ export async function forEachTarget(
     }
   }
   const problems = failures.filter((each) => each instanceof TargetProblem);
-  // Even a bug in one format leaves the user with the others.
+  // A bug in one report format is thrown only now, so that the other files are still written.
   if (problems.length < failures.length) throw failures.find((each) => !(each instanceof TargetProblem));
   if (problems.length === 0) return;
   throw new TuttiError(code, problems.map(({ message }) => visibleText(message)).join('\n'), { cause: problems[0] });

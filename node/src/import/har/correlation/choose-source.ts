@@ -8,47 +8,47 @@ import type { Locator } from './locators.ts';
 import type { Mention } from './mentions.ts';
 
 /** A response that later requests may take values from. */
-export interface Giver {
-  /** Counts up with the recording. */
+export interface Producer {
+  /** The position of the response in the recording. */
   readonly position: number;
   readonly step: DraftStep;
   readonly response: Response;
-  /** What the plays of a replay got in its place, and whether all of that mentions a value too. */
+  /** The responses to the same request during a replay. `isStillThere` says whether all of them have a mention. */
   readonly played: readonly Response[];
   readonly isStillThere: (mention: Mention) => boolean;
-  /** The latest request before it, or its own, that changed something and was no login. */
+  /** The latest request up to this response that changed something, not counting logins. */
   readonly change: Change | null;
-  /** Whether that request is its own. */
+  /** Whether this is the response to `change`. */
   readonly isOfChange: boolean;
 }
 
 export interface Change {
   readonly subject: string;
-  /** What the person had typed by then, the latest first. */
+  /** The texts that the user had typed by then, the latest first. */
   readonly typed: readonly TypedText[];
 }
 
 export interface Source extends Mention {
-  readonly giver: Giver;
+  readonly producer: Producer;
 }
 
 /** A place where a request sends a value. */
 export interface Use extends Meaning {
   readonly value: string;
   readonly place: Place;
-  /** Whether only the address of its request says what it is an id of. */
+  /** Whether the name is a bare `id`, so that only the request's URL says what the value identifies. */
   readonly isBare: boolean;
 }
 
 export type Choice = { readonly source: Source } & (
   | { readonly locator: Locator; readonly isFromSharedList?: true }
-  /** The plan finds its own row by a text, which has to become unique for that. */
+  /** The plan finds its own row of a list by a text, which must therefore be unique. */
   | { readonly text: TypedText; readonly locatorFor: (template: string) => Locator }
 );
 
 const sameName = (one: string, other: string): boolean => one !== '' && wordsOf(one).join() === wordsOf(other).join();
 
-/** A short value such as 7 is the same by chance, unless the names on both sides say that it is the same thing. */
+/** Returns whether a source and a use name the same thing. A short value such as 7 may match by chance. */
 export function agrees(source: Pick<Mention, 'name' | keyof Meaning>, { role, subject, place, value }: Use): boolean {
   if (role === 'state' || source.role === 'state') return role === source.role && subject === source.subject;
   // `comments=1` is a switch, unlike `comments/1`.
@@ -63,10 +63,10 @@ export function agrees(source: Pick<Mention, 'name' | keyof Meaning>, { role, su
   );
 }
 
-/** Chooses where a value comes from that cannot be the same by chance. `sources` are in the order of the recording. */
+/** Chooses the source of a value that is too random to match by chance. `sources` are in recorded order. */
 export function chooseForRandom(use: Use, sources: readonly Source[]): Choice | null {
   const isId = use.role !== 'state' && sources.some(({ role, kind }) => role === 'id' && kind !== 'text');
-  // An id comes from the request that made it. A token may be renewed, so the latest response is right.
+  // An id comes from the request that created it. A token may be renewed, so it comes from the latest response.
   const ordered = isId ? sources : latestFirst(sources);
   const named = isId ? [] : ordered.filter((source) => sameName(source.name, use.place.name));
   const candidates = [...named, ...ordered.filter(({ kind }) => kind !== 'text'), ...ordered];
@@ -78,64 +78,64 @@ export function chooseForRandom(use: Use, sources: readonly Source[]): Choice | 
 export function chooseForShort(use: Use, sources: readonly Source[]): Choice | null {
   const isState = use.role === 'state';
   const isNamedAsId = ({ role }: Source): boolean => role !== 'other' || use.role === 'id';
-  // What the response to a change names is that request's own, even if an earlier page had the same number.
+  // An id in the response to a change is the new item's id, even if an earlier page had the same number.
   const created = sources.filter(
-    ({ giver, isListed }) => !isListed && giver.isOfChange && giver.change!.subject === use.subject,
+    ({ producer, isListed }) => !isListed && producer.isOfChange && producer.change!.subject === use.subject,
   );
-  const { change } = (created[0] ?? sources[0]!).giver;
+  const { change } = (created[0] ?? sources[0]!).producer;
   const isLikely = (source: Source): boolean => {
     if (!isNamedAsId(source))
       return source.isHidden === true && change !== null && looksLikeId(use.value) && use.subject !== '';
-    // Only a field that is named as an id tells a word from those that the site's own links always have.
+    // A word counts only if its field is named like an id, because the site's fixed links contain words too.
     if (source.kind === 'field') return source.role !== 'other' || looksLikeId(use.value);
     return source.kind !== 'choice' && change !== null && (looksLikeId(use.value) || isSlug(use.value, change));
   };
   const ordered = isState || use.role === 'other' ? latestFirst(sources) : [...new Set([...created, ...sources])];
   const changed = ordered.flatMap((source) => {
-    const choice = source.giver.played.length === 0 ? null : firstDirect([source], true);
-    const isOwn = isLikely(source) || !source.giver.isStillThere(source);
+    const choice = source.producer.played.length === 0 ? null : firstDirect([source], true);
+    const isOwn = isLikely(source) || !source.producer.isStillThere(source);
     return choice !== null && isOwn && hasChanged(choice) ? [choice] : [];
   });
   return changed[0] ?? firstDirect(ordered.filter(isLikely), true) ?? fromList(use, sources);
 }
 
-/** Chooses a source for an id that no response has under a like name, such as the `id` of `/create` for `/things/7`. */
+/** Chooses a source by the value alone if no name agrees, such as the `id` from `/create` for `/things/7`. */
 export function chooseByValue(use: Use, sources: readonly Source[]): { choice: Choice; isLikely: boolean } | null {
   const choices = sources.flatMap((source) => (source.role === 'state' ? [] : (firstDirect([source], true) ?? [])));
   const changed = choices.find(hasChanged);
-  const created = choices.find(({ source }) => source.role === 'id' && source.giver.isOfChange);
-  const choice = changed ?? (created?.source.giver.played.length === 0 ? created : undefined);
+  const created = choices.find(({ source }) => source.role === 'id' && source.producer.isOfChange);
+  const choice = changed ?? (created?.source.producer.played.length === 0 ? created : undefined);
   if (choice === undefined) return null;
   // Small numbers are everywhere, so they need more evidence.
-  const isTelling = use.value.length > 1 || use.isBare || (use.place.in === 'path' && changed !== undefined);
+  const isConvincing = use.value.length > 1 || use.isBare || (use.place.in === 'path' && changed !== undefined);
   const isLikely =
     use.role === 'id'
-      ? isTelling && choice.source.role === 'id'
+      ? isConvincing && choice.source.role === 'id'
       : changed !== undefined && /^(?!\d\d?0*$).{3}/.test(use.value);
   return { choice, isLikely };
 }
 
 const latestFirst = (sources: readonly Source[]): readonly Source[] =>
-  sources.toSorted((a, b) => b.giver.position - a.giver.position);
+  sources.toSorted((a, b) => b.producer.position - a.producer.position);
 
 const isSlug = (value: string, { typed }: Change): boolean =>
   lettersOf(value) !== '' && typed.some(({ text }) => lettersOf(text) === lettersOf(value.replace(/-\d+$/, '')));
 
 function hasChanged(choice: Choice): boolean {
-  const { giver, value } = choice.source;
-  return 'locator' in choice && giver.played.some((response) => choice.locator.read(response)[0] !== value);
+  const { producer, value } = choice.source;
+  return 'locator' in choice && producer.played.some((response) => choice.locator.read(response)[0] !== value);
 }
 
 /** Checking a selector reads the whole page, so a value that is everywhere gets only so many tries. */
 const maxTried = 40;
 
 /**
- * Returns the first source outside a list that a locator finds in the recording and in every play. If it has to be
- * `isAlone`, no other value may match beside it.
+ * Returns the first source outside a list that a locator finds in the recorded and in every replayed response. With
+ * `isAlone`, the locator must not match any other value.
  */
 function firstDirect(sources: readonly Source[], isAlone: boolean, mayBeListed = false): Choice | null {
   for (const source of sources.filter(({ isListed }) => mayBeListed || !isListed).slice(0, maxTried)) {
-    const { response, played } = source.giver;
+    const { response, played } = source.producer;
     const finds = (locator: Locator, each: Response): boolean => {
       const [first = null, ...others] = locator.read(each);
       const isRight = each === response ? first === source.value : first !== null && first !== '';
@@ -147,11 +147,11 @@ function firstDirect(sources: readonly Source[], isAlone: boolean, mayBeListed =
   return null;
 }
 
-/** Chooses an element of a list: by a text that the person typed, or else by its position. */
+/** Chooses an element of a list: by a text that the user typed, or else by its position. */
 function fromList(use: Use, sources: readonly Source[]): Choice | null {
   const [first] = sources;
   if (first === undefined || (use.role === 'other' && first.role === 'other' && first.kind !== 'choice')) return null;
-  const { change } = first.giver;
+  const { change } = first.producer;
   const tried = sources.slice(0, maxTried);
   const isId =
     looksLikeId(use.value) ||
@@ -163,14 +163,14 @@ function fromList(use: Use, sources: readonly Source[]): Choice | null {
       if (locatorFor) return { source, text, locatorFor };
     }
   for (const source of tried) {
-    const { giver, kind, value } = source;
-    // A thing that was there before the visit, and still is, needs no variable.
-    const isKept = giver.played.length > 0 && giver.isStillThere(source);
+    const { producer, kind, value } = source;
+    // An item that existed before the visit, and still exists, needs no variable.
+    const isKept = producer.played.length > 0 && producer.isStillThere(source);
     const isCreated =
       change !== null &&
       isId &&
       kind !== 'choice' &&
-      (isSameSubject(source.subject, change.subject) || giver.played.length > 1);
+      (isSameSubject(source.subject, change.subject) || producer.played.length > 1);
     const edge = isCreated ? newestOf(source) : undefined;
     if (edge !== undefined) return { source, locator: edge, isFromSharedList: true };
     const choice = isKept ? null : firstDirect([source], false, true);
@@ -180,10 +180,10 @@ function fromList(use: Use, sources: readonly Source[]): Choice | null {
   return null;
 }
 
-/** Returns the end of a list at which new things appear. */
-function newestOf({ edges, giver, value }: Source): Locator | undefined {
+/** Returns the locator of the first or last element of a list, whichever is the newest. */
+function newestOf({ edges, producer, value }: Source): Locator | undefined {
   return edges?.().find(({ read }) => {
-    const later = giver.played.map((response) => read(response)[0] ?? value);
-    return read(giver.response)[0] === value && new Set([value, ...later]).size === later.length + 1;
+    const later = producer.played.map((response) => read(response)[0] ?? value);
+    return read(producer.response)[0] === value && new Set([value, ...later]).size === later.length + 1;
   });
 }

@@ -1,4 +1,4 @@
-import { changesSomething, mapValues, outline, type Place, type Request } from '../../http/request.ts';
+import { changesSomething, mapValues, withoutIds, type Place, type Request } from '../../http/request.ts';
 import type { Commented, DraftStep } from '../../plan/draft-plan.ts';
 import type { ReaderParts } from '../../reader.ts';
 import { lettersOf, looksRandom, Names } from '../../text/names.ts';
@@ -16,18 +16,18 @@ import {
   type Source,
   type Use,
 } from './choose-source.ts';
-import { couldBeMade, isProbablyMade, MadeValues, startsSignOn } from './generated-values.ts';
+import { couldBeGenerated, isProbablyGenerated, GeneratedValues, startsSignOn } from './generated-values.ts';
 import { Logins } from './logins.ts';
 import { SourceIndex, token } from './source-index.ts';
 import { type Variable, Variables } from './variables.ts';
 
-/** Headers whose values the browser makes up, even if a page happens to contain the same. */
+/** The browser sets these headers itself, so their values never come from a response. */
 const browserHeader = /^(?:accept.*|content-.*|user-agent|origin|host|sec-.*|if-none-match|if-modified-since)$/i;
 const dateOrAmount = /^20\d{6}$|^\d+0000$/;
 
 /** What the correlator has found out about a request. */
 export interface Findings {
-  /** The steps whose responses it takes values from. */
+  /** The steps whose responses the request takes values from. */
   readonly needs: Set<DraftStep>;
   readonly offered: Set<string>;
   readonly guesses: Map<string, boolean>;
@@ -40,16 +40,16 @@ interface Context extends Findings {
   readonly subject: string;
 }
 
-/** Finds the values that a response gave and a later request used, and turns them into extractions and variables. */
+/** Finds the values that requests took from earlier responses, and turns them into extractions and variables. */
 export class Correlator {
   readonly variables: Variables;
   readonly #logins: Logins;
   readonly #parts: ReaderParts;
   readonly #index: SourceIndex;
-  readonly #made: MadeValues;
-  /** Returns whether a response that began before an entry, even a script, contains a value. Null if some lack their content. */
+  readonly #generated: GeneratedValues;
+  /** Returns whether any earlier response contains a value. Null if unknown, because some bodies are missing. */
   readonly #wasGiven: (value: string, entry: Entry) => boolean | null;
-  /** What the client sent without having been told. A response that has it only repeats it. */
+  /** Values that the client sent before any response had them. A later response only echoes them. */
   readonly #ownValues = new Set<string>();
   readonly #typed: string[] = [];
 
@@ -63,13 +63,13 @@ export class Correlator {
     const names = new Names();
     this.variables = new Variables(names, parts);
     this.#logins = new Logins(parts.omissions);
-    this.#made = new MadeValues(requests, names);
+    this.#generated = new GeneratedValues(requests, names);
     this.#index = new SourceIndex(requests, parts.lessons);
   }
 
-  /** What each iteration sets first. */
-  get madeVariables(): ReadonlyMap<string, Commented<string>> {
-    return this.#made.variables;
+  /** The variables that each iteration sets first. */
+  get generatedVariables(): ReadonlyMap<string, Commented<string>> {
+    return this.#generated.variables;
   }
 
   /** Gives the step a request with templates, and adds the extractions that it needs to earlier steps. */
@@ -108,16 +108,16 @@ export class Correlator {
     const letters = lettersOf(text);
     const shows = (typed: string): boolean =>
       text.includes(typed) || (lettersOf(typed) !== '' && letters.includes(lettersOf(typed)));
-    return this.variables.holding(text).length > 0 || this.#made.known(text) !== null || this.#typed.some(shows);
+    return this.variables.holding(text).length > 0 || this.#generated.known(text) !== null || this.#typed.some(shows);
   }
 
   #template(value: string, place: Place, context: Context): string {
     if (value === '' || (place.in === 'header' && browserHeader.test(place.name))) return literal(value);
-    // A field that is named as a password is hidden later, like those of other formats.
+    // A field whose name marks it as a password is hidden later, by the code that all file formats share.
     if (this.#logins.isPassword(place))
       return isPasswordName(place.name) ? literal(value) : this.#parts.secrets.named('password', value);
     if (/^(?:https?:|\/)/.test(value) && !isToken(value)) {
-      // The ids in an address say more than the address as a whole.
+      // For a URL, first try to replace the ids inside it, and only then the whole URL.
       const withIds = this.#inText(value, place, context);
       if (withIds !== literal(value) || place.in === 'header') return withIds;
     }
@@ -141,7 +141,7 @@ export class Correlator {
     );
     return mapLiterals(withTokens, (rest) =>
       replaceParts(rest, partsOf(rest), ({ value, index, name, owner, isInAddress }) => {
-        const isKnown = this.variables.holding(value).length > 0 || this.#made.known(value) !== null;
+        const isKnown = this.variables.holding(value).length > 0 || this.#generated.known(value) !== null;
         const mayBeId = looksLikeId(value) ? name !== '' || isKnown : isKnown && isInAddress;
         if (value === text || !mayBeId) return null;
         const meaning = meaningOf(name, subjectOf([owner]) || context.subject, isInAddress);
@@ -154,9 +154,9 @@ export class Correlator {
   }
 
   /** Returns the template of a value, or null if it stays as it is. */
-  #find(use: Use, context: Context, mayBeMade: boolean): string | null {
+  #find(use: Use, context: Context, mayBeGenerated: boolean): string | null {
     const { value, place } = use;
-    const made = this.#made.known(value);
+    const made = this.#generated.known(value);
     if (made !== null) return made;
     const isRandom = isToken(value);
     const sources = this.#index.sourcesOf(value);
@@ -171,9 +171,9 @@ export class Correlator {
       ? (chooseForRandom(use, sources) ?? this.#index.search(use, sources))
       : this.#chooseShort(use, sources, key, context);
     if (choice !== null) return written(this.variables.add(choice, context.step.name), use, context);
-    const anew = mayBeMade && sources.length === 0 ? this.#anew(use, context) : null;
-    if (anew === null && (isRandom || mayBeMade)) this.#ownValues.add(key);
-    return anew;
+    const regenerated = mayBeGenerated && sources.length === 0 ? this.#regenerate(use, context) : null;
+    if (regenerated === null && (isRandom || mayBeGenerated)) this.#ownValues.add(key);
+    return regenerated;
   }
 
   #chooseShort(use: Use, sources: readonly Source[], key: string, { guesses }: Context): Choice | null {
@@ -189,36 +189,36 @@ export class Correlator {
       : null;
   }
 
-  #anew({ value, place }: Use, { entry, guesses }: Context): string | null {
-    const time = this.#made.time(value, place, entry.startedMs);
+  #regenerate({ value, place }: Use, { entry, guesses }: Context): string | null {
+    const time = this.#generated.time(value, place, entry.startedMs);
     if (time !== null) return time;
     const isOfSignOn = /^(?:state|nonce)$/.test(place.name) && startsSignOn(entry.request);
-    if (!isOfSignOn && !couldBeMade(value)) return null;
+    if (!isOfSignOn && !couldBeGenerated(value)) return null;
     const wasGiven = this.#wasGiven(value, entry);
     if (wasGiven === true) return null;
-    const isMade = isProbablyMade(value, place, entry.request, wasGiven === false);
+    const isGenerated = isProbablyGenerated(value, place, entry.request, wasGiven === false);
     // A replay must not make up a password or a key.
-    if (!isMade && isSecret(place.name, value)) return null;
-    return this.#guess(isMade, value, guesses) ? this.#made.make(value, place) : null;
+    if (!isGenerated && isSecret(place.name, value)) return null;
+    return this.#guess(isGenerated, value, guesses) ? this.#generated.make(value, place) : null;
   }
 
-  /** Returns whether a value varies. That is the guess, unless a replay has turned it around. */
+  /** Records the guess whether a value varies. Returns the guess, or its opposite if a replay has reversed it. */
   #guess(varies: boolean, key: string, guesses: Findings['guesses']): boolean {
     guesses.set(key, varies);
     return varies !== this.#parts.lessons.reversed.has(key);
   }
 }
 
-/** An address is not random as a whole, unless it has a random part. Base64 may look like a path. */
+/** Returns whether a value looks like a token. A path counts only with a long random part, as base64 has. */
 function isToken(value: string): boolean {
   if (!/^(?:https?:\/)?\/[\w./~%-]*(?:[?#].*)?$|^https?:/.test(value))
     return looksRandom(value) && !dateOrAmount.test(value);
-  return /[\w+]{24}/.test(value) && outline(value) !== value && !value.startsWith('http');
+  return /[\w+]{24}/.test(value) && withoutIds(value) !== value && !value.startsWith('http');
 }
 
-/** Keeps the spelling and the type that the request had. */
+/** Returns the template for a variable, with the encoding and the JSON type that the recorded value had. */
 function written({ name, source }: Variable, { value, place }: Use, { needs }: Context): string {
-  needs.add(source.giver.step);
+  needs.add(source.producer.step);
   if (place.in === 'json' && source.isNumber === true) return placeholder(`string(${name})`);
   return placeholder(place.in === 'path' && /[^\w.~-]/.test(value) ? `urlEncode(${name})` : name);
 }

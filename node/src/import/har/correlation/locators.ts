@@ -7,15 +7,15 @@ import type { Part } from '../../values/id-names.ts';
 export interface Locator {
   /** An extraction without its name. */
   readonly extraction: Readonly<Record<string, string>>;
-  /** Returns the expression that cuts the value out of the extracted variable. Absent if that is the value itself. */
+  /** Returns the expression that cuts the value out of the extracted text. Absent if the text is the value. */
   readonly narrow?: (variable: string) => string;
-  /** Returns all values that match, the one that the plan takes first. Null stands for a match without such a part. */
+  /** Returns all matches; the plan takes the first. Null stands for a match that lacks the wanted part. */
   readonly read: (response: Response) => readonly (string | null)[];
 }
 
 export type JsonPath = readonly (string | number)[];
 
-/** The position -1 is the last of a list. */
+/** In `path`, the position -1 means the last element of a list. */
 export function byJsonPath(path: JsonPath): Locator {
   const child = (node: unknown, key: string | number): unknown =>
     typeof key === 'number' && Array.isArray(node) ? node.at(key) : (node as Record<string, unknown> | null)?.[key];
@@ -57,7 +57,7 @@ export const decoded = ({ extraction, narrow, read }: Locator): Locator => ({
   read: (response) => read(response).map((text) => text && percentDecoded(text)),
 });
 
-/** Narrows a locator of a text to one of its parts, by what stands before and after that. */
+/** Narrows the locator of a text to one part of the text, using the characters before and after that part. */
 export function narrowed(
   whole: Locator,
   text: string,
@@ -84,16 +84,16 @@ export function narrowed(
   return isParameter || value.includes('%') ? decoded(part) : part;
 }
 
-/** Keeps a page with thousands of matches from taking the time. */
+/** Limits the time spent on a page with thousands of matches. */
 const maxMatches = 200;
 
-/** Returns locators for the value at a position of any text, such as a script, with more and more of what stands before it. */
+/** Returns regular expressions for the value at `index` of a text. Each includes more of the preceding text. */
 export function byRegex(text: string, index: number, value: string): readonly Locator[] {
   const after = text[index + value.length] ?? '"';
   if (/["'<>&\s\\]/.test(value)) return [];
   const stop = `"'<>&\\s\\\\${/[/?#;,)}.]/.test(after) && !value.includes(after) ? after : ''}`;
   const group = /^\d+$/.test(value) ? '(\\d+)' : `([^${stop}]+)`;
-  // Digits in the text before it may change too.
+  // The preceding text stops at a digit, because numbers may change too.
   const [before = ''] = /[^\d\n\r]*$/.exec(text.slice(Math.max(0, index - 60), index)) ?? [];
   const starts = [...before.matchAll(/\b[A-Za-z]/g)].map((match) => before.slice(match.index)).reverse();
   return starts

@@ -4,10 +4,10 @@ import { bodyOf, type Response } from '../../http/response.ts';
 import { isPasswordName } from '../../values/secrets.ts';
 import type { Entry } from '../entries.ts';
 
-/** Recognizes the passwords and the logins of a recording, which it is shown in order. */
+/** Recognizes the passwords and the logins of a recording. It must get requests and responses in order. */
 export class Logins {
   readonly #omissions: Omissions;
-  /** What the pages call their inputs for passwords, which may be anything. */
+  /** The names of the password inputs seen so far. A page may give them any name. */
   readonly #fields = new Set<string>();
   #isOnLoginPage = false;
 
@@ -20,7 +20,7 @@ export class Logins {
     return isOfInput || (where !== 'path' && isPasswordName(name) && !/secret$/i.test(name));
   }
 
-  /** Returns whether a request logs in. A form that makes an account or changes a password is refused for other reasons. */
+  /** Returns whether a request logs in. Creating an account or changing a password is not a login. */
   sent({ request, isNavigation }: Entry, stepName: string): boolean {
     const passwords = valuesOf(request).filter(([value, place]) => value !== '' && this.isPassword(place));
     if (this.#isOnLoginPage && request.body !== null && changesSomething(request)) {
@@ -28,7 +28,7 @@ export class Logins {
       // A script may send the password under any name.
       if (passwords.length === 0 && !isNavigation)
         this.#omissions.note(
-          'requests of a login page without a recognized password; check that the plan shows none',
+          'requests from a login page in which no password was found; check that the plan contains no password',
           stepName,
         );
     }

@@ -1,6 +1,6 @@
 import type { HtmlElement } from '../../../load/generator/scenario/response/html-document.ts';
 import { changesSomething, type Request } from '../../http/request.ts';
-import { bodyOf, cookiesSetBy, lineageOf, type Response } from '../../http/response.ts';
+import { bodyOf, cookiesSetBy, withAncestors, type Response } from '../../http/response.ts';
 import { jsonPathOf, recordOf, Unquoted } from '../../text/json.ts';
 import { percentDecoded } from '../../text/templates.ts';
 import { type Meaning, meaningOf, type Part, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
@@ -17,35 +17,35 @@ import {
 } from './locators.ts';
 import { isInList, selectorByText, selectorsOf } from './selectors.ts';
 
-/** A place where a response has a value. */
+/** A place in a response that contains a value. */
 export interface Mention extends Meaning {
   readonly value: string;
-  /** What the response calls it. */
+  /** The name of the value in the response. */
   readonly name: string;
   /** A `field` is a key of JSON, a hidden input, a header or a cookie. A `choice` is any other control of a form. */
   readonly kind: 'field' | 'choice' | 'link' | 'text';
   readonly isNumber?: boolean;
-  /** Whether it is a hidden input, which a browser sends back whatever it is called. */
+  /** Whether the value is in a hidden input, which a browser always sends back. */
   readonly isHidden?: boolean;
-  /** Whether it is in a list, which other users may fill too. */
+  /** Whether the value is in a list, to which other users may add too. */
   readonly isListed: boolean;
-  /** Returns ways to get at it, the plainest first. They are not checked. */
+  /** Returns candidate locators for the value, the simplest first. They have not been checked. */
   readonly locators: () => readonly Locator[];
   /** Like `locators`, for the first and the last element of its list. */
   readonly edges?: () => readonly Locator[];
-  /** If its element of the list shows a text, returns a function that makes a locator of that text's template. */
+  /** If the value's list element shows `text`, returns a function that locates the element by that text. */
   readonly byText?: (text: string) => ((template: string) => Locator) | null;
 }
 
 type Found = Omit<Mention, 'value' | 'name' | keyof Meaning>;
 
-/** Keeps a list of thousands of items with the same `1` from taking the time and the memory. */
+/** Limits equal mentions. A list may have thousands of items with the same `1`. */
 const maxAlike = 4;
 const ownHeader = /^x-|token|^(?:etag|authorization)$|-id$/;
 const addressHeader = /location$|redirect$|^(?:link|refresh|hx-push-url)$/;
 const isAddress = (text: string): boolean => text.length < 4096 && /^(?:https?:\/|[/?#])\S*$/.test(text);
 
-/** Lists the mentions of the wanted values in a response, the most telling ones first. */
+/** Lists the mentions of the wanted values in a response, the most reliable first. */
 export function mentionsIn(response: Response, request: Request, wanted: ReadonlySet<string>): readonly Mention[] {
   const scan = new Scan(response, request, wanted);
   const { text, json, html } = bodyOf(response);
@@ -61,16 +61,16 @@ export function mentionsIn(response: Response, request: Request, wanted: Readonl
 
 /** An `option` has the name of the `select` around it. */
 const controlNameOf = (element: HtmlElement): string =>
-  lineageOf(element).find(({ attribs }, level) => level < 3 && attribs.name)?.attribs.name ?? '';
+  withAncestors(element).find(({ attribs }, level) => level < 3 && attribs.name)?.attribs.name ?? '';
 
-/** Deeper values are not worth an overflow of the stack. */
+/** Deeper JSON is ignored, so that the stack cannot overflow. */
 const maxDepth = 100;
 
 class Scan {
   readonly mentions: Mention[] = [];
   readonly #counts = new Map<string, number>();
   readonly #response: Response;
-  /** What the request is about. */
+  /** The kind of item that the request is about. */
   readonly #owner: string;
   readonly #isOfChange: boolean;
   readonly #wanted: ReadonlySet<string>;
@@ -120,7 +120,7 @@ class Scan {
     }
   }
 
-  /** A mention keeps the position of its element, because the element would keep the whole page in memory. */
+  /** A mention stores only the position of its element, because the element would keep the page in memory. */
   element(element: HtmlElement, at: number): void {
     const { name: tag, attribs } = element;
     for (const [attribute, text] of Object.entries(attribs)) {
@@ -144,7 +144,7 @@ class Scan {
     }
   }
 
-  /** In a script or XML, only a value with a name says what it is. */
+  /** Scans a script or XML. Only a value with a name counts, as in `id: 7`. */
   text(text: string, from: number, to: number): void {
     const response = this.#response;
     for (const part of partsOf(text.slice(from, to))) {
@@ -161,7 +161,7 @@ class Scan {
   }
 
   #parts(text: string, found: (part: Part) => Found): void {
-    // The host is no part, and a parameter is one whatever characters it has.
+    // Skip the host. A query parameter is one part, whatever characters it has.
     const from = /^https?:\/\/[^/]*/.exec(text)?.[0].length ?? 0;
     const parameters = [...text.matchAll(/(?<=[?&#]([\w.-]{1,40})=)[^&#]+/g)].map(
       ({ 0: value, 1: name = '', index }): Part => ({ value, name, index, owner: '', isInAddress: true }),
@@ -182,13 +182,13 @@ class Scan {
     const response = this.#response;
     const at = path.findLastIndex((key) => typeof key === 'number');
     const locators = (): readonly Locator[] => [narrow(byJsonPath(path))];
-    // Some APIs wrap what a change has made in a list, which holds nothing of other users.
+    // Some APIs return a newly created item in a list. Such a list holds no items of other users.
     if (at === -1 || (at === 0 && this.#isOfChange)) return { isListed: false, locators };
     const edges = (): readonly Locator[] => [0, -1].map((edge) => narrow(byJsonPath(path.with(at, edge))));
     const byText: Mention['byText'] = (text) => {
       const nodeAt = (keys: JsonPath): unknown =>
         keys.reduce((node, key) => (node as Record<string, unknown>)[key], bodyOf(response).json);
-      // The text is beside the value, or further out in the same element.
+      // The text is in the same object as the value, or in an outer object within the same list element.
       for (let end = path.length - 1; end > at; end--) {
         const key = Object.entries(recordOf(nodeAt(path.slice(0, end)))).find(([, each]) => each === text)?.[0];
         if (key === undefined) continue;

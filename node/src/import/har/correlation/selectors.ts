@@ -1,29 +1,29 @@
 import type { HtmlElement } from '../../../load/generator/scenario/response/html-document.ts';
 import { looksLikeId, type Part } from '../../values/id-names.ts';
-import { lineageOf, textIn } from '../../http/response.ts';
+import { withAncestors, textIn } from '../../http/response.ts';
 import { literal } from '../../text/templates.ts';
 
 const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replace(/[\n\r]/g, ' ')}"`;
 const isPlain = (name: string): boolean => /^[A-Za-z][A-Za-z_-]*$/.test(name);
 
-/** Where sites tell the user what has just happened. Other users never see it. */
+/** Names of flash messages, which tell a user what has just happened. Other users never see them. */
 const flashName = /flash|message-?list|messages|alert|notice|notification|toast|success|banner|callout/i;
 const isFlash = ({ attribs }: HtmlElement): boolean =>
   flashName.test(`${attribs.class ?? ''} ${attribs.id ?? ''}`) || /^(?:alert|status)$/.test(attribs.role ?? '');
 
-/** Returns the message that the element is part of. A chat's list of "messages" has more than a few. */
+/** Returns the flash message that contains the element. Long ones, such as a chat's "messages", do not count. */
 const flashAround = (element: HtmlElement): HtmlElement | undefined =>
-  lineageOf(element)
+  withAncestors(element)
     .slice(1, 5)
     .find((each) => isFlash(each) && textIn(each).length < 400);
 
-/** Returns whether the element is in a row of a table or a list, which other users may fill too. */
+/** Returns whether the element is in a row of a table or a list, to which other users may add too. */
 export const isInList = (element: HtmlElement): boolean =>
   !/^(?:form|meta|link)$/.test(element.name) &&
   flashAround(element) === undefined &&
   (element.attribs.type?.toLowerCase() === 'hidden'
     ? false
-    : lineageOf(element).some(({ name }) => /^(?:tr|li|option)$/.test(name)));
+    : withAncestors(element).some(({ name }) => /^(?:tr|li|option)$/.test(name)));
 
 /** Names an element by its tag and its id or first class, unless those may change. */
 function labelOf({ name, attribs }: HtmlElement): string {
@@ -55,7 +55,7 @@ export function selectorsOf(element: HtmlElement, attribute: string, part: Part 
   const own = ownSelector(element, attribute, part);
   const flash = flashAround(element);
   if (flash !== undefined && element.name === 'a') return [`${labelOf(flash)} ${own}`];
-  const contexts = lineageOf(element)
+  const contexts = withAncestors(element)
     .slice(1)
     .flatMap((outer) => {
       const { action, name } = outer.attribs;
@@ -71,8 +71,8 @@ export function selectorsOf(element: HtmlElement, attribute: string, part: Part 
 }
 
 /**
- * Returns the selector of the element in the row that shows a text, given the template of that text. Returns null if its
- * row does not show it.
+ * Returns a function that builds the element's selector from the template of a text that its row shows. Returns null if
+ * the row does not show the text.
  */
 export function selectorByText(
   element: HtmlElement,
@@ -80,12 +80,12 @@ export function selectorByText(
   part: Part | null,
   text: string,
 ): ((template: string) => string) | null {
-  const lineage = lineageOf(element).slice(0, 6);
+  const lineage = withAncestors(element).slice(0, 6);
   const rowAt = lineage.findIndex(({ name }) => /^(?:tr|li|option|article)$/.test(name));
   const at = lineage.slice(0, rowAt === -1 ? 4 : rowAt + 1).findIndex((each) => textIn(each).includes(text));
   if (at === -1) return null;
   const own = element.name === 'option' ? 'option' : ownSelector(element, attribute, part);
-  // Each level is named, because the elements further out contain the text too.
+  // The selector names each level, because outer elements contain the text too.
   const [row = '', ...inner] = [own, ...lineage.slice(1, at + 1).map(({ name }) => name)].reverse().map(literal);
   return (template) => [`${row}:contains("${template}")`, ...inner].join(' > ');
 }

@@ -7,25 +7,25 @@ import { percentDecoded } from '../../text/templates.ts';
 import { looksLikeId, partsOf } from '../../values/id-names.ts';
 import type { TypedText } from '../../values/unique-texts.ts';
 import type { Entry } from '../entries.ts';
-import { type Change, type Choice, chooseForRandom, type Giver, type Source, type Use } from './choose-source.ts';
+import { type Change, type Choice, chooseForRandom, type Producer, type Source, type Use } from './choose-source.ts';
 import { byRegex, type Locator } from './locators.ts';
 import { type Mention, mentionsIn } from './mentions.ts';
 
 /** Matches what could be a token inside a longer text. */
 export const token = /[\w.~+/-]{8,}(?:={1,2}(?![\w"']))?/g;
-/** Values that have no place of their own are looked for in so many earlier responses. */
+/** How many earlier responses `search` reads. */
 const searchedResponses = 20;
-/** Of a value that is in every response, the first and the last sources are kept. */
+/** Limits the sources of a value that is in every response. The earliest and the latest sources are kept. */
 const sourcesPerValue = 120;
 
 /** Records which responses of a recording mention each value that a request sends. */
 export class SourceIndex {
   readonly #lessons: Lessons;
-  /** Every value that a request might have from a response. The other values of responses would fill the memory. */
+  /** Every value that a request sends. Only these are indexed, because all values would not fit in memory. */
   readonly #sent = new Set<string>();
   /** By value, in the order of the recording. */
   readonly #sources = new Map<string, Source[]>();
-  readonly #givers: Giver[] = [];
+  readonly #producers: Producer[] = [];
   #change: Change | null = null;
   #changer: DraftStep | null = null;
 
@@ -52,36 +52,36 @@ export class SourceIndex {
       (playedMentions ??= played.map((each) => mentionsIn(each, request, this.#sent))).every((mentions) =>
         mentions.some((mention) => mention.value === value && (mention.name === name || looksLikeId(name))),
       );
-    const [position, isOfChange] = [this.#givers.length, this.#changer === step];
-    const giver = { position, step, response, played, isStillThere, change: this.#change, isOfChange };
-    this.#givers.push(giver);
+    const [position, isOfChange] = [this.#producers.length, this.#changer === step];
+    const producer = { position, step, response, played, isStillThere, change: this.#change, isOfChange };
+    this.#producers.push(producer);
     for (const mention of mentionsIn(response, request, this.#sent)) {
       const sources = getOrAdd(this.#sources, mention.value, () => []);
       const alike = sources.filter(({ name, subject }) => name === mention.name && subject === mention.subject);
       if (alike.length === sourcesPerValue) sources.splice(sources.indexOf(alike[sourcesPerValue / 2]!), 1);
-      sources.push({ ...mention, giver });
+      sources.push({ ...mention, producer });
     }
   }
 
   /** Returns the mentions of a value in the responses so far, in the order of the recording. */
   sourcesOf(value: string): readonly Source[] {
-    return (this.#sources.get(value) ?? []).filter(({ giver }) => !isOverfull(giver));
+    return (this.#sources.get(value) ?? []).filter(({ producer }) => !isOverfull(producer));
   }
 
-  /** Finds a value anywhere in the text of a response by what stands before it. */
+  /** Searches the raw text of recent responses for a value, and locates it by the text before it. */
   search({ value, place, role, subject }: Use, sources: readonly Source[]): Choice | null {
-    // Dates and names of files stand in many pages without coming from them.
+    // Dates and file names appear in many pages by chance.
     if (/^\d{4}-\d\d-\d\d|\.[a-z]{2,4}$|^[a-z_-]+\d{1,2}$/i.test(value)) return null;
-    // A list has been considered already, and a position in its text is no better.
+    // The value's place in a list has been tried already, and a regular expression would do no better.
     if (sources.some(({ isListed }) => isListed)) return null;
-    for (const giver of this.#givers.slice(-searchedResponses).reverse()) {
-      if (isOverfull(giver)) continue;
-      const text = giver.response.text();
+    for (const producer of this.#producers.slice(-searchedResponses).reverse()) {
+      if (isOverfull(producer)) continue;
+      const text = producer.response.text();
       const at = text.indexOf(value);
       if (at === -1 || /[\w-]/.test((text[at + value.length] ?? '') + (text[at - 1] ?? ''))) continue;
       const name = place.in === 'path' ? 'id' : place.name || 'token';
       const locators = (): readonly Locator[] => byRegex(text, at, value);
-      const source: Source = { value, name, role, subject, kind: 'text', isListed: false, giver, locators };
+      const source: Source = { value, name, role, subject, kind: 'text', isListed: false, producer, locators };
       const choice = chooseForRandom({ value, place, role, subject, isBare: false }, [source]);
       if (choice !== null) return choice;
     }
@@ -89,5 +89,5 @@ export class SourceIndex {
   }
 }
 
-/** No plan can hold such a step, and each further extraction would cost a search of its response. */
-const isOverfull = ({ step }: Giver): boolean => step.extract.length > planLimits.itemsPerList;
+/** Returns whether a step has more extractions than a plan allows. Adding to such a step would only waste time. */
+const isOverfull = ({ step }: Producer): boolean => step.extract.length > planLimits.itemsPerList;

@@ -36,27 +36,30 @@ export class Variables {
     });
   }
 
-  /** Adds what takes a value from its source to the step of that response. `usedBy` names the step that sends it first. */
+  /** Adds the extraction of a value to the step that receives it. `usedBy` names the first step that sends it. */
   add(choice: Choice, usedBy: string): Variable {
     const { source } = choice;
-    const { step } = source.giver;
+    const { step } = source.producer;
     const { uniqueTexts, omissions } = this.#parts;
     const { extraction, narrow } =
       'locator' in choice
         ? choice.locator
         : choice.locatorFor(
-            uniqueTexts.add(choice.text.text, choice.text.field, 'so that each user finds its own in a list'),
+            uniqueTexts.add(
+              choice.text.text,
+              choice.text.field,
+              'unique, so that each user can find its own item in a list',
+            ),
           );
     const isShared = 'isFromSharedList' in choice;
     const hint = hintOf(source);
-    const comment = `"${usedBy}" sent the value that stood here.${isShared ? " Under load, it may be another user's." : ''}`;
+    const comment = `"${usedBy}" sends this value.${isShared ? ' Under load, it may belong to another user.' : ''}`;
     const wholeName = narrow === undefined ? hint : wholeHint(extraction, hint);
     const extracted = this.extracted(step, extraction, wholeName, comment);
     const expression = narrow?.(extracted);
     const setAfter = (variable: string): void => void step.setAfter.set(variable, placeholder(expression!));
     const name = expression === undefined ? extracted : this.#once(step, expression, hint, setAfter);
-    if (isShared)
-      omissions.note("ids that only a list shows, where they may be another user's", `${name} in ${step.name}`);
+    if (isShared) omissions.note('ids taken from a list, which may belong to another user', `${name} in ${step.name}`);
     const variable = { name, source };
     this.#byValue.set(source.value, [...this.holding(source.value), variable]);
     return variable;
@@ -71,7 +74,7 @@ export class Variables {
   }
 }
 
-/** A bare `id` is named after its thing, and so is the `7` of `/issues/7`. */
+/** Suggests a variable name. A bare `id`, or the `7` of `/issues/7`, is named after its subject: `issue id`. */
 function hintOf({ name, subject, kind, role }: Source): string {
   if (/^(?:_?id|uu?id|slug|key|number|pk)$/i.test(name)) return `${subject} ${name}`;
   return kind === 'link' && role === 'id' && !/id$|^(?:code|state)$|token/i.test(name) ? `${subject} id` : name;
