@@ -35,7 +35,7 @@ describe('tutti import --replay', () => {
     library.refusal = { status: 500, answer: `No shelf for mia with ${password}` };
     const { code, stdout, stderr } = await tutti([...args, '--yes']);
     expect(code, stderr).toBe(1);
-    expect(stderr).toContain('2 of 4 steps answer as recorded. The first that does not is "POST /shelves"');
+    expect(stderr).toContain('2 of 4 steps respond as recorded. The first that does not is "POST /shelves"');
     expect(stderr).toMatch(/the status is 500, but was 201\n.*No shelf for mia.*\nLikely cause: /);
     const plan = readFileSync(out, 'utf8');
     expect(parsePlan(plan).ok).toBe(true);

@@ -31,7 +31,7 @@ it('tutti run and tutti try send large files', async () => {
   );
   expect(await tutti(['try', file])).toMatchObject({
     code: 0,
-    stdout: expect.stringContaining('read from disk') as string,
+    stdout: expect.stringContaining('streamed from disk') as string,
   });
   plan.expectReceived(1);
 });

@@ -51,10 +51,10 @@ it('a learner keeps the cluster if no disk of a voter is left', async () => {
     await cluster.hasJoined('d');
     await Promise.all(cluster.members.map(({ id }) => cluster.processes.kill(id, 'SIGTERM')));
     for (const id of ['a', 'b', 'c']) rmSync(dataOf(id), { recursive: true });
-    expect((await tutti(['recover', '--data-dir', dataOf('d')])).stderr).toContain('It had no vote');
+    expect((await tutti(['recover', '--data-dir', dataOf('d')])).stderr).toContain('It was not a voter');
     const { code, stderr } = await tutti(['recover', '--data-dir', dataOf('d'), '--yes']);
     expect(code, stderr).toBe(0);
-    expect(stderr).toContain('give it that role');
+    expect(stderr).toContain('make it a voter');
 
     cluster.startNode('d');
     expect(await cluster.leader()).toBe('d');

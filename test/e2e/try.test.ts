@@ -61,7 +61,7 @@ it('tutti try shows one iteration of each scenario, and ends with 1 if one fails
   expect(stdout).toContain('   FAILED: assertion 1: the status is 404; found status 200\n');
   expect(stdout).toContain('\nguest: FAILED in step 1, so 1 later step did not run\n');
   expect(stdout).not.toContain('top-secret');
-  expect(stderr).toBe('*** stands for what looks like a secret; --show-secrets shows it\n');
+  expect(stderr).toBe('*** hides values that look like secrets; add --show-secrets to see them\n');
 });
 
 it('tutti try shows a single scenario, with its secrets if asked', async () => {
@@ -137,7 +137,7 @@ scenarios:
     scenario reader
     - set names = ["a","b","c"]
     - if int(pages) > 1: true
-    - forEach in names: 2 elements; max leaves out the rest
+    - forEach in names: 2 elements; the rest exceed max and are skipped
     - element 1 of 2: name = a
     1. Step 1
        > GET …/a

@@ -95,9 +95,8 @@ export interface ReportOptions {
 }
 
 /**
- * Prints the report, then writes it to each file in the format that its name asks for. Rejects with OUTPUT_FAILED if any
- * cannot be written; the user has seen the report by then, and the other files are written. With `--out -`, the JSON goes
- * to stdout and the summary to stderr.
+ * Prints the report, then writes it to each file in the report format that its name implies. If a file fails, writes
+ * the others and then rejects with OUTPUT_FAILED. With `--out -`, JSON goes to stdout and the summary to stderr.
  */
 export async function printReport(report: RunReport, options: ReportOptions): Promise<void> {
   const { json, out = [], plan, forTerminal = report } = options;

@@ -36,6 +36,7 @@ export class Omissions {
     ]);
   }
 
+  /** Returns lines that say what the steps lack. */
   describeUntranslated(): readonly string[] {
     return [...this.untranslated].flatMap(([kind, items]) =>
       items.every((item) => !item.includes(' '))

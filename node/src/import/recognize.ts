@@ -1,7 +1,7 @@
 import { isNestedDeeper } from '../lib/text/json-depth.ts';
 import { planLimits } from '../load/plan/limits.ts';
 import { parseLenientJson, parseLenientYaml } from './pasted/documents.ts';
-import { withoutWrapping } from './pasted/wrapping.ts';
+import { isCurl, isDocument, isJson, withoutWrapping } from './pasted/wrapping.ts';
 import { refuse } from './reader.ts';
 import { recordOf } from './text/json.ts';
 
@@ -10,22 +10,15 @@ export type Format = 'HAR' | 'curl' | 'OpenAPI' | 'Postman';
 /** Parsing YAML takes a hundred times its size in memory. */
 const maxYamlBytes = 10 * 1024 * 1024;
 
-const isJson = (text: string): boolean => /^\s*(?:\{|\[\s*[[\]{"])/.test(text);
-const isYaml = (text: string): boolean => /(?:^|(?<![^])\s+)["'“‘]?(?:openapi|swagger)["'”’]?[^\S\n]*:/m.test(text);
-/** A curl command may follow a prompt or another command, or be part of an assignment such as `ID=$(curl ...)`. */
-const isCurl = (text: string): boolean =>
-  /(?:^|[$>%❯;&|(`]|\b(?:do|then|sudo|time))[^\S\n]*curl(?:\.exe)?\s/im.test(text);
-
 /**
  * Detects the format of a file and parses it, even if it was pasted from a web page or a word processor. Throws
  * PLAN_INVALID with the cause if the format is unknown.
  */
 export function recognize(file: string): { readonly format: Format; readonly content: unknown } {
-  const text = withoutWrapping(file, { isCommand: isCurl, isDocument: (part) => isJson(part) || isYaml(part) });
+  const text = withoutWrapping(file);
   if (text.trim() === '') throw refuse(file.trim() === '' ? 'it is empty' : 'it has nothing but comments');
-  const isDocument = isJson(text) || isYaml(text);
-  if (!isDocument && isCurl(text)) return { format: 'curl', content: text };
-  const content = recordOf(isDocument ? parseDocument(text) : null);
+  if (!isDocument(text) && isCurl(text)) return { format: 'curl', content: text };
+  const content = recordOf(isDocument(text) ? parseDocument(text) : null);
   if (Array.isArray(recordOf(content.log).entries)) return { format: 'HAR', content };
   if ('openapi' in content || 'swagger' in content) return { format: 'OpenAPI', content };
   // Postman's API wraps the collection in an object, whereas its app exports the collection itself.

@@ -152,7 +152,7 @@ describe('a HAR file', () => {
       { request: { headers: { origin: 'https://test.example' } } },
     ]);
     expect(alone.untranslated).toEqual(['add --host id.example']);
-    expect(alone.omissions.describeUntranslated().join(' ')).toContain('that site would then get the load too');
+    expect(alone.omissions.describeUntranslated().join(' ')).toContain('if you include that site, it gets load too');
     expect(alone.otherBases).toEqual([]);
     expect(await imported(file, { host: ['id.example'] })).toMatchObject({
       needs: [],

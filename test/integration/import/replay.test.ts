@@ -24,7 +24,7 @@ describe('a replay', () => {
     const library = new Library();
     const { same, total, differing, plan, plays } = await replayed(library.record(), await openSite(library.respond));
     expect([same, total, differing]).toEqual([4, 4, null]);
-    expect(plays).toEqual(['makes name unique', 'shows whether it works twice', null]);
+    expect(plays).toEqual(['makes name unique', 'checks that the plan works twice', null]);
     expect(plan).not.toContain(password);
     expect((await runIterations(plan.replace('${secret.password}', password), [[0, 1], [0]])).failed).toBe(0);
     // Those of the recording, of two plays and of three iterations.
@@ -73,7 +73,7 @@ describe('a replay', () => {
     );
     const { plays, plan } = await replayed(visit(`2${randomUUID()}`), site);
     expect(plan).toMatch(/customHeaders:\s+authorization/);
-    expect(plays).toEqual(['shows whether it works twice', null]);
+    expect(plays).toEqual(['checks that the plan works twice', null]);
   });
 
   it('keeps the name of the account when it makes the texts of a form unique', async () => {
@@ -127,7 +127,7 @@ describe('a replay', () => {
     expect([same, total, differing?.step.name]).toEqual([2, 5, 'POST /shelves']);
     expect(differing?.difference).toMatchObject({
       details: ['the status is 503, but was 201', 'the site says: Closed for stocktaking'],
-      cause: expect.stringContaining('its log says why') as string,
+      cause: expect.stringContaining('check its log') as string,
     });
     expect(new Set(site.received.map(({ url }) => url))).toEqual(new Set(['/signin', '/desk', '/shelves']));
     expect(plan).toMatch(/name: Sea stories$/m);
@@ -148,7 +148,7 @@ describe('a replay', () => {
     const site = await openSite(() => ({ status: 401 }));
     const { differing, plays } = await replayed([postForm('/signin', fields)], site);
     expect(differing?.difference.isRefusedLogin).toBe(true);
-    expect([site.received.length, plays]).toEqual([2, [expect.stringContaining('makes an id anew'), null]]);
+    expect([site.received.length, plays]).toEqual([2, [expect.stringContaining('generates a new id'), null]]);
   });
 
   it('plays six times at most, even if each play gets further', async () => {

@@ -64,8 +64,8 @@ describe('a sample', () => {
       { type: 'array', minItems: 3, uniqueItems: true, items: { type: 'boolean' } },
       'field: found no list that satisfies uniqueItems',
     ],
-    [{ type: 'array', minItems: 1e9 }, 'the schema requires too much'],
-    [ref('Loop'), 'field.next.next: the schema requires itself'],
+    [{ type: 'array', minItems: 1e9 }, 'the schema requires too many'],
+    [ref('Loop'), 'field.next.next: the schema is endlessly recursive'],
   ])('names the field if it cannot satisfy %j', async (schema, problem) => {
     expect((await sampleOf(schema, { Loop: object({ next: ref('Loop') }) })).problems).toEqual([
       expect.stringContaining(problem),

@@ -45,8 +45,8 @@ export class ClusterClient {
   }
 
   /**
-   * `timeoutMs` is how long one node may take. `neededMs` is how long a healthy node may need: it gets that long even if
-   * this leaves less of the patience to the other nodes.
+   * `timeoutMs` is the most that one node may take. `neededMs` is what a healthy node may need; each node gets that
+   * long, even if less time remains for the other nodes.
    */
   post<Body extends object>(
     path: string,
@@ -61,7 +61,7 @@ export class ClusterClient {
   async everyNode<Body extends object>(
     path: string,
     timeoutMs: number,
-    cancelled: AbortSignal,
+    cancelled?: AbortSignal,
   ): Promise<readonly Body[]> {
     const request = { method: 'GET', path, headers: this.#authorization, body: null } as const;
     const connection = { ca: this.#ca, cancelled };

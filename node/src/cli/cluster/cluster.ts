@@ -38,12 +38,8 @@ export function addClusterCommands(program: Command): void {
     )
     .action(reload);
   command('status', 'Show the state of the cluster and its current run.').action(status);
-  addOutOption(
-    command(
-      'result [run]',
-      'Print the result of the cluster’s current or last run, or of a run that tutti runs lists.',
-    ),
-  ).action(result);
+  const resultHelp = 'Print the result of the cluster’s current or last run, or of a run that tutti runs lists.';
+  addOutOption(command('result [run]', resultHelp)).action(result);
   command('stop', 'Stop the current run gracefully.')
     .option('--tenant <tenant>', 'stop the run only if it belongs to this tenant')
     .action(stop);

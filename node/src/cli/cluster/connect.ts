@@ -4,7 +4,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { tokenPatternMessage, tokenPattern } from '../../settings/token.ts';
 import { ClusterClient } from './client.ts';
 
-export const defaultNode = 'http://127.0.0.1:8080';
+const defaultNode = 'http://127.0.0.1:8080';
 
 const defaultPatienceSeconds = 10;
 
@@ -35,11 +35,8 @@ export function addConnectionOptions(
   patienceSeconds = defaultPatienceSeconds,
 ): Command {
   addCredentialOptions(command.option('--node <urls>', nodeHelp));
-  return command.option(
-    '--patience <seconds>',
-    'how long to keep trying until a node responds',
-    String(patienceSeconds),
-  );
+  const help = 'how long to keep trying until a node responds';
+  return command.option('--patience <seconds>', help, String(patienceSeconds));
 }
 
 /** Adds the options for the API token and the trusted authorities. */
@@ -104,7 +101,7 @@ export function tokenOf({ tokenFile }: Pick<ClusterOptions, 'tokenFile'>): strin
 }
 
 /**
- * Returns the certificates of the authorities that the user names, or null for those that Node.js trusts. Node.js itself
+ * Returns the certificates of the authorities that the user names, or null for the defaults of Node.js. Node.js itself
  * reads NODE_EXTRA_CA_CERTS, but not SSL_CERT_FILE, which other programs use. Throws SETTINGS_INVALID.
  */
 export function authoritiesOf({ ca }: Pick<ClusterOptions, 'ca'>): readonly string[] | null {

@@ -37,7 +37,7 @@ export interface NodeConnection {
   /** PEM certificates of the only authorities to trust for https. Null: those that Node.js trusts. */
   readonly ca?: readonly string[] | null;
   /** Aborts the request. */
-  readonly cancelled?: AbortSignal;
+  readonly cancelled?: AbortSignal | undefined;
 }
 
 /**

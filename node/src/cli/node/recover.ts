@@ -123,7 +123,7 @@ function describe({ committedIndex, last, membership, nodeId, writtenAt }: Survi
 function warnings({ last, membership, nodeId }: Survivor): readonly string[] {
   const others = names(membership.voters.flatMap(({ id }) => (id === nodeId ? [] : [id])));
   const notVoter =
-    '- It was not a voter, so it may be behind every voter. If a voter's disk has survived, recover that node instead.';
+    '- It was not a voter, so it may be behind every voter. Recover a voter instead if its disk has survived.';
   return [
     '',
     `With --yes, "${nodeId}" becomes the only voter of a new cluster:`,

@@ -62,7 +62,7 @@ export function applyOverrides(original: string, overrides: PlanOverrides): Over
   return { text, locate };
 }
 
-/** Sets a key in the text that `applyOverrides` returned, or removes it if there is no value. Throws SETTINGS_INVALID. */
+/** Sets a key in a text from `applyOverrides`, or removes it if there is no value. Throws SETTINGS_INVALID. */
 export function withValue(
   text: string,
   path: readonly [key: string] | readonly [Change['section'], key: string],

@@ -11,8 +11,10 @@ import {
 } from '../../load/plan/files/plan-files.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import type { Plan } from '../../load/plan/plan.ts';
-import type { PlanOverrides } from './plan-overrides.ts';
-import { isUrl, isUrlWithoutScheme, planForUrl } from './url-plan.ts';
+import { pathProblem } from '../../load/plan/values/addresses.ts';
+import { clip } from '../../load/plan/values/units.ts';
+import { ValueMask } from '../../load/secrets/mask-values.ts';
+import { urlDefaults, type PlanOverrides } from './plan-overrides.ts';
 
 const noticeAfterMs = 3_000;
 
@@ -58,6 +60,33 @@ export async function loadPlanOrUrl(plan: string, overrides: PlanOverrides): Pro
   if (overrides.baseUrl !== undefined)
     throw new TuttiError('SETTINGS_INVALID', '--base-url is only for a plan file; change the URL instead');
   return parseWith({ ...(overrides.var && { var: overrides.var }) }, planForUrl(plan, overrides), 'URL', '.');
+}
+
+const isUrl = (plan: string): boolean => /^https?:\/\//i.test(plan);
+
+/** Returns whether an argument is probably a URL without its scheme, such as `localhost:8080`. */
+const isUrlWithoutScheme = (plan: string): boolean =>
+  /^(localhost|[\w.-]+:\d+|([\w-]+\.)+[\w-]+(?=[/?]))([/?]|$)/i.test(plan);
+
+/** Returns a plan that requests one URL, as text. Throws PLAN_INVALID if no client could request it. */
+export function planForUrl(url: string, { rate, users, duration = urlDefaults.duration }: PlanOverrides): string {
+  // Browsers show the fragment, but no client sends it.
+  const [whole = ''] = url.split('#', 1);
+  const problem = pathProblem(whole);
+  if (problem !== null) throw new TuttiError('PLAN_INVALID', `URL: ${problem}`);
+  const [, baseUrl = '', path = ''] = /^(https?:\/\/[^/?]*)(.*)$/is.exec(whole) ?? [];
+  // The query and segments of the path may be secrets, and the names appear in reports and metrics.
+  const shownPath = new ValueMask().url(path.split('?', 1)[0] || '/');
+  const name = (text: string): string => clip(text, planLimits.nameLength - 3);
+  return JSON.stringify({
+    version: '1.0',
+    metadata: { name: name(baseUrl + shownPath) },
+    config: { baseUrl, duration, ...(users !== undefined && { workers: users }) },
+    load: users === undefined ? { model: 'rps', target: rate ?? urlDefaults.rate } : { model: 'concurrent' },
+    scenarios: [
+      { name: 'URL', steps: [{ name: name(`GET ${shownPath}`), request: { method: 'GET', path: path || '/' } }] },
+    ],
+  });
 }
 
 async function parseWith(

@@ -15,8 +15,8 @@ export const addBaselineOption = (command: Command): Command =>
   );
 
 /**
- * Returns the plan with numbers in the thresholds that refer to the baseline, or warns that they are skipped. Rejects with
- * RESULT_UNREADABLE. Most runs have no baseline, and start faster without the code for one.
+ * Replaces `baseline` in the plan's thresholds with numbers, or warns that those thresholds are skipped. Rejects with
+ * RESULT_UNREADABLE. Loads its code on demand, because most runs have no baseline.
  */
 export async function withBaseline(
   loaded: LoadedPlan,

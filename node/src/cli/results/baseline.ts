@@ -52,12 +52,8 @@ function conditionOf(threshold: BaselineThreshold, baseline: RunReport, say: (li
   }
   const resolved = { ...threshold, limit: limitFrom(threshold, found.value) };
   const unit = isCountStatistic(statistic) ? statistic : 'ms';
-  const earlier = describeActual({
-    actual: found.value,
-    unit,
-    passed: true,
-    ...(found.isLowerBound && { atLeast: true }),
-  });
+  const atLeast = found.isLowerBound && { atLeast: true as const };
+  const earlier = describeActual({ actual: found.value, unit, passed: true, ...atLeast });
   say(
     `${found.isLowerBound ? 'warning: ' : ''}threshold ${describeThreshold(resolved)}, from a baseline of ${earlier}`,
   );

@@ -7,14 +7,13 @@ import { apiCodeOf } from '../cluster/node-request.ts';
 const listTimeoutMs = 3_000;
 /** Results may have megabytes. */
 const resultTimeoutMs = 30_000;
-const { signal: never } = new AbortController();
 
 /**
  * Returns the runs of all the client's nodes, because a node that was down or joined later lacks some. Rejects as the
  * client does, and with UPGRADE_NEEDED if the nodes are too old to keep runs.
  */
 export async function clusterRuns(client: ClusterClient): Promise<RunList> {
-  const answers = await client.everyNode<RunList>('/runs', listTimeoutMs, never);
+  const answers = await client.everyNode<RunList>('/runs', listTimeoutMs);
   // If no node responded, `get` retries for the client's patience, and explains a failure.
   const lists = answers.length > 0 ? answers : [await client.get<RunList>('/runs').catch(explainOlderNode)];
   const byKey = new Map(lists.flatMap(({ runs }) => runs).map((run) => [run.key, run]));
@@ -33,7 +32,7 @@ export async function clusterResult(client: ClusterClient, key: string): Promise
   try {
     return await client.get<RunReport>(path);
   } catch (thrown) {
-    const [report] = await client.everyNode<RunReport>(path, resultTimeoutMs, never);
+    const [report] = await client.everyNode<RunReport>(path, resultTimeoutMs);
     if (report === undefined) throw thrown;
     return report;
   }

@@ -14,9 +14,8 @@ const noRuns: RunList = { runs: [], problems: [] };
 const looksLikeFile = /[/\\]|\.(?:json|gz)$/i;
 
 /**
- * Reads the result that a command line names: a file, a gs:// object, `-` for standard input, or a run of this machine or
- * of the cluster that the options name. Rejects with RESULT_UNREADABLE and a message that names it, or as the cluster's
- * client does.
+ * Reads the result that a command line names: a file, a gs:// object, `-` for standard input, or a run of this machine
+ * or of the cluster. Rejects with RESULT_UNREADABLE, or with an error of `ClusterClient`.
  */
 export async function openResult(name: string, options: ConnectionOptions = {}): Promise<RunReport> {
   if (name === '-') return readResult(await readBytes(process.stdin, maxResultBytes, null), 'standard input');

@@ -68,56 +68,45 @@ export function describeDecision(
     const { text, isSecret = false } = variables.lookUp(name)!;
     return `${name} = ${shownValue(isSecret ? 'secret' : name, text, mask)}`;
   };
-  const line = visibleText(`- ${wordsOf(decision, scenario, valueOf, (text) => mask.text(text))}`);
+  const line = visibleText(`- ${wordsOf(decision, scenario, valueOf, mask)}`);
   return decision.type === 'failed' ? colors.red(line) : line;
 }
 
-function wordsOf(
-  decision: Decision,
-  { groups = [] }: Scenario,
-  valueOf: (name: string) => string,
-  masked: (text: string) => string,
-): string {
+function wordsOf(decision: Decision, scenario: Scenario, valueOf: (name: string) => string, mask: SecretMask): string {
   switch (decision.type) {
     case 'set':
       return `set ${decision.names.map(valueOf).join(', ')}`;
     case 'if':
-      return `if ${masked(decision.source)}: ${decision.holds}`;
+      return `if ${mask.text(decision.source)}: ${decision.holds}`;
     case 'forEach': {
       const { source, rounds, isCut } = decision;
-      return `forEach in ${masked(source)}: ${formatCounted(rounds, 'element')}${isCut ? '; the rest exceed max and are skipped' : ''}`;
+      return `forEach in ${mask.text(source)}: ${formatCounted(rounds, 'element')}${isCut ? '; the rest exceed max and are skipped' : ''}`;
     }
     case 'element':
       return `element ${decision.round} of ${decision.of}: ${valueOf(decision.name)}`;
     case 'round': {
       const { round, max, until } = decision;
       if (until === null) return `round ${round} of ${max} ended`;
-      return `round ${round} of at most ${max}, until ${masked(until.source)}: ${until.holds}`;
+      return `round ${round} of at most ${max}, until ${mask.text(until.source)}: ${until.holds}`;
     }
     case 'retry':
       return `retry ${decision.retry} of ${decision.of}, after ${formatMs(decision.waitMs)}`;
     case 'parallel':
       return `${decision.branches} in parallel`;
     case 'group':
-      return `${masked(groups[decision.group]!.name)} ${decision.hasFailed ? 'failed after' : 'took'} ${formatMs(decision.ms)}`;
+      return `${mask.text(scenario.groups![decision.group]!.name)} ${decision.hasFailed ? 'failed after' : 'took'} ${formatMs(decision.ms)}`;
     case 'continued':
       return `step ${decision.row + 1} failed; the iteration continues (onFailure: continue)`;
     case 'failed':
-      return `FAILED: ${masked(decision.failure.reason)}`;
+      return `FAILED: ${mask.text(decision.failure.reason)}`;
   }
 }
 
-function describeEntry(
-  { direction, title, headers = [], body = '' }: TranscriptEntry,
-  mask: SecretMask,
-): readonly string[] {
-  const lines = [
-    mask.text(title),
-    ...headers.map((line) => mask.header(line)),
-    ...(body === ''
-      ? []
-      : describeBody(body, Buffer.byteLength(body), (each) => mask[direction === 'sent' ? 'sent' : 'text'](each))),
-  ];
+function describeEntry(entry: TranscriptEntry, mask: SecretMask): readonly string[] {
+  const { direction, title, headers = [], body = '' } = entry;
+  const maskBody = (text: string): string => (direction === 'sent' ? mask.sent(text) : mask.text(text));
+  const bodyLines = body === '' ? [] : describeBody(body, Buffer.byteLength(body), maskBody);
+  const lines = [mask.text(title), ...headers.map((line) => mask.header(line)), ...bodyLines];
   return lines.map((line) => `${direction === 'sent' ? '>' : '<'} ${line}`);
 }
 

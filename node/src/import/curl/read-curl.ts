@@ -5,7 +5,7 @@ import {
   headerOf,
   mapValues,
   nameOf,
-  withoutIds,
+  maskIds,
   type Request,
   standInContent,
 } from '../http/request.ts';
@@ -49,11 +49,8 @@ export const readCurl: Reader = (content, given) => {
   });
   const [first] = steps;
   // A plan needs a base URL even if variables hold its whole addresses.
-  if (
-    first !== undefined &&
-    options.baseUrl === undefined &&
-    steps.every(({ request }) => request.base === '' && request.path.startsWith('${env.'))
-  )
+  const isWholeVariable = ({ request }: DraftStep): boolean => request.base === '' && request.path.startsWith('${env.');
+  if (first !== undefined && options.baseUrl === undefined && steps.every(isWholeVariable))
     parts.config.baseUrl = first.request.path;
   const name = URL.parse(first?.request.base ?? '')?.host ?? '';
   return {
@@ -86,7 +83,7 @@ function readCommand({ words, input, gives }: Command, parts: Parts): DraftStep 
   const method = methodOf(options, body);
   if (variables.isIn(method.toLowerCase())) throw new Error('its method is a variable');
   const shown = variables.shown(target.path);
-  const source = `${method} ${variables.shown(host)}${withoutIds(shown)}`;
+  const source = `${method} ${variables.shown(host)}${maskIds(shown)}`;
   const sendable = (fields: readonly Field[]): readonly Field[] => fields.filter(({ name }) => !variables.isIn(name));
   const marked = { method, ...target, query: sendable(target.query), headers: sendable(headers), body };
   const template = (text: string): string => variables.template(text);
@@ -231,12 +228,8 @@ function bodyOf(
     if (option === 'form-string') return { name, value };
     const [, mark, content = '', contentType] = /^([@<]?)"?(.*?)"?(?:;type=([^;]+))?(?:;filename=.*)?$/s.exec(value)!;
     const file = mark === '@' ? { filename: content.replace(/^.*[\\/]/, '') } : {};
-    return {
-      name,
-      value: mark === '' ? content : standInContent,
-      ...file,
-      ...(contentType !== undefined && { contentType }),
-    };
+    const type = contentType === undefined ? {} : { contentType };
+    return { name, value: mark === '' ? content : standInContent, ...file, ...type };
   });
   return { kind: 'multipart', fields };
 }

@@ -47,10 +47,8 @@ export class ShellVariables {
   /** Notes that a step extracts the variable, and returns its name in the plan. */
   extract(name: string): string {
     const variable = this.#names.variable(name);
-    this.#values.set(
-      name,
-      this.#mark(name, () => placeholder(variable)),
-    );
+    const marker = this.#mark(name, () => placeholder(variable));
+    this.#values.set(name, marker);
     return variable;
   }
 

@@ -10,7 +10,7 @@ export interface Command {
   readonly gives?: { readonly variable: string; readonly path: readonly (string | number)[] };
 }
 
-/** Splits a text into commands and their words, as bash or Windows' cmd would. Nothing is run. Throws with the cause. */
+/** Splits a text into commands and their words, as bash or cmd would. Runs nothing. Throws on a syntax error. */
 export function commandsIn(pasted: string, variables: ShellVariables): readonly Command[] {
   const text = pasted
     .replace(/\r\n?/g, '\n')

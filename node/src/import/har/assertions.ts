@@ -16,7 +16,7 @@ export interface Evidence {
   readonly isLogin: boolean;
   /** The page that the user was on before the request. */
   readonly before: ResponseSummary | null;
-  /** Returns whether a text has something that differs from one iteration to the next, such as an id or a typed name. */
+  /** Returns whether a text contains something that differs between iterations, such as an id or a typed name. */
   readonly varies: (text: string) => boolean;
   /** What `--base-url` puts before the path. */
   readonly pathPrefix: string;
@@ -102,11 +102,8 @@ function loginChecks(all: readonly ResponseSummary[]): readonly object[] {
   const stem = cookieStem(cookie ?? '');
   if (cookie === undefined || !all.every(({ cookies }) => cookies.some(({ name }) => name.startsWith(stem)))) return [];
   const name = JSON.stringify(stem);
-  return [
-    expression(
-      stem === cookie ? `${name} in response.cookies` : `response.cookies.exists(name, name.startsWith(${name}))`,
-    ),
-  ];
+  if (stem === cookie) return [expression(`${name} in response.cookies`)];
+  return [expression(`response.cookies.exists(name, name.startsWith(${name}))`)];
 }
 
 /** Asserts on the content of a page, because a rejected form often comes back at the same path as an accepted one. */

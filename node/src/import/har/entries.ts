@@ -1,15 +1,7 @@
 import { getPublicSuffix } from 'tough-cookie';
 import { mostFrequent } from '../collections.ts';
 import { parseBody, parseUrl } from '../http/parse-body.ts';
-import {
-  type Body,
-  type Field,
-  headerOf,
-  withoutIds,
-  type Request,
-  standInContent,
-  valuesOf,
-} from '../http/request.ts';
+import { type Body, type Field, headerOf, maskIds, type Request, standInContent, valuesOf } from '../http/request.ts';
 import type { Omissions } from '../omissions.ts';
 import type { RecordedResponse } from '../plan/draft-plan.ts';
 import type { ReaderParts } from '../reader.ts';
@@ -151,7 +143,7 @@ function readEntry(raw: unknown, number: number): Entry {
     headerOf(headers, 'accept')?.startsWith('text/html') === true &&
     headerOf(headers, 'x-requested-with') === undefined;
   return {
-    source: `${method} ${url.host}${withoutIds(url.pathname)}`,
+    source: `${method} ${url.host}${maskIds(url.pathname)}`,
     request: withoutHandshake({ method, ...target, headers, body }, status),
     response: {
       number,

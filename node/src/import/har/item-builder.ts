@@ -1,4 +1,4 @@
-import { changesSomething, withoutIds, type Request } from '../http/request.ts';
+import { changesSomething, maskIds, type Request } from '../http/request.ts';
 import { type ResponseSummary, summarize, ownTitleOf } from '../http/response-summary.ts';
 import { type DraftStep, isMessage, type RecordedResponse } from '../plan/draft-plan.ts';
 import type { ReaderParts } from '../reader.ts';
@@ -47,7 +47,7 @@ export class ItemBuilder {
       steps,
       needs: [...findings.needs].flatMap((step) => this.#itemOf.get(step) ?? []),
       changesSomething: changesSomething(first.entry.request),
-      page: first.entry.isNavigation && isRequest ? (ownTitleOf(outcome!) ?? withoutIds(outcome!.path)) : null,
+      page: first.entry.isNavigation && isRequest ? (ownTitleOf(outcome!) ?? maskIds(outcome!.path)) : null,
       startedMs: first.entry.startedMs,
       endedMs: last.entry.answeredMs,
       ...(isRequest && staysOpen(last.entry, entries) && { closedMs: last.entry.endedMs }),

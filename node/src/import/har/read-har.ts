@@ -64,7 +64,7 @@ export const readHar: Reader = (content, parts) => {
     config: { cookies: 'perIteration', ...(entries.some(({ isHttp2 }) => isHttp2) && { httpVersion: 'auto' }) },
     base,
     redirectOrigins: entries.map(({ request }) => request.base),
-    scenarios: [{ name: 'visit', set: correlator.generatedVariables, steps: arrange(items, busy, omissions) }],
+    scenarios: [{ name: 'visit', set: correlator.generated.variables, steps: arrange(items, busy, omissions) }],
   };
 };
 

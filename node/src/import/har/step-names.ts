@@ -1,4 +1,4 @@
-import { graphqlOperations, nameOf, withoutIds, type Request, valuesOf } from '../http/request.ts';
+import { graphqlOperations, nameOf, maskIds, type Request, valuesOf } from '../http/request.ts';
 import { looksRandom } from '../text/names.ts';
 import { isCredentialName } from '../values/secrets.ts';
 
@@ -27,7 +27,7 @@ function routeOf(request: Request): string {
   if (operations.length > 0) return operations.join(', ');
   const routes = valuesOf({ ...request, path: '', headers: [] }).flatMap(([value, { name, parents = [] }]) => {
     if (!routeField.test(name) || parents.length > 1) return [];
-    if (/^[\w-]*\/[\w/.-]*$/.test(value)) return [withoutIds(value)];
+    if (/^[\w-]*\/[\w/.-]*$/.test(value)) return [maskIds(value)];
     return isWord(value) && !/^(?:q|path)$/.test(name) ? [value] : [];
   });
   return routes[0] ?? '';

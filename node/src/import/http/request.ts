@@ -143,7 +143,7 @@ export const toTemplates = (request: Request, find?: (value: string, place: Plac
   mapValues(request, (value, place) => find?.(value, place) ?? literal(value), literal);
 
 /** Returns a path with `:id` in place of ids and tokens, for names and messages. */
-export const withoutIds = (path: string): string =>
+export const maskIds = (path: string): string =>
   path.replace(/\?.*/s, '').replace(/[^/]+/g, (segment) => (isId(segment) ? ':id' : segment));
 
 /** File names and words that only look random, such as `app.3f2a91.js` and `contact-form-7`. */
@@ -152,4 +152,4 @@ export const isId = (segment: string): boolean =>
   /^\d+$/.test(segment) || (looksRandom(segment) && !fileOrWords.test(segment));
 
 /** Returns a name such as `POST /orders/:id`. */
-export const nameOf = ({ method, path }: Request): string => `${method} ${withoutIds(path) || '/'}`;
+export const nameOf = ({ method, path }: Request): string => `${method} ${maskIds(path) || '/'}`;

@@ -146,28 +146,24 @@ export class IdSources {
     const members = getOrAdd(this.#members, producer, () =>
       media ? membersOf(this.#document, media, isEnvelope) : [],
     );
-    const inResponse = (path: Member['path']): IdSource => ({
-      producer,
-      in: 'response',
-      jsonPath: jsonPathOf(path),
-      key: String(path.at(-1)),
-    });
     const [exact, similar] = namesFor(wanted, members);
     const found = find(exact, members);
-    if (found !== undefined) return inResponse(found.path);
+    if (found !== undefined) return inResponse(producer, found.path);
     const body = producer.method === 'POST' ? unlessUnreadable(() => this.#document.bodyOf(producer)) : null;
     const sent = find(exact, body ? membersOf(this.#document, body.media).filter(({ path }) => path.length === 1) : []);
     const key = sent && String(sent.path[0]);
     if (key !== undefined && !isIdName(key)) return { producer, in: 'request', key };
     const other = find(similar, members);
-    if (other !== undefined) return inResponse(other.path);
+    if (other !== undefined) return inResponse(producer, other.path);
     if (producer.method !== 'POST' || !wanted.isLast) return undefined;
     const location = Object.keys(recordOf(response.headers)).find((name) => /^location$/i.test(name));
     if (location !== undefined) return { producer, in: 'end of header', key: location };
     const required = unlessUnreadable(() => Schema.of(this.#document, body?.media.schema).required);
     if (key !== undefined && required?.has(key) === true) return { producer, in: 'request', key };
     // Frameworks describe a response without a declared type as any JSON.
-    return media !== undefined && members.length === 0 && isIdName(wanted.name) ? inResponse(['id']) : undefined;
+    return media !== undefined && members.length === 0 && isIdName(wanted.name)
+      ? inResponse(producer, ['id'])
+      : undefined;
   }
 
   #addLinks(producer: Operation): void {
@@ -196,6 +192,10 @@ function linkKey({ path, source }: Operation, name: string, isOnlyFor = false): 
   return at === -1 || isOnlyFor ? `${source} ${name}` : shapeOf(path.slice(0, at));
 }
 
+function inResponse(producer: Operation, path: Member['path']): IdSource {
+  return { producer, in: 'response', jsonPath: jsonPathOf(path), key: String(path.at(-1)) };
+}
+
 function linkedSource(producer: Operation, expression: string): IdSource | null {
   const [, place, rest = ''] =
     /^\{?\$(response\.body#|response\.header\.|request\.body#)([^{}]+)\}?$/.exec(expression) ?? [];
@@ -203,10 +203,7 @@ function linkedSource(producer: Operation, expression: string): IdSource | null 
   if (place === 'response.header.')
     return { producer, in: /^location$/i.test(rest) ? 'end of header' : 'header', key: rest };
   const path = keysOf(rest).map((key) => (/^\d+$/.test(key) ? Number(key) : key));
-  const key = String(path.at(-1));
-  return place === 'request.body#'
-    ? { producer, in: 'request', key }
-    : { producer, in: 'response', jsonPath: jsonPathOf(path), key };
+  return place === 'request.body#' ? { producer, in: 'request', key: String(path.at(-1)) } : inResponse(producer, path);
 }
 
 const find = (names: readonly string[], members: readonly Member[]): Member | undefined =>

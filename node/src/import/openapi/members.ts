@@ -55,12 +55,8 @@ export function membersOf(
       }
     } else if (!['object', 'boolean'].includes(schema.type) && typeof path.at(-1) === 'string') {
       const key = spaced(String(path.at(-1)));
-      members.push({
-        path,
-        key,
-        name: words.join(' ') || key,
-        isNumeric: schema.isNumeric || typeof example === 'number',
-      });
+      const isNumeric = schema.isNumeric || typeof example === 'number';
+      members.push({ path, key, name: words.join(' ') || key, isNumeric });
     }
   }
   return members;

@@ -83,11 +83,8 @@ export class ScenarioBuilder {
       name: 'Cookie',
       value: `${literal(name)}=${find(value, { in: 'field', name }) ?? literal(value)}`,
     }));
-    const step = createStep(textOf(fields.operationId) || source, source, {
-      ...filled,
-      path,
-      headers: [...filled.headers, ...inCookies],
-    });
+    const headers = [...filled.headers, ...inCookies];
+    const step = createStep(textOf(fields.operationId) || source, source, { ...filled, path, headers });
     const statuses = Object.keys(recordOf(fields.responses)).filter((status) => /^[23]\d\d$/.test(status));
     if (statuses.length > 0) step.documentedStatuses = statuses.map(Number);
     if (madeUp.length > 0 && login === undefined)
@@ -156,12 +153,8 @@ export class ScenarioBuilder {
     for (const source of sources) {
       const step = this.#stepOf(source.producer);
       if (step === null) continue;
-      const variable = this.#parts.variables.take(
-        source,
-        step,
-        hint,
-        `Assumed to be the ${name} of ${operation.path}.`,
-      );
+      const comment = `Assumed to be the ${name} of ${operation.path}.`;
+      const variable = this.#parts.variables.take(source, step, hint, comment);
       if (variable === null) continue;
       // The steps that need the id cannot go on without it.
       delete step.keys.onFailure;

@@ -12,6 +12,7 @@ import { Schema } from './schema.ts';
 
 /** The variable that a login step sets. */
 export const tokenVariable = 'token';
+const passwordHint = 'the password of the test user';
 
 /** Adds the credentials that operations require, and names the secrets that the user must supply for them. */
 export class Security {
@@ -44,7 +45,7 @@ export class Security {
   reasonAgainst(operation: Operation): string | null {
     if (this.#tokenOperations.has(operation)) return 'that issue the token, which the plan fetches with `auth`';
     return this.#logsIn && (endsLogin(operation) || renewsToken(operation))
-      ? 'that would end or replace the plan's login'
+      ? 'that would end or replace the login of the plan'
       : null;
   }
 
@@ -82,15 +83,12 @@ export class Security {
 
   /** Returns the secret for a password or token field. Old and new passwords share one, so it never changes. */
   secretFor(field: string, { source }: Operation): string {
-    return isAccountPasswordName(field) ? this.password() : this.secret(field, `the value of ${field} in ${source}`);
+    if (isAccountPasswordName(field)) return this.secret('password', passwordHint);
+    return this.secret(field, `the value of ${field} in ${source}`);
   }
 
   user(): string {
     return this.secret('user', 'the name or email address of a test user');
-  }
-
-  password(): string {
-    return this.secret('password', 'the password of the test user');
   }
 
   secret(name: string, hint: string): string {
@@ -100,7 +98,7 @@ export class Security {
   }
 
   #account(): Record<string, string> {
-    return { user: this.user(), password: this.password() };
+    return { user: this.user(), password: this.secret('password', passwordHint) };
   }
 
   /** Returns the schemes of the operation's first requirement. */
@@ -127,7 +125,8 @@ export class Security {
     const flow = flowOf(scheme);
     const isForUser = flow === recordOf(scheme.flows).password;
     const producer = this.#operationAt(textOf(flow.tokenUrl));
-    const demands = (field: string): boolean => !isForUser || (producer !== undefined && this.#demands(producer, field));
+    const demands = (field: string): boolean =>
+      !isForUser || (producer !== undefined && this.#demands(producer, field));
     const scope = literal(Object.keys(recordOf(flow.scopes)).join(' '));
     return {
       type: 'oauth2',
@@ -140,7 +139,7 @@ export class Security {
     };
   }
 
-  /** Returns whether the token operation requires a credential of the client, in its form or by Basic authentication. */
+  /** Returns whether the token endpoint requires a client credential, in its form or by Basic authentication. */
   #demands(producer: Operation, field: string): boolean {
     if (this.#requiredBy(producer).some((key) => kindOf(this.#schemes.get(key) ?? {}) === 'basic')) return true;
     if (!inputsOf(this.#document, producer).includes(field)) return false;
@@ -161,15 +160,12 @@ export class Security {
   }
 
   #operationAt(tokenUrl: string): Operation | undefined {
+    if (tokenUrl === '') return undefined;
     const wanted = tokenUrl.replace(/^(?!https?:|\/)(?:\.\/)?/i, '/').replace(/\/$/, '');
     return this.#document.operations.find((operation) => {
       const server = this.#document.serverOf(operation);
       const path = operation.path.replace(/\/$/, '');
-      return (
-        tokenUrl !== '' &&
-        operation.method === 'POST' &&
-        ['', server, pathOf(server)].some((start) => start + path === wanted)
-      );
+      return operation.method === 'POST' && ['', server, pathOf(server)].some((start) => start + path === wanted);
     });
   }
 }

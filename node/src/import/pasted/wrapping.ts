@@ -1,7 +1,9 @@
-export interface Tests {
-  readonly isCommand: (text: string) => boolean;
-  readonly isDocument: (text: string) => boolean;
-}
+export const isJson = (text: string): boolean => /^\s*(?:\{|\[\s*[[\]{"])/.test(text);
+export const isDocument = (text: string): boolean =>
+  isJson(text) || /(?:^|(?<![^])\s+)["'“‘]?(?:openapi|swagger)["'”’]?[^\S\n]*:/m.test(text);
+/** A curl command may follow a prompt or another command, or be part of an assignment such as `ID=$(curl ...)`. */
+export const isCurl = (text: string): boolean =>
+  /(?:^|[$>%❯;&|(`]|\b(?:do|then|sudo|time))[^\S\n]*curl(?:\.exe)?\s/im.test(text);
 
 /** Removes all but the line breaks, so that line numbers in messages still match the file. */
 const blank = (text: string): string => text.replace(/[^\n]+/g, '');
@@ -10,12 +12,12 @@ const fenced = /^[^\S\n]*(`{3,}|~{3,})[^`\n]*\n([^]*?)(?:^[^\S\n]*\1[`~]*[^\S\n]
 const leadingComment = /\s*(?:(?:#|\/\/|::|rem\s).*|\/\*[^]*?\*\/|<!--[^]*?-->)/iy;
 
 /** Removes what surrounds pasted code: Markdown fences, the prose between them, and comments at the start. */
-export function withoutWrapping(file: string, tests: Tests): string {
+export function withoutWrapping(file: string): string {
   const text = file.replace(/^[\ufeff\u200b]+/, '');
   const lines = withoutLeadingComments(text.includes('\n') ? text : text.replaceAll('\r', '\n'));
   // A recording can be too large to search, and no line within JSON begins with a fence.
   if (/^\s*\{/.test(lines)) return lines.replace(/\n```\s*$/, '');
-  return withoutLeadingComments(codeIn(lines, tests)).replace(/^[^\S\n]*`(curl [^`\n]+)`[^\S\n]*$/gm, '$1');
+  return withoutLeadingComments(codeIn(lines)).replace(/^[^\S\n]*`(curl [^`\n]+)`[^\S\n]*$/gm, '$1');
 }
 
 function withoutLeadingComments(text: string): string {
@@ -25,13 +27,13 @@ function withoutLeadingComments(text: string): string {
 }
 
 /** Returns the fenced blocks with commands, or else the first block with a document. */
-function codeIn(text: string, { isCommand, isDocument }: Tests): string {
+function codeIn(text: string): string {
   const blocks = [...text.matchAll(fenced)];
   const outside = text.replace(fenced, '');
   // The description in a document and the body of a command can have fences of their own.
   if (blocks.length === 0 || isDocument(outside) || /^[^\S\n]*(?:\$ )?curl\s.*['"\\]/m.test(outside)) return text;
   const codeOf = (block: RegExpExecArray): string => withoutLeadingComments(block[2]!);
-  const commands = new Set(blocks.filter((block) => isCommand(codeOf(block)) && !isDocument(codeOf(block))));
+  const commands = new Set(blocks.filter((block) => isCurl(codeOf(block)) && !isDocument(codeOf(block))));
   const kept =
     commands.size > 0
       ? blocks.filter((block) => commands.has(block) || /^\s*(?:export |set )?\w+=/.test(codeOf(block)))

@@ -1,4 +1,4 @@
-import { changesSomething, withoutIds } from '../http/request.ts';
+import { changesSomething, maskIds } from '../http/request.ts';
 import { cookieStem, type ResponseSummary, summarize, sessionCookieOf } from '../http/response-summary.ts';
 import { bodyOf, type Response } from '../http/response.ts';
 import type { DraftStep } from '../plan/draft-plan.ts';
@@ -96,33 +96,23 @@ function fromRecording(
   if (!isSameStatus(step, recorded.status, played.status))
     differences.push(`the status is ${played.status}, but was ${recorded.status}`);
   if (!isSamePath(recorded.path, played.path, others))
-    differences.push(`it ends at ${withoutIds(played.path)}, but ended at ${withoutIds(recorded.path)}`);
+    differences.push(`it ends at ${maskIds(played.path)}, but ended at ${maskIds(recorded.path)}`);
   if (differences.length > 0 || recorded.status >= 400 || played.status >= 400) return differences;
   const cookie = step.isLogin === true ? sessionCookieOf(recorded) : undefined;
-  const checks: readonly (readonly [differs: boolean, detail: string])[] = [
-    [
-      cookie !== undefined && !played.cookies.some(({ name }) => name.startsWith(cookieStem(cookie))),
-      `it sets no cookie ${cookie ?? ''}`,
-    ],
-    [played.hasPasswordInput && !recorded.hasPasswordInput && recorded.title !== '', 'the page asks for a password'],
-    [
-      (isChange || played.keys !== null) && played.errors.length > recorded.errors.length,
-      'the response has an error, and the recorded one had none',
-    ],
-    [
-      isChange && recorded.successes.length > 0 && played.successes.length === 0,
-      'the page lacks the recorded success message',
-    ],
-    ...[...recorded.flags].map(
-      ([path, value]) => [played.flags.get(path) !== value, `${path} is not ${value}`] as const,
-    ),
-    jsonDifference(recorded, played),
-    [
-      !isSameTitle(recorded.title, played.title, isChange ? others : []),
-      `the title is "${played.title}", but was "${recorded.title}"`,
-    ],
-  ];
-  return checks.flatMap(([differs, detail]) => (differs ? [detail] : []));
+  if (cookie !== undefined && !played.cookies.some(({ name }) => name.startsWith(cookieStem(cookie))))
+    differences.push(`it sets no cookie ${cookie}`);
+  if (played.hasPasswordInput && !recorded.hasPasswordInput && recorded.title !== '')
+    differences.push('the page asks for a password');
+  if ((isChange || played.keys !== null) && played.errors.length > recorded.errors.length)
+    differences.push('the response has an error, and the recorded one had none');
+  if (isChange && recorded.successes.length > 0 && played.successes.length === 0)
+    differences.push('the page lacks the recorded success message');
+  for (const [path, value] of recorded.flags)
+    if (played.flags.get(path) !== value) differences.push(`${path} is not ${value}`);
+  differences.push(...jsonDifferences(recorded, played));
+  if (!isSameTitle(recorded.title, played.title, isChange ? others : []))
+    differences.push(`the title is "${played.title}", but was "${recorded.title}"`);
+  return differences;
 }
 
 /** An item that the recording created now exists, so a GET or PUT of it may succeed with another status. */
@@ -133,6 +123,9 @@ function isSameStatus({ request }: DraftStep, recorded: number, played: number):
   return request.method === 'PUT' && succeeds(recorded) && succeeds(played);
 }
 
+/** A redirect to a form, a login or an error page ends in such a segment. */
+const notSlug = /^(?:|new|create|add|edit)$|log.?in|sign.?in|auth|err|fail|denied|invalid|sorry/i;
+
 /** Paths may differ in ids and slugs. A slug does not count if it leads to another recorded page or to a login. */
 function isSamePath(recorded: string, played: string, others: readonly Response[]): boolean {
   const [before, now] = [recorded.split('/'), played.split('/')];
@@ -141,24 +134,17 @@ function isSamePath(recorded: string, played: string, others: readonly Response[
   const isKnownPage = others.some(({ url }) => url.pathname === played);
   return changed.every(([old, current]) => {
     if (looksLikeId(old) && looksLikeId(current)) return true;
-    return (
-      !isKnownPage &&
-      old !== '' &&
-      !/^(?:|new|create|add|edit)$|log.?in|sign.?in|auth|err|fail|denied|invalid|sorry/i.test(current)
-    );
+    return !isKnownPage && old !== '' && !notSlug.test(current);
   });
 }
 
-function jsonDifference(
-  { keys: recorded }: ResponseSummary,
-  { keys: played }: ResponseSummary,
-): readonly [boolean, string] {
-  if (recorded === null) return [false, ''];
-  if (played === null) return [true, 'the body is not JSON'];
+function jsonDifferences({ keys: recorded }: ResponseSummary, { keys: played }: ResponseSummary): readonly string[] {
+  if (recorded === null) return [];
+  if (played === null) return ['the body is not JSON'];
   // Keys with digits are probably ids.
   const names = recorded.filter((key) => !/\d/.test(key));
   const missing = names.filter((key) => !played.includes(key));
-  return [missing.length > names.length / 2, `the JSON lacks ${missing.slice(0, 5).join(', ')}`];
+  return missing.length > names.length / 2 ? [`the JSON lacks ${missing.slice(0, 5).join(', ')}`] : [];
 }
 
 /** Titles may contain names and numbers, so one shared word is enough, unless the title belongs to another page. */

@@ -97,14 +97,8 @@ function playedOf({ exchanges, failure, failedAssertions }: TriedStep, { asserti
       return { name: line.slice(0, colon), value: line.slice(colon + 1).trim() };
     });
     const mimeType = headerOf(headers, 'content-type') ?? '';
-    responses.push({
-      url: new URL(request.url),
-      status: response.status,
-      headers,
-      mimeType,
-      text: () => response.body,
-      redirects: [...responses],
-    });
+    const [url, { status, body }] = [new URL(request.url), response];
+    responses.push({ url, status, headers, mimeType, text: () => body, redirects: [...responses] });
   }
   if (failure === null) return { responses, failure };
   const kind = kindOf(failure.category);

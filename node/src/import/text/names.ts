@@ -2,13 +2,10 @@ import { builtinVariables } from '../../load/plan/template/template.ts';
 import { getOrAdd } from '../collections.ts';
 
 /** Splits a name such as `X-CSRFToken` or `order_id` into words in lower case. */
-export const wordsOf = (name: string): readonly string[] =>
-  (
-    name
-      .normalize('NFD')
-      .replace(/\p{M}/gu, '')
-      .match(/[A-Z]+(?![a-z])\d*|[A-Z]?[a-z]+\d*|\d+/g) ?? []
-  ).map((word) => word.toLowerCase());
+export function wordsOf(name: string): readonly string[] {
+  const withoutAccents = name.normalize('NFD').replace(/\p{M}/gu, '');
+  return (withoutAccents.match(/[A-Z]+(?![a-z])\d*|[A-Z]?[a-z]+\d*|\d+/g) ?? []).map((word) => word.toLowerCase());
+}
 
 /** Returns only the letters and digits, in lower case, so that `My Post` equals its slug `my-post`. */
 export const lettersOf = (text: string): string => wordsOf(text).join('');

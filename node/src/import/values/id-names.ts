@@ -90,14 +90,9 @@ export function* partsOf(text: string): Generator<Part> {
     const isInAddress = gap.endsWith('/') || (gap === '=' && /[?&#;]/.test(text[end - name.length - 1] ?? ''));
     yield { value, index, name, owner: beforePrevious, isInAddress };
     const [, prefix = '', number] = /^(?:([a-z_-]+?)[_-])?(\d+)(?:\.[a-z]{2,5})?$/i.exec(value) ?? [];
+    const inner = { name: prefix || name, owner: name, isInAddress: true };
     if (number !== undefined && number !== value)
-      yield {
-        value: number,
-        index: index + value.indexOf(number),
-        name: prefix || name,
-        owner: name,
-        isInAddress: true,
-      };
+      yield { value: number, index: index + value.indexOf(number), ...inner };
     [previous, beforePrevious, end] = [value, previous, index + value.length];
   }
 }

@@ -29,13 +29,13 @@ const stuck = {
 it.each<[Partial<ClusterView>, string]>([
   [wanted(3, null), '2 hosts instead of 3'],
   [wanted(1, null), '2 hosts instead of 1'],
-  [wanted(2, '2026-01-31T12:00:00.001Z'), '2 of 2 nodes are still to be restarted'],
+  [wanted(2, '2026-01-31T12:00:00.001Z'), '2 of 2 nodes still have to restart'],
   [
     {
       ...wanted(2, '2026-01-31T13:00:00.000Z'),
       health: [{ ...sees(2), running_since: '2026-01-31T13:00:01.000Z' }, sees(2)],
     },
-    '1 of 2 nodes are still to be restarted',
+    '1 of 2 nodes still have to restart',
   ],
   [{ health: [stuck, sees(1, false)] }, 'run `tutti recover`'],
   [{ health: [stuck, null] }, '0 of 2 nodes see the whole cluster'],

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
-import { loadPlanOrUrl } from '../../../../node/src/cli/plan/plan-file.ts';
+import { loadPlanOrUrl, planForUrl } from '../../../../node/src/cli/plan/plan-file.ts';
 import type { PlanOverrides } from '../../../../node/src/cli/plan/plan-overrides.ts';
-import { planForUrl } from '../../../../node/src/cli/plan/url-plan.ts';
 import { planOf } from '../../load/plan/a-plan.ts';
 
 const stepFor = (url: string): object => planOf(planForUrl(url, {})).scenarios[0]!.steps[0]!;

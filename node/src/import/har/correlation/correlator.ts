@@ -1,5 +1,5 @@
-import { changesSomething, mapValues, withoutIds, type Place, type Request } from '../../http/request.ts';
-import type { Commented, DraftStep } from '../../plan/draft-plan.ts';
+import { changesSomething, mapValues, maskIds, type Place, type Request } from '../../http/request.ts';
+import type { DraftStep } from '../../plan/draft-plan.ts';
 import type { ReaderParts } from '../../reader.ts';
 import { lettersOf, looksRandom, Names } from '../../text/names.ts';
 import { literal, mapLiterals, percentDecoded, placeholder, replaceParts, substitute } from '../../text/templates.ts';
@@ -34,6 +34,9 @@ export interface Findings {
   isLogin: boolean;
 }
 
+/** Returns whether any earlier response contains a value. Null if unknown, because some bodies are missing. */
+type WasGiven = (value: string, entry: Entry) => boolean | null;
+
 interface Context extends Findings {
   readonly entry: Entry;
   readonly step: DraftStep;
@@ -43,33 +46,23 @@ interface Context extends Findings {
 /** Finds the values that requests took from earlier responses, and turns them into extractions and variables. */
 export class Correlator {
   readonly variables: Variables;
+  readonly generated: GeneratedValues;
   readonly #logins: Logins;
   readonly #parts: ReaderParts;
   readonly #index: SourceIndex;
-  readonly #generated: GeneratedValues;
-  /** Returns whether any earlier response contains a value. Null if unknown, because some bodies are missing. */
-  readonly #wasGiven: (value: string, entry: Entry) => boolean | null;
+  readonly #wasGiven: WasGiven;
   /** Values that the client sent before any response had them. A later response only echoes them. */
   readonly #ownValues = new Set<string>();
   readonly #typed: string[] = [];
 
-  constructor(
-    requests: readonly Request[],
-    wasGiven: (value: string, entry: Entry) => boolean | null,
-    parts: ReaderParts,
-  ) {
+  constructor(requests: readonly Request[], wasGiven: WasGiven, parts: ReaderParts) {
     this.#parts = parts;
     this.#wasGiven = wasGiven;
     const names = new Names();
     this.variables = new Variables(names, parts);
     this.#logins = new Logins(parts.omissions);
-    this.#generated = new GeneratedValues(requests, names);
+    this.generated = new GeneratedValues(requests, names);
     this.#index = new SourceIndex(requests, parts.lessons);
-  }
-
-  /** The variables that each iteration sets first. */
-  get generatedVariables(): ReadonlyMap<string, Commented<string>> {
-    return this.#generated.variables;
   }
 
   /** Gives the step a request with templates, and adds the extractions that it needs to earlier steps. */
@@ -108,7 +101,7 @@ export class Correlator {
     const letters = lettersOf(text);
     const shows = (typed: string): boolean =>
       text.includes(typed) || (lettersOf(typed) !== '' && letters.includes(lettersOf(typed)));
-    return this.variables.holding(text).length > 0 || this.#generated.known(text) !== null || this.#typed.some(shows);
+    return this.variables.holding(text).length > 0 || this.generated.known(text) !== null || this.#typed.some(shows);
   }
 
   #template(value: string, place: Place, context: Context): string {
@@ -141,7 +134,7 @@ export class Correlator {
     );
     return mapLiterals(withTokens, (rest) =>
       replaceParts(rest, partsOf(rest), ({ value, index, name, owner, isInAddress }) => {
-        const isKnown = this.variables.holding(value).length > 0 || this.#generated.known(value) !== null;
+        const isKnown = this.variables.holding(value).length > 0 || this.generated.known(value) !== null;
         const mayBeId = looksLikeId(value) ? name !== '' || isKnown : isKnown && isInAddress;
         if (value === text || !mayBeId) return null;
         const meaning = meaningOf(name, subjectOf([owner]) || context.subject, isInAddress);
@@ -156,7 +149,7 @@ export class Correlator {
   /** Returns the template of a value, or null if it stays as it is. */
   #find(use: Use, context: Context, mayBeGenerated: boolean): string | null {
     const { value, place } = use;
-    const made = this.#generated.known(value);
+    const made = this.generated.known(value);
     if (made !== null) return made;
     const isRandom = isToken(value);
     const sources = this.#index.sourcesOf(value);
@@ -184,13 +177,12 @@ export class Correlator {
       ? chooseByValue(use, looksLikeId(use.value) ? sources : sources.filter(({ kind }) => kind === 'field'))
       : null;
     if (guess === null) return null;
-    return this.#guess(guess.isLikely, key, use.role === 'id' ? guesses : new Map<string, boolean>())
-      ? guess.choice
-      : null;
+    const recorded = use.role === 'id' ? guesses : new Map<string, boolean>();
+    return this.#guess(guess.isLikely, key, recorded) ? guess.choice : null;
   }
 
   #regenerate({ value, place }: Use, { entry, guesses }: Context): string | null {
-    const time = this.#generated.time(value, place, entry.startedMs);
+    const time = this.generated.time(value, place, entry.startedMs);
     if (time !== null) return time;
     const isOfSignOn = /^(?:state|nonce)$/.test(place.name) && startsSignOn(entry.request);
     if (!isOfSignOn && !couldBeGenerated(value)) return null;
@@ -199,7 +191,7 @@ export class Correlator {
     const isGenerated = isProbablyGenerated(value, place, entry.request, wasGiven === false);
     // A replay must not make up a password or a key.
     if (!isGenerated && isSecret(place.name, value)) return null;
-    return this.#guess(isGenerated, value, guesses) ? this.#generated.make(value, place) : null;
+    return this.#guess(isGenerated, value, guesses) ? this.generated.make(value, place) : null;
   }
 
   /** Records the guess whether a value varies. Returns the guess, or its opposite if a replay has reversed it. */
@@ -213,7 +205,7 @@ export class Correlator {
 function isToken(value: string): boolean {
   if (!/^(?:https?:\/)?\/[\w./~%-]*(?:[?#].*)?$|^https?:/.test(value))
     return looksRandom(value) && !dateOrAmount.test(value);
-  return /[\w+]{24}/.test(value) && withoutIds(value) !== value && !value.startsWith('http');
+  return /[\w+]{24}/.test(value) && maskIds(value) !== value && !value.startsWith('http');
 }
 
 /** Returns the template for a variable, with the encoding and the JSON type that the recorded value had. */

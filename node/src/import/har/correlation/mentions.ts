@@ -39,6 +39,8 @@ export interface Mention extends Meaning {
 
 type Found = Omit<Mention, 'value' | 'name' | keyof Meaning>;
 
+const unlisted = (kind: Mention['kind'], locators: Found['locators']): Found => ({ kind, isListed: false, locators });
+
 /** Limits equal mentions. A list may have thousands of items with the same `1`. */
 const maxAlike = 4;
 const ownHeader = /^x-|token|^(?:etag|authorization)$|-id$/;
@@ -101,17 +103,13 @@ class Scan {
   }
 
   headers(): void {
-    const unlisted = (kind: Mention['kind'], locator: Locator): Found => ({
-      kind,
-      isListed: false,
-      locators: () => [locator],
-    });
     const whole = (value: string, name: string, locator: Locator): void =>
-      this.#add(value, name, meaningOf(name, this.#owner), () => unlisted('field', locator));
+      this.#add(value, name, meaningOf(name, this.#owner), () => unlisted('field', () => [locator]));
     for (const { name, value } of this.#response.headers) {
       const key = name.toLowerCase();
       const locator = byHeader(key === 'location' ? 'Location' : name);
-      if (addressHeader.test(key)) this.#parts(value, (part) => unlisted('link', narrowed(locator, value, part)));
+      if (addressHeader.test(key))
+        this.#parts(value, (part) => unlisted('link', () => [narrowed(locator, value, part)]));
       else if (ownHeader.test(key)) whole(value, name, locator);
     }
     for (const { name, value } of cookiesSetBy(this.#response)) {
@@ -152,11 +150,7 @@ class Scan {
       if (name === '' || !this.#wanted.has(value)) continue;
       const meaning = meaningOf(name, subjectOf([part.owner]) || this.#owner, isInAddress);
       const index = from + part.index;
-      this.#add(value, name, meaning, () => ({
-        kind: 'text',
-        isListed: false,
-        locators: () => byRegex(bodyOf(response).text, index, value),
-      }));
+      this.#add(value, name, meaning, () => unlisted('text', () => byRegex(bodyOf(response).text, index, value)));
     }
   }
 
@@ -221,11 +215,9 @@ class Scan {
       edges: () => [...picking(), ...picking('last')],
       byText(shown) {
         const selector = selectorByText(element(), attribute, part, shown);
-        return (
-          selector &&
-          ((template) =>
-            narrow({ ...byCss('*', attribute), extraction: { type: 'css', css: selector(template), attribute } }))
-        );
+        if (selector === null) return null;
+        return (template) =>
+          narrow({ ...byCss('*', attribute), extraction: { type: 'css', css: selector(template), attribute } });
       },
     };
   }

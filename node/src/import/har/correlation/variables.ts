@@ -5,6 +5,7 @@ import type { Names } from '../../text/names.ts';
 import { placeholder } from '../../text/templates.ts';
 import type { Choice, Source } from './choose-source.ts';
 import type { Locator } from './locators.ts';
+import type { TypedText } from '../../values/unique-texts.ts';
 
 export interface Variable {
   readonly name: string;
@@ -41,16 +42,9 @@ export class Variables {
     const { source } = choice;
     const { step } = source.producer;
     const { uniqueTexts, omissions } = this.#parts;
-    const { extraction, narrow } =
-      'locator' in choice
-        ? choice.locator
-        : choice.locatorFor(
-            uniqueTexts.add(
-              choice.text.text,
-              choice.text.field,
-              'unique, so that each user can find its own item in a list',
-            ),
-          );
+    const unique = ({ text, field }: TypedText): string =>
+      uniqueTexts.add(text, field, 'unique, so that each user can find its own item in a list');
+    const { extraction, narrow } = 'locator' in choice ? choice.locator : choice.locatorFor(unique(choice.text));
     const isShared = 'isFromSharedList' in choice;
     const hint = hintOf(source);
     const comment = `"${usedBy}" sends this value.${isShared ? ' Under load, it may belong to another user.' : ''}`;
@@ -66,11 +60,8 @@ export class Variables {
   }
 
   #once(step: DraftStep, key: string, hint: string, add: (variable: string) => void): string {
-    return this.#names.variableFor(
-      `${getOrAdd(this.#stepNumbers, step, () => this.#stepNumbers.size)} ${key}`,
-      hint,
-      add,
-    );
+    const stepNumber = getOrAdd(this.#stepNumbers, step, () => this.#stepNumbers.size);
+    return this.#names.variableFor(`${stepNumber} ${key}`, hint, add);
   }
 }
 
