@@ -11,7 +11,7 @@ import type { ApiBackend } from './api/backend.ts';
 import { createBackend, createAdminBackend } from './api/member-backend.ts';
 import { withOfferedFiles } from './large-files/node-files.ts';
 import { snapshotOnNewFormat, MemberFormats } from './member/member-formats.ts';
-import { keepResults } from './member/keep-results.ts';
+import { uploadResults } from './member/keep-results.ts';
 import { watchUnreachable } from './member/watch-unreachable.ts';
 import type { ClusterBootstrap, NodeContext } from './node-context.ts';
 import { openOwnConsensus } from './own-consensus.ts';
@@ -86,7 +86,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
   opened.push(handOver);
 
   if (write !== null)
-    opened.push(keepResults({ write, consensus, runtime, state, clock: systemClock, random: Math.random, log }));
+    opened.push(uploadResults({ write, consensus, runtime, state, clock: systemClock, random: Math.random, log }));
   const delivery =
     source === null ? null : deliverPlans(source, settings, hooks, { checkPlan, consensus, runtime, state, newRunId });
   opened.push(() => delivery?.close());

@@ -5,7 +5,7 @@ import { evidentOverload, judgeRun } from '../../load/judge/capacity/judge-run.t
 import { concluded, nextOf } from '../../load/judge/capacity/search.ts';
 import { resultText } from '../../report/capacity/words.ts';
 import type { Overload } from '../../load/result/schema/report.ts';
-import { ValueMask } from '../../load/secrets/mask-values.ts';
+import { PlanValueMask } from '../../load/secrets/mask-values.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
 import { formatTime } from '../../load/result/times.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';
@@ -32,7 +32,7 @@ export async function runSearch(loaded: LoadedPlan, limits: SearchLimits, effect
   const resultOf = (conclusion: Conclusion): Capacity => ({
     schema: 'tutti.capacity/1',
     planName: loaded.plan.metadata.name,
-    target: new ValueMask().url(loaded.plan.baseUrl),
+    target: new PlanValueMask().url(loaded.plan.baseUrl),
     ...conclusion,
     ...limits,
     thresholds: (thresholds ?? []).map(describeThreshold),

@@ -10,7 +10,7 @@ import type { SecretValues } from '../../load/plan/secrets.ts';
 import { scanTemplate } from '../../load/plan/template/template.ts';
 import { clip } from '../../load/plan/values/units.ts';
 import { readSecretValues } from '../../load/run/read-secrets.ts';
-import { SecretMask } from '../../load/secrets/secret-mask.ts';
+import { TrafficMask } from '../../load/secrets/secret-mask.ts';
 import { readSettings } from '../../settings/read.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { printNote } from '../output.ts';
@@ -44,7 +44,7 @@ export async function replayImport(
   if (!yes) await confirm(canAsk);
   const asExpected = `respond as ${first.format === 'HAR' ? 'recorded' : first.format === 'OpenAPI' ? 'documented' : 'expected'}`;
   const count = ({ same, total }: PlayResult): string => `${same} of ${total} steps ${asExpected}`;
-  const mask = new SecretMask();
+  const mask = new TrafficMask();
   const shown = (detail: string): string => clip(mask.excerpt(detail), 300);
   const inputs = { ...settings, mask };
   let plays = 0;

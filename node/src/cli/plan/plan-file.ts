@@ -13,7 +13,7 @@ import { planLimits } from '../../load/plan/limits.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { pathProblem } from '../../load/plan/values/addresses.ts';
 import { clip } from '../../load/plan/values/units.ts';
-import { ValueMask } from '../../load/secrets/mask-values.ts';
+import { PlanValueMask } from '../../load/secrets/mask-values.ts';
 import { urlDefaults, type PlanOverrides } from './plan-overrides.ts';
 
 const noticeAfterMs = 3_000;
@@ -76,7 +76,7 @@ export function planForUrl(url: string, { rate, users, duration = urlDefaults.du
   if (problem !== null) throw new TuttiError('PLAN_INVALID', `URL: ${problem}`);
   const [, baseUrl = '', path = ''] = /^(https?:\/\/[^/?]*)(.*)$/is.exec(whole) ?? [];
   // The query and segments of the path may be secrets, and the names appear in reports and metrics.
-  const shownPath = new ValueMask().url(path.split('?', 1)[0] || '/');
+  const shownPath = new PlanValueMask().url(path.split('?', 1)[0] || '/');
   const name = (text: string): string => clip(text, planLimits.nameLength - 3);
   return JSON.stringify({
     version: '1.0',

@@ -3,7 +3,7 @@ import type { EndedIteration } from '../../load/generator/single-iteration.ts';
 import type { Decision } from '../../load/generator/scenario/flow/observer.ts';
 import type { Variables } from '../../load/generator/scenario/values/variables.ts';
 import type { Scenario } from '../../load/plan/plan.ts';
-import type { SecretMask } from '../../load/secrets/secret-mask.ts';
+import type { TrafficMask } from '../../load/secrets/secret-mask.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import type { Colors } from '../../report/text/layout.ts';
 import type { TrialListener, TriedStep } from '../../load/run/trial/try-scenario.ts';
@@ -13,13 +13,13 @@ import { describeDecision, describeStep } from './try-text.ts';
 export class TryPrinter implements TrialListener {
   hasHidden = false;
   readonly #scenario: Scenario;
-  readonly #mask: SecretMask;
+  readonly #mask: TrafficMask;
   readonly #colors: Colors;
   readonly #rowsThatRan = new Set<number>();
   #continued = 0;
   #failedBetweenSteps = false;
 
-  constructor(scenario: Scenario, mask: SecretMask, colors: Colors) {
+  constructor(scenario: Scenario, mask: TrafficMask, colors: Colors) {
     this.#scenario = scenario;
     this.#mask = mask;
     this.#colors = colors;

@@ -12,17 +12,17 @@ import { errorMeanings, meaningsWithGrpc } from '../../load/judge/findings/error
 import { phaseBar, phaseGlyphs, phaseNames } from '../../report/content/phase-text.ts';
 import type { ReceivedResponse, SentRequest } from '../../load/run/trial/recording-client.ts';
 import type { TriedStep } from '../../load/run/trial/try-scenario.ts';
-import type { SecretMask } from '../../load/secrets/secret-mask.ts';
+import type { TrafficMask } from '../../load/secrets/secret-mask.ts';
 
 const shownCharacters = 1_000;
 /** More text is masked than shown, because a secret may cross the end of the shown part. */
 const maskedCharacters = 64 * 1024;
 
-const shownValue = (name: string, value: string, mask: SecretMask): string =>
+const shownValue = (name: string, value: string, mask: TrafficMask): string =>
   clip(mask.value(name, value.slice(0, maskedCharacters)), 200);
 
 /** Describes a step of `tutti try`: its requests and responses, the values that were extracted, and what failed. */
-export function describeStep(step: TriedStep, mask: SecretMask, colors: Colors): readonly string[] {
+export function describeStep(step: TriedStep, mask: TrafficMask, colors: Colors): readonly string[] {
   const safe = (lines: readonly string[]): string[] =>
     lines.map((line) => `   ${line.split('\t').map(visibleText).join('\t')}`.trimEnd());
   const entries = (direction: TranscriptEntry['direction']): readonly string[] =>
@@ -61,7 +61,7 @@ export function describeDecision(
   decision: Decision,
   scenario: Scenario,
   variables: Variables,
-  mask: SecretMask,
+  mask: TrafficMask,
   colors: Colors,
 ): string {
   const valueOf = (name: string): string => {
@@ -72,7 +72,7 @@ export function describeDecision(
   return decision.type === 'failed' ? colors.red(line) : line;
 }
 
-function wordsOf(decision: Decision, scenario: Scenario, valueOf: (name: string) => string, mask: SecretMask): string {
+function wordsOf(decision: Decision, scenario: Scenario, valueOf: (name: string) => string, mask: TrafficMask): string {
   switch (decision.type) {
     case 'set':
       return `set ${decision.names.map(valueOf).join(', ')}`;
@@ -102,7 +102,7 @@ function wordsOf(decision: Decision, scenario: Scenario, valueOf: (name: string)
   }
 }
 
-function describeEntry(entry: TranscriptEntry, mask: SecretMask): readonly string[] {
+function describeEntry(entry: TranscriptEntry, mask: TrafficMask): readonly string[] {
   const { direction, title, headers = [], body = '' } = entry;
   const maskBody = (text: string): string => (direction === 'sent' ? mask.sent(text) : mask.text(text));
   const bodyLines = body === '' ? [] : describeBody(body, Buffer.byteLength(body), maskBody);
@@ -121,7 +121,7 @@ function describePhases({ phases: times = {} }: TriedStep): readonly string[] {
   return [`${phaseBar((phase) => times[phase] ?? 0, barWidth / totalMs)} ${formatMs(totalMs)}`, parts.join('  ')];
 }
 
-function describeRequest({ method, url, headers, body, streamedBytes }: SentRequest, mask: SecretMask): string[] {
+function describeRequest({ method, url, headers, body, streamedBytes }: SentRequest, mask: TrafficMask): string[] {
   const text = isUtf8(body) ? body.toString('utf8') : null;
   return [
     `${method} ${mask.sent(url)}`,
@@ -133,7 +133,7 @@ function describeRequest({ method, url, headers, body, streamedBytes }: SentRequ
 
 function describeResponse(
   { status, httpVersion, ms, headers, body, bodyProblem }: ReceivedResponse,
-  mask: SecretMask,
+  mask: TrafficMask,
 ): string[] {
   const text = body.includes('\ufffd') || body.includes('\0') ? null : body;
   return [

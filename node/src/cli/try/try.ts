@@ -46,9 +46,9 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const chosen = scenariosOf(plan, options.scenario);
   const { tryScenario } = await import('../../load/run/trial/try-scenario.ts');
   const { NodeTokens } = await import('../../load/run/node-tokens.ts');
-  const { noMask, SecretMask } = await import('../../load/secrets/secret-mask.ts');
+  const { noMask, TrafficMask } = await import('../../load/secrets/secret-mask.ts');
   const { TryPrinter } = await import('./try-printer.ts');
-  const mask = options.showSecrets === true ? noMask : new SecretMask();
+  const mask = options.showSecrets === true ? noMask : new TrafficMask();
   const colors = colorsFor(wantsColor(process.stdout));
   const tokens = new NodeTokens(plan, settings);
   const inputs = { ...settings, secrets, mask, tokens: tokens.get };

@@ -3,7 +3,7 @@ import type { FlowNode, Plan, Scenario, Step } from '../../load/plan/plan.ts';
 import { type SecretValues, withBaseUrl } from '../../load/plan/secrets.ts';
 import { NodeTokens } from '../../load/run/node-tokens.ts';
 import { type TriedStep, tryScenario } from '../../load/run/trial/try-scenario.ts';
-import type { SecretMask } from '../../load/secrets/secret-mask.ts';
+import type { TrafficMask } from '../../load/secrets/secret-mask.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { headerOf } from '../http/request.ts';
 import type { Response } from '../http/response.ts';
@@ -30,7 +30,7 @@ export function locatedPlan({ parsed }: Imported, secrets: SecretValues): Plan {
 export function createPlay(
   origins: readonly string[],
   secretsOf: (imported: Imported) => SecretValues,
-  settings: Settings & { readonly mask?: SecretMask },
+  settings: Settings & { readonly mask?: TrafficMask },
 ): Play {
   const allowed = new Set(origins.flatMap((origin) => [origin, origin.replace(/^http:(?=[^:]*$)/, 'https:')]));
   return async (imported, keepsPace, onStep) => {

@@ -3,7 +3,7 @@ import type { Plan, Scenario } from '../plan/plan.ts';
 import type { Measurements, StepMeasurements } from '../measure/measurements.ts';
 import { createMeasurements } from '../measure/merge.ts';
 import { maskFailure } from '../secrets/mask-assertion.ts';
-import { SecretMask } from '../secrets/secret-mask.ts';
+import { TrafficMask } from '../secrets/secret-mask.ts';
 import { HttpClient, type HttpPlatform } from './http/client.ts';
 import { createProtocols, loadProtocols, type ProtocolParts } from './protocols/protocols.ts';
 import { compileScenarios, type CompileOptions } from './scenario/compile.ts';
@@ -85,7 +85,7 @@ export async function iterateOnce(parts: SingleIteration): Promise<EndedIteratio
       onFinished(failure, iteration) {
         const { variables } = iteration;
         // Mark values that contain a secret of this node, because other nodes could not recognize and mask it.
-        const ofNode = new SecretMask();
+        const ofNode = new TrafficMask();
         for (const secret of variables.secrets()) ofNode.learn(secret);
         settle({
           failure: failure && { ...failure, reason: iteration.mask().excerpt(failure.reason) },

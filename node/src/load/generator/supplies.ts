@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
 import { RunSecrets } from '../secrets/run-secrets.ts';
-import type { SecretMask } from '../secrets/secret-mask.ts';
+import type { TrafficMask } from '../secrets/secret-mask.ts';
 import { compileAuth, fetchSharedTokens } from './auth/compile-auth.ts';
 import { TokenCache, type GetToken } from './auth/token-cache.ts';
 import type { CompileOptions } from './scenario/compile.ts';
@@ -20,7 +20,7 @@ export interface RunInputs {
   /** Only needed for `auth` of the types `oauth2` and `google`. */
   readonly tokens?: GetToken | undefined;
   /** For trials: a mask that learns the secrets of all iterations, or `noMask`. */
-  readonly mask?: SecretMask | undefined;
+  readonly mask?: TrafficMask | undefined;
 }
 
 const noTokens: GetToken = () => Promise.resolve({ ok: false, reason: 'nothing fetches tokens for this run' });

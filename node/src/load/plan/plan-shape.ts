@@ -53,7 +53,7 @@ const expectedStatus = z.union([z.number(), statusRanges]);
 
 const negatable = { not: z.literal(true).exactOptional() };
 
-/** Texts other than the names of headers are templates (for `regex`, see regex-template.ts). */
+/** Texts other than the names of headers are templates (for `regex`, see `scanRegexTemplate`). */
 const assertion = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('statusCode'), expected: expectedStatus, ...negatable }),
   z.strictObject({ type: z.literal('responseTime'), maxMs: z.number(), ...negatable }),

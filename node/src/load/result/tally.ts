@@ -7,7 +7,7 @@ import type { Plan } from '../plan/plan.ts';
 import { shortName } from '../plan/values/units.ts';
 import { loadChangesIn, meanUsers } from '../schedule/load-changes.ts';
 import type { StripeTable } from '../schedule/types.ts';
-import { ValueMask } from '../secrets/mask-values.ts';
+import { PlanValueMask } from '../secrets/mask-values.ts';
 import { responseProgress } from './build/breakdown.ts';
 import { recentFigures } from './build/periods.ts';
 import type { ReportInput } from './build/report-input.ts';
@@ -52,7 +52,7 @@ export function reportInputOf(tally: RunTally, durationMs: number, rest: Omit<Re
       plannedDurationMs: plan.durationMs,
       load: describeLoad(plan),
       ...(plan.load.iterations !== undefined && { plannedIterations: plan.load.iterations }),
-      target: new ValueMask().url(plan.baseUrl),
+      target: new PlanValueMask().url(plan.baseUrl),
       ...(rules !== undefined && { rules, bodies: plan.showBodies ? 'shown' : 'withheld' }),
       ended,
     },

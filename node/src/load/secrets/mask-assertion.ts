@@ -3,14 +3,14 @@ import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
 import type { Assertion } from '../plan/plan.ts';
 import { describeAssertion } from './describe-assertion.ts';
 import type { AssertionFailure } from '../result/schema/report.ts';
-import { authScheme, namesCredential, ValueMask } from './mask-values.ts';
+import { authScheme, namesCredential, PlanValueMask } from './mask-values.ts';
 
 /**
  * Says what a failed assertion expected and what it found, without credentials. `found` is the generator's example,
  * such as `"a"`, `"a" instead of "b"` or `no such value`.
  */
 export function maskFailure(assertion: Assertion, found: string): Pick<AssertionFailure, 'expected' | 'example'> {
-  const mask = new ValueMask();
+  const mask = new PlanValueMask();
   const prose = (text: string): string => mask.prose(maskExpressionsIn(text), 'text');
   // `prose` recognizes only complete URLs, but a Location header or an expression may yield a bare path.
   const withPaths = (text: string): string =>

@@ -17,8 +17,8 @@ import type { Mask } from '../plan/schema/fields.ts';
 import { annotatedSchema, type JsonSchema } from '../plan/schema/json-schema.ts';
 import { readDocument } from '../plan/yaml/document.ts';
 import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
-import { isHarmlessHeader, namesCredential, ValueMask } from './mask-values.ts';
-import { SecretMask } from './secret-mask.ts';
+import { isHarmlessHeader, namesCredential, PlanValueMask } from './mask-values.ts';
+import { TrafficMask } from './secret-mask.ts';
 
 /** How to mask each key of a mapping. `*` stands for any other key. A list has the shape of its items. */
 interface Shape {
@@ -65,7 +65,7 @@ export function maskPlan(text: string): string {
 }
 
 class DocumentMasker {
-  readonly #values = new ValueMask();
+  readonly #values = new PlanValueMask();
   readonly #targets = new Map<Alias, unknown>();
   /** The original text of each scalar. */
   readonly #written = new Map<Scalar, string>();
@@ -106,7 +106,7 @@ class DocumentMasker {
   }
 
   hideCredentialsEverywhere(): void {
-    const mask = new SecretMask();
+    const mask = new TrafficMask();
     for (const credential of this.#values.credentials) mask.learn(credential);
     for (const node of this.#uses.keys()) {
       // Pieces at odd indexes are variables. `${secret.key}` must stay readable even if a password is "secret".

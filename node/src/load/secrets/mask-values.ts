@@ -1,6 +1,6 @@
 import { hidden } from '../../lib/known-values.ts';
 import { isSecretName, isVariableName, scanTemplate } from '../plan/template/template.ts';
-import { credentialField, credentialHeader, SecretMask } from './secret-mask.ts';
+import { credentialField, credentialHeader, TrafficMask } from './secret-mask.ts';
 
 /** Headers that describe a message and do not identify its sender. */
 const harmlessHeader =
@@ -19,7 +19,7 @@ const minTokenLength = 20;
  * Masks the values written in a plan, with one method for each kind of value. It collects the values whose names
  * suggest a credential, so that the caller can hide them in other places too.
  */
-export class ValueMask {
+export class PlanValueMask {
   readonly credentials = new Set<string>();
 
   /** Masks free text such as a name. Hides only the secrets in URLs, and values after words such as `password:`. */
@@ -87,8 +87,8 @@ export class ValueMask {
   }
 
   /** Calls `act` with a new mask, and collects what it hides. A shared mask would slow down with each secret. */
-  #learning(act: (mask: SecretMask) => string): string {
-    const mask = new SecretMask();
+  #learning(act: (mask: TrafficMask) => string): string {
+    const mask = new TrafficMask();
     const masked = act(mask);
     for (const value of mask.known) if (value !== hidden && !value.includes('${')) this.credentials.add(value);
     return masked;

@@ -1,7 +1,7 @@
 import type { Auth, Extraction, NameValue, Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
 import { scanTemplate, variablesOf } from '../plan/template/template.ts';
-import { harmlessName, isCredentialHeader, isCredentialName, SecretMask } from './secret-mask.ts';
+import { harmlessName, isCredentialHeader, isCredentialName, TrafficMask } from './secret-mask.ts';
 import { bodyOf, requestOf } from '../plan/kinds/kinds.ts';
 import type { BodySpec, RequestSpec } from '../plan/kinds/kind.ts';
 
@@ -28,7 +28,7 @@ export const maxHeldLength = 8_192;
 /** Knows the secrets that all iterations of a run share, and creates the mask for each iteration's output. */
 export class RunSecrets {
   /** Hides the credentials in the plan, this machine's `env` and `secret` values, and secrets from the setup. */
-  readonly mask: SecretMask;
+  readonly mask: TrafficMask;
   readonly #isMaskShared: boolean;
   readonly #machineSecrets: ReadonlySet<string>;
   /** The variables that are extracted from a credential or sent as a credential, whatever their names. */
@@ -42,9 +42,9 @@ export class RunSecrets {
    * The plan must have its base URL filled in. If `sharedMask` is given, all iterations use it, so it remembers the
    * secrets of earlier iterations.
    */
-  constructor(plan: Plan, secrets: SecretValues = {}, sharedMask?: SecretMask) {
+  constructor(plan: Plan, secrets: SecretValues = {}, sharedMask?: TrafficMask) {
     const { variables = [], tables = [], baseUrl } = plan;
-    this.mask = sharedMask ?? new SecretMask();
+    this.mask = sharedMask ?? new TrafficMask();
     this.mask.host = URL.parse(baseUrl)?.host ?? '';
     this.#isMaskShared = sharedMask !== undefined;
     this.#machineSecrets = new Set(Object.values(secrets));
@@ -76,8 +76,8 @@ export class RunSecrets {
   }
 
   /** Returns a mask that also knows the secrets of an iteration. */
-  maskFor({ variables, secrets, headers, sent }: Held): SecretMask {
-    const mask = this.#isMaskShared ? this.mask : new SecretMask(this.mask);
+  maskFor({ variables, secrets, headers, sent }: Held): TrafficMask {
+    const mask = this.#isMaskShared ? this.mask : new TrafficMask(this.mask);
     const derived = secrets.filter((each) => !this.#machineSecrets.has(each));
     for (const secret of withinLimit(derived)) mask.learn(secret);
     for (const line of withinLimit(headers))
@@ -88,7 +88,7 @@ export class RunSecrets {
     return mask;
   }
 
-  #learnVariable(mask: SecretMask, { name, text, isSecret }: Variable): void {
+  #learnVariable(mask: TrafficMask, { name, text, isSecret }: Variable): void {
     if (isSecret === true || this.#credentials.has(name)) mask.learn(text);
     else mask.learnVariable(name, text, !this.#harmless.has(name));
   }
@@ -107,8 +107,8 @@ export class RunSecrets {
         .parts.map((part) => (typeof part === 'string' ? part : `\0mark${placeholders.push(part.variable) - 1}\0`))
         .join('');
     const found = new Set<string>();
-    const probe = (act: (mask: SecretMask) => unknown): void => {
-      const mask = new SecretMask();
+    const probe = (act: (mask: TrafficMask) => unknown): void => {
+      const mask = new TrafficMask();
       act(mask);
       for (const value of mask.known) found.add(value);
     };

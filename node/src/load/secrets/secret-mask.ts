@@ -46,16 +46,16 @@ const sentence = /(?<=\/[\w.-]{1,40}): |(?<=\w): (?:[a-z]+ |\$\{)/y;
  * that look like secrets: those of cookies, of headers such as Authorization and of fields such as `password`. After it
  * has hidden a value, it hides that value wherever it appears.
  */
-export class SecretMask {
+export class TrafficMask {
   /** The values that this mask has learned, not counting the values of its base. */
   readonly known = new Set<string>();
   /** The host of the target, whose name may look random. */
   host: string;
   readonly #own = new KnownValues();
-  readonly #base: SecretMask | null;
+  readonly #base: TrafficMask | null;
 
   /** The new mask also hides the values that `base` knows, but never changes `base`. */
-  constructor(base: SecretMask | null = null) {
+  constructor(base: TrafficMask | null = null) {
     this.#base = base;
     this.host = base?.host ?? '';
   }
@@ -168,8 +168,8 @@ export class SecretMask {
 }
 
 /** Hides nothing, for `tutti try --show-secrets`. */
-export const noMask: SecretMask = Object.assign(
-  new SecretMask(),
+export const noMask: TrafficMask = Object.assign(
+  new TrafficMask(),
   { header: unchanged, text: unchanged, sent: unchanged, excerpt: unchanged },
   { value: (_name: string, value: string): string => value },
 );

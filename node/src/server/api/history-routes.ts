@@ -21,11 +21,11 @@ export function historyRoutes(server: FastifyInstance, history: History): void {
   const list = shared(() => history.list(), systemClock);
   const runOf = async (request: FastifyRequest): Promise<KeptRun> => {
     const { id } = request.params as { readonly id: string };
-    const { runs, problems } = await list();
+    const { runs } = await list();
     const run = findRun(runs, id);
     if (run !== null) return run;
-    const problem = problems.find((each) => id !== '' && each.includes(`${id}.json.gz`));
-    if (problem !== undefined) throw new TuttiError('RESULT_UNREADABLE', problem);
+    const problem = await history.problemOf(id);
+    if (problem !== null) throw new TuttiError('RESULT_UNREADABLE', problem);
     throw new TuttiError(
       'RUN_NOT_FOUND',
       `run "${clip(id)}" is not in this node's history; GET /runs lists the available runs`,

@@ -36,7 +36,7 @@ export async function openResults(settings: Settings): Promise<WriteResult | nul
   });
 }
 
-export interface KeepResultsOptions {
+export interface UploadResultsOptions {
   readonly write: WriteResult;
   readonly consensus: Pick<Consensus<CommandResult>, 'subscribe'>;
   readonly runtime: Pick<NodeRuntime, 'leading'>;
@@ -52,23 +52,23 @@ export interface KeepResultsOptions {
  * and retries until it succeeds. A new leader does the same for the last run. The names depend on the run alone, so a
  * new leader finds what an earlier one has written. Returns a function that stops the writing.
  */
-export function keepResults(options: KeepResultsOptions): () => void {
-  const keeper = new ResultKeeper(options);
-  const unsubscribe = options.consensus.subscribe(() => keeper.look());
-  keeper.look();
+export function uploadResults(options: UploadResultsOptions): () => void {
+  const uploader = new ResultUploader(options);
+  const unsubscribe = options.consensus.subscribe(() => uploader.look());
+  uploader.look();
   return () => {
     unsubscribe();
-    keeper.close();
+    uploader.close();
   };
 }
 
-class ResultKeeper {
-  readonly #options: KeepResultsOptions;
+class ResultUploader {
+  readonly #options: UploadResultsOptions;
   /** The last run whose result this leader started to write. */
   #runId: string | null = null;
   #pending: AbortController | null = null;
 
-  constructor(options: KeepResultsOptions) {
+  constructor(options: UploadResultsOptions) {
     this.#options = options;
   }
 
@@ -86,7 +86,7 @@ class ResultKeeper {
     this.close();
     this.#runId = run.id;
     this.#pending = new AbortController();
-    void this.#keep(run, this.#pending.signal);
+    void this.#upload(run, this.#pending.signal);
   }
 
   close(): void {
@@ -95,7 +95,7 @@ class ResultKeeper {
   }
 
   /** Never rejects. JSON comes first, because programs wait for it and the other report formats can be made from it. */
-  async #keep(run: Run, signal: AbortSignal): Promise<void> {
+  async #upload(run: Run, signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
     const renderer = new ReportRenderer({ clock });
     try {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { RunSecrets } from '../../../../node/src/load/secrets/run-secrets.ts';
-import { SecretMask } from '../../../../node/src/load/secrets/secret-mask.ts';
+import { TrafficMask } from '../../../../node/src/load/secrets/secret-mask.ts';
 import { inStep, planOf } from '../plan/a-plan.ts';
 
 it.each([
@@ -11,7 +11,7 @@ it.each([
   ['Accept: text/html', 'Accept: text/html'],
   ['location: /home?access_token=abc&lang=de', 'location: /home?access_token=***&lang=de'],
 ])('the header %s is shown as %s', (line, shown) => {
-  expect(new SecretMask().header(line)).toBe(shown);
+  expect(new TrafficMask().header(line)).toBe(shown);
 });
 
 it.each([
@@ -27,11 +27,11 @@ it.each([
   ['<a href="/in?token=abc">', '<a href="/in?token=***">'],
   [String.raw`{"body":"{\"password\":\"abc\",\"n\":1}"}`, String.raw`{"body":"{\"password\":\"***\",\"n\":1}"}`],
 ])('the text %j is shown as %j', (text, shown) => {
-  expect(new SecretMask().text(text)).toBe(shown);
+  expect(new TrafficMask().text(text)).toBe(shown);
 });
 
 it('a secret is hidden wherever it appears later, but not a short one', () => {
-  const mask = new SecretMask();
+  const mask = new TrafficMask();
   expect(mask.value('token', 'a/secret+value')).toBe('***');
   expect(mask.value('pass', 'de')).toBe('***');
   expect(mask.text('/x/a%2Fsecret%2Bvalue/de/a/secret+value')).toBe('/x/***/de/***');
@@ -41,7 +41,7 @@ it('a secret is hidden wherever it appears later, but not a short one', () => {
 
 it('long texts without fields take no longer than others', () => {
   const text = 'a'.repeat(65_536);
-  expect(new SecretMask().text(text)).toBe(text);
+  expect(new TrafficMask().text(text)).toBe(text);
 });
 
 it.each([
@@ -54,24 +54,24 @@ it.each([
   'ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION in DataIntegrityViolationException',
   'no cart e8803788-ef80-4c3a-a214-6693acc1bada',
 ])('a report keeps %j', (text) => {
-  expect(new SecretMask().excerpt(text)).toBe(text);
+  expect(new TrafficMask().excerpt(text)).toBe(text);
 });
 
 it('a report hides what may be a secret that nobody has named', () => {
   const text = 'use k3Jd9xQ2mL7pZ4vB8nR1tY6w or {"code":"k3Jd9xQ2"} at /back?code=abc';
-  expect(new SecretMask().excerpt(text)).toBe('use *** or {"code":"***"} at /back?code=***');
-  expect(new SecretMask().sent('{"code":123456}')).toBe('{"code":***}');
+  expect(new TrafficMask().excerpt(text)).toBe('use *** or {"code":"***"} at /back?code=***');
+  expect(new TrafficMask().sent('{"code":123456}')).toBe('{"code":***}');
 });
 
 it('a password that begins with a word does not hide that word', () => {
-  expect(new SecretMask().sent('{"password":"password123","again":"password123"}')).toBe(
+  expect(new TrafficMask().sent('{"password":"password123","again":"password123"}')).toBe(
     '{"password":"***","again":"***"}',
   );
 });
 
 it('an excerpt is short whatever the text, and goes on after a long token', () => {
   const token = 'a-long-token '.repeat(200);
-  const mask = new SecretMask();
+  const mask = new TrafficMask();
   mask.learn(token);
   const excerpt = mask.excerpt(`${token}has expired ${'x'.repeat(10_000_000)}`);
   expect(excerpt).toMatch(/^\*\*\*has expired x+\.\.\.$/);

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { LeaderContext } from '../../../../node/src/cluster/coordinator/context.ts';
-import { keepResults, type KeepResultsOptions } from '../../../../node/src/server/member/keep-results.ts';
+import { uploadResults, type UploadResultsOptions } from '../../../../node/src/server/member/keep-results.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { Script } from '../../cluster/state/reducer/script.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
@@ -24,7 +24,7 @@ class Keeper {
     const say = (fields: { readonly where?: unknown }, message: string): void => {
       if (typeof fields.where !== 'string' || fields.where.endsWith('.json')) this.logged.push(message);
     };
-    const options: KeepResultsOptions = {
+    const options: UploadResultsOptions = {
       consensus: {
         subscribe: (listener) => {
           const tell = (): void => listener({ kind: 'status' } as never);
@@ -45,7 +45,7 @@ class Keeper {
       random: () => 0,
       log: { debug: say, info: say, warn: say, error: say },
     };
-    this.end = keepResults(options);
+    this.end = uploadResults(options);
     onTestFinished(this.end);
   }
 

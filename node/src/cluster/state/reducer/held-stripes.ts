@@ -11,7 +11,7 @@ export interface HeldStripes {
 }
 
 /**
- * Returns what each agent held up to `endMs`, by its key. Counts the same arrivals as `countStripe`, but for all agents
+ * Returns what each agent held up to `endMs`, by its key. Counts the same arrivals as `OwnArrivals`, but for all agents
  * in one pass: with 300 agents and a thousand tables, one pass for each would block every member for seconds.
  */
 export function heldStripes({ plan: { load }, tables }: Run, endMs: number): ReadonlyMap<string, HeldStripes> {

@@ -1,6 +1,6 @@
 import { monotonicMs } from '../../../lib/clock.ts';
 import { clip } from '../../plan/values/units.ts';
-import { SecretMask } from '../../secrets/secret-mask.ts';
+import { TrafficMask } from '../../secrets/secret-mask.ts';
 import type { HttpClient } from '../http/client.ts';
 import { Exchange } from '../http/exchange.ts';
 import { HeaderSelection } from '../http/header-selection.ts';
@@ -41,7 +41,7 @@ export class OAuthClient {
     }
     const result = resultOf(outcome, requestedMs);
     if (typeof result !== 'string') return result;
-    const mask = new SecretMask();
+    const mask = new TrafficMask();
     for (const secret of [request.clientSecret, request.password]) mask.learn(secret ?? '');
     const reason = mask.excerpt(result);
     return { ok: false, reason: clip(`no token from ${url.origin}${url.pathname}: ${reason}`, 300) };

@@ -2,7 +2,6 @@ import type { Interval } from '../../measure/measurements.ts';
 import type { StallUsage, Usage } from '../../measure/usage.ts';
 import { lateAboveMs } from '../../measure/usage.ts';
 import type { EventLoop } from '../event-loop.ts';
-import type { LoadModel } from './load-model.ts';
 import { onTimeMs } from './load-shedder.ts';
 import type { StallWatch } from './stall-watch.ts';
 
@@ -54,7 +53,10 @@ export class UsageMeter {
   }
 
   /** Records whether work has been waiting since the last call. */
-  observe({ isBehind, usersNotStarted }: LoadModel, backlogMs: number): void {
+  observe(
+    { isBehind, usersNotStarted }: { readonly isBehind: boolean; readonly usersNotStarted: number },
+    backlogMs: number,
+  ): void {
     this.#usersNotStarted = usersNotStarted;
     const nowMs = this.#loop.nowMs();
     const isWaiting = isBehind || backlogMs > onTimeMs;

@@ -1,7 +1,7 @@
 import type { NameValue, Step } from '../../plan/plan.ts';
 import type { Segment } from '../../measure/during-load.ts';
 import type { ErrorCategory, StepMeasurements } from '../../measure/measurements.ts';
-import type { SecretMask } from '../../secrets/secret-mask.ts';
+import type { TrafficMask } from '../../secrets/secret-mask.ts';
 import type { Response } from '../response.ts';
 import type { Extractor } from './response/extractor.ts';
 import type { Random } from './values/random.ts';
@@ -45,7 +45,7 @@ export interface StepContext {
   /** The latest request, whose credentials the target may repeat. The protocol sets it. */
   sent: Sent | null;
   /** Returns the mask that every text must pass before it is recorded. It is slow to build, so call this only to record a text. */
-  mask(): SecretMask;
+  mask(): TrafficMask;
   /** Gives the inner steps their scope. Call it before `end`. */
   open(scope: Scope): void;
   /**

@@ -50,29 +50,3 @@ export function withoutNewerFields(measurements: EncodedMeasurements): EncodedMe
     ) as unknown as typeof scenario.steps,
   }));
 }
-
-/** The log format that added each measurement that only some plans have (load/measure/extras.ts). */
-const extraFormats: Readonly<Record<string, number>> = {
-  retries: 20,
-  retriedSteps: 20,
-  succeededGroups: 20,
-  failedGroups: 20,
-  httpVersions: 22,
-  events: 22,
-  firstEvent: 22,
-  noFirstEvent: 22,
-  eventGap: 22,
-  messagesSent: 22,
-  messagesReceived: 22,
-  messagesDropped: 22,
-  closeCodes: 22,
-  openWebSockets: 22,
-};
-
-/** Returns the oldest log format that has all fields of the measurements, or 0 if every version has them. */
-export function formatOfMeasurements(scenarios: EncodedMeasurements): number {
-  const steps = scenarios.flatMap((scenario) => scenario.steps);
-  const ofFields = [...newerFields].map(([field, format]) => (steps.some((step) => field in step) ? format : 0));
-  const extras = new Set([...scenarios, ...steps].flatMap((each) => Object.keys(each.extras ?? {})));
-  return Math.max(0, ...ofFields, ...[...extras].map((name) => extraFormats[name] ?? 0));
-}

@@ -98,6 +98,20 @@ export class History {
     return json;
   }
 
+  /** Returns why the result of the run with this id or key cannot be read, or null if there is no such problem. */
+  async problemOf(id: string): Promise<string | null> {
+    // `list` reports a folder that cannot be read.
+    const keys = await this.#names().then(keysIn, () => []);
+    for (const key of keys.filter((each) => id !== '' && each.endsWith(id))) {
+      try {
+        await this.#summaryOf(key);
+      } catch (error) {
+        return (error as Error).message;
+      }
+    }
+    return null;
+  }
+
   #path(key: string, end = resultEnd): string {
     return join(this.folder, key + end);
   }

@@ -3,7 +3,7 @@ import { keptBodyBytes } from '../../../../../node/src/load/generator/response.t
 import { ResponseChecker } from '../../../../../node/src/load/generator/scenario/response/response-checker.ts';
 import type { Assertion } from '../../../../../node/src/load/plan/plan.ts';
 import { createStep } from '../../../../../node/src/load/measure/merge.ts';
-import { SecretMask } from '../../../../../node/src/load/secrets/secret-mask.ts';
+import { TrafficMask } from '../../../../../node/src/load/secrets/secret-mask.ts';
 import { aStep } from '../fixtures.ts';
 import { aResponse, someVariables } from './a-response.ts';
 
@@ -16,7 +16,7 @@ function check(assertions: readonly Assertion[], status = 200, body = standard) 
   const variables = someVariables({ id: 'i7', half: '.5', cost: '10.5' });
   const failed = checker.check(aResponse({ status, headers, body, variables }), {
     measured,
-    mask: () => new SecretMask(),
+    mask: () => new TrafficMask(),
   });
   return { failure: checker.failureOf(status, failed), measured };
 }
@@ -145,7 +145,7 @@ describe('a failed assertion has an example of what came instead', () => {
 
 it('makes a mask only for the first failure of an assertion', () => {
   let masks = 0;
-  const step = { measured: createStep(), mask: () => (masks++, new SecretMask()) };
+  const step = { measured: createStep(), mask: () => (masks++, new TrafficMask()) };
   const checker = new ResponseChecker(aStep({ assertions: [status(200), status(200)] }));
   const masksAfter = (code: number): number => (checker.check(aResponse({ status: code }), step), masks);
   expect([200, 500, 500].map(masksAfter)).toEqual([0, 1, 1]);

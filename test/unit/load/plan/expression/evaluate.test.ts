@@ -10,7 +10,7 @@ import {
 import { JsonTemplate } from '../../../../../node/src/load/generator/scenario/values/json-template.ts';
 import { Variables, type VariableSources } from '../../../../../node/src/load/generator/scenario/values/variables.ts';
 import { parseTemplate } from '../../../../../node/src/load/plan/template/template.ts';
-import { SecretMask } from '../../../../../node/src/load/secrets/secret-mask.ts';
+import { TrafficMask } from '../../../../../node/src/load/secrets/secret-mask.ts';
 import { aResponse } from '../../generator/scenario/a-response.ts';
 
 function variablesOf(iteration = 17, sources: Partial<VariableSources> = {}): Variables {
@@ -209,7 +209,7 @@ describe('a value that is computed from a secret', () => {
     const variables = variablesOf(1, { shared: structuredClone(setup.export()) });
     const [element] = compileList('[sha256(b)]')(variables)!;
     const text = `${render('${a} ${b} ${sha256(a)} ${open}', variables)} ${element!.text}`;
-    const mask = new SecretMask();
+    const mask = new TrafficMask();
     for (const secret of variables.secrets()) mask.learn(secret);
     expect(mask.withoutKnown(text)).toBe('*** *** *** 6120622fc3a9 ***');
   });

@@ -4,7 +4,7 @@ import { clip } from '../../../plan/values/units.ts';
 import { countExtra, recordGroup } from '../../../measure/extras.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import { maxHeldLength } from '../../../secrets/run-secrets.ts';
-import type { SecretMask } from '../../../secrets/secret-mask.ts';
+import type { TrafficMask } from '../../../secrets/secret-mask.ts';
 import type { Response } from '../../response.ts';
 import type { CompiledStep, Condition, Credentials } from '../compile.ts';
 import type { Scope, Sent, StepContext } from '../step-protocol.ts';
@@ -78,7 +78,7 @@ export abstract class StepRunner implements StepContext {
   /** `opened` is the scope for the inner steps. It is null if the step failed. */
   protected abstract stepEnded(step: CompiledStep, failure: Failure | null, opened: Scope | null, nowMs: number): void;
 
-  mask(): SecretMask {
+  mask(): TrafficMask {
     const { path = '', headers = [], body } = this.sent ?? {};
     const cookies = [...(this.state.cookies?.values() ?? [])].map(([name, value]) => `Cookie: ${name}=${value}`);
     return this.iteration.scenario.secrets.maskFor({

@@ -7,7 +7,7 @@ import { parseTemplate } from '../../../plan/template/template.ts';
 import { clip } from '../../../plan/values/units.ts';
 import type { Binding } from '../../../plan/kinds/kind.ts';
 import { maskFailure } from '../../../secrets/mask-assertion.ts';
-import { noMask, type SecretMask } from '../../../secrets/secret-mask.ts';
+import { noMask, type TrafficMask } from '../../../secrets/secret-mask.ts';
 import { keptBodyBytes } from '../../response.ts';
 import { compileCondition } from '../values/expressions.ts';
 import { compileJsonPath, describeMatches } from './json-path.ts';
@@ -20,7 +20,7 @@ import { hasMatch } from '../../../../lib/text/regex-search.ts';
 export interface CompiledAssertion extends Omit<Check, 'holds' | 'found'> {
   passes(view: ResponseView): boolean;
   /** Describes what a failing response contains instead of the expected value, without secrets. */
-  example(view: ResponseView, mask: SecretMask): string;
+  example(view: ResponseView, mask: TrafficMask): string;
 }
 
 type Shorten = (value: string) => string;

@@ -1,7 +1,7 @@
 import type { Step } from '../../../plan/plan.ts';
 import { acceptsStatus, type ExpectedStatus } from '../../../plan/values/statuses.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
-import type { SecretMask } from '../../../secrets/secret-mask.ts';
+import type { TrafficMask } from '../../../secrets/secret-mask.ts';
 import { compileAssertion, type CompiledAssertion } from './assertion.ts';
 import type { ResponseView } from './response-view.ts';
 import { kindOf } from '../../../plan/kinds/kinds.ts';
@@ -36,9 +36,9 @@ export class ResponseChecker {
   }
 
   /** Counts which assertions the response meets, with one example for each that fails. Returns how many fail. */
-  check(view: ResponseView, step: { readonly measured: StepMeasurements; mask(): SecretMask }): number {
+  check(view: ResponseView, step: { readonly measured: StepMeasurements; mask(): TrafficMask }): number {
     const { measured } = step;
-    let mask: SecretMask | undefined;
+    let mask: TrafficMask | undefined;
     let failed = 0;
     for (let index = 0; index < this.#assertions.length; index++) {
       const assertion = this.#assertions[index]!;
