@@ -11,7 +11,7 @@ import type { ApiBackend } from './api/backend.ts';
 import { createBackend, createAdminBackend } from './api/member-backend.ts';
 import { withOfferedFiles } from './large-files/node-files.ts';
 import { snapshotOnNewFormat, MemberFormats } from './member/member-formats.ts';
-import { uploadResults } from './member/keep-results.ts';
+import { uploadResults } from './member/upload-results.ts';
 import { watchUnreachable } from './member/watch-unreachable.ts';
 import type { ClusterBootstrap, NodeContext } from './node-context.ts';
 import { openOwnConsensus } from './own-consensus.ts';

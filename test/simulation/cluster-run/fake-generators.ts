@@ -1,6 +1,6 @@
 import { IntervalMerger } from '../../../node/src/load/run/generators/interval-merger.ts';
 import type { HookResult } from '../../../node/src/load/generator/single-iteration.ts';
-import type { SharedValues } from '../../../node/src/load/generator/supplies.ts';
+import type { SharedValues } from '../../../node/src/load/generator/run-context.ts';
 import { IterationDispenser } from '../../../node/src/load/run/generators/iteration-dispenser.ts';
 import type { Hook } from '../../../node/src/load/result/build/setup-teardown.ts';
 import type {

@@ -6,7 +6,7 @@ import { decodeMeasurements, encodeMeasurements } from '../../../node/src/load/m
 import { renderAs } from '../../../node/src/report/render.ts';
 import { addMeasurements, clearMeasurements, createMeasurements } from '../../../node/src/load/measure/merge.ts';
 import { formatOfMeasurements } from '../../../node/src/cluster/state/formats.ts';
-import { withoutNewerFields } from '../../../node/src/load/measure/encoding/newer-fields.ts';
+import { withoutNewerFields } from '../../../node/src/cluster/state/newer-fields.ts';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import type { ThresholdReport } from '../../../node/src/load/result/schema/report.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';

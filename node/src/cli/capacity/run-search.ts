@@ -5,7 +5,7 @@ import { evidentOverload, judgeRun } from '../../load/judge/capacity/judge-run.t
 import { concluded, nextOf } from '../../load/judge/capacity/search.ts';
 import { resultText } from '../../report/capacity/words.ts';
 import type { Overload } from '../../load/result/schema/report.ts';
-import { PlanValueMask } from '../../load/secrets/mask-values.ts';
+import { PlanValueMask } from '../../load/secrets/plan-value-mask.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
 import { formatTime } from '../../load/result/times.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';

@@ -10,7 +10,7 @@ import type { SecretValues } from '../../load/plan/secrets.ts';
 import { scanTemplate } from '../../load/plan/template/template.ts';
 import { clip } from '../../load/plan/values/units.ts';
 import { readSecretValues } from '../../load/run/read-secrets.ts';
-import { TrafficMask } from '../../load/secrets/secret-mask.ts';
+import { TrafficMask } from '../../load/secrets/traffic-mask.ts';
 import { readSettings } from '../../settings/read.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { printNote } from '../output.ts';

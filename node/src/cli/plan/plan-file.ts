@@ -13,7 +13,7 @@ import { planLimits } from '../../load/plan/limits.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { pathProblem } from '../../load/plan/values/addresses.ts';
 import { clip } from '../../load/plan/values/units.ts';
-import { PlanValueMask } from '../../load/secrets/mask-values.ts';
+import { PlanValueMask } from '../../load/secrets/plan-value-mask.ts';
 import { urlDefaults, type PlanOverrides } from './plan-overrides.ts';
 
 const noticeAfterMs = 3_000;

@@ -1,9 +1,9 @@
-import { hidden } from '../../lib/known-values.ts';
+import { hidden } from '../../load/secrets/known-values.ts';
 import type { EndedIteration } from '../../load/generator/single-iteration.ts';
 import type { Decision } from '../../load/generator/scenario/flow/observer.ts';
 import type { Variables } from '../../load/generator/scenario/values/variables.ts';
 import type { Scenario } from '../../load/plan/plan.ts';
-import type { TrafficMask } from '../../load/secrets/secret-mask.ts';
+import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import type { Colors } from '../../report/text/layout.ts';
 import type { TrialListener, TriedStep } from '../../load/run/trial/try-scenario.ts';

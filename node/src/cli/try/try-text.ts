@@ -12,7 +12,7 @@ import { errorMeanings, meaningsWithGrpc } from '../../load/judge/findings/error
 import { phaseBar, phaseGlyphs, phaseNames } from '../../report/content/phase-text.ts';
 import type { ReceivedResponse, SentRequest } from '../../load/run/trial/recording-client.ts';
 import type { TriedStep } from '../../load/run/trial/try-scenario.ts';
-import type { TrafficMask } from '../../load/secrets/secret-mask.ts';
+import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
 
 const shownCharacters = 1_000;
 /** More text is masked than shown, because a secret may cross the end of the shown part. */

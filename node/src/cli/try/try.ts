@@ -4,7 +4,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import type { EndedIteration } from '../../load/generator/single-iteration.ts';
-import type { SharedValues } from '../../load/generator/supplies.ts';
+import type { SharedValues } from '../../load/generator/run-context.ts';
 import type { Plan, Scenario } from '../../load/plan/plan.ts';
 import { colorsFor } from '../../report/text/layout.ts';
 import { readSettings } from '../../settings/read.ts';
@@ -46,7 +46,7 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const chosen = scenariosOf(plan, options.scenario);
   const { tryScenario } = await import('../../load/run/trial/try-scenario.ts');
   const { NodeTokens } = await import('../../load/run/node-tokens.ts');
-  const { noMask, TrafficMask } = await import('../../load/secrets/secret-mask.ts');
+  const { noMask, TrafficMask } = await import('../../load/secrets/traffic-mask.ts');
   const { TryPrinter } = await import('./try-printer.ts');
   const mask = options.showSecrets === true ? noMask : new TrafficMask();
   const colors = colorsFor(wantsColor(process.stdout));

@@ -1,7 +1,7 @@
 import { byAgent } from '../state/by-agent.ts';
 import { agentKey, type Run, type StartQuality } from '../state/state.ts';
 import type { AgentContext } from './context.ts';
-import type { SharedValues } from '../../load/generator/supplies.ts';
+import type { SharedValues } from '../../load/generator/run-context.ts';
 import type { Generators, GeneratorsListener } from '../../load/run/generators/generators.ts';
 import { IntervalSender } from './interval-sender.ts';
 import { IterationRequester } from './iteration-requester.ts';

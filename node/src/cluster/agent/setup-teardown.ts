@@ -1,5 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
-import type { SharedValues } from '../../load/generator/supplies.ts';
+import type { SharedValues } from '../../load/generator/run-context.ts';
 import type { Generators } from '../../load/run/generators/generators.ts';
 import { hooks, type Hook } from '../../load/result/build/setup-teardown.ts';
 import { agentMethods, decodeSetupValues, encodeHookEnded, encodeRunQuestion } from '../state/agent-messages.ts';

@@ -2,7 +2,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { hasTemplatesInLenientFields } from '../../load/plan/template/literal-text.ts';
 import { secretsIn } from '../../load/plan/secrets.ts';
 import { templateExpressions, variablesIn } from '../../load/plan/template/used-variables.ts';
-import { newerFields } from '../../load/measure/encoding/newer-fields.ts';
+import { newerFields } from './newer-fields.ts';
 import type { ExtraCounter, ExtraTime } from '../../load/measure/extras.ts';
 import type { EncodedMeasurements } from '../../load/measure/measurements.ts';
 import type { CommandBody } from './commands.ts';

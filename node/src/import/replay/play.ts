@@ -3,7 +3,7 @@ import type { FlowNode, Plan, Scenario, Step } from '../../load/plan/plan.ts';
 import { type SecretValues, withBaseUrl } from '../../load/plan/secrets.ts';
 import { NodeTokens } from '../../load/run/node-tokens.ts';
 import { type TriedStep, tryScenario } from '../../load/run/trial/try-scenario.ts';
-import type { TrafficMask } from '../../load/secrets/secret-mask.ts';
+import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { headerOf } from '../http/request.ts';
 import type { Response } from '../http/response.ts';

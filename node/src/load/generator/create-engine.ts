@@ -10,7 +10,7 @@ import { compileData } from './scenario/values/data-source.ts';
 import { seededRandom } from './scenario/values/random.ts';
 import { ScenarioRunner } from './scenario/runner.ts';
 import { hash } from '../schedule/choose-scenario.ts';
-import { RunContext, type RunInputs } from './supplies.ts';
+import { RunContext, type RunInputs } from './run-context.ts';
 
 /**
  * Creates an engine, by default with a real clock and real sockets. Throws PLAN_INVALID for a plan that validation

@@ -11,7 +11,7 @@ import { checkSourceAddresses, localPorts, systemNetwork } from './http/network.
 import type { FromGenerator, ToGenerator } from './messages.ts';
 import { loadProtocols } from './protocols/protocols.ts';
 import { runHook } from './single-iteration.ts';
-import type { SharedValues } from './supplies.ts';
+import type { SharedValues } from './run-context.ts';
 import { warmUp } from './warm-up.ts';
 
 /** A target that does not accept connections delays the start by no more than this. */

@@ -4,7 +4,7 @@ import type { EncodedInterval } from '../measure/measurements.ts';
 import type { TokenRequest, TokenResult } from './auth/token-cache.ts';
 import type { HookResult } from './single-iteration.ts';
 import type { StockReport } from './engine/iteration-stock.ts';
-import type { SharedValues } from './supplies.ts';
+import type { SharedValues } from './run-context.ts';
 import type { Block } from '../schedule/fixed-iterations.ts';
 import type { GeneratorShare, StripeTable } from '../schedule/types.ts';
 

@@ -3,14 +3,14 @@ import type { Plan, Scenario } from '../plan/plan.ts';
 import type { Measurements, StepMeasurements } from '../measure/measurements.ts';
 import { createMeasurements } from '../measure/merge.ts';
 import { maskFailure } from '../secrets/mask-assertion.ts';
-import { TrafficMask } from '../secrets/secret-mask.ts';
+import { TrafficMask } from '../secrets/traffic-mask.ts';
 import { HttpClient, type HttpPlatform } from './http/client.ts';
 import { createProtocols, loadProtocols, type ProtocolParts } from './protocols/protocols.ts';
 import { compileScenarios, type CompileOptions } from './scenario/compile.ts';
 import { compileData } from './scenario/values/data-source.ts';
 import type { Failure, FlowObserver } from './scenario/flow/observer.ts';
 import { ScenarioRunner } from './scenario/runner.ts';
-import { RunContext, type RunInputs, type SharedValues } from './supplies.ts';
+import { RunContext, type RunInputs, type SharedValues } from './run-context.ts';
 
 export type HookResult =
   | { readonly ok: true; readonly values: SharedValues }

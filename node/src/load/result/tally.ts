@@ -7,7 +7,7 @@ import type { Plan } from '../plan/plan.ts';
 import { shortName } from '../plan/values/units.ts';
 import { loadChangesIn, meanUsers } from '../schedule/load-changes.ts';
 import type { StripeTable } from '../schedule/types.ts';
-import { PlanValueMask } from '../secrets/mask-values.ts';
+import { PlanValueMask } from '../secrets/plan-value-mask.ts';
 import { responseProgress } from './build/breakdown.ts';
 import { recentFigures } from './build/periods.ts';
 import type { ReportInput } from './build/report-input.ts';

@@ -1,9 +1,9 @@
-import { hidden } from '../../lib/known-values.ts';
+import { hidden } from './known-values.ts';
 import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
 import type { Assertion } from '../plan/plan.ts';
-import { describeAssertion } from './describe-assertion.ts';
+import { describeAssertion } from '../plan/describe-assertion.ts';
 import type { AssertionFailure } from '../result/schema/report.ts';
-import { authScheme, namesCredential, PlanValueMask } from './mask-values.ts';
+import { authScheme, namesCredential, PlanValueMask } from './plan-value-mask.ts';
 
 /**
  * Says what a failed assertion expected and what it found, without credentials. `found` is the generator's example,

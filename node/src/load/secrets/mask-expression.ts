@@ -1,4 +1,4 @@
-import { hidden } from '../../lib/known-values.ts';
+import { hidden } from './known-values.ts';
 import { planLimits } from '../plan/limits.ts';
 import { celString, quotedName } from '../plan/template/expression-text.ts';
 import { placeholdersOf, scanTemplate } from '../plan/template/template.ts';

@@ -11,14 +11,14 @@ import {
   visit,
   type YAMLMap,
 } from 'yaml';
-import { hidden } from '../../lib/known-values.ts';
+import { hidden } from './known-values.ts';
 import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
 import type { Mask } from '../plan/schema/fields.ts';
 import { annotatedSchema, type JsonSchema } from '../plan/schema/json-schema.ts';
 import { readDocument } from '../plan/yaml/document.ts';
 import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
-import { isHarmlessHeader, namesCredential, PlanValueMask } from './mask-values.ts';
-import { TrafficMask } from './secret-mask.ts';
+import { isHarmlessHeader, namesCredential, PlanValueMask } from './plan-value-mask.ts';
+import { TrafficMask } from './traffic-mask.ts';
 
 /** How to mask each key of a mapping. `*` stands for any other key. A list has the shape of its items. */
 interface Shape {

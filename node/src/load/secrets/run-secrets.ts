@@ -1,7 +1,7 @@
 import type { Auth, Extraction, NameValue, Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
 import { scanTemplate, variablesOf } from '../plan/template/template.ts';
-import { harmlessName, isCredentialHeader, isCredentialName, TrafficMask } from './secret-mask.ts';
+import { harmlessName, isCredentialHeader, isCredentialName, TrafficMask } from './traffic-mask.ts';
 import { bodyOf, requestOf } from '../plan/kinds/kinds.ts';
 import type { BodySpec, RequestSpec } from '../plan/kinds/kind.ts';
 

@@ -1,7 +1,7 @@
 import type { CommandResult } from '../../state/commands.ts';
 import type { Run } from '../../state/state.ts';
 import { TuttiError } from '../../../lib/errors.ts';
-import { withoutNewerFields } from '../../../load/measure/encoding/newer-fields.ts';
+import { withoutNewerFields } from '../../state/newer-fields.ts';
 import type { Controller, LeaderContext } from '../context.ts';
 import type { WorkSlices } from '../work-slices.ts';
 import type { CollectedInterval, IntervalCollector } from './interval-collector.ts';

@@ -1,6 +1,6 @@
 import { monotonicMs } from '../../../lib/clock.ts';
 import { clip } from '../../plan/values/units.ts';
-import { TrafficMask } from '../../secrets/secret-mask.ts';
+import { TrafficMask } from '../../secrets/traffic-mask.ts';
 import type { HttpClient } from '../http/client.ts';
 import { Exchange } from '../http/exchange.ts';
 import { HeaderSelection } from '../http/header-selection.ts';

@@ -1,6 +1,6 @@
 import { type Segment, tally } from '../../measure/during-load.ts';
 import { Histogram } from '../../measure/histogram/histogram.ts';
-import type { TrafficMask } from '../../secrets/secret-mask.ts';
+import type { TrafficMask } from '../../secrets/traffic-mask.ts';
 import type { IterationStart } from '../engine/runner.ts';
 import type { FlowHost, IterationState, RunnableScenario } from './flow/iteration-state.ts';
 import type { Failure } from './flow/observer.ts';

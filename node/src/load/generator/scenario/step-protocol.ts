@@ -1,7 +1,7 @@
 import type { NameValue, Step } from '../../plan/plan.ts';
 import type { Segment } from '../../measure/during-load.ts';
 import type { ErrorCategory, StepMeasurements } from '../../measure/measurements.ts';
-import type { TrafficMask } from '../../secrets/secret-mask.ts';
+import type { TrafficMask } from '../../secrets/traffic-mask.ts';
 import type { Response } from '../response.ts';
 import type { Extractor } from './response/extractor.ts';
 import type { Random } from './values/random.ts';

@@ -1,7 +1,7 @@
 import { readGeneratorCode } from '../../generator/module-code.ts';
 import type { FromGenerator, ToGenerator } from '../../generator/messages.ts';
 import type { HookResult } from '../../generator/single-iteration.ts';
-import type { SharedValues } from '../../generator/supplies.ts';
+import type { SharedValues } from '../../generator/run-context.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import type { EncodedInterval } from '../../measure/measurements.ts';

@@ -1,5 +1,5 @@
 import type { HookResult } from '../../generator/single-iteration.ts';
-import type { SharedValues } from '../../generator/supplies.ts';
+import type { SharedValues } from '../../generator/run-context.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { EncodedInterval } from '../../measure/measurements.ts';

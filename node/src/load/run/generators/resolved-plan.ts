@@ -1,6 +1,6 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import { invariant } from '../../../lib/invariant.ts';
-import type { SharedValues } from '../../generator/supplies.ts';
+import type { SharedValues } from '../../generator/run-context.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { withBaseUrl, type SecretValues } from '../../plan/secrets.ts';
 import { RunSecrets } from '../../secrets/run-secrets.ts';

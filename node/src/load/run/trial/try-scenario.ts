@@ -4,15 +4,15 @@ import { iterateOnce, type EndedIteration } from '../../generator/single-iterati
 import type { Decision } from '../../generator/scenario/flow/observer.ts';
 import type { Variables } from '../../generator/scenario/values/variables.ts';
 import type { StepContext } from '../../generator/scenario/step-protocol.ts';
-import type { RunInputs } from '../../generator/supplies.ts';
+import type { RunInputs } from '../../generator/run-context.ts';
 import type { Plan, Scenario, Step, Extraction } from '../../plan/plan.ts';
-import { describeAssertion } from '../../secrets/describe-assertion.ts';
+import { describeAssertion } from '../../plan/describe-assertion.ts';
 import type { ErrorCategory, StepMeasurements } from '../../measure/measurements.ts';
 import { allPhasesOf, createMeasurements } from '../../measure/merge.ts';
 import { phases, type Phase } from '../../measure/phases.ts';
 import { maskFailure } from '../../secrets/mask-assertion.ts';
 import { RunSecrets } from '../../secrets/run-secrets.ts';
-import { noMask } from '../../secrets/secret-mask.ts';
+import { noMask } from '../../secrets/traffic-mask.ts';
 import { RecordingClient, type ReceivedResponse, type SentRequest } from './recording-client.ts';
 import { Extractor, whyMissing } from '../../generator/scenario/response/extractor.ts';
 import type { ResponseView } from '../../generator/scenario/response/response-view.ts';

@@ -3,7 +3,7 @@ import { keptBodyBytes } from '../../../../../node/src/load/generator/response.t
 import { ResponseChecker } from '../../../../../node/src/load/generator/scenario/response/response-checker.ts';
 import type { Assertion } from '../../../../../node/src/load/plan/plan.ts';
 import { createStep } from '../../../../../node/src/load/measure/merge.ts';
-import { TrafficMask } from '../../../../../node/src/load/secrets/secret-mask.ts';
+import { TrafficMask } from '../../../../../node/src/load/secrets/traffic-mask.ts';
 import { aStep } from '../fixtures.ts';
 import { aResponse, someVariables } from './a-response.ts';
 

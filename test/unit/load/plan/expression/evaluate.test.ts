@@ -10,7 +10,7 @@ import {
 import { JsonTemplate } from '../../../../../node/src/load/generator/scenario/values/json-template.ts';
 import { Variables, type VariableSources } from '../../../../../node/src/load/generator/scenario/values/variables.ts';
 import { parseTemplate } from '../../../../../node/src/load/plan/template/template.ts';
-import { TrafficMask } from '../../../../../node/src/load/secrets/secret-mask.ts';
+import { TrafficMask } from '../../../../../node/src/load/secrets/traffic-mask.ts';
 import { aResponse } from '../../generator/scenario/a-response.ts';
 
 function variablesOf(iteration = 17, sources: Partial<VariableSources> = {}): Variables {

@@ -1,4 +1,4 @@
-import { credentialHeader } from '../../../secrets/secret-mask.ts';
+import { credentialHeader } from '../../../secrets/traffic-mask.ts';
 import type { Origin } from '../../http/origin.ts';
 import { hostOf, type HttpRequest } from '../../http/request.ts';
 import type { OriginOf } from './target.ts';

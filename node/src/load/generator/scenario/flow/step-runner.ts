@@ -4,7 +4,7 @@ import { clip } from '../../../plan/values/units.ts';
 import { countExtra, recordGroup } from '../../../measure/extras.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import { maxHeldLength } from '../../../secrets/run-secrets.ts';
-import type { TrafficMask } from '../../../secrets/secret-mask.ts';
+import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import type { Response } from '../../response.ts';
 import type { CompiledStep, Condition, Credentials } from '../compile.ts';
 import type { Scope, Sent, StepContext } from '../step-protocol.ts';

@@ -7,7 +7,7 @@ import { parseTemplate } from '../../../plan/template/template.ts';
 import { clip } from '../../../plan/values/units.ts';
 import type { Binding } from '../../../plan/kinds/kind.ts';
 import { maskFailure } from '../../../secrets/mask-assertion.ts';
-import { noMask, type TrafficMask } from '../../../secrets/secret-mask.ts';
+import { noMask, type TrafficMask } from '../../../secrets/traffic-mask.ts';
 import { keptBodyBytes } from '../../response.ts';
 import { compileCondition } from '../values/expressions.ts';
 import { compileJsonPath, describeMatches } from './json-path.ts';

@@ -1,7 +1,7 @@
 import type { Step } from '../../../plan/plan.ts';
 import { acceptsStatus, type ExpectedStatus } from '../../../plan/values/statuses.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
-import type { TrafficMask } from '../../../secrets/secret-mask.ts';
+import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import { compileAssertion, type CompiledAssertion } from './assertion.ts';
 import type { ResponseView } from './response-view.ts';
 import { kindOf } from '../../../plan/kinds/kinds.ts';

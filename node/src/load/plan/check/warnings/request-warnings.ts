@@ -2,7 +2,7 @@ import { generalHeaders } from '../../../generator/protocols/request/request-hea
 import { sequencesOf, sharedVariables, variablesSetIn } from '../../flow.ts';
 import type { Plan, Step } from '../../plan.ts';
 import { isSecretName } from '../../template/template.ts';
-import { credentialHeader } from '../../../secrets/secret-mask.ts';
+import { credentialHeader } from '../../../secrets/traffic-mask.ts';
 import { bodyOf, requestOf } from '../../kinds/kinds.ts';
 import type { RequestSpec } from '../../kinds/kind.ts';
 

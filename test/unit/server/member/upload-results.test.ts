@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { LeaderContext } from '../../../../node/src/cluster/coordinator/context.ts';
-import { uploadResults, type UploadResultsOptions } from '../../../../node/src/server/member/keep-results.ts';
+import { uploadResults, type UploadResultsOptions } from '../../../../node/src/server/member/upload-results.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { Script } from '../../cluster/state/reducer/script.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';

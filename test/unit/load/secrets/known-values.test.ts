@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hidePlaces, KnownValues } from '../../../node/src/lib/known-values.ts';
+import { hidePlaces, KnownValues } from '../../../../node/src/load/secrets/known-values.ts';
 
 function hide(text: string, values: readonly string[]): string {
   const known = new KnownValues();

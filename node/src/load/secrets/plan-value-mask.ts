@@ -1,6 +1,6 @@
-import { hidden } from '../../lib/known-values.ts';
+import { hidden } from './known-values.ts';
 import { isSecretName, isVariableName, scanTemplate } from '../plan/template/template.ts';
-import { credentialField, credentialHeader, TrafficMask } from './secret-mask.ts';
+import { credentialField, credentialHeader, TrafficMask } from './traffic-mask.ts';
 
 /** Headers that describe a message and do not identify its sender. */
 const harmlessHeader =

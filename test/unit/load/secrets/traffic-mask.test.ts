@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { RunSecrets } from '../../../../node/src/load/secrets/run-secrets.ts';
-import { TrafficMask } from '../../../../node/src/load/secrets/secret-mask.ts';
+import { TrafficMask } from '../../../../node/src/load/secrets/traffic-mask.ts';
 import { inStep, planOf } from '../plan/a-plan.ts';
 
 it.each([

@@ -1,4 +1,4 @@
-import { fromBase64, hidden, hidePlaces, KnownValues, type Place } from '../../lib/known-values.ts';
+import { fromBase64, hidden, hidePlaces, KnownValues, type Place } from './known-values.ts';
 
 /** A suspected secret that is shorter than this, such as the cookie `theme=dark`, is not hidden in other places. */
 const minGuessedLength = 6;

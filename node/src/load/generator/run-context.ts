@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
 import { RunSecrets } from '../secrets/run-secrets.ts';
-import type { TrafficMask } from '../secrets/secret-mask.ts';
+import type { TrafficMask } from '../secrets/traffic-mask.ts';
 import { compileAuth, fetchSharedTokens } from './auth/compile-auth.ts';
 import { TokenCache, type GetToken } from './auth/token-cache.ts';
 import type { CompileOptions } from './scenario/compile.ts';
