@@ -193,10 +193,10 @@ it(
 
     // A target that stands still.
     const resume = target.stall();
-    await alert(page, 'The target is not answering').waitFor();
+    await alert(page, 'The target is not responding').waitFor();
     expect(await accessibilityProblems(page)).toEqual([]);
     resume();
-    await alert(page, 'The target is not answering').waitFor({ state: 'hidden' });
+    await alert(page, 'The target is not responding').waitFor({ state: 'hidden' });
 
     // The node dies while a change of the load is half entered. At first, no other node can be reached.
     await press(button(page, 'Change load'));
@@ -205,9 +205,9 @@ it(
     const stillLeads = (await cluster.leader()) === first;
     await cluster.processes.kill(first, 'SIGKILL');
     await page.getByText(`Lost the connection to node ${first}`).waitFor();
-    await page.getByText('No other node answers').waitFor();
+    await page.getByText('No other node responds').waitFor();
     mayMove = true;
-    await page.getByText(`Node ${first} stopped answering, so this page moved to node`).waitFor();
+    await page.getByText(`Node ${first} stopped responding, so this page moved to node`).waitFor();
     mayMove = false;
     const others = cluster.members.filter(({ id }) => id !== first);
     expect(others.map(({ api }) => `http://${api}/`)).toContain(page.url());

@@ -37,7 +37,7 @@ const kindColumns = kinds
   .flatMap((column): readonly Column[] =>
     'times' in column ? timeColumns(column.name, column.times) : [[column.name, (row) => rounded(column.value(row))]],
   );
-/** The kinds had this many columns when the capacity search added its column. Newer columns must follow that column. */
+/** The position of `held_iterations_per_second` among the columns of the kinds. Newer columns must come after it. */
 const heldPosition = 16;
 
 const causeColumns = errorCategories.map((cause): Column => [cause, ({ errors }) => errors[cause] ?? 0]);
@@ -91,7 +91,7 @@ export function renderCsv(report: RunReport): string {
   const rows = rowsOf(report).map((row) => columns.map(([, cellOf]) => cellOf(row, report.run) ?? null));
   const lines = [header, ...rows].map(csvLine);
   const text = `${lines.join('\n')}\n`;
-  // Excel needs the mark to recognize UTF-8, but it is in the way of scripts.
+  // Excel needs a byte-order mark to recognize UTF-8. The mark confuses scripts, so ASCII files do not get it.
   return /[^\n -~]/.test(text) ? `\ufeff${text}` : text;
 }
 

@@ -9,15 +9,15 @@ export const contentTypes = {
 
 export type ReportFormat = keyof typeof contentTypes;
 
-/** The formats that are made from the JSON result. */
+/** The report formats that are rendered from the JSON result. */
 export const derivedFormats = ['html', 'csv', 'xml', 'md'] as const satisfies readonly ReportFormat[];
 
 export type DerivedFormat = (typeof derivedFormats)[number];
 
-/** The plan for an HTML report: its text without secrets, or why there is none, as a sentence without a full stop. */
+/** The plan in an HTML report: either its masked text, or the reason why it is missing, without a full stop. */
 export type ShownPlan = { readonly masked: string } | { readonly missing: string };
 
-/** Returns the format that the extension of a name asks for. Any other name means JSON. */
+/** Returns the report format for a file name, by its extension. An unknown extension means JSON. */
 export function formatOfName(name: string): ReportFormat {
   if (name.toLowerCase().endsWith('.htm')) return 'html';
   return derivedFormats.find((format) => name.toLowerCase().endsWith(`.${format}`)) ?? 'json';

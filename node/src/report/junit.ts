@@ -19,7 +19,7 @@ import { phaseText } from './content/phases.ts';
 import { kindsIn } from './kinds/kinds.ts';
 import { problemsOf } from './tables/run.ts';
 
-/** How every such file begins. */
+/** Every JUnit report starts with this text. */
 export const junitStart = '<?xml version="1.0" encoding="UTF-8"?>\n<!-- tutti.report/1 -->\n';
 
 /** A step may have a hundred assertions. The JSON result lists them all. */
@@ -39,8 +39,8 @@ interface Suite {
 }
 
 /**
- * Renders JUnit XML with a test case for the verdict, each threshold and each step. Once the run has ended, a case fails
- * if and only if the exit code is not 0, so failed requests alone fail none.
+ * Renders JUnit XML with a test case for the verdict, each threshold and each step. For a run that has ended, at least
+ * one case fails exactly if the exit code is not 0. So a few failed requests do not fail a case.
  */
 export function renderJunit(report: RunReport): string {
   const { run, scenarios, thresholds = [] } = report;
@@ -73,7 +73,7 @@ function verdictCase(report: RunReport): TestCase {
   ].filter((line) => line !== null);
   const common = { name: 'verdict', details };
   if (report.verdict.kind === 'running') return { ...common, outcome: 'skipped', message: 'the run is in progress' };
-  // Each threshold has a case of its own.
+  // The thresholds are ignored here, because each has its own test case.
   const isGood = exitCodeOf({ ...report, thresholds: [] }) === exitCodes.ok;
   return {
     ...common,
@@ -84,16 +84,17 @@ function verdictCase(report: RunReport): TestCase {
 
 function thresholdCase(threshold: ThresholdReport): TestCase {
   const { text: name, passed, actual, stoppedRun } = threshold;
-  if (passed === null) return { name, outcome: 'skipped', message: 'the run did not reach what this threshold judges' };
+  if (passed === null)
+    return { name, outcome: 'skipped', message: 'the run did not reach the part that this threshold covers' };
   const measured = actual === null ? describeActual(threshold) : `measured ${describeActual(threshold)}`;
   const message = stoppedRun === true ? `${measured}, which stopped the run` : measured;
   return { name, outcome: passed ? 'passed' : 'failure', message, details: [caveatOf(threshold) ?? []].flat() };
 }
 
-/** Never fails, because the cases of its steps do. */
+/** The case of a group never fails, because the cases of its steps report the failures. */
 function groupCase({ name: group, failed, duration }: GroupReport): TestCase {
   const name = `group ${group}`;
-  if (duration.count === 0) return { name, outcome: 'skipped', message: 'this group has not ended once' };
+  if (duration.count === 0) return { name, outcome: 'skipped', message: 'no execution of this group has ended' };
   const message = `ended ${formatCounted(duration.count, 'time')}, ${formatCount(failed)} failed`;
   return { name, outcome: 'passed', message, details: [`total time: ${timesText(duration)}`] };
 }
@@ -130,7 +131,7 @@ function suiteOf({ name, cases, timeMs = 0 }: Suite, report: RunReport): Markup 
   const { startedAt } = report.run;
   const skipped = cases.filter(({ outcome }) => outcome === 'skipped').length;
   const timestamp = startedAt === null ? null : markup` timestamp="${startedAt.slice(0, 19)}"`;
-  // CI systems follow a case from run to run by its class and name, so neither contains a figure or the id of the run.
+  // CI systems track a case across runs by its class and name, so neither may contain a figure or the run id.
   const classname = `${planNameOf(report)}.${name}`;
   const elements = withUniqueNames(cases).map(
     (each) => markup`    <testcase classname="${classname}" name="${each.name}" time="${seconds(timeMs)}">

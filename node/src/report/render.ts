@@ -11,7 +11,7 @@ import { markdownStart, renderMarkdown } from './markdown/markdown.ts';
 const noPlan: ShownPlan = { missing: 'the program that wrote this report did not have it' };
 const renderers = { html: renderHtml, csv: renderCsv, xml: renderJunit, md: renderMarkdown } as const;
 
-/** Renders a report as the content of a file. Only HTML shows the plan. A large report takes a tenth of a second or more. */
+/** Renders a report as the content of a file. Only HTML shows the plan. A large report takes 100 ms or more. */
 export function renderAs(format: DerivedFormat, report: RunReport, plan = noPlan): string {
   return renderers[format](report, plan);
 }
@@ -28,7 +28,7 @@ const starts = [
   capacityMarkdownStart,
 ];
 
-/** Returns whether the text is a report, a comparison or the answer of a search that tutti wrote, in any format. */
+/** Returns whether tutti wrote the text as a report, a comparison or a capacity result, in any report format. */
 export function isReport(text: string): boolean {
   if (starts.some((start) => text.startsWith(start))) return true;
   try {

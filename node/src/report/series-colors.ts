@@ -1,7 +1,7 @@
 import type { ErrorCategory } from '../load/measure/measurements.ts';
 import type { Phase } from '../load/measure/phases.ts';
 
-/** The colours of the charts, on a light and on a dark page. web/page.css has the same values. */
+/** Each colour of the charts has a value for the light theme and one for the dark theme. web/page.css repeats them. */
 export const colors = {
   blue: ['#3b5bdb', '#7392ff'],
   teal: ['#0c9488', '#35c9b8'],

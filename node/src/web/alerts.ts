@@ -6,7 +6,7 @@ import type { Handover } from './connection/handover.ts';
 import type { Alert } from './status.ts';
 import { quietButton } from './parts.ts';
 
-/** Stays in view when the page scrolls. */
+/** Shows an alert that stays visible when the page scrolls. */
 export function Banner({ alert }: { readonly alert: Alert | null }): ComponentChild {
   if (alert === null) return null;
   const { title, detail } = alert;
@@ -16,12 +16,12 @@ export function Banner({ alert }: { readonly alert: Alert | null }): ComponentCh
 interface NoticesProps {
   readonly arrival: Handover;
   readonly view: LiveView;
-  /** Such as the warnings about the plan that the user has just started. */
+  /** For example, the warnings about the plan that the user has just started. */
   readonly notes: readonly string[];
   readonly onDismissNotes: () => void;
 }
 
-/** Says that the page has moved here, and shows its notes and what the cluster reports as problems. */
+/** Shows a notice if the page has moved here from another node, the notes, and the problems of the cluster. */
 export function Notices({ arrival, view, notes, onDismissNotes }: NoticesProps): ComponentChild {
   const [isDismissed, setDismissed] = useState(false);
   const dismiss = (): void => setDismissed(true);
@@ -29,11 +29,11 @@ export function Notices({ arrival, view, notes, onDismissNotes }: NoticesProps):
   const left =
     leftBehind.length === 0
       ? ''
-      : ` This browser did not let it bring everything along, so enter again: ${leftBehind.join(', ')}.`;
+      : ` The browser could not carry everything over. Enter these again: ${leftBehind.join(', ')}.`;
   const moved = h(
     'span',
     null,
-    visibleText(`Node ${from} stopped answering, so this page moved to node ${view.nodeId}.${left}`),
+    visibleText(`Node ${from} stopped responding, so this page moved to node ${view.nodeId}.${left}`),
   );
   const paragraphs = notes.map((note) => h('p', null, note));
   return h(

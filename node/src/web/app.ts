@@ -23,7 +23,7 @@ export function App({ arrival }: { readonly arrival: Handover }): ComponentChild
   const [question, setQuestion] = useState<TokenQuestion | null>(null);
   const [notes, setNotes] = useState<{ runId: string; texts: readonly string[] } | null>(null);
   const latestDraft = useRef(draft);
-  /** Set while the node shows nothing without its token. */
+  /** Set while the node refuses to serve `/live` without the API token. */
   const [lock, setLock] = useState<{ wasRefused: boolean; isAsking: boolean } | null>(null);
   const [follower] = useState(() =>
     follow(
@@ -128,7 +128,7 @@ function Content({ view, controls, isStale, place }: ContentProps): ComponentChi
   );
 }
 
-/** Most visits never open the history, and load faster without its code. */
+/** Loads the code of the history on demand, because most visits never open it. */
 function History(props: HistoryPageProps): ComponentChild {
   const [loaded, setLoaded] = useState<{ readonly HistoryPage: typeof HistoryPage } | 'failed' | null>(null);
   useEffect(() => void import('./history/history-page.ts').then(setLoaded, () => setLoaded('failed')), []);

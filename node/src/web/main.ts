@@ -4,5 +4,5 @@ import { arrive } from './connection/tab-storage.ts';
 
 const start = (): void => render(h(App, { arrival: arrive() }), document.body);
 start();
-// An address that differs only in its token does not load the page again.
+// The browser does not reload the page if only the token after the `#` changes.
 addEventListener('hashchange', start);

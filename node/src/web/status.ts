@@ -2,35 +2,37 @@ import type { LiveRun, LiveView } from '../load/result/progress.ts';
 import { capitalized, formatCounted, formatRunTime } from '../lib/text/format-number.ts';
 import { silentSteps } from '../report/content/silent-steps.ts';
 
-/** What the page concludes from the answers of its node. */
+/** Derives the page's status and alerts from the responses of its node. */
 
 export interface Connection {
-  /** The last answer, with control characters made visible. Null before the first one. */
+  /** The last response, with control characters escaped. Null before the first response. */
   readonly view: LiveView | null;
-  /** Null while the node answers. */
+  /** Null while the node responds. */
   readonly lost: { readonly forMs: number; readonly why: string; readonly hasTriedOthers: boolean } | null;
 }
 
-/** What the figures and tables need of a run. One from the history has no last seconds. */
+/** The part of a run that the figures and tables need. A run from the history has no live figures. */
 export interface ShownRun extends Pick<LiveRun, 'report' | 'recentSteps' | 'recentRegions'> {
   readonly progress: Pick<LiveRun['progress'], 'recent'>;
 }
 
 const hasNoLeader = (view: LiveView): boolean => view.leaderId === null && !view.isStandalone;
 
-/** Returns whether the figures have stopped following the run. Those of a run that has ended are final. */
+/** Returns whether the figures are no longer updated. The figures of a run that has ended are never out of date. */
 export function isOutOfDate({ view, lost }: Connection): boolean {
   return view?.run?.report.run.ended === null && (lost !== null || hasNoLeader(view));
 }
 
-/** Describes the load in force. The report describes that of the plan, which still holds if only the duration changed. */
+/**
+ * Describes the current load. The report describes the planned load, which still applies if only the duration changed.
+ */
 export function loadText({ load, report }: LiveRun): string | undefined {
   if (report.loadChanges.length === 0 || (load.isAsPlanned ?? load.hasCurve)) return report.run.load;
   const rate = `${Number(load.ratePerSecond?.toPrecision(6))} iterations/s`;
   return `changed to ${load.users === null ? rate : formatCounted(load.users, 'user')}`;
 }
 
-/** Something that nobody may miss. Screen readers announce only the title, because the detail changes every second. */
+/** An urgent message. Screen readers announce only the title, because the detail changes every second. */
 export interface Alert {
   readonly title: string;
   readonly detail: string;
@@ -38,12 +40,15 @@ export interface Alert {
 
 const seconds = (ms: number): string => formatRunTime(Math.round(ms / 1_000) * 1_000).replace('.0', '');
 
-/** Returns the worst thing that is wrong right now, if any: without a node or a leader, nothing is known about the target. */
+/**
+ * Returns the most serious current problem, or null. A lost node or leader comes first, because the page then knows
+ * nothing about the target.
+ */
 export function alertOf({ view, lost }: Connection): Alert | null {
   if (lost !== null) return lostAlert(view, lost);
   if (view === null) return null;
   if (hasNoLeader(view)) {
-    const detail = `Until a majority of the nodes elects one, no new load is sent, and the figures of node ${view.nodeId} are not updated.`;
+    const detail = `Until a majority of the nodes elects a leader, no new load is sent, and the figures of node ${view.nodeId} are not updated.`;
     return { title: 'The cluster has no leader', detail };
   }
   return view.run === null ? null : silenceAlert(view.run);
@@ -54,7 +59,7 @@ function silenceAlert(run: LiveRun): Alert | null {
   if (recent !== undefined && recent.silentMs > 0) {
     const waiting = `${formatCounted(recent.waiting, 'request')} ${recent.waiting === 1 ? 'is' : 'are'} waiting`;
     const detail = `No response for ${seconds(recent.silentMs)}; ${waiting}.`;
-    return { title: 'The target is not answering', detail };
+    return { title: 'The target is not responding', detail };
   }
   const [worst, ...others] = silentSteps(run);
   if (worst === undefined) return null;
@@ -68,7 +73,9 @@ function lostAlert(view: LiveView | null, { forMs, why, hasTriedOthers }: NonNul
   if (view.isStandalone) {
     return { title: 'Lost the connection to tutti run', detail: `It may have ended: see its terminal. ${age}` };
   }
-  const search = hasTriedOthers ? 'No other node answers; the page keeps trying all.' : 'Looking for another node.';
+  const search = hasTriedOthers
+    ? 'No other node responds; the page keeps trying all nodes.'
+    : 'Looking for another node.';
   return {
     title: `Lost the connection to node ${view.nodeId}`,
     detail: `${capitalized(why)}. ${search} ${age}`,

@@ -45,7 +45,7 @@ describe('the banner', () => {
 
   it('blames the target if no step gets a response, unless the figures are out of date', () => {
     const run = runWith({ list: 0, detail: 0 }, { silentMs: 5_000 });
-    expect(alertOf(watching(run))?.title).toBe('The target is not answering');
+    expect(alertOf(watching(run))?.title).toBe('The target is not responding');
     expect(alertOf(watching(run, { leaderId: null }))?.title).toBe('The cluster has no leader');
   });
 });

@@ -11,14 +11,14 @@ export const compactMs = (ms: number): string => formatMs(ms).replace(' ', '');
 
 const risingBlocks = ' ▁▂▃▄▅▆▇█';
 const growingBlocks = ' ▏▎▍▌▋▊▉█';
-/** Fits 99,999 and 99.9ms. */
+/** Wide enough for "99,999" and "99.9ms". */
 const scaleWidth = 6;
 
 interface BarChart {
   readonly title: string;
   readonly series: Series;
   readonly format: (value: number) => string;
-  /** Returns the style of a bar at this share of its height. */
+  /** Returns the style of one cell of a bar. `share` is the cell's position in the bar, from 0 (bottom) to 1 (top). */
   readonly styleOf: (period: RunPeriod, share: number, isLowest: boolean) => Style;
 }
 
@@ -67,7 +67,7 @@ function barChart(chart: BarChart, periods: readonly (RunPeriod | undefined)[], 
   const cell = (period: RunPeriod | undefined, level: number): Span => {
     if (period === undefined) return span(' ');
     const value = valueOf(period);
-    // An empty column would look like a fast or idle second.
+    // Requests are waiting but none ended. An empty column would look like a fast or idle second.
     if (value === 0) return level === 0 && period.waiting > 0 ? span('×', 'red') : span(' ');
     const eighths = Math.max(1, Math.round((value / top) * height * 8));
     const filled = Math.min(8, eighths - level * 8);
@@ -83,9 +83,9 @@ function barChart(chart: BarChart, periods: readonly (RunPeriod | undefined)[], 
   return [[span(chart.title, 'bold')], ...rows];
 }
 
-/** Fits "< 99.9ms". */
+/** Wide enough for "< 99.9ms". */
 const limitWidth = 8;
-/** Fits " >99.9 %". */
+/** Wide enough for " >99.9 %". */
 const shareWidth = 8;
 /** Narrower columns have room for the bar only. */
 const minWidthForShares = 16;

@@ -21,15 +21,17 @@ import { usageColumns } from '../../report/tables/usage.ts';
 import { alignTable, colorOf, withoutMinorColumns } from '../../report/text/table.ts';
 import { thresholdLines } from '../../report/text/threshold-section.ts';
 
-/** A part of the view below the charts. The view shows as much of it as there is room for. */
+/** A part of the view below the charts. The view shows its full form if there is room, and otherwise its brief form. */
 interface Section {
-  /** The least that the section says. Empty if it may be left out. */
+  /** The rows that are always shown. Empty if the section is optional. */
   readonly brief: readonly Row[];
-  /** A heading and its rows. Empty if there is no more to say. */
+  /** A heading and its rows. Empty if the brief form already says everything. */
   readonly full: readonly Row[];
 }
 
-/** Draws errors, nodes, usage, steps, events and the verdict so far: as tables where there is room, or else in brief. */
+/**
+ * Draws errors, nodes, usage, steps, events and the verdict so far. Each is a table if there is room, or else brief.
+ */
 export function details(progress: RunProgress, live: LiveRun | null, { width, height }: Size): readonly Row[] {
   const byImportance = {
     errors: errors(progress, live),
@@ -45,7 +47,7 @@ export function details(progress: RunProgress, live: LiveRun | null, { width, he
   };
   const shown = new Map<Section | undefined, readonly Row[]>();
   for (const section of Object.values(byImportance)) shown.set(section, section.brief);
-  // An empty row sets the details off, unless it would displace one of them.
+  // An empty row separates the details from the charts, unless a section needs that row.
   const briefRows = [...shown.values()].flat().length;
   const gap: readonly Row[] = height > briefRows ? [[]] : [];
   let left = height - briefRows - gap.length;
@@ -89,7 +91,7 @@ type Errors = RunReport['totals']['errors'];
 
 function errors({ recent, failedRequests }: RunProgress, live: LiveRun | null): Section {
   const now = recent?.errors ?? {};
-  // The whole run may be a moment older than the figures of now.
+  // The totals may be slightly older than the live figures, and so lack the newest errors.
   const causes = errorsByCount({ ...now, ...live?.report.totals.errors })
     .map(([cause, count]) => ({ cause, now: now[cause] ?? 0, all: Math.max(count, now[cause] ?? 0) }))
     .sort((one, other) => other.now - one.now);
@@ -124,15 +126,15 @@ const maxRegionWidth = 16;
 
 function nodes({ state, nodes, nodesFiring }: RunProgress, live: LiveRun | null, width: number): Section {
   const sharing = nodes.filter(({ inStripes }) => inStripes).map(({ node }) => node);
-  // The report calls a node lost only when the run has ended, because its measurements may still arrive. A node that has
-  // come back has a second entry.
+  // The report calls a node lost only after the run, because its measurements may still arrive. So this uses the shares
+  // of the load instead. A node that has come back has a second entry in `nodes`.
   const out = new Set(nodes.map(({ node }) => node).filter((node) => !sharing.includes(node)));
   const isRunning = state === 'running';
   const count = nodesFiring === sharing.length ? `${nodesFiring}` : `${nodesFiring} of ${sharing.length}`;
   const brief = [
     ...label('nodes'),
     ...(isRunning && out.size > 0 ? [span(`${[...out].join(', ')} NOT SENDING; `, 'red')] : []),
-    // After the load has ended, no node may have a share any more.
+    // After the load has ended, it is possible that no node has a share of it.
     span(
       isRunning ? `${count} sending load: ${sharing.join(', ')}` : (sharing.length > 0 ? sharing : [...out]).join(', '),
     ),
@@ -179,7 +181,7 @@ function usage({ nodes }: RunReport, width: number): Section {
   };
 }
 
-/** Names the step that fails most now, or else in the whole run, because a small terminal has no table of steps. */
+/** Names the step with the most failures now, or else in the whole run. A small terminal has no table of steps. */
 function failingStep({ report, recentSteps }: LiveRun, width: number): Section {
   const recent = recentSteps.flat();
   const all = stepsOf(report).map((step, at) => ({ step, now: recent[at] ?? { failed: 0, requests: 0 } }));
@@ -197,7 +199,10 @@ function failingStep({ report, recentSteps }: LiveRun, width: number): Section {
 const maxReasonsShown = 3;
 const maxFailedThresholdsShown = 2;
 
-/** The headline, the thresholds, and the verdict if it is bad. Its reasons are wrapped, because their end names the cause. */
+/**
+ * Shows the headline, the thresholds, and the verdict if it is bad. The reasons for the verdict are wrapped instead of
+ * clipped, because they end with the cause.
+ */
 function verdict(report: RunReport, width: number): Section {
   const { outcome, reason, tone } = headlineOf(report);
   const { title, reasons } = verdictText(report);

@@ -15,7 +15,7 @@ export interface ProgressLine {
   /** Whether the progress is a view with charts, which `end` erases. */
   readonly drawsCharts: boolean;
   show(progress: RunProgress, live?: () => LiveRun | null): void;
-  /** Prints a message that stays, above the progress. */
+  /** Prints a permanent message above the progress. */
   say(sentence: string): void;
   /** Erases what was drawn in place. */
   end(): void;
@@ -30,12 +30,12 @@ export interface Surroundings {
 
 const plainIntervalMs = 5_000;
 const redrawIntervalMs = 1_000;
-/** A node that hangs delays `/live` by less than this. Figures that are further behind would mislead. */
+/** Older `/live` figures would mislead, so they are not shown. A hanging node delays them by less than this. */
 const maxLiveLagMs = 5_000;
 
 /**
- * Shows live progress on stderr. On a terminal, it draws a view in place; in a pipe, in CI or on a dumb terminal, it adds
- * a line every five seconds. With `json`, only the messages of `say` appear, and with `quiet`, nothing does.
+ * Shows live progress on stderr. On a terminal, it draws a view in place; in a pipe, in CI or on a dumb terminal, it
+ * adds a line every five seconds. With `json`, only the messages of `say` appear, and with `quiet`, nothing does.
  */
 export function progressLine(
   { quiet = false, json = false }: { quiet?: boolean; json?: boolean },
@@ -53,7 +53,8 @@ function canDrawInPlace({ stream, environment: { CI = '', TERM } }: Surroundings
 
 function ifFresh(live: LiveRun | null, progress: RunProgress): LiveRun | null {
   if (live === null) return null;
-  // The time of a run stands still while it drains, and goes on in a replica that gets no measurements.
+  // Each clock can hide a lag: `elapsedMs` stops while the run drains, and keeps running on a replica that gets no
+  // measurements. So the lag is the larger of the two differences.
   const lags = [({ elapsedMs }: RunProgress) => elapsedMs, ({ recent }: RunProgress) => recent?.toMs ?? 0].map(
     (timeOf) => timeOf(progress) - timeOf(live.progress),
   );
@@ -61,8 +62,8 @@ function ifFresh(live: LiveRun | null, progress: RunProgress): LiveRun | null {
 }
 
 /**
- * A cluster serves `/run` and `/live` at different moments. All figures of a frame come from `/live`, so that they agree
- * with each other; only the leader knows the state of the run and of its nodes.
+ * Combines `/run` and `/live`, which a cluster serves at different moments. All figures come from `/live`, so that they
+ * are consistent. The state of the run and of its nodes comes from `/run`, because only the leader knows it.
  */
 function withFiguresOf({ progress: figures }: LiveRun, leader: RunProgress): RunProgress {
   const { state, reason, elapsedMs, durationMs, percent, nodes, nodesFiring, draining } = leader;
@@ -102,7 +103,7 @@ function plainLines({ stream, nowMs }: Surroundings): ProgressLine {
     usesLive: true,
     drawsCharts: false,
     show(progress, live) {
-      // After the end, the summary follows.
+      // Warnings are not needed after the end of the run, because the summary follows.
       const fresh = hasStarted(progress) && !hasEnded(progress) ? ifFresh(live?.() ?? null, progress) : null;
       const warnings = fresh === null ? [] : warningsOf(progress, fresh);
       const situation = [progress.state, alarmText(progress) !== null, ...warnings.map(({ what }) => what)].join('\n');

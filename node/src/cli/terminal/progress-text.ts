@@ -9,9 +9,9 @@ import { formatBound, formatTime, type TimeName } from '../../load/result/times.
 import { isDoubtful, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { perSecond } from '../../report/series.ts';
 
-/** The progress of a run in words, for the plain line and for the view. */
+/** Describes the progress of a run, for both the plain progress line and the terminal view. */
 
-/** Returns the progress as one line, with the figures of now before those of the whole run. */
+/** Returns the progress as one line: first the live figures, then the totals of the whole run. */
 export function describeProgress(progress: RunProgress): string {
   const { nodesFiring, standbyPerSecond } = progress;
   const parts = [
@@ -29,7 +29,7 @@ export const hasStarted = ({ elapsedMs, iterations }: RunProgress): boolean => e
 
 export const hasEnded = ({ state }: RunProgress): boolean => state === 'finished' || state === 'aborted';
 
-/** Formats a run time without a fraction of zero: 20 s, 10.2 s, 2 min 5 s. */
+/** Formats a run time without a trailing ".0": 20 s, 10.2 s, 2 min 5 s. */
 export const shortTime = (ms: number): string => formatRunTime(ms).replace('.0 s', ' s');
 
 /** Returns, for example, "10.2 s of 20 s" or "120 of 500 iterations". */
@@ -39,7 +39,7 @@ export function timeText({ elapsedMs, durationMs, iterations, plannedIterations 
   return `${formatRunTime(Math.min(elapsedMs, durationMs))} of ${shortTime(durationMs)}`;
 }
 
-/** Returns what the user must see at once, or null. */
+/** Returns an alarm if no node sends load or the target does not respond, and otherwise null. */
 export function alarmText(progress: RunProgress): string | null {
   const { state, nodesFiring, recent } = progress;
   if (hasStarted(progress) && state === 'running' && nodesFiring === 0) return 'NO NODE IS SENDING LOAD';
@@ -52,18 +52,18 @@ export interface Warning {
   readonly text: string;
 }
 
-/** Returns what the plain line adds from the result so far: silent steps, failing thresholds and a bad verdict. */
+/** Returns the warnings for the plain line: steps without responses, failing thresholds and a bad verdict. */
 export function warningsOf(progress: RunProgress, live: LiveRun): readonly Warning[] {
   const { report } = live;
   const { title, reasons } = verdictText(report);
   const silent = alarmText(progress) === null ? silentSteps(live).map(({ name }) => name) : [];
   const failing = (report.thresholds ?? []).filter(({ passed }) => passed === false).map(({ text }) => text);
-  const lasting = [
+  const texts = [
     ...(silent.length > 0 ? [`NO RESPONSE TO ${silent.length > 1 ? 'STEPS' : 'STEP'} ${firstOf(silent.sort())}`] : []),
     ...(failing.length > 0 ? [`${thresholdFailure(report)!.toUpperCase()}: ${firstOf(failing)}`] : []),
   ];
   return [
-    ...lasting.map((text) => ({ what: text, text })),
+    ...texts.map((text) => ({ what: text, text })),
     ...(isDoubtful(report.verdict) ? [{ what: title, text: `${title}: ${firstOf(reasons)}` }] : []),
   ];
 }
@@ -88,8 +88,8 @@ export function drainingText(progress: RunProgress): string | null {
     return `waiting for ${formatCounted(inFlight, 'iteration')} in flight${limit}`;
   }
   const nodes = draining?.nodes ?? [];
-  const whose = nodes.length > maxNodesNamed ? formatCounted(nodes.length, 'node') : nodes.join(', ');
-  return `waiting for the last measurements${whose === '' ? '' : ` of ${whose}`}`;
+  const names = nodes.length > maxNodesNamed ? formatCounted(nodes.length, 'node') : nodes.join(', ');
+  return `waiting for the last measurements${names === '' ? '' : ` of ${names}`}`;
 }
 
 function nowText(progress: RunProgress): string | null {
@@ -102,7 +102,7 @@ function nowText(progress: RunProgress): string | null {
   return `now: ${[
     `${formatRate(perSecond(recent.started, recent))} iterations/s`,
     ...(dropped > 0 ? [`${formatCount(dropped)} dropped`] : []),
-    // A draining run names a newer count.
+    // While the run drains, `drainingText` shows a more recent count.
     ...(progress.state === 'draining' ? [] : [`${formatCount(recent.inFlight)} in flight`]),
     `${formatCount(recent.waiting)} waiting`,
     failedText(recent),

@@ -12,7 +12,7 @@ export interface Span {
 
 export type Row = readonly Span[];
 
-/** Makes a span. Nothing in its text can control the terminal. */
+/** Creates a span, and escapes the control characters in its text. */
 export const span = (text: string, style?: Style): Span => ({ text: visibleText(text), style });
 
 export const rowWidth = (row: Row): number => row.reduce((sum, { text }) => sum + widthOf(text), 0);

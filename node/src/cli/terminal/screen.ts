@@ -6,22 +6,22 @@ export interface Size {
   readonly height: number;
 }
 
-/** Pino publishes here before it writes a log line, which goes to the file descriptor and bypasses the stream. */
+/** Pino publishes on this channel before it writes a log line. It writes to the file descriptor, not to the stream. */
 const logChannel = 'tracing:pino_asJson:end';
 /** One row for the cursor, and two in which the latest messages stay visible. */
 const reservedRows = 3;
 
-/** The terminal shows a frame all at once, without the moving cursor, and cuts a row that is too long after a resize. */
+/** These codes make the terminal show a frame all at once, hide the cursor, and clip rows instead of wrapping them. */
 const beginFrame = '\x1b[?2026h\x1b[?25l\x1b[?7l';
 const endFrame = '\x1b[?7h\x1b[?25h\x1b[?2026l';
 const eraseRestOfRow = '\x1b[K';
-/** Starts in the second column, because tmux copies the screen into its history if it is erased from the corner. */
+/** Erases from the second column, because tmux saves the screen to its history if it is erased from the top left. */
 const eraseView = `\r${eraseRestOfRow}\x1b[C\x1b[J\r`;
 
 /**
- * Draws a view in place, below what the terminal already shows. Between frames, the cursor rests visibly on an empty row
- * above the view. So no resize or key press can shift the start of the view, and the terminal is in its normal state
- * even if the process is killed.
+ * Draws a view in place, below the terminal's earlier output. Between frames, the cursor rests visibly on an empty row
+ * above the view. That way, a resize or a key press cannot shift the start of the view, and the terminal stays in its
+ * normal state even if the process is killed.
  */
 export class Screen {
   readonly #stream: NodeJS.WriteStream;
@@ -49,7 +49,7 @@ export class Screen {
     this.#frame = frame;
   }
 
-  /** Prints a line that stays, above the view. */
+  /** Prints a permanent line above the view. */
   print(line: string): void {
     this.#erase();
     this.#stream.write(`${line}\n`);
@@ -89,7 +89,7 @@ export class Screen {
     setImmediate(this.#redraw);
   };
 
-  /** Leaves a clean screen to the shell at Ctrl-Z. The next frame opens the view again. */
+  /** Erases the view on Ctrl-Z, so that the shell gets a clean screen. The next frame opens the view again. */
   readonly #suspend = (): void => {
     this.close();
     process.kill(process.pid, 'SIGTSTP');

@@ -15,21 +15,21 @@ import { perSecond } from '../../report/series.ts';
 
 export interface ViewInput {
   readonly progress: RunProgress;
-  /** Null if the nodes are too old to serve it. The view then has no charts. */
+  /** Null if the nodes are too old to serve `/live`, or if it lags behind. The view then has no charts. */
   readonly live: LiveRun | null;
   /** The time since `progress` arrived. */
   readonly ageMs: number;
 }
 
-/** Progress arrives twice a second, and an election takes less than this. */
+/** Progress arrives twice a second. A leader election interrupts it for less than this time. */
 const staleMs = 3_000;
-/** The least room for charts: a terminal of 60 columns and 16 rows. */
+/** Charts need a terminal of at least 60 columns and 16 rows, which leaves this size for the view. */
 const minChartsSize: Size = { width: 59, height: 13 };
 /** From this height on, an empty row follows the progress bar. */
 const roomyHeight = 20;
 const maxChartHeight = 7;
 
-/** Draws a run in progress as rows that fit into the size. Names in it cannot control the terminal or add rows. */
+/** Draws a run in progress as rows that fit into the size. Control characters in names are escaped. */
 export function renderView(given: ViewInput, size: Size, color: boolean): readonly string[] {
   const input = mapTexts(given, visibleText);
   const { progress, live } = input;
@@ -65,7 +65,7 @@ function progressBar(progress: RunProgress, width: number): Row {
   return [state, span('█'.repeat(filled), style), span('░'.repeat(length - filled), 'dim'), time];
 }
 
-/** Says what is going on at this moment: what is in flight, and anything alarming. */
+/** Shows the iterations in flight, and any alarm. */
 function situation({ progress, ageMs }: ViewInput): readonly Row[] {
   if (ageMs >= staleMs) {
     return [
@@ -85,7 +85,7 @@ function situation({ progress, ageMs }: ViewInput): readonly Row[] {
 
 const maxSilentStepsShown = 2;
 
-/** Names the steps that get no response, unless the alarm says that none gets any. */
+/** Names the steps that get no response. An alarm about the whole run replaces these rows. */
 function silentStepRows({ progress, live }: ViewInput, width: number): readonly Row[] {
   const silent = live === null || alarmText(progress) !== null ? [] : silentSteps(live);
   const shown = silent.length > maxSilentStepsShown ? silent.slice(0, maxSilentStepsShown - 1) : silent;
@@ -99,7 +99,7 @@ function silentStepRows({ progress, live }: ViewInput, width: number): readonly 
   ].map((text) => [span(text, 'red')]);
 }
 
-/** Compares the last seconds with the whole run. The columns have fixed widths, so that they stand still. */
+/** Compares the last seconds with the whole run. The columns have fixed widths, so that they do not jump. */
 function figures({ progress, live }: ViewInput, width: number): readonly Row[] {
   const { recent, iterations, requests, failedRequests } = progress;
   const shown = width >= 79 ? (['p50', 'p90', 'p95', 'p99', 'max'] as const) : (['p50', 'p99', 'max'] as const);
@@ -139,8 +139,8 @@ function figures({ progress, live }: ViewInput, width: number): readonly Row[] {
 }
 
 /**
- * The height of the charts depends on the terminal, so that they stand still when errors appear below them. They shrink
- * or disappear only if warnings and the verdict leave them less `room` than that.
+ * The height of the charts depends on the terminal's size, so that they do not move when errors appear below them. They
+ * shrink or disappear only if warnings and the verdict leave too little `room`.
  */
 function chartsWithin(room: number, progress: RunProgress, live: LiveRun, { width, height }: Size): readonly Row[] {
   const usualHeight = Math.min(maxChartHeight, Math.max(1, Math.floor((height - 9) / 4)));

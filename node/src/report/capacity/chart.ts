@@ -24,7 +24,7 @@ const height = 11;
 const maxWidth = 72;
 const labelWidth = 7;
 
-/** Draws the chart with characters. Lines join the points, which differ in shape as well as in colour. */
+/** Draws the chart with characters. The points differ in shape too, because a terminal may have no colours. */
 export function chartLines({ runs, x, y }: Plot, colors: Colors, width: number): TextLines {
   const columns = Math.max(20, Math.min(maxWidth, width - labelWidth - 6));
   const columnOf = (rate: number): number => Math.round(x.at(rate) * (columns - 1));

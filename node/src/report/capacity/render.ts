@@ -16,11 +16,11 @@ import { chartLines, type Plot, plotOf } from './chart.ts';
 import { headlineOfCapacity, rateTable, resultText, ruleNote, titleOf } from './words.ts';
 import { alignTable } from '../text/table.ts';
 
-/** How every such file begins. */
+/** Every HTML or Markdown report of a capacity search starts with one of these texts. */
 export const capacityHtmlStart = '<!doctype html>\n<!-- tutti.capacity/1 -->\n';
 export const capacityMarkdownStart = '<!-- tutti.capacity/1 -->\n';
 
-/** Renders a search for a terminal, with its answer last. Names in it cannot control the terminal or add lines. */
+/** Renders a capacity search for a terminal, with its result last. Control characters in names are escaped. */
 export function renderCapacityText(given: Capacity, { color, width }: TextOptions): string {
   const capacity = mapTexts(given, visibleText);
   const colors = colorsFor(color);
@@ -38,7 +38,7 @@ export function renderCapacityText(given: Capacity, { color, width }: TextOption
 
 const markdownWidth = 80;
 
-/** Renders a search as a comment for a pull request. */
+/** Renders a capacity search as a pull request comment. */
 export function renderCapacityMarkdown(capacity: Capacity): string {
   const headline = headlineOfCapacity(capacity);
   const plot = plotOf(capacity, 'p95');
@@ -50,7 +50,7 @@ export function renderCapacityMarkdown(capacity: Capacity): string {
   ]);
 }
 
-/** Renders a search as one page that needs no scripts and no other files. */
+/** Renders a capacity search as one page that needs no scripts and no other files. */
 export function renderCapacityHtml(capacity: Capacity): string {
   const { target, minPerSecond, maxPerSecond, runs } = capacity;
   const plot = plotOf(capacity, 'p50');
@@ -74,7 +74,7 @@ function rateChart({ runs, x, y }: Plot, held: SearchRun | null): Markup {
   const names = ['p50', 'p95'] as const;
   const pointOf = (run: SearchRun, name: (typeof names)[number]): string =>
     `${xOf(x, run.ratePerSecond)} ${yOf(y, run.response[name])}`;
-  // A circle would be stretched with the chart, but the round ends of a line without length are not.
+  // Each point is a line of zero length with round ends, because a circle would be stretched with the chart.
   const shapes = names.flatMap((name) => [
     stroke(`M${runs.map((run) => pointOf(run, name)).join(' ')}`, seriesColors[name]),
     ...runs.map((run) => stroke(`M${pointOf(run, name)}h0`, seriesColors[run.result === 'held' ? name : 'failed'], 7)),

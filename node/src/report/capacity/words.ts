@@ -7,13 +7,13 @@ import type { Capacity, SearchRun } from '../../load/judge/capacity/capacity.ts'
 import { decisiveRuns } from '../../load/judge/capacity/search.ts';
 import { figure, type Table, tableOf, text, type Tone } from '../tables/table.ts';
 
-/** A search in the words that the terminal, HTML and Markdown share. The caller escapes them for its medium. */
+/** The texts about a capacity search that the terminal, HTML and Markdown share. The caller must escape them. */
 
 export const titleOf = ({ planName, target }: Capacity): string => shortName(planName ?? target)!;
 
 const atRate = ({ ratePerSecond }: SearchRun): string => `at ${shortRate(ratePerSecond)}/s`;
 
-/** Returns the answer as one sentence, and what to do next. */
+/** Returns the result of the search in one sentence, with notes on what to do next. */
 export function headlineOfCapacity({ outcome, reason, held, limit }: Capacity): Headline {
   const rates = held && ratesText(held.ratePerSecond, held.requestsPerSecond);
   const atLeast = rates === null ? 'no rate could be tested' : `the target holds at least ${rates}`;
@@ -54,7 +54,10 @@ export function headlineOfCapacity({ outcome, reason, held, limit }: Capacity): 
     case 'notRecovered':
       return unfinished('Inconclusive', `the target did not recover from the overload: at the lowest rate, ${reason}`);
     case 'unstable':
-      return unfinished('Inconclusive', 'the target held a rate at one time and not at another; raise --duration');
+      return unfinished(
+        'Inconclusive',
+        'the target held the same rate in one run but not in another; raise --duration',
+      );
     case 'lost':
       return unfinished('Inconclusive', `load or measurements were missing in three runs in a row: ${reason}`);
     case 'stopped':

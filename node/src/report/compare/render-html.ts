@@ -10,10 +10,10 @@ import { distributionsOf } from '../../load/judge/compare/distributions.ts';
 import { sides } from '../../load/judge/compare/obstacles.ts';
 import { headlineOfComparison, methodNote, notableChanges, runText, stepTable, titleOf, valueText } from './words.ts';
 
-/** How every such file begins. */
+/** Every HTML comparison starts with this text. */
 export const comparisonHtmlStart = '<!doctype html>\n<!-- tutti.comparison/1 -->\n';
 
-/** The chart of a step takes about 10 KB. */
+/** Limits the size of the file: the chart of one step takes about 10 KB. */
 const maxSteps = 100;
 
 /** Renders a comparison as one page that needs no scripts and no other files. */
@@ -39,7 +39,7 @@ function section(step: ComparedStep): Markup {
 <div class="compared">${table(stepTable(step))}${distributionChart(step)}</div></section>\n`;
 }
 
-/** Draws both distributions over each other, as shares, so that runs of different length line up. */
+/** Overlays both distributions. They are drawn as shares, so that runs of different lengths are comparable. */
 function distributionChart(step: ComparedStep): Markup | null {
   const bins = distributionsOf(step);
   if (bins.length === 0) return null;

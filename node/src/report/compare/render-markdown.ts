@@ -12,10 +12,10 @@ import {
 } from './words.ts';
 import { type Table, tableOf, text } from '../tables/table.ts';
 
-/** How every such file begins. A bot can find its earlier comment by this line. */
+/** Every Markdown comparison starts with this line, so a bot can use it to find its earlier comment. */
 export const comparisonMarkdownStart = '<!-- tutti.comparison/1 -->\n';
 
-/** Renders a comparison as a comment for a pull request, with as many steps as fit into one. */
+/** Renders a comparison as a pull request comment, with as many steps as fit. */
 export function renderComparisonMarkdown(comparison: Comparison): string {
   const headline = headlineOfComparison(comparison);
   return commentOf(comparisonMarkdownStart, (count) => {

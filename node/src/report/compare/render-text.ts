@@ -17,7 +17,7 @@ import { tableLines } from '../text/table.ts';
 
 const maxSteps = 30;
 
-/** Renders a comparison for a terminal, with its headline last. Names in it cannot control the terminal or add lines. */
+/** Renders a comparison for a terminal, with its headline last. Control characters in names are escaped. */
 export function renderComparisonText(given: Comparison, { color, width }: TextOptions): string {
   const comparison = mapTexts(given, visibleText);
   const colors = colorsFor(color);

@@ -13,13 +13,13 @@ import {
 } from '../../load/judge/compare/comparison.ts';
 import { type Column, figure as figureColumn, type Table, tableOf, titleColumn, type Tone } from '../tables/table.ts';
 
-/** The words and tables of a comparison that all its formats share. The caller escapes them for its medium. */
+/** The texts and tables of a comparison, which all report formats share. The caller must escape them. */
 
 export const methodNote =
   'The range says how large a change may really be, given the noise within both runs. ' +
   'A figure is worse or better only if its whole range is. To be judged, p95 needs 200 requests, and p99 needs 1,000.';
 
-/** A change that is this large deserves a look, even if it is not certain. */
+/** A change this large gets a note even if it could be noise. */
 const largeChange = { time: 0.25, share: 0.01 };
 
 export const titleOf = ({ after }: Comparison): string =>
@@ -36,7 +36,7 @@ interface Found extends Change {
   readonly figure: ComparedFigure;
 }
 
-/** Failures come first, and then the largest changes. */
+/** Lists all changes. Changes in failures come first, and then the largest changes in response time. */
 function changesOf({ steps }: Comparison): readonly Found[] {
   const all = steps.flatMap((step) => comparedFigures.map((figure) => ({ ...step[figure], step: step.title, figure })));
   const size = ({ figure, change }: Found): number =>
@@ -105,7 +105,10 @@ function percent(fraction: number, unit = ' %'): string {
 
 const judgementWords = { worse: 'worse', better: 'better', unclear: 'no clear change' } as const;
 
-/** A percentile that falls between a fast and a slow group of requests gets a range whose ends tell nothing. */
+/**
+ * A percentile that falls between a group of fast and a group of slow requests has a huge confidence interval. Above
+ * this ratio between its ends, the table just says "very wide".
+ */
 const widestRangeFactor = 10;
 
 const unitOf = (figure: ComparedFigure): string => (figure === 'failed' ? ' points' : ' %');
@@ -166,7 +169,10 @@ interface NotableChanges {
   readonly leftOut: readonly string[];
 }
 
-/** Chooses the steps that got worse, then those that got better, then by p95. They stay in the order of the plan. */
+/**
+ * Chooses `count` steps: first the steps that got worse, then the steps that got better, then the largest rises in p95.
+ * They stay in the order of the plan. `lister` is the option or command that lists all steps.
+ */
 export function notableChanges({ steps }: Comparison, count: number, lister = '--json'): NotableChanges {
   const has = (step: ComparedStep, wanted: string): number =>
     Number(comparedFigures.some((figure) => step[figure].judgement === wanted));

@@ -3,13 +3,13 @@ import { formatRunTime } from '../../lib/text/format-number.ts';
 import { stepsOf } from '../../load/result/steps.ts';
 import { formatBound } from '../../load/result/times.ts';
 
-/** Single requests in words. Their texts come from the target, so the caller escapes them for its medium. */
+/** Describes single requests. Their texts come from the target, so the caller must escape them. */
 
 export interface StepExample extends RequestExample {
   readonly step: string;
 }
 
-/** Returns the examples of failed requests, those of the steps that failed most often first. */
+/** Returns the examples of failed requests, starting with the steps that failed most often. */
 export const failedExamples = (report: RunReport): readonly StepExample[] =>
   stepsOf(report)
     .toSorted((one, other) => other.failed - one.failed)
@@ -45,7 +45,7 @@ const bodyNotes = {
   shown: 'The plan has config.showBodies, so this report holds the start of real responses.',
 } as const;
 
-/** Says whether the report holds bodies. Returns null if no failed request had a response. */
+/** Returns a note on whether the report contains response bodies, or null if no failed request got a response. */
 export function bodiesNote(report: RunReport): string | null {
   const { bodies } = report.run;
   const hasResponses = failedExamples(report).some(({ status }) => status !== undefined);

@@ -10,7 +10,7 @@ import { phaseNames, type PhaseRow, phaseRowsOf, phasesIn } from './phases.ts';
 
 export { phaseNames };
 
-/** The phases differ in shape, because a terminal may have no colours. */
+/** Each phase has its own character, because a terminal may have no colours. */
 export const phaseGlyphs = {
   blocked: '·',
   lookup: '○',
@@ -21,7 +21,7 @@ export const phaseGlyphs = {
   download: '▄',
 } as const satisfies Record<Phase, string>;
 
-/** Draws the phases side by side. The ends are rounded instead of the lengths, so that the errors do not add up. */
+/** Draws the phases side by side. It rounds where each phase ends, not its length, so rounding errors do not add up. */
 export function phaseBar(msOf: (phase: Phase) => number, columnsPerMs: number): string {
   let [bar, ms] = ['', 0];
   for (const phase of phases) {
@@ -31,10 +31,10 @@ export function phaseBar(msOf: (phase: Phase) => number, columnsPerMs: number): 
   return bar;
 }
 
-/** The JSON result has all steps. */
+/** The text report draws only the slowest steps. The JSON result has all of them. */
 const maxStepsDrawn = 20;
 
-/** The section of the text report. All bars have the same scale. */
+/** Returns the section "time by phase" of the text report. All bars have the same scale. */
 export function phaseSection(report: RunReport, colors: Colors, width: number): TextLines {
   const note = firstRulesNote(report);
   if (note !== null) return wrap(note, width, '').map(colors.dim);

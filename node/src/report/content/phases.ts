@@ -41,7 +41,7 @@ export function phaseRowsOf(report: RunReport, maxSteps = Infinity): readonly Ph
   ];
 }
 
-/** Returns the phases that any of the rows has, in their order. */
+/** Returns the phases that occur in at least one row, in the order in which a request passes through them. */
 export const phasesIn = (rows: readonly PhaseRow[]): readonly Phase[] =>
   phases.filter((phase) => rows.some((row) => phase in row.phases));
 
@@ -50,7 +50,7 @@ export const phaseText = (phase: Phase, times: PhaseReport): string =>
   `${phaseNames[phase]}: ${formatMs(times.perRequest)} per request; ${formatCounted(times.count, 'request')} had it, ` +
   `p50 ${formatTime(times, 'p50')}, p95 ${formatTime(times, 'p95')}`;
 
-/** A part of a stacked bar. `x` and `width` are percentages, as SVG takes them. */
+/** One segment of a stacked bar. `x` and `width` are SVG percentages, such as "12.50%". */
 export interface PhaseSegment {
   readonly phase: Phase;
   readonly x: string;

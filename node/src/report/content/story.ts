@@ -7,18 +7,18 @@ export interface Moment {
   readonly atMs: number;
   /** A sentence without a full stop. It may contain what users wrote. */
   readonly text: string;
-  /** Charts mark what happened between the start and the end with this number, counted from 1. */
+  /** The number, counted from 1, with which the charts mark this moment. Null for the start and the end of the run. */
   readonly mark: number | null;
 }
 
-type Told = Omit<Moment, 'mark'>;
+type Unmarked = Omit<Moment, 'mark'>;
 
-/** A shorter pause is no more than a slow response. */
+/** A shorter pause between responses is just a slow response. */
 const minSilenceMs = 2_000;
-/** With a slow target and a low rate, there is a pause before every response. */
+/** Limits the list, because a slow target at a low rate has a pause before every response. */
 const maxSilences = 3;
 
-/** Tells what happened to the run and to its target, in the order of time. */
+/** Lists what happened to the run and to its target, in chronological order. */
 export function storyOf(report: RunReport): readonly Moment[] {
   const { run, verdict, timeline = [] } = report;
   if (verdict.kind === 'aborted' || run.startedAt === null) return [];
@@ -45,7 +45,7 @@ function endOf({ state, ended }: RunReport['run']): string {
   return state === 'aborted' ? `the run was aborted: ${ended ?? ''}` : 'the load ended early';
 }
 
-function eventsOfOlderNode({ nodes, stripeChanges, withoutMajority }: RunReport): readonly Told[] {
+function eventsOfOlderNode({ nodes, stripeChanges, withoutMajority }: RunReport): readonly Unmarked[] {
   return [
     ...nodes.flatMap(({ node, lost }) => (lost === null ? [] : [{ atMs: lost.fromMs, text: `node ${node} was lost` }])),
     ...stripeChanges.map(({ fromMs, reason }) => ({ atMs: fromMs, text: reason })),
@@ -56,8 +56,11 @@ function eventsOfOlderNode({ nodes, stripeChanges, withoutMajority }: RunReport)
   ];
 }
 
-/** Finds the longest times in which requests were waiting and none got a response, for a run that has no `stalls`. */
-function silences(timeline: readonly RunPeriod[]): readonly Told[] {
+/**
+ * Finds the longest spans in which requests were waiting and none got a response. Only older runs need this, because
+ * newer runs report `stalls`.
+ */
+function silences(timeline: readonly RunPeriod[]): readonly Unmarked[] {
   const spans: { fromMs: number; toMs: number; waiting: number }[] = [];
   for (const { fromMs, toMs, waiting, response } of timeline) {
     if (response.count > 0 || waiting < 1) continue;
@@ -76,7 +79,7 @@ function silences(timeline: readonly RunPeriod[]): readonly Told[] {
     }));
 }
 
-function firstFailure(timeline: readonly RunPeriod[]): readonly Told[] {
+function firstFailure(timeline: readonly RunPeriod[]): readonly Unmarked[] {
   const first = timeline.find(({ failed }) => failed > 0);
   if (first === undefined) return [];
   const causes = errorsByCount(first.errors).map(([cause]) => cause);

@@ -14,7 +14,7 @@ export const planNameOf = ({ run }: RunReport): string => shortName(run.planName
 export const titleOf = (report: RunReport): string =>
   shortName(report.run.planName ?? report.run.target ?? null) ?? planNameOf(report);
 
-/** Lists what identifies the run, as labels and values. */
+/** Lists the facts at the top of a report, such as its target, start and load. */
 export function factsOf(report: RunReport): readonly Fact[] {
   const { run, nodes, totals } = report;
   const nodeCount = new Set(nodes.map(({ node }) => node)).size;

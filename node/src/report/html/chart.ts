@@ -6,8 +6,8 @@ import type { Scale } from './scales.ts';
 import { type Color, colors, seriesColors } from '../series-colors.ts';
 
 /**
- * Shapes are drawn in a square of this size, which is stretched to the chart. Labels are placed in percent instead, so a
- * chart fits any width without a script, and its text keeps its size.
+ * Shapes are drawn in a square of this size, which is stretched to the chart. Labels are placed in percent instead, so
+ * a chart fits any width without a script, and its text keeps its size.
  */
 const size = 1_000;
 
@@ -15,7 +15,9 @@ export const xOf = (scale: Scale, value: number): number => Math.round(scale.at(
 export const yOf = (scale: Scale, value: number): number => Math.round((1 - scale.at(value)) * size);
 const percent = (share: number): string => `${Number((share * 100).toFixed(2))}%`;
 
-/** The attribute applies where a CI system blocks style sheets; the class adapts the colour to a dark page. */
+/**
+ * Sets a colour twice: the attribute works if a CI system blocks style sheets, and the class follows the dark theme.
+ */
 export const painted = (color: Color): Markup => markup`class="${color}" color="${colors[color][0]}"`;
 
 /** An entry of a legend. */
@@ -27,11 +29,11 @@ export interface Mark {
   readonly value: number;
   readonly label: string;
   readonly tip: string;
-  /** Of the line. */
+  /** The colour of the line. */
   readonly color?: Color;
 }
 
-/** What the pointer shows between two values of the horizontal axis. */
+/** A tooltip that appears between two values of the horizontal axis. */
 export interface Tip {
   readonly from: number;
   readonly to: number;
@@ -48,7 +50,7 @@ export interface Chart {
   readonly marks: readonly Mark[];
   readonly tips?: readonly Tip[];
   readonly isSmall?: boolean;
-  /** The time after this is shaded, because rates fall there without any fault of the target. */
+  /** The chart shades the time after the load ended, because falling rates there are not the target's fault. */
   readonly loadEndMs?: number;
   readonly stalls?: readonly Span[];
 }
@@ -78,14 +80,14 @@ export function chart(given: Chart): Markup {
     ({ from, to, text }) =>
       markup`<rect x="${xOf(x, from)}" width="${xOf(x, to) - xOf(x, from)}" height="${size}"><title>${text}</title></rect>`,
   );
-  // The line breaks make room for the labels where the style sheet is blocked, as it is by Jenkins.
+  // The line breaks make room for the labels if the style sheet is blocked, as it is in Jenkins.
   return markup`<figure><figcaption><strong>${title}</strong> <span>${keys}</span></figcaption>
 <div class="plot"><br><svg role="img" aria-label="${title}" width="100%" height="${isSmall === true ? 110 : 190}" overflow="visible" font-size="11" fill="currentColor">${rows}${columns}
 ${stretched(markup`${afterLoad}${stalled}${shapes}<g class="tips" fill-opacity="0">${areas}</g>`)}${marksOf(marks, x)}</svg><br><br></div>
 ${note === undefined ? null : markup`<p class="note">${note}</p>`}</figure>\n`;
 }
 
-/** Returns shapes without axes, small enough for a cell of a table. */
+/** Draws shapes without axes, small enough for a table cell. */
 export function sparkline(shapes: MarkupPart): Markup {
   return markup`<svg aria-hidden="true" width="96" height="18" overflow="visible"><line x2="96" y1="18" y2="18" stroke="currentColor" opacity=".18"/>${stretched(shapes)}</svg>`;
 }
@@ -129,12 +131,12 @@ export function storyMarks(story: readonly Moment[]): readonly Mark[] {
   );
 }
 
-/** A value over a span of time. Null: nothing was measured. */
+/** A value over a span of time. The value is null if nothing was measured. */
 export interface Point extends Span {
   readonly value: number | null;
 }
 
-/** Draws a line through the middle of each span. It is interrupted where there is no value or no span. */
+/** Draws a line through the middle of each span. The line breaks at a missing value and at a gap between spans. */
 export function line(points: readonly Point[], x: Scale, y: Scale, color: Color): Markup {
   const joins = (a: Point | undefined, b: Point | undefined): boolean =>
     a?.value != null && b?.value != null && a.toMs === b.fromMs;
@@ -152,7 +154,7 @@ export function line(points: readonly Point[], x: Scale, y: Scale, color: Color)
 export const stroke = (path: string, color: Color, width = 1.6): Markup =>
   markup`<path ${painted(color)} d="${path}" fill="none" stroke="currentColor" stroke-width="${width}" stroke-linejoin="round" stroke-linecap="round" vector-effect="non-scaling-stroke"/>`;
 
-/** Draws adjacent bins as one translucent shape with an outline, so that several can lie over each other. */
+/** Draws adjacent bins as one translucent shape with an outline, so that overlapping shapes stay visible. */
 export function area(bins: readonly (Span & { readonly value: number })[], x: Scale, y: Scale, color: Color): Markup {
   const steps = bins.map(({ toMs, value }) => `V${yOf(y, value)}H${xOf(x, toMs)}`).join('');
   return markup`<path ${painted(color)} d="M${xOf(x, bins[0]?.fromMs ?? 0)} ${size}${steps}V${size}" fill="currentColor" fill-opacity=".28" stroke="currentColor" stroke-width="1.4" vector-effect="non-scaling-stroke"/>`;
@@ -165,7 +167,7 @@ export interface Box {
   readonly bottom: number;
 }
 
-/** Fills rectangles. None is so small that it disappears. */
+/** Draws filled rectangles. Each gets a minimum size, so that it stays visible. */
 export function boxes(all: readonly Box[], color: Color, opacity = 1): Markup | null {
   if (all.length === 0) return null;
   const path = all.map(

@@ -1,14 +1,14 @@
 import { perSecond, type Series, type Span } from '../series.ts';
 import { highest } from './scales.ts';
 
-/** Adjacent periods that a chart draws as one. */
+/** Adjacent periods that a chart draws as one point. */
 export interface Column<Part extends Span> extends Span {
   readonly parts: readonly Part[];
 }
 
 /**
- * Joins adjacent periods until each column is at least `minWidthMs` wide, so that the size of a chart does not grow with
- * the length of the run. Periods on different sides of a gap are never joined.
+ * Joins adjacent periods until each column is at least `minWidthMs` wide, so that the size of a chart does not grow
+ * with the length of the run. Periods on different sides of a gap are never joined.
  */
 export function columnsOf<Part extends Span>(periods: readonly Part[], minWidthMs: number): readonly Column<Part>[] {
   const columns: { fromMs: number; toMs: number; parts: Part[] }[] = [];

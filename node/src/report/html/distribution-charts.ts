@@ -24,7 +24,7 @@ export function heatMap(axis: TimeAxis, periods: readonly RunPeriod[]): Markup |
   const cells = Array.from({ length: shades }, (): Box[] => []);
   for (const { fromMs, toMs, parts } of columnsOf(periods, axis.endMs / heatColumns)) {
     const counts = addHistograms(parts.map(({ histogram }) => histogram));
-    // Each column has its own scale, so that its shape shows at any load. The root keeps a small second hump visible.
+    // Each column has its own scale, so its shape shows at any load. The square root keeps a small peak visible.
     const most = highest([...counts.values()]);
     for (const [bin, count] of counts) {
       cells[Math.ceil(Math.sqrt(count / most) * shades) - 1]!.push({
@@ -37,7 +37,7 @@ export function heatMap(axis: TimeAxis, periods: readonly RunPeriod[]): Markup |
   }
   return chart({
     title: 'Heat map of response times',
-    note: 'The stronger the colour, the more of the responses at that time took this long.',
+    note: 'The stronger the colour, the more responses took that long at that point in the run.',
     ...axis,
     x,
     y,

@@ -4,7 +4,7 @@ import { capitalized } from '../../lib/text/format-number.ts';
 import { type Headline, headlineText } from '../../load/judge/findings/headline.ts';
 import type { Fact } from '../kinds/kind.ts';
 
-/** The page needs nothing but itself, so browsers are told to load and run nothing. */
+/** The page is self-contained, so this policy forbids browsers to load anything or to run scripts. */
 const contentPolicy =
   "default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'";
 

@@ -14,7 +14,7 @@ import { note, table } from './table.ts';
 import { assertionTable, slowestTable } from '../tables/details.ts';
 import { storyTable, thresholdTable } from '../tables/run.ts';
 
-/** How every such file begins. */
+/** Every HTML report starts with this text. */
 export const htmlStart = '<!doctype html>\n<!-- tutti.report/1 -->\n';
 
 /** Renders the report as one page that needs no scripts and no other files. */

@@ -35,7 +35,7 @@ export function linearScale(max: number, label: (value: number) => string): Scal
   };
 }
 
-/** Returns a logarithmic axis for response times, which begins and ends at round numbers. */
+/** Returns a logarithmic axis for response times. The axis starts and ends at round numbers. */
 export function logScale(minMs: number, maxMs: number): Scale {
   const least = Math.max(0.001, minMs);
   const most = Math.max(least * 2, maxMs);

@@ -35,10 +35,10 @@ import { key, painted } from './chart.ts';
 
 /** The sections of the HTML report. Each returns null if it has nothing to show. */
 
-/** The charts of a step or region take about 10 KB. */
+/** Limits the size of the file: the charts of one step or region take about 10 KB. */
 const maxDetails = 24;
 const maxOpenDetails = 4;
-/** Each row repeats the name of its step, which may be long. */
+/** Limits the size of the file: each row repeats the name of its step, which may be long. */
 const maxDetailRows = 50;
 
 /** Returns a table under a heading of its own, or null if it has no rows. */
@@ -52,9 +52,11 @@ export function charts(report: RunReport, axis: TimeAxis): Markup | null {
   const hints = [
     ...(axis.marks.length > 0 ? ['The numbered lines mark the events in the story of the run.'] : []),
     ...(axis.stalls.length > 0
-      ? ['In the red time, the target stalled; requests count with the time that they had waited.']
+      ? ['Red shading marks where the target stalled; open requests count with the time that they had waited.']
       : []),
-    ...(axis.loadEndMs < axis.endMs ? ['In the grey time, the load had ended and the last iterations finished.'] : []),
+    ...(axis.loadEndMs < axis.endMs
+      ? ['Grey shading marks the time after the load ended, while the last iterations finished.']
+      : []),
   ];
   const duringLoad = timeline.filter(({ fromMs }) => fromMs < axis.loadEndMs);
   const hasResponses = totals.response.count > 0;

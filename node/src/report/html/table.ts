@@ -15,12 +15,12 @@ interface TableExtras {
   readonly bars?: readonly Markup[];
 }
 
-/** Returns null if the table has no rows. */
+/** Renders a table and its note. Returns null if the table has no rows. */
 export function table(content: Table, { maxRows = 200, hasTotal, trends = [], bars }: TableExtras = {}): Markup | null {
   const { columns, rows } = content;
   if (rows.length === 0) return null;
   const hasTrends = trends.some((trend) => trend !== null);
-  // A phone shows a copy of the key columns after the first one, and hides them in their usual place.
+  // On a phone, the style sheet hides the key columns and shows copies of them after the first column.
   const usual = [...columns.keys()].map((column) => ({ column, isCopy: false }));
   const copies = usual.filter(({ column }) => columns[column]!.isKey).map(({ column }) => ({ column, isCopy: true }));
   const places = usual.toSpliced(1, 0, ...copies);

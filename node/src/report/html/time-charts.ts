@@ -8,14 +8,14 @@ import { type Column, columnsOf, valueOver } from './columns.ts';
 import { countLabel, highest, linearScale, logScale, msLabel, type Scale, timeScale } from './scales.ts';
 import { counted, errorSeries, percentileSeries, series, type Series, type Span } from '../series.ts';
 
-/** What all charts over time share, so that they line up. */
+/** The horizontal axis that all charts over time share, so that they line up. */
 export interface TimeAxis {
   readonly endMs: number;
   /** No iterations start after this. */
   readonly loadEndMs: number;
   readonly marks: readonly Mark[];
   readonly stalls: readonly Span[];
-  /** Small charts have fewer columns, and show no values under the pointer. */
+  /** Small charts have fewer points and no tooltips. */
   readonly isSmall?: boolean;
 }
 
@@ -23,7 +23,7 @@ function columnsOn<Part extends Span>(axis: TimeAxis, periods: readonly Part[]):
   return columnsOf(periods, axis.endMs / (axis.isSmall === true ? 100 : 720));
 }
 
-/** A narrower column is hard to point at. */
+/** With more tooltips than this, each would be too narrow to point at. */
 const tipColumns = 150;
 
 interface LineOptions<Part> {
@@ -59,7 +59,7 @@ const pointsOf = <Part extends Span>(columns: readonly Column<Part>[], each: Ser
 const legendOf = (all: readonly Series<never>[]): NonNullable<Chart['legend']> =>
   all.map(({ shortName: name, color }) => ({ name, color }));
 
-/** On a linear axis, one slow response would flatten all other lines. */
+/** Uses a logarithmic axis for a wide range of times, where one slow response would flatten all other lines. */
 function responseScale(values: readonly number[]): Scale {
   const most = highest(values);
   const least = values.reduce((low, value) => Math.min(low, value), most);
@@ -91,7 +91,7 @@ export const requestChart = (axis: TimeAxis, periods: readonly Period[]): Markup
 export const responseChart = (axis: TimeAxis, periods: readonly Period[]): Markup =>
   lineChart(axis, periods, 'Response time', (['p50', 'p95', 'p99', 'max'] as const).map(percentileSeries));
 
-/** Draws the only figures over time that the report of an older node has. */
+/** Draws the iterations per second, which are the only values over time in the report of an older node. */
 export function olderRateChart(axis: TimeAxis, { firedPerSecond, endedPerSecond }: RunReport): Markup {
   const seconds = Array.from({ length: Math.max(firedPerSecond.length, endedPerSecond.length) }, (_, second) => ({
     fromMs: second * 1_000,

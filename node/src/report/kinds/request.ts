@@ -50,5 +50,5 @@ export const httpVersions: KindReport = {
     { name: 'http1_responses', value: (it) => it.httpVersions?.['1.1'] },
     { name: 'http2_responses', value: (it) => it.httpVersions?.['2'] },
   ],
-  counters: [['http_versions_total', 'Responses by version of HTTP', (it) => it.httpVersions, 'version']],
+  counters: [['http_versions_total', 'Responses by HTTP version', (it) => it.httpVersions, 'version']],
 };

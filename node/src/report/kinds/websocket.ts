@@ -23,7 +23,7 @@ export const webSocket: KindReport = {
         figure('Dropped', (it) => formatCount(it.messagesDropped)),
         text('Close codes', (it) => statusesText(it.closeCodes) || '-'),
       ],
-      'The time from a message to its answer is the response time of the step that receives it.',
+      'The time from a message to its reply is the response time of the step that receives the reply.',
     ),
   fact({ totals, timeline = [] }) {
     const mostOpen = timeline.reduce((most, { openWebSockets = 0 }) => Math.max(most, openWebSockets), 0);

@@ -4,14 +4,14 @@ import { formatCount, capitalized } from '../../lib/text/format-number.ts';
 import type { Headline } from '../../load/judge/findings/headline.ts';
 import type { Table } from '../tables/table.ts';
 
-/** GitHub accepts 65,536 characters in a comment. The rest is left for what a pipeline adds. */
+/** GitHub accepts 65,536 characters in a comment. This limit leaves room for text that a CI pipeline adds. */
 const maxBytes = 60_000;
 const maxRows = 64;
 const maxTextLength = 300;
 
 const icons = { good: '✅', warning: '⚠️', bad: '❌', neutral: '⏳' } as const;
 
-/** Joins the blocks of a comment for a pull request, with as many rows in each table as let it fit into one. */
+/** Builds a pull request comment. It halves the number of rows in each table until the comment fits GitHub's limit. */
 export function commentOf(start: string, blocksOf: (rows: number) => readonly string[]): string {
   for (let rows = maxRows; ; rows /= 2) {
     const text = `${start}\n${blocksOf(rows).join('\n\n')}\n`;

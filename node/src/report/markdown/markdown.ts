@@ -15,10 +15,10 @@ import { accountingTable, errorTable, nodeTable, thresholdTable } from '../table
 import { figure, type Table, tableOf } from '../tables/table.ts';
 import { usageTable } from '../tables/usage.ts';
 
-/** How every such file begins. A bot can find its earlier comment by this line. */
+/** Every Markdown report starts with this line, so a bot can use it to find its earlier comment. */
 export const markdownStart = '<!-- tutti.report/1 -->\n';
 
-/** Renders a comment for a pull request, in GitHub's Markdown. Long tables are shortened until it fits into one. */
+/** Renders a pull request comment in GitHub's Markdown. Long tables are shortened until the comment fits. */
 export function renderMarkdown(report: RunReport): string {
   return commentOf(markdownStart, (rows) => [...head(report, rows), ...body(report, rows)]);
 }

@@ -6,7 +6,7 @@ export interface Metric {
   readonly name: string;
   readonly help: string;
   readonly labelNames: readonly string[];
-  /** Read once, piece by piece, so that a large metric is never in memory as a whole. No two have the same labels. */
+  /** Iterated once, so that a large metric need not be in memory as a whole. Each sample has different labels. */
   readonly samples: Iterable<Sample>;
 }
 
@@ -19,15 +19,15 @@ export interface Sample {
 
 export interface PageOptions {
   readonly maxBytes: number;
-  /** Called between two pieces, each of which takes a few milliseconds, so that the process can do other work. */
+  /** Lets the process do other work. It is called after each piece of samples, which takes a few milliseconds. */
   readonly pause: () => Promise<unknown>;
 }
 
 const samplesPerPiece = 500;
 
 /**
- * Writes metrics in Prometheus's text format. A metric that would make the page larger than `maxBytes` is left out as a
- * whole, because sums over a part of it would be wrong, and `omitted` returns a metric that names those left out.
+ * Writes metrics in Prometheus's text format. A metric that would make the page larger than `maxBytes` is omitted
+ * entirely, because sums over a part of it would be wrong. `omitted` builds a metric that names the omitted metrics.
  */
 export async function renderPage(
   metrics: readonly Metric[],
@@ -49,7 +49,7 @@ export async function renderPage(
   return texts.join('\n');
 }
 
-/** Returns null if the text has more than `maxBytes`. */
+/** Renders one metric. Returns null if its text would exceed `maxBytes`. */
 async function render(
   metric: Metric,
   { maxBytes, pause }: PageOptions,
@@ -58,7 +58,7 @@ async function render(
   let bytes = 0;
   for (const piece of piecesOf(metric.samples)) {
     const next = await format(metric, piece);
-    // Every piece begins with the two lines that describe the metric, but a page may contain them only once.
+    // Every piece begins with the metric's HELP and TYPE lines, but a page may contain them only once.
     const added = text === '' ? next : next.slice(next.indexOf('\n', next.indexOf('\n') + 1) + 1);
     bytes += new TextEncoder().encode(added).length;
     if (bytes > maxBytes) return null;

@@ -22,9 +22,9 @@ const maxRunBytes = 32 * 1024 * 1024;
 
 /**
  * Renders the metrics of a run and of this node as Prometheus text. The run's metrics are merged across the cluster, so
- * they are the same on every node. Each scrape builds them from the report, so there is no second set of counters that
- * could disagree with it. If the run's metrics exceed `maxBytes`, some are left out, and
- * `tutti_metrics_omitted` names them. Give a `pause` wherever the process has other work to do.
+ * they are the same on every node. Each scrape derives them from the report, so they cannot disagree with it. If the
+ * run's metrics exceed `maxBytes`, some are omitted, and `tutti_metrics_omitted` names them. Pass `pause` if the
+ * process has other work to do.
  */
 export async function renderMetrics(
   report: RunReport | null,
@@ -39,7 +39,7 @@ export async function renderMetrics(
   return { contentType: Registry.PROMETHEUS_CONTENT_TYPE, text: pages.join('\n') };
 }
 
-/** Returns every metric that the page of this run and node can have, for the documentation. */
+/** Returns all metrics for this run and this node. The reference documentation is generated from them. */
 export function allMetrics(report: RunReport, cluster: ClusterFigures): readonly Metric[] {
   return [...runMetrics(report), ...clusterMetrics(cluster), omittedMetrics([])];
 }

@@ -211,7 +211,7 @@ function explanations(report: RunReport): readonly Metric[] {
     gauge('stalled_seconds', 'Time for which the target has stalled', stalledMs(report) / 1_000),
     gauge(
       'response_is_lower_bound',
-      '1 if this quantile of tutti_response_seconds falls among requests without an answer',
+      '1 if this quantile of tutti_response_seconds falls among requests that got no response',
       lowerBounds,
     ),
     gauge('response_by_outcome_seconds', 'Response times of successful and of failed requests', {

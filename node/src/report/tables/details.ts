@@ -15,7 +15,7 @@ import { figure, type Table, tableOf, text, titleColumn } from './table.ts';
 /** The tables that explain why a run was slow, and which responses failed. */
 
 const phasesNote =
-  'The mean service time of a request, in parts. A request is blocked while it waits for a connection. Only those that open one have lookup, connecting and TLS.';
+  'The mean service time of a request, by phase. A request is blocked while it waits for a connection. Lookup, connecting and TLS apply only to requests that open a connection.';
 
 /** `hasBars` adds the empty column "Phases", in which the live page draws its bars. */
 export function phaseTable(rows: readonly PhaseRow[], hasBars = false): Table<PhaseRow> {
@@ -66,4 +66,4 @@ export const exampleTable = (report: RunReport): Table =>
 const maxSlowest = 10;
 
 export const slowestTable = (report: RunReport): Table =>
-  tableOfExamples('Slowest requests', slowestRequests(report, maxSlowest), 'Up to three of each step.');
+  tableOfExamples('Slowest requests', slowestRequests(report, maxSlowest), 'Up to three requests for each step.');

@@ -67,7 +67,7 @@ export function compactStepTable(steps: readonly LiveRow[]): Table<LiveRow> {
   ]);
 }
 
-/** How often requests failed for one cause, in the last seconds and in the whole run. */
+/** How many requests failed with one cause, in the last seconds (`now`) and in the whole run (`all`). */
 export interface CauseCount {
   readonly cause: ErrorCategory;
   readonly now: number;

@@ -105,6 +105,6 @@ export function groupTable(report: RunReport): Table {
       figure('Failed', ({ failed, duration }) => formatShare(failed, duration.count), { tone: badIfFailed }),
       ...timeColumns(({ duration }: (typeof groups)[number]) => duration),
     ],
-    'The total time of each, without think times.',
+    'The total time of each group or repeated step, without think time.',
   );
 }

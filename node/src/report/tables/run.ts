@@ -137,7 +137,7 @@ export function accountingTable({ books }: RunReport): Table {
     counts.push([
       'Cut short',
       books.cutShort,
-      'part of unanswered: not left waiting, but longer than config.gracefulStop',
+      'part of unanswered: still making progress, but ran longer than config.gracefulStop',
     ]);
   return tableOf('Accounting', counts, [
     text('Iterations', ([name]) => name),

@@ -12,7 +12,7 @@ interface SummaryRow {
   readonly kind?: 'step' | 'total';
   readonly counts?: Counts;
   readonly requests?: number;
-  /** The requests that count towards the rate. */
+  /** The requests that began during the load. The rate is computed from this count. */
   readonly duringLoad?: number | undefined;
   readonly times?: Times;
 }
@@ -25,7 +25,7 @@ function rowsOf(
 ): readonly SummaryRow[] {
   const { requests, duringLoad, response } = counts;
   const indent = kind === 'step' ? '  ' : '';
-  // The counts during the load do not tell the failed requests that have a time from the other failed requests.
+  // `duringLoad` has no count for the row "failed, with a time", so that row shows no rate.
   const begun: Partial<Record<string, number>> = { succeeded: duringLoad?.succeeded, failed: duringLoad?.failed };
   return [
     { title: indent + name, kind, counts, requests, duringLoad: duringLoad?.begun ?? requests, times: response },

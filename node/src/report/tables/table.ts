@@ -23,7 +23,7 @@ export interface Heading {
   readonly isKey?: boolean;
   /** Prevents line breaks, for example in ids that people copy. */
   readonly isUnbroken?: boolean;
-  /** Terminals with fewer columns than this omit the column. */
+  /** A terminal that is narrower than this many characters omits the column. */
   readonly minWidth?: number;
 }
 

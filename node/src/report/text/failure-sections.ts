@@ -34,14 +34,14 @@ export function failuresByStep(report: RunReport, colors: Colors, width: number)
 const statusLines = ({ statuses }: StepReport): TextLines =>
   Object.keys(statuses).length === 0 ? [] : [`statuses: ${statusesText(statuses)}`];
 
-/** The list of errors has one reason for each kind, but each step has expressions and conditions of its own. */
+/** The section "errors" gives only one reason for each cause. This adds the reasons of a step that differ from it. */
 const reasonLines = ({ errorReasons }: StepReport, { totals }: RunReport): TextLines =>
   (['template_error', 'auth_error', 'assertion_failed'] as const).flatMap((error) => {
     const reason = errorReasons?.[error];
     return reason === undefined || reason === totals.errorReasons?.[error] ? [] : [`${error}: ${reason}`];
   });
 
-/** Says which assertions of a step failed, the most frequent first, and what one response had instead. */
+/** Lists the failed assertions of a step, the most frequent first, each with an example of the value that was found. */
 export function assertionLines({ assertions: { failures = [] } }: StepReport, most = maxAssertions): TextLines {
   const lines = failures
     .toSorted((one, other) => other.failed - one.failed)
@@ -54,7 +54,7 @@ export function assertionLines({ assertions: { failures = [] } }: StepReport, mo
   return more > 0 ? [...lines, `${formatCounted(more, 'more assertion')} failed`] : lines;
 }
 
-/** Lists the examples of a step's failures. A body that only repeats the one before is left out. */
+/** Lists the examples of a step's failures. It omits a body that equals the body of the previous example. */
 export function exampleLines({ examples = [] }: StepReport): TextLines {
   return examples.flatMap((example, at) => {
     const { body = '' } = example;

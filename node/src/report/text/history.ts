@@ -52,7 +52,7 @@ export function renderRuns(all: readonly KeptRun[], limit: number, { color, widt
   ].join('\n');
 }
 
-/** The bars begin at zero, so that noise looks as small as it is. */
+/** The scale starts at zero, so that small differences between runs do not look large. */
 function trendLines(trend: Trend): readonly string[] {
   const runs = trend.slice(-maxBars);
   const [first, last] = [runs[0]!, runs.at(-1)!];

@@ -16,8 +16,8 @@ export function colorsFor(color: boolean): Colors {
 }
 
 /**
- * Aligns rows in columns: the first column to the left, shortened to fit into `width`, the others to the right. Cells
- * are plain text; colours are applied to whole lines, so that they do not affect the widths.
+ * Aligns rows in columns. The first column is left-aligned and shortened to fit `width`; the others are right-aligned.
+ * Cells must be plain text, because colour codes would count towards their width.
  */
 export function alignColumns(rows: readonly (readonly string[])[], width: number): readonly string[] {
   const columns = Math.max(0, ...rows.map((row) => row.length));
@@ -38,8 +38,8 @@ export function alignColumns(rows: readonly (readonly string[])[], width: number
 const minNameWidth = 12;
 
 /**
- * Wraps text at spaces. The first line keeps its indent, and all others start with `indent`. Words that are too long are
- * cut, because the terminal would continue them at the start of a line, where a name could look like a verdict.
+ * Wraps text at spaces. The first line keeps its own indent, and the other lines start with `indent`. Overlong words
+ * are split, because the terminal would wrap them to the start of a line, where a name could pass for a verdict.
  */
 export function wrap(text: string, width: number, indent: string): readonly string[] {
   const lines: string[] = [];

@@ -34,12 +34,12 @@ export function totals(report: RunReport, _colors: Colors, width: number): TextL
   ].flatMap((line) => wrap(line, width, ' '.repeat(12)));
 }
 
-/** The headings, one step and the row of all steps. */
+/** The shortest table of times has its headings, one step and the row of all steps. */
 export const minTableLines = 3;
 
 /**
- * The table of times. If it is longer than the `room` that the last screen has for it, its main rows follow once more:
- * the steps that failed most often, or else the slowest one, and all steps.
+ * Renders the table of times. If it needs more than `room` lines, a short version follows for the last screen: the
+ * steps that failed most often, or else the slowest step, and the row of all steps.
  */
 export function steps(report: RunReport, colors: Colors, width: number, room: number): TextLines {
   const table = summaryTable(report);
@@ -71,7 +71,7 @@ export function errors(report: RunReport, colors: Colors, width: number): TextLi
   return [colors.bold('errors'), ...lines];
 }
 
-/** The statuses that cause this error, in the steps that had it, most frequent first. */
+/** Names the status codes behind this error, the most frequent first. */
 function statusesOf(error: ErrorCategory, { scenarios }: RunReport): readonly string[] {
   if (error !== 'client_error' && error !== 'server_error') return [];
   const counts = new Map<string, number>();
@@ -91,8 +91,8 @@ const maxStatusesNamed = 5;
 const maxStepsNamed = 3;
 
 /**
- * Shows what explains other errors but is no failed request itself: a missing value causes template errors, and without
- * its cookie a user is not logged in.
+ * Lists problems that are not failed requests but often explain them. For example, a value that was not extracted
+ * causes template errors, and a user whose cookie was dropped is not logged in.
  */
 function losses({ scenarios }: RunReport): { what: string; count: number; meaning: string }[] {
   const steps = scenarios.flatMap((scenario) => scenario.steps);

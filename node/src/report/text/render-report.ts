@@ -20,18 +20,18 @@ export interface TextOptions {
   readonly width: number;
 }
 
-/** A terminal of 24 rows shows this much of the summary, besides its prompt and the names of four files. */
+/** A terminal with 24 rows shows this many lines of the summary, in addition to its prompt and four file names. */
 const lastScreenLines = 19;
 
 /**
- * Renders the report as text that a first-time reader understands, without a final line break. The times, the
- * thresholds and the headline come last, where a terminal still shows them. Names in it cannot control the terminal or add lines.
+ * Renders the report as text, without a final line break. The times, the thresholds and the headline come last, so that
+ * they stay on the screen. Control characters in names are escaped.
  */
 export function renderReport(given: RunReport, options: TextOptions): string {
   const report = mapTexts(given, visibleText);
   const colors = colorsFor(options.color);
   const { width } = options;
-  // An empty line stands between two sections.
+  // Each "- 1" is the empty line between two sections.
   const aboveOutcome = lastScreenLines - outcome(report, colors, width).length - 1;
   const { all, last } = thresholdSections(report, colors, width, aboveOutcome - minTableLines - 1);
   const lines = (section: typeof title): TextLines => section(report, colors, width);
@@ -57,7 +57,7 @@ function title({ run }: RunReport, colors: Colors, width: number): TextLines {
   return [colors.bold(clip(parts.join('  ·  '), width)), ...target];
 }
 
-/** The verdict begins its line, where scripts look for it. */
+/** The verdict starts a line of its own, because scripts look for it there. */
 function outcome(report: RunReport, colors: Colors, width: number): TextLines {
   const { sentence, reasons } = verdictText(report);
   return [

@@ -6,12 +6,12 @@ import { clip } from './width.ts';
 import { usageTable } from '../tables/usage.ts';
 import { tableLines } from './table.ts';
 
-/** The sections of the text report that describe the course of the run: timeline, iterations, nodes and events. */
+/** The sections of the text report that show how the run went: timeline, iterations, nodes and events. */
 
 export function timeline(report: RunReport, colors: Colors, width: number): TextLines {
   // Omit the seconds in which the run drained: no iterations start then, but that is not a dip.
   const seconds = Math.ceil(report.run.durationMs / 1000);
-  // The last measurements of a lost node are missing, so there may be no real dip.
+  // The last measurements of a lost node are missing, so a dip in the chart may not be real.
   const known = report.nodes.some(({ lost }) => lost !== null) ? ', as far as measured' : '';
   return [
     ...chart(`iterations fired per second${known}`, report.firedPerSecond.slice(0, seconds), colors, width),
@@ -19,7 +19,10 @@ export function timeline(report: RunReport, colors: Colors, width: number): Text
   ];
 }
 
-/** An outage of the target shows here, because iterations go on starting during it. */
+/**
+ * Returns the successful requests of each second. They show an outage of the target, which the rate of iterations does
+ * not, because iterations keep starting during an outage.
+ */
 function successes({ timeline = [] }: RunReport): readonly number[] {
   const series = new Array<number>(Math.ceil((timeline.at(-1)?.toMs ?? 0) / 1_000)).fill(0);
   for (const { fromMs, toMs, requests, notBuilt = 0, failed } of timeline)
@@ -57,7 +60,7 @@ export function iterationCounts({ run, verdict, books }: RunReport, colors: Colo
   ];
 }
 
-/** Explains the unanswered iterations that are no fault of the target, if there are any. */
+/** Explains how many iterations are unanswered only because the run ended, and not because the target was slow. */
 function cutShortNote({ cutShort = 0, unanswered }: RunReport['books']): readonly string[] {
   if (cutShort === 0) return [];
   return [
@@ -99,7 +102,7 @@ export function majorityGaps({ withoutMajority: spans }: RunReport, colors: Colo
   return [title, ...lines.map(colors.red), ...moreLine(spans.length - maxSpansShown, ' times')];
 }
 
-/** A longer line would continue at the start of the next one, where it could look like a verdict. */
+/** A longer region name could wrap to the start of the next line, where it could pass for a verdict. */
 const maxRegionLength = 30;
 /** In narrower terminals, the table omits how late each node started. */
 const minWidthForStart = 76;
@@ -135,7 +138,7 @@ export function usage(report: RunReport, colors: Colors, width: number): TextLin
 /** The JSON result lists them all. */
 const maxEventsShown = 30;
 
-/** Tells what happened to the run. Older nodes report only when the load was changed or redistributed. */
+/** Lists the events of the run. Older nodes report only when the load was changed or redistributed. */
 export function events(report: RunReport, colors: Colors, width: number): TextLines {
   const all = report.events
     ? eventsOf(report)

@@ -6,8 +6,8 @@ import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/t
 const maxOnLastScreen = 4;
 
 /**
- * Lists the thresholds for the last screen, in `room` lines if possible: all of a few, or the first ones that failed.
- * If that leaves some out, `all` lists them for an earlier place.
+ * Lists the thresholds. `last` goes on the last screen and fits into `room` lines if possible. If the thresholds are
+ * too many for that, `last` has only the first failed thresholds, and `all` is the full list, which goes earlier.
  */
 export function thresholdSections(
   { thresholds = [] }: RunReport,

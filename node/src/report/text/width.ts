@@ -1,4 +1,4 @@
-/** Measures text in the columns of a terminal, where a character may take none, one or two. */
+/** Measures text in terminal columns. A character takes zero, one or two columns. */
 
 const narrowOnly = /^[ -~]*$/;
 /** The emoji selector counts as a column, because it makes the narrow character before it wide. */
@@ -16,8 +16,8 @@ function characterWidth(character: string): number {
 }
 
 /**
- * Returns the number of columns that the text takes. Terminals disagree about joined emoji, so these count as their
- * parts, which is the most that any terminal takes.
+ * Returns the number of columns that the text takes. Terminals disagree about joined emoji, so a joined emoji counts as
+ * the sum of its parts, which is the most that any terminal uses.
  */
 export function widthOf(text: string): number {
   if (narrowOnly.test(text)) return text.length;
@@ -26,7 +26,7 @@ export function widthOf(text: string): number {
   return width;
 }
 
-/** Returns the longest start of the text that fits into `width` columns. */
+/** Returns the longest prefix of the text that fits into `width` columns. */
 export function startOf(text: string, width: number): string {
   let [length, used] = [0, 0];
   for (const character of text) {

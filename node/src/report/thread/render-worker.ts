@@ -4,7 +4,7 @@ import type { DerivedFormat, ShownPlan } from '../formats.ts';
 import { renderAs } from '../render.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 
-/** What a `ReportRenderer` asks its thread: to mask a plan, or to render a report that is given as JSON. */
+/** A job for the thread of a `ReportRenderer`: mask a plan, or render a report that is given as JSON. */
 export type RenderJob =
   | { readonly planText: string }
   | { readonly format: DerivedFormat; readonly json: Uint8Array; readonly plan: ShownPlan | undefined };
@@ -14,7 +14,7 @@ function textFor(job: RenderJob): string {
   return renderAs(job.format, JSON.parse(new TextDecoder().decode(job.json)) as RunReport, job.plan);
 }
 
-/** The main module of the thread of a `ReportRenderer`. Each job gets one answer: a text in UTF-8. */
+/** This is the entry point of the thread. It replies to each job with one text in UTF-8. */
 parentPort!.on('message', (job: RenderJob) => {
   const bytes = new TextEncoder().encode(textFor(job));
   parentPort!.postMessage(bytes, [bytes.buffer]);

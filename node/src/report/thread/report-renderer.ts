@@ -9,10 +9,10 @@ import { jsonInSlices } from '../../load/result/saved/result-json.ts';
 
 /** Far above what the largest reports need, even on a busy machine. */
 const timeoutMs = 60_000;
-/** People download several formats in a row, and then none for hours. */
+/** Keeps the thread briefly, because people download several formats in a row and then nothing for hours. */
 const idleMs = 30_000;
 
-/** Renders reports and masks plans on a thread of its own, which exists only while it is needed. */
+/** Renders reports and masks plans on a worker thread, which starts on demand and ends when it is idle. */
 export class ReportRenderer {
   readonly #thread: JobThread<RenderJob, Uint8Array>;
   readonly #once = onceInARow<string>();
@@ -27,7 +27,9 @@ export class ReportRenderer {
     return this.#once(planText, async () => String(asBuffer(await this.#thread.ask(() => ({ planText })))));
   }
 
-  /** Rejects with OUTPUT_FAILED if the thread fails or runs out of memory or time, and with SHUTTING_DOWN after `close`. */
+  /**
+   * Rejects with OUTPUT_FAILED if the thread fails or runs out of memory or time, and with SHUTTING_DOWN after `close`.
+   */
   async render(format: DerivedFormat, report: RunReport, plan?: ShownPlan): Promise<Buffer> {
     const bytes = await this.#thread.ask(async (moved) => {
       const json = await jsonInSlices(report);

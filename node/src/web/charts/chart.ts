@@ -9,18 +9,18 @@ export type ChartOptions = Omit<uPlot.Options, 'width' | 'height'>;
 
 interface ChartProps {
   readonly title: string;
-  /** Beside the title: the unit, or the time that the legend shows. */
+  /** Appears beside the title. It names the unit, or the time that the legend shows. */
   readonly note: string;
-  /** Read once. To change them, give the chart another key. */
+  /** Read only when the chart is created. To change the options, give the chart another `key`. */
   readonly options: ChartOptions;
   readonly data: uPlot.AlignedData;
   /** Called with the index of the point under the cursor, or with null when the cursor leaves. */
   readonly onCursor: (index: number | null) => void;
-  /** The legend. It also says in words what the chart shows. */
+  /** The legend, which also describes the chart for screen readers. */
   readonly children?: ComponentChildren;
 }
 
-/** A card with a chart that follows its width and the theme. The arrow keys move its cursor. */
+/** A card with a chart that adapts to the card's width and to the theme. The arrow keys move its cursor. */
 export function Chart({ title, note, options, data, onCursor, children }: ChartProps): ComponentChild {
   const frame = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);

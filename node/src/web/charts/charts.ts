@@ -17,7 +17,7 @@ const filled = (line: Line): Line => ({ ...line, isFilled: true });
 const times = (['p50', 'p95', 'p99'] as const).map(percentileSeries);
 const minAxisMs = 30_000;
 
-/** All charts of a run. `lastMs` limits them to its end. */
+/** Draws all charts of a run. The charts over time show only the last `lastMs` of the run. */
 export function Charts({ report, lastMs }: { readonly report: RunReport; readonly lastMs: number }): ComponentChild {
   const span = useMemo(() => spanOf(report, lastMs), [report, lastMs]);
   const rates = [filled(series.requests), series.started, ...(report.books.dropped > 0 ? [series.dropped] : [])];
@@ -44,7 +44,7 @@ function spanOf(report: RunReport, lastMs: number): Span {
   const { timeline = [], stalls = [], run } = report;
   const events = eventsOf(report);
   const endMs = Math.max(timeline.at(-1)?.toMs ?? 1_000, ...events.map(({ atMs }) => atMs));
-  // At the start, the axis stands still while the lines grow into it.
+  // Early in a run, the axis has a fixed length, so that it does not move while the lines grow.
   const toMs = run.ended === null ? Math.max(endMs, Math.min(run.plannedDurationMs, minAxisMs)) : endMs;
   const fromMs = Math.max(0, toMs - lastMs);
   return { timeline: timeline.filter((period) => period.toMs > fromMs), events, stalls, fromMs, toMs };

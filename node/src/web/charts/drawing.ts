@@ -5,7 +5,7 @@ import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
 import { binTicks, eventNames, eventTone, placeLabels, shortMs } from './plot-data.ts';
 import { addHistograms } from '../../report/series.ts';
 
-/** What the charts draw on their canvas besides lines, and their colours and axes. */
+/** The colours and axes of the charts, and what they draw on the canvas besides lines. */
 
 /** Returns a colour of page.css, which depends on the theme. */
 export const color = (name: string): string => getComputedStyle(document.body).getPropertyValue(`--${name}`);
@@ -26,7 +26,7 @@ export const labelled =
   (_plot, values) =>
     values.map(format);
 
-/** An axis of response times whose values are bins. */
+/** A logarithmic axis of response times. Its values are positions on the scale of histogram bins. */
 export const binAxis: uPlot.Axis = {
   splits: (_plot, _axis, from, to) => binTicks(from, to, 6),
   values: labelled((bin) => shortMs(binStartMs(bin))),
@@ -45,7 +45,7 @@ export function drawStalls(plot: uPlot, stalls: readonly Stall[]): void {
   ctx.restore();
 }
 
-/** Draws a dashed line for each event, and its name like a flag on that line if there is room. */
+/** Draws a dashed line for each event, with the event's name at the top if there is room. */
 export function drawEvents(plot: uPlot, events: readonly TimelineEvent[]): void {
   const { ctx, bbox } = plot;
   const scale = uPlot.pxRatio;
@@ -77,8 +77,8 @@ export function drawEvents(plot: uPlot, events: readonly TimelineEvent[]): void 
 }
 
 /**
- * Draws a cell for each bin of each period, the stronger the larger its share of the period. Shares keep long and short
- * periods comparable, and their square root keeps a small hump visible beside a large one.
+ * Draws a cell for each bin of each period. The fuller a bin is compared with the period's fullest bin, the stronger
+ * its colour. That keeps long and short periods comparable. The square root keeps a small peak visible.
  */
 export function drawHeatMap(plot: uPlot, timeline: readonly RunPeriod[]): void {
   const { ctx, bbox } = plot;

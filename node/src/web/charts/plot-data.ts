@@ -1,9 +1,9 @@
 import { type Bins, binStartMs, type Period } from '../../load/result/schema/report.ts';
 import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
 
-/** Turns a timeline into what the charts draw. Their x values are run times in seconds. */
+/** Computes the points, ticks and labels of the charts. The x values are run times in seconds. */
 
-/** Returns a point in the middle of each period, and one without a period in each gap, so that lines break there. */
+/** Returns a point in the middle of each period. Each gap gets a point without a period, so that lines break there. */
 export function pointsOf<Of extends Period>(timeline: readonly Of[]): readonly { x: number; period: Of | null }[] {
   return timeline.flatMap((period, index) => {
     const point = { x: (period.fromMs + period.toMs) / 2_000, period };
@@ -12,10 +12,10 @@ export function pointsOf<Of extends Period>(timeline: readonly Of[]): readonly {
   });
 }
 
-/** Returns the place of a time on the logarithmic scale of the bins. */
+/** Returns the position of a response time on the logarithmic scale of the histogram bins. */
 export const binOf = (ms: number): number => 4 * Math.log2(Math.max(1, ms * 1_000));
 
-/** Returns a range of bins that holds these with some room, and spans at least a factor of 16. */
+/** Returns an axis range that covers these bins with a margin, and spans at least a factor of 16 in time. */
 export function binRange(bins: readonly number[]): [from: number, to: number] {
   if (bins.length === 0) return [binOf(1), binOf(100)];
   const [from, to] = [Math.min(...bins), Math.max(...bins)];
@@ -23,11 +23,11 @@ export function binRange(bins: readonly number[]): [from: number, to: number] {
   return [from - room, to + room];
 }
 
-/** Returns where the bins of a histogram begin and end. An empty one has no edges. */
+/** Returns where a histogram starts and ends on the scale of bins, or nothing if the histogram is empty. */
 export const edgesOf = ({ first, counts }: Bins): number[] =>
   counts.length === 0 ? [] : [first, first + counts.length];
 
-/** Returns the places of round times on a scale of bins, at most `most` of them if possible. */
+/** Returns the positions of round times, such as 10 ms, on the scale of bins. It aims for at most `most` ticks. */
 export function binTicks(from: number, to: number, most: number): number[] {
   const ticksOf = (factors: readonly number[], step: number): number[] =>
     Array.from({ length: 12 }, (_, power) => factors.map((factor) => 4 * Math.log2(factor * 10 ** (power * step))))
@@ -60,8 +60,8 @@ export function clockTime(ms: number): string {
 
 /**
  * Returns the times around which responses cluster, the shortest first. Two clusters are separate if the counts between
- * them fall below a quarter of the lower peak, and each holds at least 3 % of the responses. Of more than three,
- * only those count that reach a third of the highest peak.
+ * them fall below a quarter of the lower peak. A cluster must hold at least 3 % of the responses. If more than three
+ * clusters remain, a cluster must also reach a third of the highest peak.
  */
 export function humpsMs({ first, counts }: Bins): readonly number[] {
   const humps: { bin: number; peak: number; count: number }[] = [];
@@ -90,7 +90,7 @@ export const eventNames = {
   stall: 'Stall',
 } as const satisfies Record<TimelineEvent['kind'], string>;
 
-/** The class of an event's colour in page.css. */
+/** Returns the CSS class that colours an event. */
 export const eventTone = ({ kind }: TimelineEvent): string =>
   kind === 'nodeLost' || kind === 'noMajority' || kind === 'stall' ? 'bad' : 'muted';
 
@@ -102,8 +102,8 @@ interface Mark {
 }
 
 /**
- * Returns the marks whose labels have room, each with the left edge of its label. A label begins at its own line, or else
- * ends there. Bad news gets its place first.
+ * Returns the marks whose labels have room, each with the left edge of its label. A label goes to the right of its line
+ * if possible, or else to the left. Marks with the tone "bad" are placed first.
  */
 export function placeLabels<Of extends Mark>(marks: readonly Of[], chartWidth: number): (Of & { left: number })[] {
   const placed: (Of & { left: number })[] = [];

@@ -34,7 +34,9 @@ interface TimeChartProps {
 
 const clockSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 86_400, 604_800];
 
-/** A chart over the run time, with its events. The legend shows the period under the cursor, or the latest one. */
+/**
+ * A chart over the run time, with marks for events. The legend shows the period under the cursor, or else the latest.
+ */
 export function TimeChart(props: TimeChartProps): ComponentChild {
   const { title, unit, kind, span, lines } = props;
   const [cursor, onCursor] = useState<number | null>(null);

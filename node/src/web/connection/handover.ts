@@ -1,4 +1,4 @@
-/** What the page takes along when it moves to another node, and how that is written down for the journey. */
+/** The state that the page keeps when it moves to another node, and how that state is encoded. */
 
 /** What the user has entered and not yet sent. */
 export interface Draft {
@@ -7,9 +7,9 @@ export interface Draft {
   /** Null until the user changes the example. */
   readonly planText: string | null;
   readonly files: readonly DataFile[];
-  /** The Idempotency-Key of the plan, so that it starts only once if the user sends it again to another node. */
+  /** The Idempotency-Key of the plan, so that the plan starts only once even if the user resends it to another node. */
   readonly key: string;
-  /** The fields of the form that changes the load. An empty one changes nothing. */
+  /** The fields of the form that changes the load. An empty field changes nothing. */
   readonly amount: string;
   readonly duration: string;
 }
@@ -23,25 +23,25 @@ export const emptyDraft: Draft = { form: null, planText: null, files: [], key: '
 
 export interface Handover {
   readonly token: string | null;
-  /** The node that stopped answering. Null if the page has not moved. */
+  /** The node that stopped responding. Null if the page has not moved. */
   readonly from: string | null;
   readonly draft: Draft | null;
-  /** What the browser did not let the page take along, such as "the plan". */
+  /** The parts that the browser dropped during the move, such as "the plan". */
   readonly leftBehind: readonly string[];
 }
 
-/** What survives a navigation to another origin. */
-export interface Luggage {
-  /** Of the address, without its `#`. Browsers keep it in their history, so the page writes no secret into it. */
+/** The two values that survive a navigation to another origin. */
+export interface EncodedHandover {
+  /** The URL fragment, without its `#`. Browsers keep it in their history, so the page writes no secret into it. */
   readonly fragment: string;
-  /** The value of `window.name`. Some browsers reset it on the way. */
+  /** The value of `window.name`. Some browsers reset it when the origin changes. */
   readonly windowName: string;
 }
 
 const parts = { token: 'the API token', plan: 'the plan', files: 'the data files', load: 'the change of the load' };
 
-/** The fragment only lists which parts there are, so that the next page can name them if they do not arrive. */
-export function writeHandover(token: string | null, from: string, draft: Draft): Luggage {
+/** Encodes the state. The fragment only lists its parts, so that the next page can name any that do not arrive. */
+export function writeHandover(token: string | null, from: string, draft: Draft): EncodedHandover {
   const has: Record<keyof typeof parts, boolean> = {
     token: token !== null,
     plan: draft.planText !== null,
@@ -56,8 +56,11 @@ export function writeHandover(token: string | null, from: string, draft: Draft):
   };
 }
 
-/** Also takes the `#token=` of `tutti run --open`. Anybody can write a link, so what is malformed counts as absent. */
-export function readHandover({ fragment, windowName }: Luggage): Handover {
+/**
+ * Decodes the state, and also reads the `#token=` of `tutti run --open`. Anybody can write a link, so malformed parts
+ * are ignored.
+ */
+export function readHandover({ fragment, windowName }: EncodedHandover): Handover {
   const address = new URLSearchParams(fragment);
   const from = address.get('from');
   const carried = new URLSearchParams(from === null ? '' : windowName);
@@ -71,7 +74,7 @@ export function readHandover({ fragment, windowName }: Luggage): Handover {
   };
 }
 
-/** Returns null for anything but the JSON of a draft. */
+/** Parses a draft. Returns null if the JSON is not a valid draft. */
 export function readDraft(json: string | null): Draft | null {
   try {
     const { form, planText, files, key, amount, duration } = JSON.parse(json ?? '') as Draft;

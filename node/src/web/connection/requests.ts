@@ -3,7 +3,7 @@ import type { PlanProblem } from '../../load/plan/plan.ts';
 import { savedToken, saveToken } from './tab-storage.ts';
 
 /** Longer than a node waits for a leader and for missing members. */
-const answerTimeoutMs = 60_000;
+const responseTimeoutMs = 60_000;
 
 export interface ApiRequest {
   readonly path: string;
@@ -12,23 +12,23 @@ export interface ApiRequest {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** The fields that the page reads from the answers of the API. Each route has only some of them. */
-interface Answer {
+/** The fields that the page reads from the API's responses. Each route returns only some of them. */
+interface ResponseBody {
   readonly run_id?: string;
   readonly plan?: string;
   readonly warnings?: readonly string[];
 }
 
-/** `cancelled`: the request needs the token, and the user gave none. */
+/** A request is `cancelled` if it needs the token and the user did not enter it. */
 export type Outcome =
-  | { readonly kind: 'done'; readonly answer: Answer }
+  | { readonly kind: 'done'; readonly body: ResponseBody }
   | { readonly kind: 'cancelled' }
   | ({ readonly kind: 'failed' } & ApiError);
 
 interface ApiError {
   readonly code: string;
   readonly message: string;
-  /** Those of an invalid plan, as the node sent them: their texts may hold control characters. */
+  /** The problems of an invalid plan. Their texts are not escaped, and may contain control characters. */
   readonly problems?: readonly PlanProblem[];
 }
 
@@ -42,7 +42,7 @@ export const jsonChange = (path: string, body: object): ApiRequest => ({
 });
 
 /** Sends a request to the page's node. Asks for the token if the node needs one or refuses it. Never rejects. */
-export async function call(asked: ApiRequest, needsToken: boolean, askForToken: AskForToken): Promise<Outcome> {
+export async function call(apiRequest: ApiRequest, needsToken: boolean, askForToken: AskForToken): Promise<Outcome> {
   let token = savedToken();
   for (let mustAsk = needsToken && token === null; ; mustAsk = true) {
     if (mustAsk) {
@@ -50,7 +50,7 @@ export async function call(asked: ApiRequest, needsToken: boolean, askForToken: 
       saveToken(token);
       if (token === null) return { kind: 'cancelled' };
     }
-    const outcome = await send(asked, token);
+    const outcome = await send(apiRequest, token);
     if (outcome !== 'unauthorized') return outcome;
   }
 }
@@ -63,16 +63,16 @@ async function send({ path, body, headers }: ApiRequest, token: string | null): 
     });
     if (response.status === 401) return 'unauthorized';
     if (!response.ok) return { kind: 'failed', ...(await errorOf(response)) };
-    return { kind: 'done', answer: (await response.json()) as Answer };
+    return { kind: 'done', body: (await response.json()) as ResponseBody };
   } catch {
-    const message = 'The node did not answer, so the request may or may not have arrived. It is safe to try again.';
+    const message = 'The node did not respond, so the request may or may not have arrived. It is safe to try again.';
     return { kind: 'failed', code: '', message };
   }
 }
 
 /**
- * Resolves with a file of the page's node, or with why there is none. Sends the token if the page has one, because the
- * HTML report then includes the plan, but never asks for it.
+ * Downloads a file from the page's node. Resolves with the file or an error message. It never asks for the token, but
+ * sends the token if the page has it, because the HTML report then includes the plan.
  */
 export async function download(path: string): Promise<Blob | string> {
   try {
@@ -80,23 +80,23 @@ export async function download(path: string): Promise<Blob | string> {
     if (response.status === 401) response = await request(path, null);
     return response.ok ? await response.blob() : (await errorOf(response)).message;
   } catch {
-    return 'the node did not answer';
+    return 'the node did not respond';
   }
 }
 
 /** Sends one request to the page's node. Rejects as `fetch` does. */
 export function request(path: string, token: string | null, options: RequestInit = {}): Promise<Response> {
   const headers = new Headers(options.headers);
-  // A header cannot hold other characters. Such a token is wrong, so the node may as well refuse a request without it.
+  // A header cannot hold other characters. A token that has them is wrong anyway, so the request goes without it.
   if (token !== null && /^[ -\u00ff]+$/.test(token)) headers.set('authorization', `Bearer ${token}`);
-  return fetch(path, { signal: AbortSignal.timeout(answerTimeoutMs), ...options, headers });
+  return fetch(path, { signal: AbortSignal.timeout(responseTimeoutMs), ...options, headers });
 }
 
 async function errorOf(response: Response): Promise<ApiError> {
-  const answer = (await response.json().catch(() => ({}))) as { error?: ApiError };
-  const { code, message, problems }: ApiError = answer.error ?? {
+  const body = (await response.json().catch(() => ({}))) as { error?: ApiError };
+  const { code, message, problems }: ApiError = body.error ?? {
     code: '',
-    message: `the node answered with status ${response.status}`,
+    message: `the node responded with status ${response.status}`,
   };
   return { code, message: visibleLines(message), ...(problems && { problems }) };
 }

@@ -18,7 +18,7 @@ function save(name: string, value: string): void {
     sessionStorage.removeItem(name);
     sessionStorage.setItem(name, value);
   } catch {
-    // The browser's storage is full or switched off, so the value lasts until the page is loaded again.
+    // The browser's storage is full or disabled, so the value lasts only until the page reloads.
   }
 }
 
@@ -26,7 +26,10 @@ export const savedToken = (): string | null => load('token') || null;
 export const saveToken = (token: string | null): void => save('token', token ?? '');
 export const saveDraft = (draft: Draft): void => save('draft', JSON.stringify(draft));
 
-/** Takes what the address and the window's name carry, and clears both: links get copied, and other sites can read the name. */
+/**
+ * Reads the handover from the URL and `window.name`. It then clears both, because people copy links, and other sites
+ * can read the name.
+ */
 export function arrive(): Handover {
   const handover = readHandover({ fragment: location.hash.slice(1), windowName: window.name });
   window.name = '';

@@ -5,12 +5,12 @@ import type { ApiRequest, Outcome } from '../connection/requests.ts';
 export interface Controls {
   readonly draft: Draft;
   readonly edit: (change: Partial<Draft>) => void;
-  /** Without `mayAsk`, a request that needs the token is cancelled instead of interrupting the user. */
+  /** If `mayAsk` is false, a request that needs the token is cancelled instead of prompting the user. */
   readonly call: (request: ApiRequest, options?: { readonly mayAsk: boolean }) => Promise<Outcome>;
-  /** Shows these sentences, in place of earlier ones, while the page shows this run. */
+  /** Shows these notes for as long as the page shows this run. They replace earlier notes. */
   readonly note: (runId: string, texts: readonly string[]) => void;
-  /** Resolves when the page shows the node's present state. */
+  /** Resolves when the page shows the node's current state. */
   readonly refresh: () => Promise<void>;
-  /** Reads a path, and asks for the token only if the node refuses to answer without it. */
+  /** Fetches a path, and asks for the token only if the node refuses the request without it. */
   readonly read: (path: string) => Promise<Outcome>;
 }

@@ -11,13 +11,13 @@ interface DialogProps {
   readonly title: string;
   readonly action: string;
   readonly isDangerous?: boolean;
-  /** Resolves with what went wrong, or with null. */
+  /** Resolves with an error message, or with null on success. */
   readonly onSubmit: () => Promise<string | null>;
   readonly onCancel: () => void;
   readonly children?: ComponentChildren;
 }
 
-/** A form in front of the page. The browser keeps the focus inside, and gives it back afterwards. */
+/** A modal form. The browser keeps the focus inside the dialog, and restores the focus afterwards. */
 function Dialog({ title, action, isDangerous, onSubmit, onCancel, children }: DialogProps): ComponentChild {
   const dialog = useRef<HTMLDialogElement>(null);
   const [isSending, setSending] = useState(false);
@@ -125,7 +125,7 @@ export function StopDialog(props: RunDialogProps): ComponentChild {
   const { runId, standbyPerSecond } = props.run.progress;
   const [what, effect] =
     standbyPerSecond === undefined
-      ? ['the run', 'No more iterations start. Those in flight may finish, and the result covers the run until now.']
+      ? ['the run', 'No more iterations start. Iterations in flight may finish, and the result covers the run so far.']
       : ['the standby load', 'The nodes send nothing more until the next run.'];
   const onSubmit = (): Promise<string | null> => apply(jsonChange('/stop', { run_id: runId }), props);
   return h(
@@ -149,7 +149,7 @@ export function LoadDialog(props: RunDialogProps): ComponentChild {
   return h(
     Dialog,
     { title: 'Change the load', action: 'Apply', onSubmit, onCancel: props.onClose },
-    h('p', null, 'The run continues with the new values. An empty field stays as it is.'),
+    h('p', null, 'The run continues with the new values. Leave a field empty to keep its value.'),
     h(Field, {
       label: load.users === null ? 'Iterations per second' : 'Users',
       hint: load.hasCurve

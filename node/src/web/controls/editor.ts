@@ -8,7 +8,10 @@ interface EditorProps {
   readonly area: RefObject<HTMLTextAreaElement | null>;
 }
 
-/** A text area with line numbers, and each problem beside its line. The area is as large as its text; its frame scrolls. */
+/**
+ * A text area with line numbers that shows each problem beside its line. The text area grows with its text, and the
+ * frame around it scrolls.
+ */
 export function Editor({ text, problems, onChange, area }: EditorProps): ComponentChild {
   const lines = text.split('\n');
   const columns = lines.reduce((most, line) => Math.max(most, line.length), 0);
@@ -40,7 +43,7 @@ export function Editor({ text, problems, onChange, area }: EditorProps): Compone
   );
 }
 
-/** Puts the cursor at a place, and scrolls there. */
+/** Moves the cursor to a line and column, and scrolls there. */
 export function goTo(area: HTMLTextAreaElement, { line, column }: Problem['place']): void {
   const before = area.value.split('\n').slice(0, line - 1);
   const offset = before.reduce((sum, { length }) => sum + length + 1, column - 1);

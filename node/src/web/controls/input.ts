@@ -3,17 +3,17 @@ import type { PlanProblem } from '../../load/plan/plan.ts';
 import { parseDurationMs } from '../../load/plan/values/units.ts';
 import type { LiveRun } from '../../load/result/progress.ts';
 
-/** Reads what users and nodes write: the fields of the load form, and the problems of a plan. */
+/** Parses the fields of the load form, and formats the problems of a plan. */
 
 export interface Problem {
   readonly place: { readonly line: number; readonly column: number };
   readonly text: string;
 }
 
-/** The node's message names the remedy for programs that use the API. */
+/** Replaces the node's message, whose remedy is meant for API clients. */
 const missingFile = 'this file has not been added; choose it with "Open files", or drop it on this page';
 
-/** Words the problems that a node has found in a plan for the editor. */
+/** Formats the problems that a node has found in a plan, for display in the editor. */
 export function problemsOf(problems: readonly PlanProblem[]): readonly Problem[] {
   return problems.map(({ line, column, field, message, code }) => {
     const text = code === 'missingFile' ? missingFile : message;
@@ -21,7 +21,7 @@ export function problemsOf(problems: readonly PlanProblem[]): readonly Problem[]
   });
 }
 
-/** The body of `POST /load`, without the run. */
+/** The body of `POST /load`, without `run_id`. */
 export interface LoadChange {
   readonly rate?: number;
   readonly users?: number;

@@ -7,20 +7,20 @@ import type { DataFile, Draft } from '../connection/handover.ts';
 export const bytesOf = ({ base64 }: DataFile): number => Math.floor((base64.replace(/=+$/, '').length * 3) / 4);
 
 /**
- * Returns the draft's plan and files with these added: a YAML file replaces the plan, and any other is a data file.
- * Rejects with a message for the user if a file is too large, or if the plan is no text.
+ * Adds files to the draft: a YAML file replaces the plan, and any other file is a data file. Rejects with a message for
+ * the user if a file is too large or unreadable, or if the plan is not text.
  */
 export async function withFiles(draft: Draft, added: readonly File[]): Promise<Pick<Draft, 'planText' | 'files'>> {
   const [plan, another] = added.filter(({ name }) => /\.ya?ml$/i.test(name));
   if (plan && another) throw new Error(`${plan.name} and ${another.name} are both plans; choose one.`);
   if (plan && plan.size > planLimits.textBytes)
-    throw new Error(`${plan.name} has ${formatBytes(plan.size)}, but a plan can have at most 1 MiB.`);
+    throw new Error(`${plan.name} is ${formatBytes(plan.size)}, but a plan can be at most 1 MiB.`);
   const data = added.filter((file) => file !== plan);
   const kept = draft.files.filter(({ name }) => !data.some((file) => file.name === name));
   const bytes = [...kept.map(bytesOf), ...data.map(({ size }) => size)].reduce((sum, size) => sum + size, 0);
   if (bytes > planLimits.filesBytes)
     throw new Error(
-      `The files would have ${formatBytes(bytes)} in all, but a plan can take at most 4 MiB along. Put large files into CLUSTER_FILES_DIR on every node, or start the plan with tutti run.`,
+      `The files total ${formatBytes(bytes)}, but a plan can include at most 4 MiB of files. Put large files into CLUSTER_FILES_DIR on every node, or start the plan with tutti run.`,
     );
   return {
     planText: plan ? await textOf(plan) : draft.planText,
@@ -40,7 +40,7 @@ async function textOf(file: File): Promise<string> {
   const bytes = await bytesIn(file);
   const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0] ?? 0] ?? 'utf-8';
   try {
-    // A text area has no other line ends, and its offsets must be those of the text.
+    // A text area turns all line ends into \n. The text must match, or the positions of problems would be off.
     return new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/\r\n?/g, '\n');
   } catch (error) {
     throw new Error(`${file.name} is not UTF-8 text; save the file as UTF-8.`, { cause: error });
@@ -55,7 +55,7 @@ async function dataFileOf(file: File): Promise<DataFile> {
 /** Returns the body of `POST /config` and `POST /validate`. */
 export function planBody(planText: string, files: readonly DataFile[]): FormData {
   const form = new FormData();
-  // As a file, because browsers change the line ends of a field.
+  // The plan is sent as a file, because browsers change the line ends in a text field.
   form.append('plan', new Blob([planText]), 'plan.yaml');
   for (const { name, base64 } of files)
     form.append('data', new Blob([Uint8Array.from(atob(base64), (character) => character.charCodeAt(0))]), name);

@@ -14,7 +14,7 @@ const example = `version: '1.0'
 metadata:
   name: my first test
 config:
-  # The address of your target. Only test what is yours.
+  # The address of your target. Only test systems that you own.
   baseUrl: http://127.0.0.1:18080
   duration: 1m
 # Iterations per second, for all nodes together.
@@ -45,7 +45,7 @@ export function PlanForm({ controls, hasRun, isBusy }: PlanFormProps): Component
   const problems = outcome?.kind === 'failed' ? problemsOf(outcome.problems ?? []) : [];
   const isDragging = useDroppedFiles(plan.add);
   useEffect(() => {
-    // The button that opened the form is gone.
+    // The button that opened the form is gone, so the focus needs a new place.
     if (hasRun) area.current?.focus();
   }, []);
   const onChosen = ({ currentTarget: input }: TargetedEvent<HTMLInputElement>): void => {
@@ -75,14 +75,14 @@ export function PlanForm({ controls, hasRun, isBusy }: PlanFormProps): Component
       { class: isDragging ? 'card dragging' : 'card' },
       h(Editor, { text: plan.text, problems, area, onChange: (planText) => plan.edit({ planText }) }),
     ),
-    // Below the editor, so that the text does not move while the user types.
+    // The findings go below the editor, so that the text does not move while the user types.
     h(Findings, { outcome, problems, onPlace: (place) => goTo(area.current!, place) }),
   );
 }
 
 interface Plan {
   readonly text: string;
-  /** Of the latest check or start, or of a file that was refused. */
+  /** The outcome of the latest check or start, or the reason why a file was refused. */
   readonly outcome: Outcome | null;
   readonly isStarting: boolean;
   readonly edit: (change: Partial<Draft>) => void;
@@ -102,12 +102,12 @@ function usePlan(controls: Controls): Plan {
     clearTimeout(typingTimer.current);
     const request = ++requests.current;
     if (mayAsk) setOutcome(null);
-    const answer = await controls.call({ path, headers, body: planBody(text, draft.files) }, { mayAsk });
-    // The answer about an older text would mark the wrong lines.
-    if (request === requests.current) setOutcome(answer);
-    return answer;
+    const result = await controls.call({ path, headers, body: planBody(text, draft.files) }, { mayAsk });
+    // A response about an older text would mark the wrong lines.
+    if (request === requests.current) setOutcome(result);
+    return result;
   };
-  // The timer is set before the next click, which must be able to cancel it.
+  // A layout effect sets the timer before the next click, which must be able to cancel it.
   useLayoutEffect(() => {
     if (draft.planText !== null || draft.files.length > 0)
       typingTimer.current = window.setTimeout(() => void send('/validate', {}, false), typingPauseMs);
@@ -126,7 +126,7 @@ function usePlan(controls: Controls): Plan {
     const checked = await send('/validate', {}, true);
     const started = checked.kind === 'done' ? await send('/config', { 'idempotency-key': key }, true) : checked;
     if (started.kind === 'done') {
-      controls.note(started.answer.run_id ?? '', warningsOf(checked));
+      controls.note(started.body.run_id ?? '', warningsOf(checked));
       await controls.refresh();
       controls.edit({ form: null, key: '' });
     }
@@ -145,7 +145,10 @@ function usePlan(controls: Controls): Plan {
   };
 }
 
-/** Takes files that are dropped anywhere on the page, which the browser would open instead. Returns whether some hover. */
+/**
+ * Accepts files that are dropped anywhere on the page, which the browser would otherwise open. Returns whether files
+ * are being dragged over the page.
+ */
 export function useDroppedFiles(onDrop: (files: readonly File[]) => void): boolean {
   const [isDragging, setDragging] = useState(false);
   useEffect(() => {
@@ -163,7 +166,7 @@ export function useDroppedFiles(onDrop: (files: readonly File[]) => void): boole
 }
 
 function warningsOf(outcome: Outcome | null): readonly string[] {
-  const warnings = outcome?.kind === 'done' ? (outcome.answer.warnings ?? []) : [];
+  const warnings = outcome?.kind === 'done' ? (outcome.body.warnings ?? []) : [];
   return warnings.map((warning) => `Warning: ${visibleText(warning)}`);
 }
 

@@ -22,18 +22,18 @@ import { binOf, dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
 import { TableCard } from '../run/table.ts';
 import { goTo, Link } from './place.ts';
-import { pathOfRun, Pending, useAnswer } from './use-answer.ts';
+import { pathOfRun, Pending, useFetched } from './use-fetched.ts';
 import { verdictCard } from '../run/summary.ts';
 import { heading, muted } from '../parts.ts';
 
 /** Each step has a chart, and a plan may have a thousand steps. */
 const maxSteps = 30;
 
-/** What `tutti compare` says about two runs of the history, which are named by their keys or ids. */
+/** Compares two runs from the history, as `tutti compare` does. Each run is given by its key or its id. */
 export function ComparisonView({ controls, ...names }: Both<string> & { readonly controls: Controls }): ComponentChild {
-  const before = useAnswer<RunReport>(pathOfRun(names.before), controls);
-  // One after the other, so that the page asks for a token only once.
-  return before.answer === null ? h(Pending, before) : h(Compared, { names, before: before.answer, controls });
+  const before = useFetched<RunReport>(pathOfRun(names.before), controls);
+  // The runs load one after the other, so that the page asks for the token only once.
+  return before.body === null ? h(Pending, before) : h(Compared, { names, before: before.body, controls });
 }
 
 interface ComparedProps {
@@ -43,8 +43,8 @@ interface ComparedProps {
 }
 
 function Compared({ names, before, controls }: ComparedProps): ComponentChild {
-  const after = useAnswer<RunReport>(pathOfRun(names.after), controls);
-  const comparison = useMemo(() => after.answer && compareRuns(before, after.answer), [after.answer]);
+  const after = useFetched<RunReport>(pathOfRun(names.after), controls);
+  const comparison = useMemo(() => after.body && compareRuns(before, after.body), [after.body]);
   if (comparison === null) return h(Pending, after);
   const { steps, leftOut } = notableChanges(comparison, maxSteps, 'tutti compare --json');
   const runs = sides.map((side) => {
@@ -77,7 +77,7 @@ interface DistributionsProps {
   readonly bins: readonly SharedBin[];
 }
 
-/** Draws both distributions over each other, as shares, so that runs of different length line up. */
+/** Overlays both distributions. They are drawn as shares, so that runs of different lengths are comparable. */
 function Distributions({ step, bins }: DistributionsProps): ComponentChild {
   const [cursor, onCursor] = useState<number | null>(null);
   const data = useMemo((): uPlot.AlignedData => {

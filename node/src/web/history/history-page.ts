@@ -6,7 +6,7 @@ import type { Controls } from '../controls/controls.ts';
 import { Downloads } from '../run/downloads.ts';
 import { Measurements } from '../run/run-view.ts';
 import { Events } from '../run/summary.ts';
-import { pathOfRun, Pending, useAnswer } from './use-answer.ts';
+import { pathOfRun, Pending, useFetched } from './use-fetched.ts';
 import { heading, muted } from '../parts.ts';
 import { ComparisonView } from './comparison-view.ts';
 import { HistoryView } from './history-view.ts';
@@ -17,7 +17,7 @@ export interface HistoryPageProps {
   readonly controls: Controls;
 }
 
-/** The list of runs, one of them, or a comparison. The browser loads this module only when one of these is opened. */
+/** Shows the list of runs, a single run, or a comparison. The browser loads this module on demand. */
 export function HistoryPage({ place, controls }: HistoryPageProps): ComponentChild {
   const key = JSON.stringify(place);
   if (place.view === 'run') return h(KeptRunView, { key, name: place.run, controls });
@@ -28,8 +28,8 @@ export function HistoryPage({ place, controls }: HistoryPageProps): ComponentChi
 /** Shows the result of one run from the history. `name` is the run's key or its id. */
 function KeptRunView({ name, controls }: { readonly name: string; readonly controls: Controls }): ComponentChild {
   const path = pathOfRun(name);
-  const loaded = useAnswer<RunReport>(path, controls);
-  const report = loaded.answer;
+  const loaded = useFetched<RunReport>(path, controls);
+  const report = loaded.body;
   if (report === null) return h(Pending, loaded);
   const { run } = report;
   const facts = [

@@ -8,26 +8,26 @@ import type { Controls } from '../controls/controls.ts';
 import { TableCard, useIsNarrow } from '../run/table.ts';
 import { goTo, Link } from './place.ts';
 import { TrendChart } from './trend-chart.ts';
-import { Pending, useAnswer } from './use-answer.ts';
+import { Pending, useFetched } from './use-fetched.ts';
 import { badIfFailed, figure, tableOf, text } from '../../report/tables/table.ts';
 import { heading, muted } from '../parts.ts';
 
 const refreshMs = 3_000;
-/** More would push the list off the screen. Choosing a plan shows its own. */
+/** More charts would push the list off the screen. If the user chooses a plan, all its trends are shown. */
 const maxTrends = 2;
 
-/** The kept runs, with the trends of their plans. Any two can be compared. */
+/** Lists the runs in the history, with the trends of their plans. The user can compare any two runs. */
 export function HistoryView({ controls }: { readonly controls: Controls }): ComponentChild {
-  const loaded = useAnswer<RunList>('/runs', controls, refreshMs);
+  const loaded = useFetched<RunList>('/runs', controls, refreshMs);
   const [plan, setPlan] = useState('');
   const [chosenKeys, setChosenKeys] = useState<readonly string[]>([]);
-  const all = loaded.answer?.runs;
+  const all = loaded.body?.runs;
   const runs = useMemo(() => (all ?? []).filter((run) => plan === '' || run.plan === plan), [all, plan]);
   const trends = useMemo(() => trendsOf(runs), [runs]);
-  if (loaded.answer === null) return h(Pending, loaded);
-  const plans = [...new Set(loaded.answer.runs.map((run) => run.plan))].sort();
+  if (loaded.body === null) return h(Pending, loaded);
+  const plans = [...new Set(loaded.body.runs.map((run) => run.plan))].sort();
   const [after, before] = runs.filter(({ key }) => chosenKeys.includes(key));
-  // A third choice replaces the one before it, so that one run can be held against several.
+  // A third choice replaces the second, so that the user can compare one run with several others in turn.
   const choose = ({ key }: KeptRun): void => {
     const shown = chosenKeys.filter((each) => runs.some((run) => run.key === each));
     setChosenKeys(shown.includes(key) ? shown.filter((each) => each !== key) : [...shown.slice(0, 1), key]);
@@ -42,7 +42,7 @@ export function HistoryView({ controls }: { readonly controls: Controls }): Comp
     Fragment,
     null,
     heading('History', muted(introOf(runs.length)), filter),
-    loaded.answer.problems.map((problem) => h('div', { class: 'notice warning' }, problem)),
+    loaded.body.problems.map((problem) => h('div', { class: 'notice warning' }, problem)),
     charts.length > 0 && h('div', { class: 'halves' }, charts),
     h(Runs, { runs, chosenKeys, choose }),
     after && h('div', { class: 'card choice', role: 'status' }, choiceOf(after, before)),
@@ -56,7 +56,7 @@ function choiceOf(after: KeptRun, before: KeptRun | undefined): ComponentChildre
 }
 
 function introOf(count: number): string {
-  if (count === 0) return 'No run is kept yet. Each run appears here when it has ended.';
+  if (count === 0) return 'The history is empty. Each run appears here when it has ended.';
   return `${formatCounted(count, 'run')}, the newest first.${count > 1 ? ' Choose two to compare them.' : ''}`;
 }
 

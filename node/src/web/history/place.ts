@@ -1,7 +1,7 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
-/** What the page shows is in its address, so that links can be shared and the browser's back button works. */
+/** The view that the page shows. It is stored in the URL, so that links can be shared and the browser's back button works. */
 export type Place =
   | { readonly view: 'current' }
   | { readonly view: 'history' }
@@ -40,7 +40,7 @@ interface LinkProps {
   readonly children?: ComponentChildren;
 }
 
-/** A link within the page. With a modifier key, the browser opens it in its own way. */
+/** A link within the page. A click with a modifier key is left to the browser, for example to open a new tab. */
 export function Link({ to, isCurrent, children }: LinkProps): ComponentChild {
   const onClick = (event: MouseEvent): void => {
     if (event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;

@@ -13,7 +13,10 @@ const percentiles = ['p50', 'p95', 'p99'] as const;
 const runSteps = [1, 2, 5, 10, 20, 50, 100, 200, 500];
 const dayMs = 86_400_000;
 
-/** The response times of a plan over its runs, which are evenly spaced. The legend shows the latest, or the one under the cursor. */
+/**
+ * Draws the response times of a plan's runs, evenly spaced. The legend shows the run under the cursor, or else the
+ * latest run.
+ */
 export function TrendChart({ trend }: { readonly trend: Trend }): ComponentChild {
   const [cursor, onCursor] = useState<number | null>(null);
   const latest = useRef(trend);
@@ -54,7 +57,7 @@ export function TrendChart({ trend }: { readonly trend: Trend }): ComponentChild
   );
 }
 
-/** Runs within a day are labelled with their time, and others with their date. */
+/** Labels a run with its time if all runs fall within 24 hours, and otherwise with its date. */
 function tickOf(trend: Trend, index: number): string {
   const run = trend[index];
   if (run === undefined) return '';

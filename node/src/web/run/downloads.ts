@@ -11,7 +11,7 @@ interface DownloadsProps {
   readonly pathOf: (extension: string) => string;
 }
 
-/** Buttons instead of links, because a link can neither send the token nor say why it failed. */
+/** Offers the reports for download. It uses buttons, because a link can neither send the token nor show an error. */
 export function Downloads({ runId, pathOf }: DownloadsProps): ComponentChild {
   const [pending, setPending] = useState<string | null>(null);
   const [problem, setProblem] = useState<string | null>(null);

@@ -22,7 +22,7 @@ interface RunViewProps {
   readonly view: LiveView;
   readonly run: LiveRun;
   readonly controls: Controls;
-  /** Whether the figures have stopped following the run. */
+  /** Whether the figures are no longer updated. */
   readonly isStale: boolean;
 }
 
@@ -79,8 +79,8 @@ async function openPlan({ view, run, controls }: RunViewProps, dropped: readonly
     const outcome = await controls.call({ path: '/plan/text' });
     if (outcome.kind === 'cancelled') return;
     if (outcome.kind === 'failed') note(`The editor shows an example instead of your plan: ${outcome.message}`);
-    // A text area has no other line ends, and its offsets must be those of the text.
-    if (outcome.kind === 'done') planText = outcome.answer.plan?.replace(/\r\n?/g, '\n') ?? null;
+    // A text area turns all line ends into \n. The text must match, or the positions of problems would be off.
+    if (outcome.kind === 'done') planText = outcome.body.plan?.replace(/\r\n?/g, '\n') ?? null;
   }
   controls.edit({ ...added, planText, form: 'plan', ...(dropped.length > 0 && { key: '' }) });
 }
@@ -91,12 +91,12 @@ function Heading(props: RunViewProps): ComponentChild {
   const [isStopping, setStopping] = useState(false);
   const hasEnded = report.run.ended !== null;
   const canChange = progress.state === 'running' && progress.plannedIterations === undefined;
-  // A stop shortens only a time to finish that the plan has set.
+  // Stopping a draining run helps only if it has more time left than the default `gracefulStop`.
   const isEnding = progress.state === 'draining' && (progress.draining?.remainingMs ?? 0) <= defaultGracefulStopMs;
   const canStop = isStoppable(progress) && !isEnding;
   const closeLoad = (): void => controls.edit({ form: null, amount: '', duration: '' });
   useEffect(() => {
-    // Otherwise the next run would open with the form of this one.
+    // Otherwise the dialog would still be open when the next run starts.
     if (hasEnded && controls.draft.form === 'load') closeLoad();
   }, [hasEnded]);
   const facts = [
@@ -131,7 +131,7 @@ function Heading(props: RunViewProps): ComponentChild {
 }
 
 function Progress({ run: { progress }, isStale }: RunViewProps): ComponentChild {
-  // A node without a leader lets its clock run on, although nothing is sent or measured.
+  // On a node without a leader, `elapsedMs` keeps growing, although nothing is sent or measured.
   const elapsedMs = isStale ? (progress.recent?.toMs ?? 0) : progress.elapsedMs;
   const { durationMs, plannedIterations, iterations } = progress;
   const ended = iterations.answered + iterations.failed;

@@ -11,7 +11,7 @@ import { clockTime, eventTone } from '../charts/plot-data.ts';
 import type { ShownRun } from '../status.ts';
 import { perSecond } from '../../report/series.ts';
 
-/** The run in words and in a few figures. */
+/** The top of a run's page: its verdict and key figures, and also its list of events. */
 
 function toneOf({ passed, withoutFailed }: ThresholdReport): string {
   if (withoutFailed !== undefined) return 'warning';
@@ -60,7 +60,7 @@ interface Figure {
   readonly isBad?: boolean;
 }
 
-/** During a run, the last seconds beside the whole run; otherwise the whole run. */
+/** Shows the last seconds beside the whole run while the run is in progress, and afterwards only the whole run. */
 export function Figures({ run, isStale }: { readonly run: ShownRun; readonly isStale: boolean }): ComponentChild {
   const { report } = run;
   const { recent } = run.progress;
@@ -152,7 +152,7 @@ function wholeFigures({ totals, books }: RunReport): readonly Figure[] {
   ];
 }
 
-/** Explains the marks on the charts. */
+/** Lists the events that the charts mark. */
 export function Events({ report }: { readonly report: RunReport }): ComponentChild {
   const events = eventsOf(report);
   if (events.length === 0) return null;

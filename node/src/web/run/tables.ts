@@ -105,7 +105,7 @@ function Usage({ run: { report } }: Props): ComponentChild {
 interface NodeRow {
   readonly id: string;
   readonly member: LiveView['members'][number] | undefined;
-  /** One for each time that the node's process took part in the run. */
+  /** The node sessions that took part in the run: one for each start of the node's process. */
   readonly sessions: readonly NodeReport[];
 }
 
@@ -124,7 +124,7 @@ export function Nodes({ view }: { readonly view: LiveView }): ComponentChild {
     return href ? h('a', { href }, id) : [id, id === view.nodeId && h('span', { class: 'muted' }, ' (this page)')];
   };
   const stateOf = ({ id, member }: NodeRow): string => {
-    if (!member?.connected) return member ? 'not connected' : 'no member';
+    if (!member?.connected) return member ? 'not connected' : 'not a member';
     return id === view.leaderId ? 'leader' : 'connected';
   };
   // A node counts as running until the end of the run, because it may come back with its measurements.

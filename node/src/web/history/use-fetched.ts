@@ -4,16 +4,16 @@ import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import type { Controls } from '../controls/controls.ts';
 import { problemBox, quietButton } from '../parts.ts';
 
-/** Both are null until the node has answered. */
-export interface Loaded<Answer> {
-  readonly answer: Answer | null;
+/** `body` and `problem` are both null until the node has responded. */
+export interface Loaded<Body> {
+  readonly body: Body | null;
   readonly problem: string | null;
   readonly retry: () => void;
 }
 
-/** Reads a path of the page's node, and again every `refreshMs` for as long as that succeeds. */
-export function useAnswer<Answer>(path: string, controls: Controls, refreshMs?: number): Loaded<Answer> {
-  const [state, setState] = useState<Omit<Loaded<Answer>, 'retry'>>({ answer: null, problem: null });
+/** Fetches a path from the page's node. With `refreshMs`, it fetches again at that interval until a request fails. */
+export function useFetched<Body>(path: string, controls: Controls, refreshMs?: number): Loaded<Body> {
+  const [state, setState] = useState<Omit<Loaded<Body>, 'retry'>>({ body: null, problem: null });
   const [attempt, setAttempt] = useState(0);
   useEffect(() => {
     let isWanted = true;
@@ -22,12 +22,13 @@ export function useAnswer<Answer>(path: string, controls: Controls, refreshMs?: 
     const read = async (): Promise<void> => {
       const outcome = await controls.read(path);
       if (!isWanted) return;
-      if (outcome.kind === 'cancelled') return setState({ answer: null, problem: 'The history needs the token.' });
+      if (outcome.kind === 'cancelled')
+        return setState({ body: null, problem: 'You need the API token to see the history.' });
       if (outcome.kind === 'failed')
-        return setState({ answer: null, problem: outcome.code === '' ? 'The node did not answer.' : outcome.message });
+        return setState({ body: null, problem: outcome.code === '' ? 'The node did not respond.' : outcome.message });
       if (refreshMs !== undefined) timer = setTimeout(() => void read(), refreshMs);
-      const text = JSON.stringify(outcome.answer);
-      if (text !== shown) setState({ answer: mapTexts(outcome.answer as Answer, visibleText), problem: null });
+      const text = JSON.stringify(outcome.body);
+      if (text !== shown) setState({ body: mapTexts(outcome.body as Body, visibleText), problem: null });
       shown = text;
     };
     void read();
@@ -39,7 +40,7 @@ export function useAnswer<Answer>(path: string, controls: Controls, refreshMs?: 
   return { ...state, retry: () => setAttempt(attempt + 1) };
 }
 
-/** Stands in for an answer that has not arrived, or says why it will not. */
+/** Shows "Loading", or the error and a button to try again. */
 export function Pending({ problem, retry }: Pick<Loaded<unknown>, 'problem' | 'retry'>): ComponentChild {
   if (problem === null) return h('p', { class: 'muted', role: 'status' }, 'Loading');
   return problemBox(problem, ' ', quietButton('Try again', retry));
