@@ -23,8 +23,10 @@ interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response'>> 
   readonly response: Partial<Percentiles> | null;
 }
 
-type Column = readonly [name: string, cellOf: (row: CsvRow, run: RunReport['run']) => Cell | undefined];
-type Cell = string | number | null;
+type Column = readonly [
+  name: string,
+  cellOf: (row: CsvRow, run: RunReport['run']) => string | number | null | undefined,
+];
 
 const timeColumns = (name: string, timesOf: (row: CsvRow) => Percentiles | undefined): readonly Column[] =>
   (['p50', 'p95', 'p99'] as const).map((time) => [

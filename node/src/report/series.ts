@@ -71,3 +71,9 @@ export function addHistograms(histograms: readonly Bins[]): ReadonlyMap<number, 
   }
   return sums;
 }
+
+/** Formats a round time for an axis: 0.5 ms, 20 ms, 1.5 s. */
+export function shortMs(ms: number): string {
+  const rounded = Number(ms.toPrecision(3));
+  return rounded >= 1_000 ? `${rounded / 1_000} s` : `${rounded} ms`;
+}

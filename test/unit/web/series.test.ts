@@ -1,15 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { binStartMs, type Period } from '../../../node/src/load/result/schema/report.ts';
-import {
-  binOf,
-  binTicks,
-  clockTime,
-  humpsMs,
-  placeLabels,
-  pointsOf,
-  shortMs,
-} from '../../../node/src/web/charts/plot-data.ts';
-import { perSecond } from '../../../node/src/report/series.ts';
+import { binOf, binTicks, clockTime, humpsMs, placeLabels, pointsOf } from '../../../node/src/web/charts/plot-data.ts';
+import { shortMs, perSecond } from '../../../node/src/report/series.ts';
 
 const period = (fromMs: number, toMs: number): Period => ({ fromMs, toMs }) as Period;
 

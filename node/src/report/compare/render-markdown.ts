@@ -1,16 +1,8 @@
 import { commentOf, headlineBlocks, inLine, markdownTable } from '../markdown/markdown-blocks.ts';
 import { capitalized } from '../../lib/text/format-number.ts';
 import type { ComparedStep, Comparison } from '../../load/judge/compare/comparison.ts';
-import {
-  headlineOfComparison,
-  methodNote,
-  notableChanges,
-  runText,
-  titleOf,
-  figureColumns,
-  figureRows,
-} from './words.ts';
-import { type Table, tableOf, text } from '../tables/table.ts';
+import { headlineOfComparison, methodNote, notableChanges, runText, titleOf, stepTable } from './words.ts';
+import { type Table, titleColumn } from '../tables/table.ts';
 
 /** Every Markdown comparison starts with this line, so a bot can use it to find its earlier comment. */
 export const comparisonMarkdownStart = '<!-- tutti.comparison/1 -->\n';
@@ -32,8 +24,13 @@ export function renderComparisonMarkdown(comparison: Comparison): string {
 
 /** Puts all steps into one table. Only the first row of a step has its name. */
 function tableOfSteps(steps: readonly ComparedStep[]): Table {
-  const rows = steps.flatMap((step) =>
-    figureRows(step).map((row, at) => ({ ...row, step: at === 0 ? step.title : '' })),
+  const tables = steps.map(stepTable);
+  const rows = tables.flatMap(({ title, rows: own }) =>
+    own.map(({ item, cells, tones }, at) => ({
+      item,
+      cells: [at === 0 ? title : '', ...cells],
+      tones: [null, ...tones],
+    })),
   );
-  return tableOf('Steps', rows, [text('Step', ({ step }) => step), ...figureColumns]);
+  return { title: 'Steps', columns: [titleColumn('Step'), ...(tables[0]?.columns ?? [])], rows, note: null };
 }

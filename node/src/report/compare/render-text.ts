@@ -3,16 +3,8 @@ import { colorsFor, wrap, headlineLines, joinSections } from '../text/layout.ts'
 import type { TextOptions } from '../text/render-report.ts';
 import { clip } from '../text/width.ts';
 import type { Comparison } from '../../load/judge/compare/comparison.ts';
-import {
-  headlineOfComparison,
-  methodNote,
-  notableChanges,
-  runText,
-  titleOf,
-  figureColumns,
-  figureRows,
-} from './words.ts';
-import { tableOf, titleColumn } from '../tables/table.ts';
+import { headlineOfComparison, methodNote, notableChanges, runText, titleOf, stepTable } from './words.ts';
+import { titleColumn } from '../tables/table.ts';
 import { tableLines } from '../text/table.ts';
 
 const maxSteps = 30;
@@ -22,13 +14,12 @@ export function renderComparisonText(given: Comparison, { color, width }: TextOp
   const comparison = mapTexts(given, visibleText);
   const colors = colorsFor(color);
   const { steps, leftOut } = notableChanges(comparison, maxSteps);
-  // All steps share one table, so that their columns line up.
-  const columns = figureColumns.with(0, titleColumn(''));
-  const [head = '', ...lines] = tableLines(tableOf('Steps', steps.flatMap(figureRows), columns), colors, width);
-  const table = steps.flatMap((step) => [
-    colors.bold(clip(step.title, width)),
-    ...lines.splice(0, figureRows(step).length),
-  ]);
+  const tables = steps.map(stepTable);
+  // All steps are laid out as one table, so that their columns line up.
+  const columns = tables[0]?.columns.with(0, titleColumn('')) ?? [];
+  const all = { title: 'Steps', columns, rows: tables.flatMap(({ rows }) => rows), note: null };
+  const [head = '', ...lines] = tableLines(all, colors, width);
+  const table = tables.flatMap(({ title, rows }) => [colors.bold(clip(title, width)), ...lines.splice(0, rows.length)]);
   const isJudged = comparison.outcome !== 'notComparable' && comparison.outcome !== 'notJudged';
   return joinSections([
     [

@@ -121,18 +121,12 @@ function rangeText({ interval, judgement }: Change, figure: ComparedFigure): str
 }
 
 /** A figure of a step, formatted for its row. */
-interface FigureRow {
-  readonly title: string;
-  readonly before: string;
-  readonly after: string;
-  readonly change: string;
-  readonly range: string;
-  readonly judgement: string;
-  readonly tone: Tone;
-}
+type FigureRow = Readonly<
+  Record<'title' | 'before' | 'after' | 'change' | 'range' | 'judgement', string> & { tone: Tone }
+>;
 
 /** Returns a row for each figure of a step. The failures are omitted if neither run had any. */
-export function figureRows(step: ComparedStep): readonly FigureRow[] {
+function figureRows(step: ComparedStep): readonly FigureRow[] {
   const shown = comparedFigures.filter((figure) => figure !== 'failed' || step.failed.before || step.failed.after);
   const rows = shown.map((figure): FigureRow => {
     const { change, judgement } = step[figure];
@@ -152,7 +146,7 @@ export function figureRows(step: ComparedStep): readonly FigureRow[] {
   return [...rows, { ...rates, change, judgement: step.ratesNotComparable ? 'not compared' : '' }];
 }
 
-export const figureColumns: readonly Column<FigureRow>[] = [
+const figureColumns: readonly Column<FigureRow>[] = [
   titleColumn('Figure'),
   figureColumn('Before', (row) => row.before),
   figureColumn('After', (row) => row.after),

@@ -40,20 +40,17 @@ export function phaseSection(report: RunReport, colors: Colors, width: number): 
   if (note !== null) return wrap(note, width, '').map(colors.dim);
   const rows = phaseRowsOf(report, maxStepsDrawn);
   if (rows.length === 0) return [];
-  const msIn =
-    (row: PhaseRow) =>
-    (phase: Phase): number =>
-      row.phases[phase]?.perRequest ?? 0;
+  const msIn = (row: PhaseRow, phase: Phase): number => row.phases[phase]?.perRequest ?? 0;
   const cells = rows.map((row) => {
-    const [most] = phases.toSorted((one, other) => msIn(row)(other) - msIn(row)(one));
-    const share = Math.round((100 * msIn(row)(most!)) / row.totalMs);
+    const [most] = phases.toSorted((one, other) => msIn(row, other) - msIn(row, one));
+    const share = Math.round((100 * msIn(row, most!)) / row.totalMs);
     return [`  ${row.title}`, formatMs(row.totalMs), `${share} % ${phaseNames[most!]}`];
   });
   const [head, ...table] = alignColumns([['time by phase', 'mean', 'largest part'], ...cells], Math.floor(width * 0.7));
   const tableWidth = widthOf(head!);
   const columnsPerMs = Math.min(60, width - tableWidth - 2) / Math.max(...rows.map(({ totalMs }) => totalMs));
   const lines = table.map((line, at) =>
-    `${line}${paddingOf(line, tableWidth)}  ${phaseBar(msIn(rows[at]!), columnsPerMs)}`.trimEnd(),
+    `${line}${paddingOf(line, tableWidth)}  ${phaseBar((phase) => msIn(rows[at]!, phase), columnsPerMs)}`.trimEnd(),
   );
   // A no-break space keeps a glyph beside its name.
   const legend = phasesIn(rows).map((phase) => `${phaseGlyphs[phase]} ${phaseNames[phase]}`.replaceAll(' ', '\u00a0'));

@@ -1,4 +1,5 @@
 import { formatCount } from '../../lib/text/format-number.ts';
+import { shortMs } from '../series.ts';
 
 /** An axis of a chart. */
 export interface Scale {
@@ -16,8 +17,6 @@ export function countLabel(value: number): string {
   if (value >= 1e4) return `${short(value / 1e3)}k`;
   return value >= 1e3 ? formatCount(value) : short(value);
 }
-
-export const msLabel = (ms: number): string => (ms >= 1_000 ? `${short(ms / 1_000)} s` : `${short(ms)} ms`);
 
 /** Math.max would overflow the stack with a long list. */
 export const highest = (values: readonly number[]): number => values.reduce((most, value) => Math.max(most, value), 0);
@@ -50,7 +49,7 @@ export function logScale(minMs: number, maxMs: number): Scale {
   );
   return {
     at: (value) => clamped(Math.log(value / low) / Math.log(high / low)),
-    ticks: ticks.map((value) => ({ value, label: msLabel(value) })),
+    ticks: ticks.map((value) => ({ value, label: shortMs(value) })),
   };
 }
 

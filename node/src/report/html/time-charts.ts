@@ -5,8 +5,8 @@ import { formatMs, formatRate, formatRunTime } from '../../lib/text/format-numbe
 import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import { boxes, chart, line, type Mark, sparkline, type Tip, xOf, yOf, type Chart, type Point } from './chart.ts';
 import { type Column, columnsOf, valueOver } from './columns.ts';
-import { countLabel, highest, linearScale, logScale, msLabel, type Scale, timeScale } from './scales.ts';
-import { counted, errorSeries, percentileSeries, series, type Series, type Span } from '../series.ts';
+import { countLabel, highest, linearScale, logScale, type Scale, timeScale } from './scales.ts';
+import { counted, errorSeries, percentileSeries, series, type Series, type Span, shortMs } from '../series.ts';
 
 /** The horizontal axis that all charts over time share, so that they line up. */
 export interface TimeAxis {
@@ -63,7 +63,7 @@ const legendOf = (all: readonly Series<never>[]): NonNullable<Chart['legend']> =
 function responseScale(values: readonly number[]): Scale {
   const most = highest(values);
   const least = values.reduce((low, value) => Math.min(low, value), most);
-  return most > least * 20 ? logScale(least, most) : linearScale(most, msLabel);
+  return most > least * 20 ? logScale(least, most) : linearScale(most, shortMs);
 }
 
 function tipsOf<Part extends Span>(
@@ -107,7 +107,7 @@ export function olderRateChart(axis: TimeAxis, { firedPerSecond, endedPerSecond 
 /** Draws p95 over time for a row of a table, from 0 to its own highest value. */
 export function responseSparkline({ endMs }: TimeAxis, periods: readonly Period[]): Markup {
   const points = pointsOf(columnsOf(periods, endMs / 32), percentileSeries('p95'));
-  const y = linearScale(highest(points.map(({ value }) => value ?? 0)), msLabel);
+  const y = linearScale(highest(points.map(({ value }) => value ?? 0)), shortMs);
   return sparkline(line(points, timeScale(endMs), y, seriesColors.p95));
 }
 

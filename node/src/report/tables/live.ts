@@ -20,18 +20,16 @@ export interface LiveRow extends Timed {
 }
 
 /** Lists the steps of all scenarios. A title includes the name of the scenario if the plan has several. */
-export const liveSteps = ({
-  report: { scenarios },
-  recentSteps,
-}: Pick<LiveRun, 'report' | 'recentSteps'>): readonly LiveStep[] =>
-  scenarios.flatMap(({ name: scenario, steps }, at) =>
+export function liveSteps({ report, recentSteps }: Pick<LiveRun, 'report' | 'recentSteps'>): readonly LiveStep[] {
+  return report.scenarios.flatMap(({ name: scenario, steps }, at) =>
     steps.map((step, index) => ({
       ...step,
       scenario,
-      title: scenarios.length > 1 ? `${scenario}: ${step.name}` : step.name,
+      title: report.scenarios.length > 1 ? `${scenario}: ${step.name}` : step.name,
       recent: recentSteps[at]?.[index] ?? null,
     })),
   );
+}
 
 export type LiveStep = NamedStep & LiveRow;
 

@@ -59,11 +59,7 @@ export function errorTable(report: RunReport): Table {
   ]);
 }
 
-export interface Problem {
-  readonly cause: string;
-  readonly count: number;
-  readonly meaning: string;
-}
+type Problem = Readonly<{ cause: string; count: number; meaning: string }>;
 
 /** Lists the errors of a step, and its losses, such as a missing value, which often explain errors in later steps. */
 export function problemsOf(step: StepReport): readonly Problem[] {

@@ -43,29 +43,21 @@ function chart(title: string, series: readonly number[], colors: Colors, width: 
 }
 
 export function iterationCounts({ run, verdict, books }: RunReport, colors: Colors, width: number): TextLines {
-  const { planned, fired, dropped, notFired, lost, answered, failed, unanswered } = books;
+  const { planned, fired, dropped, notFired, lost, answered, failed, unanswered, cutShort = 0 } = books;
   const title = colors.bold('iterations by outcome');
   const second: CountsLine = ['fired', fired, { answered, failed, unanswered }];
   const name = run.ended === 'stopped' && verdict.kind !== 'aborted' ? 'planned until the stop' : 'planned';
   const first: CountsLine | null =
     planned === null ? null : [name, planned, { fired, dropped, 'not fired': notFired, lost }];
   const closed = '  nothing planned ahead: each user starts its next iteration when the previous one ends';
+  const shortened = `  ${formatCount(cutShort)} of ${formatCount(unanswered)} unanswered were only cut short by the end of the run; config.gracefulStop sets the time to finish`;
   const held = books.heldUserMs === 0 ? [] : [`  users were held back for ${formatRunTime(books.heldUserMs)} in total`];
   return [
     title,
     ...(first === null ? wrap(closed, width, '    ') : countsLine(run, first, colors, width)),
     ...countsLine(run, second, colors, width),
     ...held,
-    ...cutShortNote(books).flatMap((note) => wrap(`  ${note}`, width, '    ')),
-  ];
-}
-
-/** Explains how many iterations are unanswered only because the run ended, and not because the target was slow. */
-function cutShortNote({ cutShort = 0, unanswered }: RunReport['books']): readonly string[] {
-  if (cutShort === 0) return [];
-  return [
-    `${formatCount(cutShort)} of ${formatCount(unanswered)} unanswered were only cut short by the end of the run; ` +
-      'config.gracefulStop sets the time to finish',
+    ...(cutShort > 0 ? wrap(shortened, width, '    ') : []),
   ];
 }
 

@@ -7,10 +7,10 @@ import { formatCount, formatMs, formatShare } from '../../lib/text/format-number
 import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import { Chart, type ChartOptions } from './chart.ts';
 import { axes, binAxis, color, percentAxis } from './drawing.ts';
-import { binRange, edgesOf, humpsMs, shortMs } from './plot-data.ts';
+import { binRange, edgesOf, humpsMs } from './plot-data.ts';
+import { shortMs, errorSeries, percentileSeries, series } from '../../report/series.ts';
 import { type Line, type Span, TimeChart } from './time-chart.ts';
 import { kindsIn } from '../../report/kinds/kinds.ts';
-import { errorSeries, percentileSeries, series } from '../../report/series.ts';
 
 const filled = (line: Line): Line => ({ ...line, isFilled: true });
 

@@ -2,8 +2,8 @@ import uPlot from 'uplot';
 import { binStartMs, type RunPeriod, type Stall } from '../../load/result/schema/report.ts';
 import { seriesColors } from '../../report/series-colors.ts';
 import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
-import { binTicks, eventNames, eventTone, placeLabels, shortMs } from './plot-data.ts';
-import { addHistograms } from '../../report/series.ts';
+import { binTicks, eventNames, eventTone, placeLabels } from './plot-data.ts';
+import { shortMs, addHistograms } from '../../report/series.ts';
 
 /** The colours and axes of the charts, and what they draw on the canvas besides lines. */
 

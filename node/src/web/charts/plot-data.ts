@@ -38,12 +38,6 @@ export function binTicks(from: number, to: number, most: number): number[] {
   );
 }
 
-/** Formats a round time for an axis: 0.5 ms, 20 ms, 1.5 s. */
-export function shortMs(ms: number): string {
-  const rounded = Number(ms.toPrecision(3));
-  return rounded >= 1_000 ? `${rounded / 1_000} s` : `${rounded} ms`;
-}
-
 /** Formats a round number for an axis: 0.5, 200, 1.5k, 2M. */
 export function shortCount(count: number): string {
   const [factor, suffix] = count >= 1e6 ? [1e6, 'M'] : count >= 1e3 ? [1e3, 'k'] : [1, ''];

@@ -7,7 +7,8 @@ import { formatShare } from '../../lib/text/format-number.ts';
 import { formatTime } from '../../load/result/times.ts';
 import { Chart, type ChartOptions, Key } from '../charts/chart.ts';
 import { axes, color, labelled } from '../charts/drawing.ts';
-import { dateText, shortMs } from '../charts/plot-data.ts';
+import { dateText } from '../charts/plot-data.ts';
+import { shortMs } from '../../report/series.ts';
 
 const percentiles = ['p50', 'p95', 'p99'] as const;
 const runSteps = [1, 2, 5, 10, 20, 50, 100, 200, 500];
