@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { phaseBar } from '../../../node/src/report/content/phase-text.ts';
+import { phaseBar } from '../../../node/src/report/text/phase-bars.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
 import { differingOutcomes } from '../../../node/src/load/result/times.ts';
 import { explainedReport } from './reports.ts';

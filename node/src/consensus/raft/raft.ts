@@ -1,7 +1,13 @@
 import { invariant } from '../../lib/invariant.ts';
 import type { Effects, RaftCore, RaftInput, RaftOptions, RaftStatus } from './core.ts';
-import { countOwnVote, handleTimeoutNow, handleVoteRequest, handleVoteResponse } from './election/election.ts';
-import { reconsiderRefusedPreVote, tickFollower } from './election/election.ts';
+import {
+  countOwnVote,
+  handleTimeoutNow,
+  handleVoteRequest,
+  handleVoteResponse,
+  reconsiderRefusedPreVote,
+  tickFollower,
+} from './election/election.ts';
 import { peerEnded } from './election/fast-election.ts';
 import { waitOutEarlierLeases } from './leadership/lease.ts';
 import { noteDown, noteUp } from './leadership/priority.ts';
@@ -12,17 +18,38 @@ import { peerDown, peerUp, recheckPeers } from './membership/admission.ts';
 import { advanceMembership, changeMembers, detectRemoval } from './membership/changes.ts';
 import type { Message } from './messages.ts';
 import { handleAppendRequest, handleHeartbeat, handlePartialMessage } from './replication/follower.ts';
-import { checkPeers, detectPause, propose, quorumDeadlineMs, resign } from './replication/leader.ts';
-import { tickLeader, verifyLeadership } from './replication/leader.ts';
+import {
+  checkPeers,
+  detectPause,
+  propose,
+  quorumDeadlineMs,
+  resign,
+  tickLeader,
+  verifyLeadership,
+} from './replication/leader.ts';
 import { confirmReads, read, refuseReads } from './replication/read-index.ts';
 import { advanceCommit, handleAppendResponse, handleHeartbeatResponse } from './replication/replication.ts';
-import { compact, installSnapshot, recoverHardState, recoverLog, saveSnapshot } from './replication/snapshots.ts';
-import { snapshotAt, snapshotEnded, writeNewBase } from './replication/snapshots.ts';
+import {
+  compact,
+  installSnapshot,
+  recoverHardState,
+  recoverLog,
+  saveSnapshot,
+  snapshotAt,
+  snapshotEnded,
+  writeNewBase,
+} from './replication/snapshots.ts';
 import { EffectsBuilder } from './state/effects.ts';
 import { includesMember } from './state/membership.ts';
 import { MembershipHistory } from './state/membership-history.ts';
-import { diskDeadlineMs, diskTimeoutMs, isMembershipCommitted, saveHardState, send } from './state/state.ts';
-import type { RaftState } from './state/state.ts';
+import {
+  diskDeadlineMs,
+  diskTimeoutMs,
+  isMembershipCommitted,
+  saveHardState,
+  send,
+  type RaftState,
+} from './state/state.ts';
 import type { SnapshotMetadata } from './types.ts';
 
 /**

@@ -1,7 +1,6 @@
 import { lookup } from 'node:dns';
 import type { LookupFunction } from 'node:net';
-import type { Clock } from '../clock.ts';
-import { systemClock } from '../clock.ts';
+import { type Clock, systemClock } from '../clock.ts';
 
 type LookupCallback = Parameters<LookupFunction>[2];
 type LookupResult = Parameters<LookupCallback>;

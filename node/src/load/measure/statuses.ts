@@ -2,7 +2,7 @@ import { grpcStatusNames } from '../plan/kinds/grpc/statuses.ts';
 import { kindOf } from './answer-times.ts';
 import type { Status, StepMeasurements } from './measurements.ts';
 
-/** Stands for the status of an answer that has none, such as a WebSocket message. */
+/** Stands for the status of an answer that has none, such as a message on a socket. */
 export const noStatus = 99;
 
 /** Returns a status as reports show it: the name of a gRPC code, or the number of an HTTP status. */

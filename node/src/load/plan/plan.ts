@@ -60,7 +60,6 @@ export interface RateChange {
 
 export type Auth = NonNullable<Plan['auth']>;
 export type Group = NonNullable<Scenario['groups']>[number];
-export type PlanMetadata = Plan['metadata'];
 export type BodyFile = NonNullable<Plan['files']>[number];
 export type DataTable = NonNullable<Plan['tables']>[number];
 export type DataFormat = Omit<NonNullable<DataTable['large']>, 'file'>;

@@ -10,7 +10,7 @@ import { colorsFor, wrap, type TextLines, type Colors, headlineLines, joinSectio
 import { runTimeText, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { clip } from './width.ts';
 import { featureTables } from '../kinds/kinds.ts';
-import { phaseSection } from '../content/phase-text.ts';
+import { phaseSection } from './phase-bars.ts';
 import { tableLines, withoutMinorColumns } from './table.ts';
 
 export interface TextOptions {

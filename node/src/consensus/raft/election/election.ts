@@ -13,10 +13,10 @@ import {
   settleTerm,
 } from '../leadership/roles.ts';
 import { mayBeStale } from '../leadership/liveness.ts';
-import type { VoteAnswer, Election, RaftState } from '../state/state.ts';
-import { startTransfer } from '../leadership/transfer.ts';
-import { countVotes, votesNeeded } from '../state/quorum.ts';
 import {
+  type VoteAnswer,
+  type Election,
+  type RaftState,
   otherVoters,
   diskDeadlineMs,
   diskTimeoutMs,
@@ -27,6 +27,8 @@ import {
   saveHardState,
   send,
 } from '../state/state.ts';
+import { startTransfer } from '../leadership/transfer.ts';
+import { countVotes, votesNeeded } from '../state/quorum.ts';
 import type { NodeId } from '../types.ts';
 
 /** Longer than any reason this program gives, and short enough for a log line that quotes a peer. */

@@ -6,11 +6,18 @@ import { Progress } from '../state/progress.ts';
 import { votesNeeded, quorumValue, votersOf } from '../state/quorum.ts';
 import { replicate, sendHeartbeats, sendCommitUpdates } from './replication.ts';
 import { becomeFollower, setLeader, setRole, settleTerm } from '../leadership/roles.ts';
-import type { LeaderState, RaftState } from '../state/state.ts';
+import {
+  type LeaderState,
+  type RaftState,
+  append,
+  diskDeadlineMs,
+  electorate,
+  metMembers,
+  diskHangsReason,
+} from '../state/state.ts';
 import { handOverToPreferred } from '../leadership/priority.ts';
 import { reportSilentPeers } from '../leadership/liveness.ts';
 import { failTransfer } from '../leadership/transfer.ts';
-import { append, diskDeadlineMs, electorate, metMembers, diskHangsReason } from '../state/state.ts';
 import type { EntryKind, Membership, NodeId } from '../types.ts';
 
 /**

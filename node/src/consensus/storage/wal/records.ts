@@ -1,6 +1,12 @@
 import { invariant } from '../../../lib/invariant.ts';
-import { emptyHardState } from '../../raft/types.ts';
-import type { Entry, EntryKind, HardState, LogPosition, PersistBatch } from '../../raft/types.ts';
+import {
+  emptyHardState,
+  type Entry,
+  type EntryKind,
+  type HardState,
+  type LogPosition,
+  type PersistBatch,
+} from '../../raft/types.ts';
 import { readUint64, writeUint64 } from './layout.ts';
 import type { SegmentHeader } from './segment-header.ts';
 

@@ -1,8 +1,13 @@
 import { isIPv6, type Socket } from 'node:net';
 import { type ChannelOptions, Client, Server, ServerCredentials, type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { pingIntervalMs } from '../stream/liveness.ts';
-import type { AcceptOptions, DialTarget, FrameConnection, Wire } from '../stream/wire.ts';
-import { maxUnprovenFrameBytes } from '../stream/wire.ts';
+import {
+  type AcceptOptions,
+  type DialTarget,
+  type FrameConnection,
+  type Wire,
+  maxUnprovenFrameBytes,
+} from '../stream/wire.ts';
 import { GrpcConnection } from './connection.ts';
 import { PeerCredentials } from './peer-credentials.ts';
 import { asReceived, connectPath, peerService, toBuffer, windowBytes } from './peer-service.ts';

@@ -1,8 +1,13 @@
 import type { Socket } from 'node:net';
 import { classifyError } from '../stream/connection-error.ts';
 import { FrameWriter } from '../stream/frame-writer.ts';
-import type { ConnectionHandlers, EndCause, FrameConnection, Wire } from '../stream/wire.ts';
-import { FramingError } from '../stream/wire.ts';
+import {
+  type ConnectionHandlers,
+  type EndCause,
+  type FrameConnection,
+  type Wire,
+  FramingError,
+} from '../stream/wire.ts';
 import { secure } from '../tls/mutual-tls.ts';
 import { closeMarker, firstByte, FrameReader, lengthBytes, lengthOf, preambleBytes } from './framing.ts';
 

@@ -1,6 +1,5 @@
 import type { Interval } from '../../measure/measurements.ts';
-import type { StallUsage, Usage } from '../../measure/usage.ts';
-import { lateAboveMs } from '../../measure/usage.ts';
+import { type StallUsage, type Usage, lateAboveMs } from '../../measure/usage.ts';
 import type { EventLoop } from '../event-loop.ts';
 import { onTimeMs } from './load-shedder.ts';
 import type { StallWatch } from './stall-watch.ts';

@@ -1,8 +1,22 @@
 import * as z from 'zod';
 import type { Phase } from '../../measure/phases.ts';
 import type { ErrorCategory } from '../../plan/error-categories.ts';
-import { amount, bins, coarsePercentiles, counts, each, errorCounts, percentiles, span, text } from './values.ts';
-import { list, object, openEnum, optional, type TypeOf } from './values.ts';
+import {
+  amount,
+  bins,
+  coarsePercentiles,
+  counts,
+  each,
+  errorCounts,
+  percentiles,
+  span,
+  text,
+  list,
+  object,
+  openEnum,
+  optional,
+  type TypeOf,
+} from './values.ts';
 
 // The parts of a result that describe requests: by period, by step, by scenario and by region.
 

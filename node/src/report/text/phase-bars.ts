@@ -1,14 +1,12 @@
 import { type Phase, phases } from '../../load/measure/phases.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatMs } from '../../lib/text/format-number.ts';
-import { alignColumns, type Colors, type TextLines, wrap } from '../text/layout.ts';
+import { alignColumns, type Colors, type TextLines, wrap } from './layout.ts';
 import { firstRulesNote } from '../../load/result/times.ts';
-import { paddingOf, widthOf } from '../text/width.ts';
-import { phaseNames, type PhaseRow, phaseRowsOf, phasesIn } from './phases.ts';
+import { paddingOf, widthOf } from './width.ts';
+import { phaseNames, type PhaseRow, phaseRowsOf, phasesIn } from '../content/phases.ts';
 
 /** Draws the phases of requests as bars of characters. */
-
-export { phaseNames };
 
 /** Each phase has its own character, because a terminal may have no colours. */
 export const phaseGlyphs = {
