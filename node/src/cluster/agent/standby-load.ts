@@ -2,9 +2,10 @@ import { agentKey } from '../state/state.ts';
 import { standbyOf, type StandbyOrder } from '../state/standby.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { withoutData } from '../../load/plan/files/without-data.ts';
-import type { Plan, Step } from '../../load/plan/plan.ts';
+import type { Plan } from '../../load/plan/plan.ts';
 import { seedOf, type Generators } from '../../load/run/generators/generators.ts';
 import type { AgentContext } from './context.ts';
+import { plainGet } from '../../load/plan/kinds/request/step.ts';
 
 /**
  * How far ahead generators may send standby load. If this process is paused or loses its leader, the load pauses after
@@ -141,19 +142,6 @@ function standbyPlan(plan: Plan, { ratePerSecond, workers }: StandbyOrder): Plan
   const name = 'standby';
   // In a base URL, only `${env.*}` and `${secret.*}` are variables, so escape every other `${`.
   const path = plan.baseUrl.replaceAll(/\$\{(?!(?:env|secret)\.)/g, () => '$${');
-  const step: Step = {
-    kind: 'request',
-    name,
-    method: 'GET',
-    path,
-    queryParams: [],
-    headers: [],
-    body: null,
-    bodyBytes: null,
-    extract: [],
-    assertions: [],
-    thinkTime: null,
-  };
   const { auth, ...rest } = withoutData(plan);
   // Drop `auth` if it uses variables of the setup or of an iteration, because these ended with the run.
   const keepsAuth = auth !== undefined && !/\$\{(?!(?:env|secret)\.)/.test(JSON.stringify(auth));
@@ -163,6 +151,6 @@ function standbyPlan(plan: Plan, { ratePerSecond, workers }: StandbyOrder): Plan
     durationMs: Infinity,
     workers,
     load: { model: 'rps', ratePerSecond },
-    scenarios: [{ name, weight: 1, steps: [step] }],
+    scenarios: [{ name, weight: 1, steps: [plainGet(name, path)] }],
   };
 }

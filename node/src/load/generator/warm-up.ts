@@ -9,7 +9,7 @@ import type { Plan, Step } from '../plan/plan.ts';
 import { intervalToJson } from '../measure/encoding/encoding.ts';
 import { createEngine } from './create-engine.ts';
 import { loadHttp2 } from './http/http2/http2-connection.ts';
-import type { RequestStep } from '../plan/kinds/request/step.ts';
+import { plainGet } from '../plan/kinds/request/step.ts';
 
 /**
  * Long enough for V8 to compile the code. With this warm-up, on one busy core at 700 requests/s, the first request
@@ -41,19 +41,7 @@ const headers = { 'content-type': 'application/json', 'set-cookie': 'a=1; Path=/
 const headerLines = Object.entries(headers).map(([header, value]) => `${header}: ${value}\r\n`);
 const response = Buffer.from(`HTTP/1.1 200 OK\r\n${headerLines.join('')}\r\n${body}`);
 
-const common: RequestStep = {
-  kind: 'request',
-  name,
-  method: 'GET',
-  path: '/',
-  queryParams: [],
-  headers: [],
-  body: null,
-  bodyBytes: null,
-  extract: [],
-  assertions: [],
-  thinkTime: null,
-};
+const common = plainGet(name, '/');
 
 /** The features that most scenarios use. */
 const steps: readonly Step[] = [

@@ -4,7 +4,6 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { CheckPlan } from '../plan/check/check-plan.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Environment } from '../../settings/fields.ts';
-import { secretFilesOf } from '../../settings/own-secrets.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { secretsIn, type SecretValues } from '../plan/secrets.ts';
 
@@ -84,4 +83,11 @@ async function file(name: string, directory: string, setting: string, settings: 
     const why = code === 'ENOENT' ? `has no file ${name}` : `has a file ${name} that cannot be read (${code})`;
     return { problem: `${setting} ${why}` };
   }
+}
+
+/** Lists the files with the secrets of tutti itself, which no plan may read. */
+function secretFilesOf(settings: Settings): readonly string[] {
+  const { secretFile, apiAuthTokenFile, tlsKeyFile, apiTlsKeyFile, consulTokenFile, clientKeyFile } = settings;
+  const files = [secretFile, apiAuthTokenFile, tlsKeyFile, apiTlsKeyFile, consulTokenFile, clientKeyFile];
+  return files.filter((file) => file !== null);
 }

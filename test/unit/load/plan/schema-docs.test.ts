@@ -49,15 +49,7 @@ test.each(builtinVariables)('the variable %s is on the page', (name) => {
 
 describe.each(notSupported)('$at', ({ at, what }) => {
   test('is refused by name', () => {
-    const [path, value] = at.split('=');
-    const [root, ...rest] = path!
-      .split('.')
-      .toReversed()
-      .reduce<string>(
-        (inner, part) => (part.endsWith('[]') ? `{${part.slice(0, -2)}: [${inner}]}` : `{${part}: ${inner}}`),
-        value ?? 'x',
-      );
-    const result = parsePlan([root, ...rest].join(''));
+    const result = parsePlan(at.split('.').reduceRight((inner, key) => `{${key}: ${inner}}`, 'x'));
     const messages = result.ok ? [] : result.problems.map((problem) => problem.message);
     expect(messages).toContainEqual(expect.stringContaining(`(${what}) is not supported yet`));
   });

@@ -76,8 +76,6 @@ function wrongOption(discriminator: string, path: Path, root: unknown, input: un
       short === undefined ? `; add one of ${options.join(', ')}` : shortFormHint(discriminator, short, mapping[short]);
     return { path, at: 'parent', message: `is missing${hint}` };
   }
-  const refused = typeof written === 'string' ? notSupportedMessage(path, written) : null;
-  if (refused !== null) return { path, message: refused };
   const hint = didYouMean(written, options);
   return { path, message: `expected one of ${options.join(', ')}, found ${describeValue(written, true)}${hint}` };
 }

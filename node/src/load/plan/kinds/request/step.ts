@@ -1,4 +1,4 @@
-import type { RequestSpec, StepBase, StepKind } from '../kind.ts';
+import { noBody, type RequestSpec, type StepBase, type StepKind } from '../kind.ts';
 import { httpStatuses } from './statuses.ts';
 
 export interface RequestStep extends StepBase, RequestSpec {
@@ -19,3 +19,9 @@ export const request: StepKind<RequestStep> = {
   requestOf: (step) => step,
   restore: (stored) => ({ ...stored, kind: 'request' }),
 };
+
+/** Returns a GET request without headers, assertions or think time. */
+export function plainGet(name: string, path: string): RequestStep {
+  const rest = { queryParams: [], headers: [], ...noBody, extract: [], assertions: [], thinkTime: null };
+  return { kind: 'request', name, method: 'GET', path, ...rest };
+}
