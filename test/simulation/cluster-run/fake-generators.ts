@@ -16,6 +16,7 @@ import { OwnArrivals } from '../../../node/src/load/schedule/stripes.ts';
 import type { StripeTable } from '../../../node/src/load/schedule/types.ts';
 import { createMeasurements } from '../../../node/src/load/measure/merge.ts';
 import { intervalToJson } from '../../../node/src/load/measure/encoding/encoding.ts';
+import { countExtra, type ExtraCounter } from '../../../node/src/load/measure/extras.ts';
 import { noUsage } from '../../../node/src/load/measure/usage.ts';
 import { zeroCounts, type EncodedInterval } from '../../../node/src/load/measure/measurements.ts';
 import { ClosedGenerator } from './closed-generator.ts';
@@ -57,6 +58,8 @@ export interface SimulatedTarget {
   iterationMs(slot: string): number;
   onceMs: number;
   fails: Hook | null;
+  /** The extras that each request of a rate counts. */
+  counts?: readonly ExtraCounter[];
 }
 
 export const setupValues: SharedValues = [{ name: 'token', text: 'from-the-setup', isJson: false }];
@@ -70,6 +73,7 @@ class FakeGenerator {
   readonly #onCut: (cut: EncodedInterval) => void;
   readonly #onStarted: (lateMs: number) => void;
   readonly #witness: Witness;
+  readonly #target: SimulatedTarget;
   isAlive = true;
   startMs: number | null = null;
   tables: readonly StripeTable[] = [];
@@ -89,6 +93,7 @@ class FakeGenerator {
     index: number;
     count: number;
     witness: Witness;
+    target: SimulatedTarget;
     onCut: (cut: EncodedInterval) => void;
     onStarted: (lateMs: number) => void;
   }) {
@@ -97,6 +102,7 @@ class FakeGenerator {
     this.#job = of.job;
     this.#share = { node: of.job.slot, index: of.index, of: of.count };
     this.#witness = of.witness;
+    this.#target = of.target;
     this.#onCut = of.onCut;
     this.#onStarted = of.onStarted;
   }
@@ -164,6 +170,7 @@ class FakeGenerator {
     measurements.scenarios[0]!.succeeded = ended;
     measurements.scenarios[0]!.steps[0]!.requests = ended;
     measurements.scenarios[0]!.steps[0]!.responseUs.record(1_000 + this.#second!, ended);
+    for (const name of this.#target.counts ?? []) countExtra(measurements.scenarios[0]!.steps[0]!, name, ended);
     const { drain } = this;
     const final = drain !== null && atMs >= drain.atMs && (this.#endsAtMs.length === 0 || atMs >= drain.deadlineMs);
     const books = { ...this.#books, answered: ended };

@@ -1,4 +1,5 @@
 import { byAgent } from '../state/by-agent.ts';
+import { withoutExtrasOfFormat23 } from '../state/formats.ts';
 import { agentKey, type Run, type StartQuality } from '../state/state.ts';
 import type { AgentContext } from './context.ts';
 import type { SharedValues } from '../../load/generator/run-context.ts';
@@ -39,6 +40,7 @@ export class LocalRun {
   readonly #preparation: RunPreparation;
   readonly #hooks: HookRunner;
   readonly #iterations: IterationRequester;
+  #rules: Run['rules'];
   #startedWithMs: number | null = null;
   #clockErrorMs = 0;
   /** How late the last generator started. */
@@ -71,6 +73,7 @@ export class LocalRun {
 
   reconcile(run: Run): void {
     if (this.#isClosed) return;
+    this.#rules = run.rules;
     const { phase } = run;
     const start = 'start' in phase ? phase.start : null;
     if (start !== null) this.runTime.reconcile(start);
@@ -120,7 +123,10 @@ export class LocalRun {
     return {
       onStarted: (lateMs) => (this.#startedLateMs = Math.max(this.#startedLateMs ?? 0, lateMs)),
       onInterval: (interval) => {
-        this.#sender.add(this.#unsentSaver.hasStoppedGenerators ? { ...interval, final: false } : interval);
+        const final = interval.final && !this.#unsentSaver.hasStoppedGenerators;
+        // Under earlier counting rules, a node of an earlier release may lead now or at any later time.
+        const measurements = this.#rules === 3 ? interval.measurements : withoutExtrasOfFormat23(interval.measurements);
+        this.#sender.add({ ...interval, final, measurements });
         scheduleReconcile();
       },
       onIterations: scheduleReconcile,

@@ -4,7 +4,7 @@ import { secretsIn } from '../../load/plan/secrets.ts';
 import { templateExpressions, variablesIn } from '../../load/plan/template/used-variables.ts';
 import { newerFields } from './newer-fields.ts';
 import type { ExtraCounter, ExtraTime } from '../../load/measure/extras.ts';
-import type { EncodedMeasurements } from '../../load/measure/measurements.ts';
+import type { EncodedMeasurements, EncodedStep } from '../../load/measure/measurements.ts';
 import type { CommandBody } from './commands.ts';
 import { formatOfPlan, hasNewerExpressions } from './plan-formats.ts';
 
@@ -148,7 +148,27 @@ const extraFormats: Readonly<Record<string, number>> = {
   messagesDropped: 22,
   closeCodes: 22,
   openWebSockets: 22,
+  endedEarly: 23,
+  failedByClose: 23,
 } satisfies Record<ExtraCounter | ExtraTime, number>;
+
+/**
+ * Returns the measurements without the extras of format 23. A plan of an older format can produce them too, but an
+ * older leader refuses a whole interval if it has an unknown extra.
+ */
+export function withoutExtrasOfFormat23(scenarios: EncodedMeasurements): EncodedMeasurements {
+  const olderStep = ({ extras = {}, stragglers, ...step }: EncodedStep): EncodedStep => {
+    const kept = Object.entries(extras).filter(([name]) => extraFormats[name]! < 23);
+    return {
+      ...step,
+      ...(kept.length > 0 && { extras: Object.fromEntries(kept) }),
+      ...(stragglers && {
+        stragglers: Object.fromEntries(Object.entries(stragglers).map(([second, each]) => [second, olderStep(each)])),
+      }),
+    };
+  };
+  return scenarios.map((scenario) => ({ ...scenario, steps: scenario.steps.map(olderStep) }));
+}
 
 /** Returns the oldest log format that has all fields of the measurements, or 0 if every version has them. */
 export function formatOfMeasurements(scenarios: EncodedMeasurements): number {

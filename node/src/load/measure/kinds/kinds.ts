@@ -1,11 +1,12 @@
 import type { Features } from '../../result/schema/report.ts';
+import { conversation } from './conversation.ts';
 import type { ExtrasReader, MeasuredKind } from './kind.ts';
 import { request } from './request.ts';
 import { stream } from './stream.ts';
 import { webSocket } from './websocket.ts';
 
 /** The kinds of step that have measurements of their own. Their order is the order of the fields in JSON. */
-const kinds = [request, stream, webSocket] as const;
+const kinds = [request, stream, webSocket, conversation] as const;
 
 /** The names that any kind lists under this key. */
 type Names<Key extends string> = Extract<(typeof kinds)[number], Record<Key, readonly string[]>>[Key][number];

@@ -124,6 +124,15 @@ const features = object({
       closeCodes: counts,
     }),
   ),
+  /** The step that opened a conversation counts how it ended. Counted only if `run.rules` is 3. */
+  conversations: optional(
+    object({
+      /** The target ended the conversation while the user was still meant to stay, whether or not that failed a step. */
+      endedEarly: amount,
+      /** The part of `notBuilt` in which such an end failed the opening step, with `reset_error`. */
+      failedByClose: amount,
+    }),
+  ),
 });
 /** The figures that only some plans have, for a step or the whole run. Each is omitted if there is nothing to count. */
 export type Features = TypeOf<typeof features>;
