@@ -1,7 +1,12 @@
 import type { StoredPlan, StoredStep } from '../../load/plan/plan-shape.ts';
 import type { Assertion, Extraction, Part, Plan, Scenario } from '../../load/plan/plan.ts';
 import { toStoredPlan } from '../../load/plan/stored-plan.ts';
-import { functionsCalledIn, responseFieldsReadIn } from '../../load/plan/template/used-variables.ts';
+import { strictOnlyFunctions } from '../../load/plan/template/expression-text.ts';
+import {
+  functionsCalledIn,
+  messageFieldsReadIn,
+  responseFieldsReadIn,
+} from '../../load/plan/template/used-variables.ts';
 import { phaseMetrics, streamMetrics, type Threshold } from '../../load/plan/thresholds.ts';
 
 /** Returns the log format that the keys of a plan need, or 0 if every version knows them all. */
@@ -96,7 +101,8 @@ function formatOfThreshold({ metric, status, outcome, error }: Threshold): numbe
 
 const firstResponseFields: readonly string[] = ['status', 'headers', 'body', 'json', 'timeMs'];
 
-/** Returns whether an expression of the plan uses a function or a field of `response` that version 0.3.0 lacks. */
+/** Returns whether an expression of the plan uses a function or a field that version 0.3.0 lacks. */
 export const hasNewerExpressions = (plan: Plan): boolean =>
-  functionsCalledIn(plan).includes('base64Url') ||
+  functionsCalledIn(plan).some((name) => strictOnlyFunctions.includes(name)) ||
+  messageFieldsReadIn(plan).includes('bytes') ||
   responseFieldsReadIn(plan).some((field) => !firstResponseFields.includes(field));

@@ -128,11 +128,20 @@ describe('the steps of a plan', () => {
     [expecting('base64Url(response.body) != ""'), 23],
     ['repeat: { until: \'"a" in response.cookies\', max: 2 }', 23],
     ['if: base64Url(user) != ""', 23],
+    ['if: parseJson(string(user)) != 1', 23],
     ['thinkTime: 1s\n      - set: { a: ["${base64Url(user)}"] }', 23],
     [expecting('response.json.response.path == "response.url + base64Url(1)" && response["status"] > 0'), 20],
     [`${extracting}\n      - { if: response.path == "/", set: { a: "\${response.url}" } }`, 20],
   ])('need the format of what their expressions use: %s', (step, format) => {
     expect(formatWith(step)).toBe(format);
+  });
+
+  it.each([
+    ['{ receive: { until: message.bytes.contains("a") } }', 23],
+    [`{ receive: {}, ${expecting('size(message["bytes"]) > 0')} }`, 23],
+    ['{ set: { message: { bytes: 1 } } }, { if: message.bytes > 0, receive: { until: message.json.bytes > 0 } }', 22],
+  ])('need the newer format for the bytes of a message: %s', (steps, format) => {
+    expect(formatWith(`thinkTime: 1s\n      - { websocket: { path: / }, steps: [${steps}] }`)).toBe(format);
   });
 
   it('can be read by every version if they use only what version 0.1.0 knows', () => {

@@ -11,6 +11,7 @@ import { extensions } from './functions.ts';
 import { methodNames } from './overloads.ts';
 import { fieldTypes } from './subject.ts';
 import { environment, literalText, usesOf, variableOf, type Call, type Reference, type Uses } from './syntax.ts';
+import { bytesMethods } from './text.ts';
 
 /** The place in a plan where an expression is used. */
 export interface Place {
@@ -76,7 +77,8 @@ export function checkExpression(source: string, place: Place): CheckedExpression
   // The library builds each type's name as text. For a map whose keys are maps, the name multiplies in length with each
   // loop, so the type check is skipped.
   const hasHugeTypes = uses.loopDepths.length > 1 && uses.keys.some(({ op }) => op !== 'value');
-  return { problems: hasHugeTypes ? [] : typeProblems(source, ofVariables, place), variables };
+  const readsBytes = uses.references.some(({ name, keys }) => name === place.binding && keys[0] === 'bytes');
+  return { problems: hasHugeTypes ? [] : typeProblems(source, ofVariables, readsBytes, place), variables };
 }
 
 const problemAt = ({ start }: ASTNode, message: string | null): readonly ExpressionProblem[] =>
@@ -138,13 +140,13 @@ function loopProblem({ loopDepths }: Uses): string | null {
   return `has more than ${maxLoops} loops such as map and filter, or more than ${maxLoopDepth} inside each other; compute parts of it in a step with "set"`;
 }
 
+const unused = (): null => null;
 let declared: Environment | undefined;
 
 /** Returns a CEL environment that knows the types of tutti's own functions and operators. */
 function declarations(): Environment {
   if (declared !== undefined) return declared;
   declared = environment().clone();
-  const unused = (): null => null;
   for (const signature of [...Object.keys(extensions), 'list<int>.join(string): string'])
     declared.registerFunction(signature.replace('timestamp', 'google.protobuf.Timestamp'), unused);
   for (const operator of '+-*/')
@@ -156,10 +158,13 @@ function declarations(): Environment {
 function typeProblems(
   source: string,
   references: readonly Reference[],
+  readsBytes: boolean,
   { binding, result, typeOf }: Place,
 ): readonly ExpressionProblem[] {
   const checker = declarations().clone();
   if (binding !== undefined) checker.registerVariable({ name: binding, schema: fieldTypes[binding] });
+  // Version 0.3.0 lacks these methods, and only `message.bytes` shows in the text that a plan needs a newer log format.
+  if (readsBytes) for (const signature of Object.keys(bytesMethods)) checker.registerFunction(signature, unused);
   for (const name of new Set(references.map((each) => each.name))) {
     const type = name === 'env' || name === 'secret' ? 'map<string, string>' : typeOf(name);
     if (type !== null && name !== 'vars' && !checker.hasVariable(name)) checker.registerVariable(name, type);

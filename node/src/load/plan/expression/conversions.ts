@@ -32,7 +32,8 @@ function parseDouble(text: string): Double {
   return double(value);
 }
 
-function encoded(bytes: Uint8Array, encoding: 'utf8' | 'hex' | 'base64'): string {
+/** Converts bytes to text. Throws ExpressionFailure if they should be UTF-8, and are not. */
+export function encoded(bytes: Uint8Array, encoding: 'utf8' | 'hex' | 'base64'): string {
   spend(4 * bytes.length);
   if (encoding === 'utf8' && !isUtf8(bytes)) throw new ExpressionFailure('the bytes are not UTF-8; use hex or base64');
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(encoding);

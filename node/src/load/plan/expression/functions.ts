@@ -4,10 +4,11 @@ import { hasMatch } from '../../../lib/text/regex-search.ts';
 import { compileRegex } from '../values/regex.ts';
 import { planLimits } from '../limits.ts';
 import { ExpressionFailure, spend } from './budget.ts';
+import { encoded } from './conversions.ts';
 import { createFaker, fakeKinds } from './fake.ts';
 import { dateOf, fromUnixMs, type Time } from './time.ts';
 import { fromJson, type Overloads } from './types.ts';
-import { limited, plainValue, toJson } from './values.ts';
+import { limited, parseExactly, plainValue, toJson } from './values.ts';
 
 /** The sources of randomness and time for functions such as `randomInt` and `now`. */
 export interface Surroundings {
@@ -43,9 +44,9 @@ export const extensions: Overloads = {
   'formatDate(int, string): string': (unixMs: bigint, format: string) => formatDate(new Date(Number(unixMs)), format),
   'urlDecode(string): string': urlDecode,
   'urlEncode(dyn): string': (value: unknown) => {
-    const encoded = encodeURIComponent(plainValue(value).text.toWellFormed());
-    spend(4 * encoded.length);
-    return encoded;
+    const text = encodeURIComponent(plainValue(value).text.toWellFormed());
+    spend(4 * text.length);
+    return text;
   },
   'base64(dyn): string': (value: unknown) => bytesOf(value).toString('base64'),
   'base64Url(dyn): string': (value: unknown) => bytesOf(value).toString('base64url'),
@@ -54,6 +55,8 @@ export const extensions: Overloads = {
   'hmacSha256(dyn, dyn): bytes': (key: unknown, value: unknown) =>
     createHmac('sha256', bytesOf(key)).update(bytesOf(value)).digest(),
   'toJson(dyn): string': toJson,
+  'parseJson(string): dyn': parseJson,
+  'parseJson(bytes): dyn': (bytes: Uint8Array) => parseJson(encoded(bytes, 'utf8')),
 };
 
 /** CEL methods that tutti changes: `join` accepts values of any type, and `matches` has the limits of an assertion. */
@@ -106,6 +109,16 @@ function join(list: readonly unknown[], separator = ''): string {
     text = limited((text ?? '') + item);
   }
   return text ?? '';
+}
+
+function parseJson(text: string): unknown {
+  spend(100 + 20 * limited(text).length);
+  try {
+    return fromJson(parseExactly(text));
+  } catch (error) {
+    // The parser's own message quotes the text, which may hold a secret.
+    throw error instanceof SyntaxError ? new ExpressionFailure('the argument of parseJson is not JSON') : error;
+  }
 }
 
 function bytesOf(value: unknown): Buffer {

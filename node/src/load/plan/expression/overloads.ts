@@ -2,14 +2,22 @@ import { conversions } from './conversions.ts';
 import { adaptedMethods, extensions } from './functions.ts';
 import { noOverload, operators } from './operators.ts';
 import { loopNames } from './syntax.ts';
-import { textFunctions } from './text.ts';
+import { bytesMethods, textFunctions } from './text.ts';
 import { timeFunctions } from './time.ts';
 import { typeOf, types } from './types.ts';
 
 /** No function has more than three arguments, including its receiver. */
 export type Apply = (a?: unknown, b?: unknown, c?: unknown) => unknown;
 
-const all = { ...operators, ...conversions, ...textFunctions, ...timeFunctions, ...adaptedMethods, ...extensions };
+const all = {
+  ...operators,
+  ...conversions,
+  ...textFunctions,
+  ...bytesMethods,
+  ...timeFunctions,
+  ...adaptedMethods,
+  ...extensions,
+};
 
 const overloads = Object.entries(all).map(([signature, apply]) => {
   const [, receiver, name, list] = /^(\w+(?=\.))?(.+)\((.*)\)/.exec(signature)!;

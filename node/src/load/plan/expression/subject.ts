@@ -16,6 +16,8 @@ export interface Subject {
   /** The type and the id of a server-sent event. */
   readonly type?: string;
   readonly id?: string;
+  /** A message as it was sent, after decompression. */
+  readonly bytes?: Uint8Array;
 }
 
 /** The fields that conditions see, with their types in CEL. */
@@ -31,10 +33,10 @@ export const fieldTypes: Readonly<Record<Binding, Readonly<Record<string, string
     cookies: 'map<string, string>',
   },
   event: { data: 'string', json: 'dyn', type: 'string', id: 'string' },
-  message: { text: 'string', json: 'dyn' },
+  message: { text: 'string', json: 'dyn', bytes: 'bytes' },
 };
 
-export const bodyFields: readonly string[] = ['body', 'data', 'text', 'json'];
+export const bodyFields: readonly string[] = ['body', 'data', 'text', 'json', 'bytes'];
 
 /** Returns a function that reads a field other than the headers. */
 export function fieldReader(field: string): (subject: Subject) => unknown {
@@ -45,6 +47,8 @@ export function fieldReader(field: string): (subject: Subject) => unknown {
       return ({ responseMs }) => (responseMs === undefined ? undefined : double(responseMs));
     case 'cookies':
       return ({ cookies }) => cookies;
+    case 'bytes':
+      return ({ bytes }) => bytes;
     case 'path':
     case 'url':
     case 'type':

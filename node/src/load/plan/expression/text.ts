@@ -1,4 +1,4 @@
-import { convertInPieces, ExpressionFailure, spend } from './budget.ts';
+import { convertInPieces, ExpressionFailure, spend, utf8InPieces } from './budget.ts';
 import type { Overloads } from './types.ts';
 
 /** CEL counts in code points, and JavaScript in units of UTF-16. They differ only in texts that match this. */
@@ -108,6 +108,29 @@ function changeCase(text: string, change: (ascii: string) => string): string {
   spend(20 * text.length);
   return convertInPieces(text, (piece) => piece.replace(/[ -~]+/g, change));
 }
+
+/** Reads each byte as one character, so that the search for texts also serves bytes. */
+function charactersOf(bytes: Uint8Array): string {
+  spend(bytes.length);
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+}
+
+const findInBytes = (bytes: Uint8Array, part: string): number =>
+  find(charactersOf(bytes), charactersOf(utf8InPieces(part)));
+
+function partOfBytes(bytes: Uint8Array, start: bigint, end = BigInt(bytes.length)): Uint8Array {
+  if (start < 0 || start > end || end > bytes.length)
+    throw new ExpressionFailure('the index is out of the range of the bytes');
+  return bytes.subarray(Number(start), Number(end));
+}
+
+/** The methods of `message.bytes`. The type check takes their result types from these signatures. */
+export const bytesMethods: Overloads = {
+  'bytes.contains(string): bool': (bytes: Uint8Array, part: string) => findInBytes(bytes, part) !== -1,
+  'bytes.indexOf(string): int': (bytes: Uint8Array, part: string) => BigInt(findInBytes(bytes, part)),
+  'bytes.substring(int): bytes': partOfBytes,
+  'bytes.substring(int, int): bytes': partOfBytes,
+};
 
 /** The methods of strings, except `matches`. */
 export const textFunctions: Overloads = {

@@ -9,8 +9,8 @@ export const celString =
 /** Matches the start of a loop such as `.map(item,`, and captures its variable. */
 export const celLoop = /\.\s*(?:all|exists|exists_one|filter|map)\s*\(\s*([A-Za-z_]\w*)\s*,/;
 
-/** Calls of these functions stay text in lenient fields (literal-text.ts), because version 0.3.0 sent them as text. */
-export const strictOnlyFunctions: readonly string[] = ['base64Url'];
+/** The functions that version 0.3.0 lacks. Their calls stay text in lenient fields (literal-text.ts), as they did there. */
+export const strictOnlyFunctions: readonly string[] = ['base64Url', 'parseJson'];
 
 /** The functions of tutti and of CEL that are called without a receiver. */
 export const functionNames: readonly string[] = [
@@ -61,13 +61,16 @@ export function namesIn(expression: string): {
   return { variables, calls };
 }
 
-const responseFields = new RegExp(
-  String.raw`${celString.source}|\.\s*${name}|\bresponse[\s)]*(?:\.\s*(${name})|\[[\s(]*(${celString.source}))`,
-  'g',
-);
+const fieldsOf = (subject: string): ((condition: string) => readonly string[]) => {
+  const fields = new RegExp(
+    String.raw`${celString.source}|\.\s*${name}|\b${subject}[\s)]*(?:\.\s*(${name})|\[[\s(]*(${celString.source}))`,
+    'g',
+  );
+  return (condition) =>
+    [...condition.matchAll(fields)].flatMap(([, field, key]) => field ?? key?.replace(/^\w*["']+|["']+$/g, '') ?? []);
+};
 
 /** Lists the fields of `response` that a condition reads, such as `status`. */
-export const responseFieldsIn = (condition: string): readonly string[] =>
-  [...condition.matchAll(responseFields)].flatMap(
-    ([, field, key]) => field ?? key?.replace(/^\w*["']+|["']+$/g, '') ?? [],
-  );
+export const responseFieldsIn = fieldsOf('response');
+/** Lists the fields of `message` that a condition reads, such as `json`. */
+export const messageFieldsIn = fieldsOf('message');

@@ -1,4 +1,4 @@
-import { namesIn, responseFieldsIn } from './expression-text.ts';
+import { messageFieldsIn, namesIn, responseFieldsIn } from './expression-text.ts';
 import { isRepeatedStep, nodesOf, sequencesOf } from '../flow.ts';
 import { withLiteralText } from './literal-text.ts';
 import type { Assertion, Auth, Extraction, FlowNode, Plan, RequestContent, Step } from '../plan.ts';
@@ -36,6 +36,17 @@ export function responseFieldsReadIn(plan: Plan): readonly string[] {
     ...nodesOf(flow).flatMap((node) => (node.type === 'repeat' && isRepeatedStep(node) ? (node.until ?? []) : [])),
   ]);
   return conditions.flatMap(responseFieldsIn);
+}
+
+/** Lists the fields of `message` that the conditions of a plan read. Elsewhere, `message` is an ordinary variable. */
+export function messageFieldsReadIn(plan: Plan): readonly string[] {
+  const conditions = sequencesOf(plan)
+    .flatMap(({ steps }) => steps)
+    .flatMap((step) => [
+      ...(kindOf(step).binding === 'message' ? expectationsOf(step) : []),
+      ...('until' in step && !('stream' in step) ? [step.until] : []),
+    ]);
+  return conditions.flatMap(messageFieldsIn);
 }
 
 const expectationsOf = ({ assertions }: Step): readonly string[] =>

@@ -9,6 +9,7 @@ import {
 } from '../../../../../node/src/load/generator/scenario/values/expressions.ts';
 import { JsonTemplate } from '../../../../../node/src/load/generator/scenario/values/json-template.ts';
 import { Variables, type VariableSources } from '../../../../../node/src/load/generator/scenario/values/variables.ts';
+import { checkExpression } from '../../../../../node/src/load/plan/expression/check.ts';
 import { parseTemplate } from '../../../../../node/src/load/plan/template/template.ts';
 import { TrafficMask } from '../../../../../node/src/load/secrets/traffic-mask.ts';
 import { aResponse } from '../../generator/scenario/a-response.ts';
@@ -55,6 +56,7 @@ describe('a template', () => {
     ['${ids.filter(id, id < n).exists(id, ids.all(other, other >= id))} ${".map(x,"}', 'true .map(x,'],
     ['${ids.map(id, id < n, id * 2)}', '[2]'],
     ['${ids.join(",")} ${[tag, true].join()}', '1,9007199254740993 a b/étrue'],
+    ['${parseJson("[9007199254740993, 2]")[0] + parseJson(page)} ${parseJson(b"1.5") * 2}', '9007199254741000 3'],
     // RegExp would need centuries for this.
     ['${(randomString(60, "a") + "!").matches("^(a+)+$")} ${tag.matches("^a")}', 'false true'],
   ])('%s is %s', (text, expected) => {
@@ -67,6 +69,9 @@ describe('a template', () => {
     ['${odd.missing}', 'there is no odd.missing'],
     ['${ids[2]}', 'index out of bounds'],
     ['${tag + n}', 'the types do not match (no such overload: string + int); convert a value'],
+    ['${parseJson(tag)}', 'the argument of parseJson is not JSON'],
+    ['${parseJson("[9007199254740993")}', 'the argument of parseJson is not JSON'],
+    ['${parseJson("[9007199254740993, .5]")}', 'the argument of parseJson is not JSON'],
     ['${n / 0}', 'division by zero'],
     ['${price / 0}', 'its value is not a text, a finite number'],
     ['${randomElement([])}', 'there is nothing to choose from'],
@@ -198,6 +203,32 @@ describe('a condition', () => {
     expect(event.test(variables, new Message('{"error":null}', 'end'))).toBe(false);
     expect(compileCondition('message.json', 'message').test(variables, new Message('1'))).toBe(null);
     expect(variables.problem).toContain('neither true nor false');
+  });
+});
+
+describe('a binary message', () => {
+  // The message is a view into a larger buffer, as the messages of a connection are.
+  const head = Buffer.from([0x78, 0xff, 0x7b, 0xc3]);
+  const bytes = Buffer.concat([head, Buffer.from('{"to":"Zoë"}x')]).subarray(1, -1);
+  const problemsOf = (source: string): unknown =>
+    checkExpression(source, { binding: 'message', result: 'bool', typeOf: () => null }).problems;
+
+  it.each([
+    ['message.bytes.contains("Zoë") && !message.bytes.contains("x")', true],
+    ['message.bytes.indexOf("}") == 15 && message.bytes.substring(0, 2) == b"\\xff{"', true],
+    [`parseJson(message.bytes.substring(message.bytes.indexOf('{"'))).to.substring(1) == "oë"`, true],
+    ['message.bytes.contains(tag.substring(1)) || tag.substring(1) + "x" == ""', false],
+    ['size(message.bytes.substring(message.bytes.indexOf("absent"))) > 0', null],
+    ['size(message.bytes.substring(0, 17)) > 0', null],
+    ['parseJson(message.bytes) == 1', null],
+  ])('%s is %s', (source, expected) => {
+    expect(problemsOf(source)).toEqual([]);
+    expect(compileCondition(source, 'message').test(variablesOf(), { body: '', json: null, bytes })).toBe(expected);
+  });
+
+  it('has methods that other bytes lack, because older nodes would fail on them', () => {
+    expect(problemsOf('message.bytes.contains("a")')).toEqual([]);
+    expect(problemsOf('sha256(message.text).contains("a")')).toHaveLength(1);
   });
 });
 

@@ -53,6 +53,8 @@ describe('an expression', () => {
     // JavaScript's own searches need hours for these.
     ['c.contains(c.substring(9000000) + "b" + c.substring(9000000))', 'too much work'],
     ['c.lastIndexOf(c.substring(9000000) + "b")', 'too much work'],
+    ['[toJson(c)].all(json, xs.all(x, parseJson(json) != ""))', 'too much work'],
+    ['[bytes(c)].all(b, xs.all(x, b.indexOf("a") == 0))', 'too much work'],
     ['xs.all(x, xs.all(y, true))', 'more than 100000 rounds'],
     ['deeper == deeper', 'more than 10000 levels'],
     ['[deeper]', 'more than 10000 levels'],
