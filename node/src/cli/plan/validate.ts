@@ -96,7 +96,7 @@ function describeExtras(plan: Plan): readonly Line[] {
     ...new Set(steps.map((step) => kindOf(step).protocolOf(step))),
   ].filter((each) => typeof each === 'string');
   const lines: readonly (Line | false | undefined)[] = [
-    setup && ['setup', `${describeRequests(setup)} before the load, outside the figures`],
+    setup && ['setup', `${describeRequests(setup)} before the load, not counted in the results`],
     ...scenarios.flatMap((each): readonly (Line | undefined)[] => [
       each.flow && ['flow', `${describeRequests(each)} in an iteration of "${each.name}"`],
       each.retry && [
@@ -105,7 +105,7 @@ function describeExtras(plan: Plan): readonly Line[] {
       ],
       each.auth && ['auth', `${each.auth.type} in "${each.name}"`],
     ]),
-    teardown && ['teardown', `${describeRequests(teardown)} after the load, outside the figures`],
+    teardown && ['teardown', `${describeRequests(teardown)} after the load, not counted in the results`],
     auth && ['auth', auth.type],
     protocols.length > 0 && ['uses', protocols.join(', ')],
     proxy !== undefined && ['proxy', proxy.replace(/^(.*:\/\/)?.*@/s, '$1***@')],

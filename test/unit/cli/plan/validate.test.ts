@@ -38,7 +38,7 @@ describe('what tutti validate says of a run', () => {
 setup: [{ ${get} }]`;
     expect(describeRun(planOf(text))).toEqual([
       'requests  20 to 120 in 10 iterations, if all succeed',
-      'setup     1 request before the load, outside the figures',
+      'setup     1 request before the load, not counted in the results',
       'flow      2 to 12 requests in an iteration of "look"',
       'retries   up to 2 for each request of "look", which add to these numbers',
       'proxy     ***@proxy:3128',

@@ -87,3 +87,6 @@ export class Origins {
     return origin;
   }
 }
+
+/** `dynamic` means that the URL comes from a variable. */
+export type OriginOf = (url: URL, dynamic: boolean) => Origin;

@@ -49,6 +49,8 @@ export function keyFindings(
 
 const nestedTooDeeply = `steps are nested more than ${planLimits.flowDepth} levels deep; join conditions with &&, or split the scenario`;
 
+const anyOf = (keys: readonly string[]): string => `"${keys.join('", "')}"`.replace(/, (?=[^,]*$)/, ' or ');
+
 const missing = ({ path }: RawStep, keys: string | readonly string[], message: string): Finding => ({
   path: [...path, keys].flat(),
   at: 'parent',
@@ -75,7 +77,7 @@ function actionFindings(raw: RawStep): readonly Finding[] {
       .filter((key) => has(key) && !allowed.includes(key))
       .map((key) => {
         const fitting = actions.filter((each) => keysOfAction[each]!.includes(key));
-        return atKey(raw, key, `has no effect beside "${action}"; move it to a step with ${fitting.join(' or ')}`);
+        return atKey(raw, key, `has no effect beside "${action}"; move it to a step with ${anyOf(fitting)}`);
       }),
   ];
   if (action !== 'set') return findings;

@@ -2,7 +2,7 @@ import { nearest } from '../../../lib/text/nearest.ts';
 import { fieldOf, type Path } from '../problems.ts';
 import { schemaAt, type JsonSchema } from './json-schema.ts';
 
-/** What other tools call the keys of a plan, in lower case. The first key that exists nearby is suggested. */
+/** Maps the key names of other tools, in lower case, to ours. A hint suggests the first that is valid in its place. */
 const synonyms = new Map(
   Object.entries({
     'users vus virtualusers concurrency threads': ['workers'],

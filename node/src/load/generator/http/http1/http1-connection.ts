@@ -186,7 +186,7 @@ export class Http1Connection implements Connection {
   #abandon(exchange: Exchange, isClean: boolean): void {
     this.#detach();
     this.#observer.onCompleted(exchange, this.#parser!.head());
-    // A user's own connection cannot linger: the user may be gone when the response ends, and no other may reuse it.
+    // Do not wait for the rest on a user's own connection: the user may finish first, and no other user may reuse it.
     if (!isClean || exchange.userConnections !== null) return this.destroy();
     this.#cancelLinger = this.#clock.at(exchange.answeredAtMs + httpLimits.lingerMs, () => this.destroy());
   }

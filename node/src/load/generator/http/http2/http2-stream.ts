@@ -183,7 +183,7 @@ export class Http2Stream {
   #abandon(exchange: Exchange): void {
     const { clock } = this.#owner.parts;
     this.#report(exchange);
-    // A user's own connection cannot linger: the user may be gone when the response ends, and no other may reuse it.
+    // Do not wait for the rest on a user's own connection: the user may finish first, and no other user may reuse it.
     if (exchange.userConnections !== null) return this.#end(exchange.answeredAtMs);
     this.detach();
     this.#cancelLinger = clock.at(exchange.answeredAtMs + httpLimits.lingerMs, () => this.#end(clock.nowMs()));

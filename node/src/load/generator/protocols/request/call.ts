@@ -9,7 +9,7 @@ import type { ReceivedCookies } from '../../http/cookie-jar.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { cookieIn, type RequestChain } from '../../scenario/response/response-view.ts';
 import type { ExamplePicker } from './example-picker.ts';
-import { followRedirect, maxRedirects, redirectStatuses } from './redirect.ts';
+import { followRedirect, maxRedirects, redirectStatuses } from '../../http/redirect.ts';
 import { withCookies } from './request-headers.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
 import { TimedStep } from './timed-step.ts';

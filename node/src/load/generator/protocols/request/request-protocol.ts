@@ -9,7 +9,7 @@ import type { ResponseChecker } from '../../scenario/response/response-checker.t
 import { compileStream, streamHeaders, type StreamTranscript } from '../stream/stream-reader.ts';
 import { Call } from './call.ts';
 import type { ExampleSource } from './example-picker.ts';
-import { redirectStatuses } from './redirect.ts';
+import { redirectStatuses } from '../../http/redirect.ts';
 import { RequestSender } from './request-sender.ts';
 import { RequestTemplate } from './request-template.ts';
 import { longWaitMs } from './timed-step.ts';

@@ -3,7 +3,8 @@ import type { HttpRequest, ParseOptions } from '../../http/request.ts';
 import type { Random } from '../../scenario/values/random.ts';
 import { compileBody, renderWith, type RequestBody } from './request-body.ts';
 import { compileHeaders, type HeaderTemplate } from './request-headers.ts';
-import { compileTarget, type OriginOf, type Target } from './target.ts';
+import { compileTarget, type Target } from './target.ts';
+import type { OriginOf } from '../../http/origin.ts';
 import { checkLength, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
 import { requestOf } from '../../../plan/kinds/kinds.ts';
 

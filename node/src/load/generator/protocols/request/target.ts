@@ -1,11 +1,8 @@
 import { convertInPieces, spend } from '../../../plan/expression/budget.ts';
 import { parseTemplate, type Template } from '../../../plan/template/template.ts';
-import type { Origin } from '../../http/origin.ts';
+import type { Origin, OriginOf } from '../../http/origin.ts';
 import { checkLength, isStatic, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
 import type { RequestSpec } from '../../../plan/kinds/kind.ts';
-
-/** `dynamic` means that the URL comes from a variable. */
-export type OriginOf = (url: URL, dynamic: boolean) => Origin;
 
 /** The destination of a request: its origin, and the path with the query. */
 export interface Target {

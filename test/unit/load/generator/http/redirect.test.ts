@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
 import { Origin } from '../../../../../node/src/load/generator/http/origin.ts';
-import { followRedirect } from '../../../../../node/src/load/generator/protocols/request/redirect.ts';
+import { followRedirect } from '../../../../../node/src/load/generator/http/redirect.ts';
 import { toHttp1, type HttpRequest } from '../../../../../node/src/load/generator/http/request.ts';
 
 const origins = new Map<string, Origin>();

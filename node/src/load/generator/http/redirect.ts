@@ -1,7 +1,6 @@
-import { credentialHeader } from '../../../secrets/traffic-mask.ts';
-import type { Origin } from '../../http/origin.ts';
-import { hostOf, type HttpRequest } from '../../http/request.ts';
-import type { OriginOf } from './target.ts';
+import { credentialHeader } from '../../secrets/traffic-mask.ts';
+import type { Origin, OriginOf } from './origin.ts';
+import { hostOf, type HttpRequest } from './request.ts';
 
 /** Fetch allows 20 and the Rust tool 10. Beyond that, the pages probably refer to each other. */
 export const maxRedirects = 10;
