@@ -73,7 +73,7 @@ export default {
     only(
       'load/generator/http',
       'load/generator/(engine/|event-loop|queue|response)',
-      'load/(plan|measure|judge)/',
+      'load/(plan|measure|secrets)/',
       'lib/',
     ),
     only('load/generator', 'load/(plan|schedule|measure|secrets)/', 'load/result/schema/', 'lib/'),
