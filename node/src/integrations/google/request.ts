@@ -19,7 +19,7 @@ export interface GoogleRequest extends FailureTexts {
 }
 
 /** The signal for a request that nothing cancels. */
-export const neverAborted = new AbortController().signal;
+export const neverAborted: AbortSignal = new AbortController().signal;
 
 /**
  * Makes one attempt at a request to `host`. `send` gets the headers that authenticate the request, and must read the

@@ -7,7 +7,7 @@ const attempts = 3;
 const retryPauseMs = 500;
 export const readTimeoutMs = 30_000;
 /** Ctrl-C ends the whole command, so nothing cancels a request. */
-export const signal = neverAborted;
+export const signal: AbortSignal = neverAborted;
 
 /** Splits `gs://bucket/object`. Returns null if a part is missing. */
 export function objectOf(name: string): { readonly bucket: string; readonly object: string } | null {
