@@ -9,7 +9,7 @@ import { WebSocketServer, type WebSocket } from 'ws';
 import { serveLive } from '../../../../../examples/shop/live.ts';
 import { monotonicMs } from '../../../../../node/src/lib/clock.ts';
 import { systemLoop } from '../../../../../node/src/load/generator/event-loop.ts';
-import { Inbox, inboxLimits } from '../../../../../node/src/load/generator/protocols/websocket/inbox.ts';
+import { Inbox, inboxLimits } from '../../../../../node/src/load/generator/protocols/conversation/inbox.ts';
 import { OpenSocket, SocketSet } from '../../../../../node/src/load/generator/protocols/websocket/open-socket.ts';
 import { exampleResult } from '../../../../../node/src/report/content/examples.ts';
 import { extraCount, extraCounts } from '../../../../../node/src/load/measure/extras.ts';

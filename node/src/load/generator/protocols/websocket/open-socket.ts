@@ -15,7 +15,7 @@ import {
   opcodes,
   type FrameReader,
 } from './frames.ts';
-import { Inbox, type Cause, type InboxTotals, type ReceivedMessage } from './inbox.ts';
+import { Inbox, type Cause, type InboxTotals, type ReceivedMessage } from '../conversation/inbox.ts';
 
 /** A socket parses this much in one turn, which takes about a millisecond if it is full of tiny messages. */
 const turnBytes = 8 * 1024;

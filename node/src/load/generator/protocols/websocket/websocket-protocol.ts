@@ -12,9 +12,9 @@ import type { Protocol, StartStep, StepContext, StepNeeds } from '../../scenario
 import type { ResponseChecker } from '../../scenario/response/response-checker.ts';
 import { handshakeHeaders, handshakeProblem, withUpgrade } from './handshake.ts';
 import { OpenSocket, SocketSet } from './open-socket.ts';
-import { compileReceive } from './receive-step.ts';
-import { compileSend } from './send-step.ts';
-import { SocketWaits } from './socket-wait.ts';
+import { compileReceive } from '../conversation/receive-step.ts';
+import { compileSend } from '../conversation/send-step.ts';
+import { SocketWaits } from '../conversation/message-wait.ts';
 import type { ReceiveStep, SendStep, WebSocketStep } from '../../../plan/kinds/websocket/step.ts';
 
 export const createProtocol = (parts: ProtocolParts): Protocol => new WebSocketProtocol(parts);

@@ -3,8 +3,8 @@ import type { ProtocolParts } from '../protocol-parts.ts';
 import { compileBody } from '../request/request-body.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { entryOf } from './message-text.ts';
-import type { OpenSocket } from './open-socket.ts';
-import { SocketWait, type WaitOptions } from './socket-wait.ts';
+import type { OpenSocket } from '../websocket/open-socket.ts';
+import { SocketWait, type WaitOptions } from './message-wait.ts';
 import type { SendStep } from '../../../plan/kinds/websocket/step.ts';
 
 /** Starts a step inside a WebSocket. */

@@ -7,7 +7,7 @@ import type { ThresholdWatch } from '../request/threshold-watch.ts';
 import { longWaitMs, TimedStep } from '../request/timed-step.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { Cause, ReceivedMessage } from './inbox.ts';
-import type { OpenSocket, SocketEnd, Waiter } from './open-socket.ts';
+import type { OpenSocket, SocketEnd, Waiter } from '../websocket/open-socket.ts';
 
 /** Messages have no phases. */
 const noPhases = new PhaseClock();

@@ -7,9 +7,9 @@ import { compileCondition, Message, type Condition } from '../../scenario/values
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { Cause, ReceivedMessage } from './inbox.ts';
 import { entryOf, textOf } from './message-text.ts';
-import type { OpenSocket } from './open-socket.ts';
+import type { OpenSocket } from '../websocket/open-socket.ts';
 import type { StartOnSocket } from './send-step.ts';
-import { SocketWait, type WaitOptions } from './socket-wait.ts';
+import { SocketWait, type WaitOptions } from './message-wait.ts';
 import type { ReceiveStep } from '../../../plan/kinds/websocket/step.ts';
 
 interface CompiledReceive extends WaitOptions {
