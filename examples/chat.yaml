@@ -28,8 +28,12 @@ scenarios:
             stream_options: { include_usage: true }
             messages:
               - { role: user, content: 'Is the desk lamp in stock? (question ${iteration})' }
-        # An answer that breaks off before this event fails the step.
-        stream: { format: sse, until: 'event.data == "[DONE]"' }
+        stream:
+          format: sse
+          # An answer that breaks off before this event fails the step.
+          until: 'event.data == "[DONE]"'
+          # Models send an empty event at once, so only events with words are timed.
+          where: 'event.json.choices[0].delta.content != ""'
         assertions:
           # jsonPath sees the last event that is a JSON object, and bodyContains the data of all events.
           - { type: jsonPath, path: $.usage.completion_tokens }

@@ -35,6 +35,7 @@ function chat({ fields }: ShopRequest): Answer {
   if (fields['stream'] !== true) return { status: 400, body: { error: 'only streams are supported' } };
   const words = 'The desk lamp is in stock, and ships within two days.'.split(/(?= )/);
   const chunks = [
+    { choices: [{ delta: { role: 'assistant', content: '' } }] },
     ...words.map((content) => ({ choices: [{ delta: { content } }] })),
     { choices: [], usage: { completion_tokens: words.length } },
   ];

@@ -7,7 +7,8 @@ import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import type { Colors } from '../../report/text/layout.ts';
 import type { TrialListener, TriedStep } from '../../load/run/trial/try-scenario.ts';
-import { describeDecision, describeStep } from './try-text.ts';
+import { describeDecision, describeStep, describeAutomatic } from './try-text.ts';
+import type { TranscriptEntry } from '../../load/generator/protocols/protocol-parts.ts';
 
 /** Prints one iteration of `tutti try` as it happens. */
 export class TryPrinter implements TrialListener {
@@ -28,6 +29,10 @@ export class TryPrinter implements TrialListener {
   onStep(step: TriedStep): void {
     this.#rowsThatRan.add(step.row);
     for (const line of describeStep(step, this.#mask, this.#colors)) this.#print(line);
+  }
+
+  onAutomatic(entry: TranscriptEntry): void {
+    for (const line of describeAutomatic(entry, this.#mask)) this.#print(line);
   }
 
   onDecision(decision: Decision, variables: Variables): void {

@@ -57,6 +57,12 @@ export function describeStep(step: TriedStep, mask: TrafficMask, colors: Colors)
   ];
 }
 
+/** Describes a reply or a heartbeat, which may be sent during any step or think time. */
+export const describeAutomatic = (entry: TranscriptEntry, mask: TrafficMask): readonly string[] => [
+  ...describeEntry(entry, mask).map((line) => `   ${visibleText(line)}`),
+  '',
+];
+
 /** Describes what the flow did between two steps. */
 export function describeDecision(
   decision: Decision,

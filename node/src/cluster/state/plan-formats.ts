@@ -8,6 +8,7 @@ import {
   responseFieldsReadIn,
 } from '../../load/plan/template/used-variables.ts';
 import { phaseMetrics, streamMetrics, type Threshold } from '../../load/plan/thresholds.ts';
+import { nodesOf, sequencesOf } from '../../load/plan/flow.ts';
 
 /** Returns the log format that the keys of a plan need, or 0 if every version knows them all. */
 export function formatOfPlan(plan: Plan): number {
@@ -19,6 +20,7 @@ export function formatOfPlan(plan: Plan): number {
     formatOfKeys(load, { curve: 11, iterations: 21 }),
     newestOf([...tables, ...files], (each) => formatOfKeys(each, { large: 17 })),
     newestOf(thresholds, formatOfThreshold),
+    sequencesOf(plan).some(hasNestedScopes) ? 23 : 0,
     newestOf(sequences, (each) => Math.max(formatOfKeys(each, scenarioKeys), newestOf(each.steps, formatOfStep))),
   );
 }
@@ -70,7 +72,17 @@ const stepKeys: KeyFormats<StoredStep> = {
   subprotocols: 22,
   binary: 22,
   proto: 22,
+  hasSteps: 23,
+  where: 23,
+  since: 23,
+  takesEvents: 23,
+  replies: 23,
+  heartbeat: 23,
+  onClose: 23,
 };
+
+const hasNestedScopes = ({ flow = [] }: Scenario): boolean =>
+  nodesOf(flow).some((node) => node.type === 'scope' && nodesOf(node.steps).some(({ type }) => type === 'scope'));
 
 function formatOfStep(step: StoredStep): number {
   const parts = step.content?.type === 'multipart' ? step.content.parts : [];

@@ -10,6 +10,8 @@ export interface Response {
   bodyText(): string;
   /** Returns the text to parse as JSON if that is not the whole body, such as the last JSON object of a stream. */
   jsonText?(): string;
+  /** Present for a message, and for an event of a stream. */
+  readonly message?: { readonly data: Buffer; readonly type?: string | undefined; readonly id?: string | undefined };
   /** Whether the body is longer than `bodyText()`. */
   readonly isBodyCut: boolean;
   /** Why `bodyText()` may not be what the target meant, such as "broken gzip". Null if there is no such problem. */

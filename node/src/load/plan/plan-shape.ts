@@ -12,7 +12,7 @@ import { countMetrics, outcomes, phaseMetrics, streamMetrics, timeMetrics, type 
 type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
 export type StoredPlan = DeepReadonly<z.output<typeof planShape>>;
 export type StoredStep = StoredPlan['scenarios'][number]['steps'][number];
-export type StoredFlowNode = FlowNode<'websocket'>;
+export type StoredFlowNode = FlowNode<'websocket' | 'request' | 'grpc'>;
 
 const nameValue = z.strictObject({ name: z.string(), value: z.string() });
 const nameValues = z.array(nameValue);
@@ -107,6 +107,14 @@ const content = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('file'), file: z.number() }),
 ]);
 
+/** A message that a conversation sends by itself. It has the same keys as a `send` step. */
+const automaticMessage = z.strictObject({
+  body: textOrNone,
+  bodyBytes: z.number().nullable(),
+  content: content.exactOptional(),
+  binary: z.literal(true).exactOptional(),
+});
+
 /** Every kind of step is stored with the keys of a request; stored-plan.ts converts between that form and `Step`. */
 export const step = z.strictObject({
   name: z.string(),
@@ -142,6 +150,13 @@ export const step = z.strictObject({
   subprotocols: z.array(z.string()).exactOptional(),
   binary: z.literal(true).exactOptional(),
   proto: z.number().exactOptional(),
+  hasSteps: z.literal(true).exactOptional(),
+  where: z.string().exactOptional(),
+  since: z.number().exactOptional(),
+  takesEvents: z.literal(true).exactOptional(),
+  replies: z.array(automaticMessage.extend({ when: z.string() })).exactOptional(),
+  heartbeat: automaticMessage.extend({ everyMs: z.number() }).exactOptional(),
+  onClose: z.enum(['fail', 'allow']).exactOptional(),
 });
 
 const flow: z.ZodType<readonly StoredFlowNode[]> = z.lazy(() => z.array(flowNode));
@@ -161,7 +176,7 @@ const flowNode = z.discriminatedUnion('type', [
   }),
   z.strictObject({ type: z.literal('group'), group: z.number(), steps: flow }),
   z.strictObject({ type: z.literal('parallel'), group: z.number(), steps: flow }),
-  z.strictObject({ type: z.literal('websocket'), step: z.number(), steps: flow }),
+  z.strictObject({ type: z.enum(['websocket', 'request', 'grpc']), step: z.number(), steps: flow }),
 ]);
 
 /** All texts are templates. */

@@ -1,6 +1,6 @@
 import { stepKinds, type Step } from './kinds/kinds.ts';
 import type { Finding, Path } from './problems.ts';
-import { at, listAt } from './raw-values.ts';
+import { at, listAt, type PlacedValue } from './raw-values.ts';
 
 /** These functions read the steps of a document that may not fit the schema. */
 
@@ -16,7 +16,23 @@ export const kindsIn = (step: unknown): readonly Step['kind'][] =>
 /** Returns whether a step sends or receives something, and so has a row in the report. */
 export const isRow = (step: unknown): boolean => kindsIn(step).length > 0;
 
-export const opensScope = (step: unknown): boolean => kindsIn(step).some((kind) => stepKinds[kind].opensScope);
+/** Returns whether a step opens a conversation, which stays open for its inner steps. */
+export const opensScope = (step: unknown): boolean =>
+  kindsIn(step).some((kind) => {
+    const when = stepKinds[kind].opensScope;
+    return when === 'always' || (when === 'withSteps' && at(step, 'steps') !== undefined);
+  });
+
+/** Lists the steps inside a conversation, without those inside a nested conversation. */
+export function stepsInScope({ step, path }: RawStep): readonly RawStep[] {
+  const inside = (each: RawStep): readonly RawStep[] => [
+    each,
+    ...(opensScope(each.step) ? ['else'] : ['parallel', 'steps', 'else']).flatMap((key) =>
+      stepsAt(each.step, key, each.path).flatMap(inside),
+    ),
+  ];
+  return stepsAt(step, 'steps', path).flatMap(inside);
+}
 
 /** Returns whether a step has a row and no inner steps. A `repeat` then sees its response and reports its total time. */
 export const isSingleRow = (step: unknown): boolean => isRow(step) && !opensScope(step);
@@ -53,11 +69,14 @@ export function rawSequences(root: unknown): readonly (readonly RawStep[])[] {
 
 export const allRawSteps = (root: unknown): readonly RawStep[] => withInnerSteps(rawSequences(root).flat());
 
-/** Lists the key `grpc` of each step that has one. */
-export const grpcKeys = (root: unknown): readonly { readonly value: unknown; readonly path: Path }[] =>
-  allRawSteps(root)
-    .map(({ step, path }) => ({ value: at(step, 'grpc'), path: [...path, 'grpc'] }))
-    .filter(({ value }) => value !== undefined);
+/** Lists the replies and the heartbeat under the key that opens a conversation. */
+export function automaticMessages(value: unknown, path: Path): readonly PlacedValue[] {
+  const replies = listAt(value, 'reply').map((each, index) => ({ value: each, path: [...path, 'reply', index] }));
+  return [...replies, { value: at(value, 'heartbeat'), path: [...path, 'heartbeat'] }];
+}
+
+export const grpcSteps = (root: unknown): readonly RawStep[] =>
+  allRawSteps(root).filter(({ step }) => at(step, 'grpc') !== undefined);
 
 interface ReportedName extends RawStep {
   readonly name: unknown;

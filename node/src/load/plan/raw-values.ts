@@ -42,3 +42,9 @@ export function textsIn(value: unknown, path: Path, withNames = false): readonly
     return [...name, ...textsIn(child, place, withNames)];
   });
 }
+
+/** A value of the raw document, and its place. */
+export interface PlacedValue {
+  readonly value: unknown;
+  readonly path: Path;
+}

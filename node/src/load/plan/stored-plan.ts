@@ -33,9 +33,9 @@ function mapSequences<From, To>(
 
 function storeScenario(scenario: Scenario): StoredScenario {
   let scopePath = '';
-  // Scopes do not nest, so a message belongs to the latest step that opened one.
+  // Version 0.3.0 has no nested scopes, so there a message belongs to the latest socket.
   const steps = scenario.steps.map((step) => {
-    if (stepKinds[step.kind].opensScope) scopePath = requestOf(step)!.path;
+    if (stepKinds[step.kind].opensScope === 'always') scopePath = requestOf(step)!.path;
     return storeStep(step, scopePath);
   });
   // A scope is stored under the kind of the step that opens it.

@@ -2,7 +2,7 @@ import type { Auth, Extraction, NameValue, Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
 import { scanTemplate, variablesOf } from '../plan/template/template.ts';
 import { harmlessName, isCredentialHeader, isCredentialName, TrafficMask } from './traffic-mask.ts';
-import { bodyOf, requestOf } from '../plan/kinds/kinds.ts';
+import { requestOf, bodiesOf } from '../plan/kinds/kinds.ts';
 import type { BodySpec, RequestSpec } from '../plan/kinds/kind.ts';
 
 interface Variable {
@@ -115,7 +115,7 @@ export class RunSecrets {
     for (const { name, value } of [...plan.headers, ...requests.flatMap(({ headers }) => headers)])
       probe((mask) => mask.header(`${name}: ${marked(value)}`));
     for (const { name, value } of requests.flatMap(fieldsOf)) probe((mask) => mask.value(name, marked(value)));
-    for (const text of new Set([...requests.map(({ path }) => path), ...steps.map(bodyOf).map(textOf)]))
+    for (const text of new Set([...requests.map(({ path }) => path), ...steps.flatMap(bodiesOf).map(textOf)]))
       probe((mask) => mask.sent(marked(text)));
     for (const { auth } of [plan, ...scenarios]) for (const text of credentialsOf(auth)) found.add(marked(text));
     found.add(/:([^:@/]*)@/.exec(plan.proxy ?? '')?.[1] ?? '');

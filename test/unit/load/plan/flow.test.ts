@@ -173,7 +173,7 @@ describe('problems', () => {
       'steps[0].steps[0].timout: unknown key "timout"; did you mean "timeout"?',
     ],
     [[`{ steps: [{ ${get} }], timeout: 1s }`], 'has no effect beside "steps"'],
-    [['receive: {}'], 'needs an open WebSocket'],
+    [['receive: {}'], 'needs an open socket'],
     [['set: { a: 1 }'], 'send nothing'],
   ])('%j: %s', (steps, message) => {
     expect(problemsOf(withSteps(...steps)).join('\n')).toContain(message);

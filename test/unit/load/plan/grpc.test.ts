@@ -89,7 +89,7 @@ it.each([
   ['method: Orders/Put', '10:19 the .proto file has no such method; did you mean "shop.Orders/Put"?'],
   [
     'method: shop.Orders/Upload',
-    '10:19 takes a stream of messages; tutti calls only unary and server-streaming methods',
+    '10:11 takes a stream of messages; add "steps" with a "send" for each',
   ],
   ["method: shop.Orders/Put, until: 'true'", '10:36 shop.Orders/Put returns no stream; remove "until"'],
 ])('the call is checked: %s', async (keys, problem) => {

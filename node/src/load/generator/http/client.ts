@@ -12,7 +12,7 @@ import { Resolver, systemLookup, type Lookup } from './connect/resolver.ts';
 import type { ExchangeObserver, Unanswered } from './connection.ts';
 import { Connector, type ConnectorSettings } from './connector.ts';
 import { Deadlines } from './deadlines.ts';
-import type { Exchange } from './exchange.ts';
+import type { Exchange, ExchangeHandler } from './exchange.ts';
 import type { KeptResponse } from './kept-response.ts';
 import { httpLimits } from './limits.ts';
 import { systemNetwork, type Network } from './network.ts';
@@ -156,6 +156,17 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     this.#lookUp(exchange, false);
   }
 
+  /**
+   * Lifts the timeout of an exchange that stays open for a conversation, and makes `handler` get its end. The request is
+   * never resent, and only `cancel` ends it from this side. `head` is null if the response has not begun.
+   */
+  hold(exchange: Exchange, handler: ExchangeHandler, head: KeptResponse | null): void {
+    this.#deadlines.remove(exchange);
+    exchange.isHeld = true;
+    exchange.handler = handler;
+    exchange.httpVersion = head?.httpVersion ?? 2;
+  }
+
   /** When the next request in flight times out. Infinity if there is none. */
   get nextDeadlineMs(): number {
     return this.#deadlines.first?.deadlineMs ?? Infinity;
@@ -180,7 +191,7 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
         this.onWaited(exchange, 0);
         continue;
       }
-      this.#cancel(exchange);
+      this.cancel(exchange);
       exchange.failureReason = isQueued ? 'this machine had no free socket before the timeout' : '';
       if (this.#proxyHint !== '' && exchange.phases.current === phase.connect)
         exchange.failureReason = `no connection was opened${this.#proxyHint}`;
@@ -198,7 +209,7 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
   giveUp(visit: (exchange: Exchange, nowMs: number) => void): void {
     const nowMs = this.#loop.nowMs();
     for (const exchange of this.sentUntil(Infinity)) {
-      this.#cancel(exchange);
+      this.cancel(exchange);
       visit(exchange, nowMs);
     }
   }
@@ -207,7 +218,7 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
   close(): void {
     this.#pool.close();
     for (const { upgraded } of this.#answered.takeAll()) upgraded?.destroy();
-    for (const exchange of this.#deadlines.startedUntil(Infinity)) this.#cancel(exchange);
+    for (const exchange of this.#deadlines.startedUntil(Infinity)) this.cancel(exchange);
   }
 
   onCompleted(exchange: Exchange, response: KeptResponse): void {
@@ -215,7 +226,7 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     exchange.answeredAtMs = nowMs;
     exchange.phases.enter(phase.download, nowMs);
     const followsStall = this.#hasStalled || nowMs - this.#checkedAtMs > stallMs;
-    if (followsStall && nowMs - exchange.sentAtMs > lateAboveMs) this.#readLate++;
+    if (followsStall && !exchange.isHeld && nowMs - exchange.sentAtMs > lateAboveMs) this.#readLate++;
     this.#deadlines.remove(exchange);
     exchange.response = response;
     exchange.httpVersion = response.httpVersion;
@@ -223,7 +234,8 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
   }
 
   onFailed(exchange: Exchange, category: ErrorCategory, reason: string, unanswered: Unanswered | null): void {
-    if (unanswered === null || !mayResend(exchange, unanswered)) return this.#fail(exchange, category, reason);
+    if (unanswered === null || exchange.isHeld || !mayResend(exchange, unanswered))
+      return this.#fail(exchange, category, reason);
     exchange.resent++;
     if (unanswered === 'refused') exchange.refusals++;
     this.#lookUp(exchange, unanswered === 'stale');
@@ -274,7 +286,8 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     this.#pool.send(exchange, address, nowMs, needsNew);
   }
 
-  #cancel(exchange: Exchange): void {
+  /** Ends an exchange without calling its handler. */
+  cancel(exchange: Exchange): void {
     this.#deadlines.remove(exchange);
     exchange.requestId++;
     exchange.connection?.cancel();

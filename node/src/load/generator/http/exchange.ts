@@ -22,6 +22,17 @@ export interface BodyReader {
    * response, which then counts as complete.
    */
   onData(bytes: Buffer, response: Response, nowMs: number): boolean;
+  /** Called before any data, if the response can have a body. Returns false to abandon it. */
+  onHead?(exchange: Exchange, response: KeptResponse, nowMs: number): boolean;
+  /** Takes over the sending of the request's body, once an HTTP/2 connection carries the request. */
+  onWritable?(exchange: Exchange, body: BodyWriter): void;
+}
+
+/** The body of a request that is sent piece by piece. */
+export interface BodyWriter {
+  /** Returns false if the target has to read some of the body first. `onDrain` is called once it has. */
+  write(bytes: Buffer, onDrain: () => void): boolean;
+  end(): void;
 }
 
 /** The connections of one user that have room for a request. Only the pool adds to them. */
@@ -29,7 +40,9 @@ export type UserConnections = { destroy(): void }[];
 
 /** A request and its response. One object serves many requests in turn, which saves allocations. */
 export class Exchange implements Linked<Exchange> {
-  readonly handler: ExchangeHandler;
+  handler: ExchangeHandler;
+  /** Whether it stays open without a timeout (`HttpClient.hold`). */
+  isHeld = false;
   request: HttpRequest | null = null;
   /**
    * When the request left the generator's queue, on the monotonic clock. Connecting counts as service time, so that a

@@ -10,6 +10,16 @@ export interface TranscriptEntry {
   /** Lines such as `Accept: *`. */
   readonly headers?: readonly string[];
   readonly body?: string;
+  /** Present for a reply or a heartbeat, which belongs to no attempt at a step. */
+  readonly isAutomatic?: true;
+}
+
+/** The open conversations of a generator, and the memory that their unread messages take together. */
+export interface Conversations {
+  readonly open: Set<{ abandon(): void }>;
+  readonly inboxTotals: { bytes: number; inboxes: number };
+  /** Whether any step reads messages. */
+  readonly keepsMessages: boolean;
 }
 
 /** What every protocol is created from. */
@@ -17,6 +27,7 @@ export interface ProtocolParts {
   readonly plan: Plan;
   readonly client: HttpClient;
   readonly platform: HttpPlatform;
+  readonly conversations: Conversations;
   /** Null outside the load. */
   readonly examples: ExampleSource | null;
   /** Receives what a step sends and receives, before the step ends. Null except in `tutti try`. */

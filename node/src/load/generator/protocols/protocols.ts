@@ -1,7 +1,7 @@
-import type { Plan, Step } from '../../plan/plan.ts';
+import type { Plan } from '../../plan/plan.ts';
 import type { ProtocolParts } from './protocol-parts.ts';
 import { RequestProtocol } from './request/request-protocol.ts';
-import type { Protocol, Protocols } from '../scenario/step-protocol.ts';
+import { type Protocol, type Protocols, protocolKeyOf } from '../scenario/step-protocol.ts';
 
 export type { ProtocolParts, TranscriptEntry } from './protocol-parts.ts';
 
@@ -12,19 +12,20 @@ interface ProtocolModule {
 /** The code for the kinds of step in a plan, other than requests. */
 export type ProtocolModules = ReadonlyMap<string, ProtocolModule>;
 
-const loadWebSocket = (): Promise<ProtocolModule> => import('./websocket/websocket-protocol.ts');
+const loadMessages = (): Promise<ProtocolModule> => import('./conversation/message-protocol.ts');
 
-/** Kinds with the same module share one protocol. */
-const loaders: Readonly<Record<Exclude<Step['kind'], 'request'>, () => Promise<ProtocolModule>>> = {
+/** Keys with the same module share one protocol. */
+const loaders: Readonly<Record<Exclude<ReturnType<typeof protocolKeyOf>, 'request'>, () => Promise<ProtocolModule>>> = {
+  send: loadMessages,
+  receive: loadMessages,
+  openStream: () => import('./stream/open-stream.ts'),
   grpc: () => import('./grpc/grpc-protocol.ts'),
-  websocket: loadWebSocket,
-  send: loadWebSocket,
-  receive: loadWebSocket,
+  websocket: () => import('./websocket/websocket-protocol.ts'),
 };
 
 /** Loads the code that the steps of a plan need, and nothing else. */
 export async function loadProtocols({ scenarios }: Plan): Promise<ProtocolModules> {
-  const kinds = new Set<string>(scenarios.flatMap(({ steps }) => steps.map(({ kind }) => kind)));
+  const kinds = new Set<string>(scenarios.flatMap(({ steps }) => steps.map(protocolKeyOf)));
   const modules = new Map<string, ProtocolModule>();
   for (const [kind, load] of Object.entries(loaders)) if (kinds.has(kind)) modules.set(kind, await load());
   return modules;
@@ -34,7 +35,12 @@ export function createProtocols(
   given: Pick<ProtocolParts, 'plan' | 'client'> & Partial<ProtocolParts>,
   modules: ProtocolModules = new Map(),
 ): Protocols {
-  const parts = { platform: {}, examples: null, transcript: null, ...given };
+  const conversations = {
+    open: new Set<{ abandon(): void }>(),
+    inboxTotals: { bytes: 0, inboxes: 0 },
+    keepsMessages: modules.has('receive'),
+  };
+  const parts = { platform: {}, examples: null, transcript: null, conversations, ...given };
   const created = new Map([...new Set(modules.values())].map((module) => [module, module.createProtocol(parts)]));
   return {
     request: new RequestProtocol(parts.plan, parts.client, parts.examples, parts.transcript),

@@ -12,7 +12,7 @@ import {
   prepareExpressions,
 } from './values/expressions.ts';
 import { Extractor } from './response/extractor.ts';
-import type { Protocols, StartStep } from './step-protocol.ts';
+import { type Protocols, type StartStep, protocolKeyOf } from './step-protocol.ts';
 import { ResponseChecker } from './response/response-checker.ts';
 import type { StepCache } from './user-state.ts';
 import type { Variables } from './values/variables.ts';
@@ -59,6 +59,10 @@ export interface CompiledStep {
   readonly retry: { readonly count: number; readonly delayMs: number; readonly maxWaitMs: number } | null;
   readonly repeat: Repeat | null;
   readonly continuesOnFailure: boolean;
+  /** Whether the `since` of a later step names it. */
+  readonly isNamedBySince: boolean;
+  /** Whether a success only opens the step, which is counted by the last of `inner`. */
+  readonly endsLater: boolean;
   /** What runs in the scope that the step opens. Null if it opens none. */
   readonly inner: readonly Action[] | null;
 }
@@ -194,7 +198,7 @@ class FlowCompiler {
   #step(row: number, repeat: Repeat | null, inner: readonly FlowNode[] | null): CompiledStep {
     const step = this.#scenario.steps[row]!;
     this.#nextRow = row + 1;
-    const protocol = this.#protocols[step.kind];
+    const protocol = this.#protocols[protocolKeyOf(step)];
     invariant(protocol !== undefined, `the protocol of step "${step.name}" has not been loaded`);
     const checker = new ResponseChecker(step);
     const extractor = this.#options.extractorOf?.(step) ?? new Extractor(step.extract);
@@ -208,7 +212,7 @@ class FlowCompiler {
       body: readers.some(({ needsBody }) => needsBody),
       headers: [...readers.flatMap(({ neededHeaders }) => neededHeaders), ...(retry ? ['retry-after'] : [])],
     };
-    return {
+    const compiled: CompiledStep = {
       type: 'step',
       row,
       start: protocol.compile(step, checker, extractor, needs),
@@ -221,8 +225,15 @@ class FlowCompiler {
       retry: retry === undefined ? null : { ...retry, maxWaitMs: timeoutMs },
       repeat,
       continuesOnFailure: step.onFailure === 'continue',
+      isNamedBySince: this.#scenario.steps.some((each) => each.kind === 'receive' && each.since === row),
+      endsLater: false,
       inner: inner === null ? null : this.compile(inner),
     };
+    const end = protocol.compileEnd?.(step, needs) ?? null;
+    if (end === null) return compiled;
+    // A retry of the last part could not send the messages of the inner steps again.
+    const last = { ...compiled, start: end, retry: null, isNamedBySince: false, inner: null };
+    return { ...compiled, endsLater: true, inner: [...compiled.inner!, last] };
   }
 }
 

@@ -27,6 +27,7 @@ export class Iteration implements IterationState {
   segment: Segment = null;
   actionsInARow = 0;
   isUnanswered = false;
+  starts: IterationState['starts'] = null;
   scenario!: RunnableScenario;
   state!: UserState;
   readonly #strand: Strand;
@@ -46,6 +47,7 @@ export class Iteration implements IterationState {
     this.segment = this.host.segmentOf(start.plannedMs, nowMs);
     tally(scenario.measured, this.segment, 'begun');
     this.actionsInARow = 0;
+    this.starts = null;
     state.beginIteration(scenario.hasNewVisitors);
     this.variables.begin(start.iteration, start.user);
     if (scenario.data !== null) {

@@ -10,10 +10,18 @@ import type { RequestChain } from './response/response-view.ts';
 import type { UserState } from './user-state.ts';
 import type { Variables } from './values/variables.ts';
 
-/** What a step keeps open for its inner steps, such as a socket. */
+/** When a step was meant to begin, and when it did, on the monotonic clock. */
+export interface StepStart {
+  readonly plannedMs: number;
+  readonly sentAtMs: number;
+}
+
+/** What a step keeps open for its inner steps, such as a socket. A scope passes what it notes on to the scope around it. */
 export interface Scope {
-  /** A failure that no inner step has reported. The step that opened the scope reports it after its inner steps. */
-  readonly unreportedFailure: { readonly category: ErrorCategory; readonly reason: string } | null;
+  noteThinkTime(untilMs: number): void;
+  noteRequest(start: StepStart): void;
+  /** Returns a failure that no inner step has reported. The step that opened the scope reports it after its inner steps. */
+  takeFailure(): { readonly category: ErrorCategory; readonly reason: string } | null;
   /** Called once, when the inner steps have ended or failed. At the end of a run, `Protocol.close` is called instead. */
   close(nowMs: number): void;
 }
@@ -46,6 +54,8 @@ export interface StepContext {
   sent: Sent | null;
   /** Returns the mask that every text must pass before it is recorded. It is slow to build, so call this only to record a text. */
   mask(): TrafficMask;
+  /** Returns the latest start of a step that a `since` names, or undefined if it has not run in this iteration. */
+  startOf(row: number): StepStart | undefined;
   /** Gives the inner steps their scope. Call it before `end`. */
   open(scope: Scope): void;
   /**
@@ -75,6 +85,11 @@ export interface StepNeeds {
 export interface Protocol {
   /** Throws PLAN_INVALID for a step that validation would refuse. */
   compile(step: Step, checker: ResponseChecker, extractor: Extractor, needs: StepNeeds): StartStep;
+  /**
+   * Returns the last part of a step whose response arrives only after its inner steps, or null for any other step. Such a
+   * step is judged and counted when that part ends.
+   */
+  compileEnd?(step: Step, needs: StepNeeds): StartStep | null;
   /** Fails the steps that are past their deadline. Called every few milliseconds. */
   expire(nowMs: number): void;
   /** The earliest deadline. Infinity if there is none. */
@@ -91,3 +106,7 @@ export interface Protocol {
 
 /** The protocol for each kind of step in a plan. Several kinds may share one. */
 export type Protocols = Readonly<Partial<Record<string, Protocol>>>;
+
+/** Returns the key of a step's protocol in `Protocols`. */
+export const protocolKeyOf = (step: Step): Step['kind'] | 'openStream' =>
+  step.kind === 'request' && step.hasSteps ? 'openStream' : step.kind;

@@ -27,6 +27,8 @@ class FlowBuilder {
   readonly #document: PlanDocument;
   readonly #data: PlanData;
   readonly #timeoutMs: number | undefined;
+  /** The steps that open the conversations around the current place, the innermost last. */
+  readonly #openers: StepInput[] = [];
 
   constructor(document: PlanDocument, data: PlanData, timeoutMs: number | undefined) {
     this.#document = document;
@@ -78,12 +80,15 @@ class FlowBuilder {
     if (!isRow(input)) return this.list(steps, [...path, 'steps']);
     const step = this.steps.length;
     const defaults = { name: defaultStepName(step), timeoutMs: this.#timeoutMs };
-    const row = buildStep(input, { path, document, data: this.#data }, defaults);
+    const rowOf = (name: string): number => this.steps.findIndex((each) => each.name === name);
+    const row = buildStep(input, { path, document, data: this.#data, opener: this.#openers.at(-1), rowOf }, defaults);
     // The think time of a scope follows its inner steps, as in any block.
     this.steps.push(opensScope(input) ? { ...row, thinkTime: null } : row);
-    return [
-      opensScope(input) ? { type: 'scope', step, steps: this.list(steps, [...path, 'steps']) } : { type: 'step', step },
-    ];
+    if (!opensScope(input)) return [{ type: 'step', step }];
+    this.#openers.push(input);
+    const inner = this.list(steps, [...path, 'steps']);
+    this.#openers.pop();
+    return [{ type: 'scope', step, steps: inner }];
   }
 }
 

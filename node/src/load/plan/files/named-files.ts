@@ -1,5 +1,5 @@
 import { protoFileOf } from '../grpc/read-protos.ts';
-import { grpcKeys } from '../raw-steps.ts';
+import { grpcSteps } from '../raw-steps.ts';
 import { at, listAt } from '../raw-values.ts';
 import { readDocument } from '../yaml/document.ts';
 import { withoutLookAlikes } from '../yaml/look-alikes.ts';
@@ -21,7 +21,7 @@ export function filesNamedIn(planText: string): readonly NamedFile[] {
     return typeof path === 'string' && path.trim() !== '' ? [{ path, format: formatOf(data) }] : [];
   });
   const paths = new Set([...tables.map(({ path }) => path), ...namedFiles(document.value).map(({ file }) => file)]);
-  const protos = grpcKeys(document.value).flatMap(({ value }) => protoFileOf(value) ?? []);
+  const protos = grpcSteps(document.value).flatMap(({ step }) => protoFileOf(at(step, 'grpc')) ?? []);
   const others = [...paths].map((path) => {
     const formats = tables.flatMap((table) =>
       normalized(table.path) === normalized(path) ? (table.format ?? []) : [],

@@ -1,7 +1,7 @@
 import { pack } from '../../../lib/packed.ts';
 import type { BodyFile } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
-import { allRawSteps } from '../raw-steps.ts';
+import { allRawSteps, kindsIn, automaticMessages } from '../raw-steps.ts';
 import { at, listAt } from '../raw-values.ts';
 import { type GivenFiles, missingFileAt, normalized } from './plan-files.ts';
 
@@ -41,6 +41,9 @@ export function namedFiles(root: unknown): readonly { readonly file: string; rea
     const places = [
       { file: at(request, 'bodyFile'), path: [...path, 'request', 'bodyFile'] },
       { file: at(at(step, 'send'), 'file'), path: [...path, 'send', 'file'] },
+      ...kindsIn(step)
+        .flatMap((kind) => automaticMessages(at(step, kind), [...path, kind]))
+        .map(({ value, path: place }) => ({ file: at(value, 'file'), path: [...place, 'file'] })),
       ...listAt(request, 'multipart').map((part, place) => ({
         file: at(part, 'file'),
         path: [...path, 'request', 'multipart', place, 'file'],

@@ -1,7 +1,7 @@
 import { readProtos, type PlanProtos } from '../grpc/read-protos.ts';
 import type { LargeFile } from '../plan.ts';
 import type { Finding } from '../problems.ts';
-import { grpcKeys } from '../raw-steps.ts';
+import { grpcSteps } from '../raw-steps.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { filesSizeProblem, GivenFiles, travellingBytes, type PlanFiles } from './plan-files.ts';
 import { readBodies, type PlanBodies } from './read-bodies.ts';
@@ -20,7 +20,7 @@ export function readPlanData(document: PlanDocument, files: PlanFiles): PlanData
   const given = new GivenFiles(files);
   const tables = readTables(document, given);
   const bodies = readBodies(document.value, given);
-  const protos = readProtos(grpcKeys(document.value), document, files);
+  const protos = readProtos(grpcSteps(document.value), document, files);
   const tooLarge = filesSizeProblem(travellingBytes(files));
   const size: readonly Finding[] = tooLarge === null ? [] : [{ path: ['scenarios'], at: 'key', message: tooLarge }];
   return {

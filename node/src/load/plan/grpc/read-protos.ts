@@ -10,12 +10,7 @@ import type { PlanDocument } from '../yaml/document.ts';
 import { messageFindings } from './message-rules.ts';
 import { methodsOf, packDefinitions } from './protobuf.ts';
 import { readDefinitions } from './read-definitions.ts';
-
-/** The value of a step's key `grpc`, which may not fit the schema, and the path of that key. */
-export interface GrpcKey {
-  readonly value: unknown;
-  readonly path: Path;
-}
+import { stepsInScope, type RawStep } from '../raw-steps.ts';
 
 /** The definitions that the gRPC steps of a plan use. */
 export interface PlanProtos {
@@ -38,43 +33,63 @@ export function protoFileOf(grpc: unknown): ProtoFile | null {
 const identityOf = ({ path, importPaths }: ProtoFile): string => [path, ...importPaths].map(normalized).join('\n');
 
 /** Reads the .proto files of a plan, and checks the method and the message of each gRPC step. */
-export function readProtos(keys: readonly GrpcKey[], document: PlanDocument, files: PlanFiles): PlanProtos {
+export function readProtos(steps: readonly RawStep[], document: PlanDocument, files: PlanFiles): PlanProtos {
   const read = new Map<string, ParseResult<Root>>();
-  const findings = keys.flatMap((key): readonly Finding[] => {
-    const file = protoFileOf(key.value);
+  const findings = steps.flatMap((raw): readonly Finding[] => {
+    const file = protoFileOf(at(raw.step, 'grpc'));
     if (file === null) return [];
-    const path = [...key.path, 'proto'];
+    const path = [...raw.path, 'grpc', 'proto'];
     if (fileAt(files, file.path) === null) return [missingFileAt(path)];
     const known = read.get(identityOf(file));
     const root = known ?? readDefinitions(file.path, file.importPaths, files);
     read.set(identityOf(file), root);
-    if (root.ok) return callFindings(root.value, key, document);
+    if (root.ok) return callFindings(root.value, raw, document);
     return known === undefined ? [{ path, message: root.message }] : [];
   });
   const protos = [...read.values()].map((root) => (root.ok ? packDefinitions(root.value) : ''));
   if (protos.reduce((sum, { length }) => sum + length, 0) > planLimits.textBytes) {
     const message =
       'the definitions are too large; import all services in one .proto file, and name that in every step';
-    findings.push({ path: [...keys[0]!.path, 'proto'], message });
+    findings.push({ path: [...steps[0]!.path, 'grpc', 'proto'], message });
   }
   return { protos, findings, positionOf: (grpc) => [...read.keys()].indexOf(identityOf(protoFileOf(grpc)!)) };
 }
 
-function callFindings(root: Root, { value, path }: GrpcKey, document: PlanDocument): readonly Finding[] {
+function callFindings(root: Root, raw: RawStep, document: PlanDocument): readonly Finding[] {
+  const [value, path] = [at(raw.step, 'grpc'), [...raw.path, 'grpc']];
   const name = at(value, 'method');
   if (typeof name !== 'string') return [];
   const methods = methodsOf(root);
   const method = methods.get(name);
   if (method === undefined) return [{ path: [...path, 'method'], message: unknownMethod(name, [...methods.keys()]) }];
-  if (method.requestStream === true) {
-    const message = 'takes a stream of messages; tutti calls only unary and server-streaming methods';
-    return [{ path: [...path, 'method'], message }];
+  const check = (message: unknown, place: Path): readonly Finding[] =>
+    message == null ? [] : limitedFindings(method.resolvedRequestType!, message, place, document);
+  const inner = stepsInScope(raw);
+  const findings = [
+    ...check(at(value, 'message'), [...path, 'message']),
+    ...inner.flatMap((each) => check(at(at(each.step, 'send'), 'json'), [...each.path, 'send', 'json'])),
+  ];
+  const refuse = ({ step, path: place }: RawStep, keys: readonly string[], message: string): void => {
+    if (keys.reduce(at, step) !== undefined) findings.push({ path: [...place, ...keys], at: 'key', message });
+  };
+  const [takesStream, returnsStream] = [method.requestStream === true, method.responseStream === true];
+  if (!returnsStream) refuse(raw, ['grpc', 'until'], `${name} returns no stream; remove "until"`);
+  if (takesStream)
+    refuse(raw, ['grpc', 'message'], `${name} takes a stream; send each message in "steps", with "send"`);
+  if (at(raw.step, 'steps') === undefined) {
+    if (takesStream) refuse(raw, ['grpc', 'method'], 'takes a stream of messages; add "steps" with a "send" for each');
+    return findings;
   }
-  const message = at(value, 'message');
-  const findings =
-    message == null ? [] : limitedFindings(method.resolvedRequestType!, message, [...path, 'message'], document);
-  if (at(value, 'until') === undefined || method.responseStream === true) return findings;
-  return [...findings, { path: [...path, 'until'], at: 'key', message: `${name} returns no stream; remove "until"` }];
+  if (!takesStream && !returnsStream) refuse(raw, ['steps'], `${name} has no stream; move these steps after the call`);
+  for (const key of returnsStream && !takesStream ? ['extract', 'assertions'] : [])
+    refuse(raw, [key], 'has no response to look at while the call stays open; move it to a step with "receive"');
+  for (const each of inner) {
+    if (!takesStream) refuse(each, ['send'], `${name} takes no stream; write its one message under "message"`);
+    if (!returnsStream)
+      refuse(each, ['receive'], `${name} returns no stream; check its response with the assertions of the call`);
+    for (const key of ['text', 'base64', 'file']) refuse(each, ['send', key], 'is not a gRPC message; write "json"');
+  }
+  return findings;
 }
 
 /** Each value is checked as part of its message, so the work is the number of values times the number of fields. */

@@ -10,6 +10,8 @@ export type StepBase = Pick<
 export type BodySpec = Pick<StoredStep, 'body' | 'bodyBytes' | 'content'>;
 /** The templates for the URL and the headers of an HTTP request. */
 export type TargetSpec = Pick<StoredStep, 'path' | 'queryParams' | 'headers' | 'withoutHeaders'>;
+/** A message. `binary` is present if it is a file, or the bytes that `body` has in base64. */
+export type MessageSpec = BodySpec & Pick<StoredStep, 'binary'>;
 export type RequestSpec = Pick<StoredStep, 'method'> & TargetSpec & BodySpec;
 
 export const noBody: BodySpec = { body: null, bodyBytes: null };
@@ -19,10 +21,8 @@ export type Binding = 'response' | 'event' | 'message';
 
 /** What code outside a kind's own folders needs to know about its steps. */
 export interface StepKind<Step> {
-  /** Whether a step opens something that stays open for its inner `steps`. */
-  readonly opensScope: boolean;
-  /** The name under which assertions, and the `until` of a `repeat`, see what a step has received. */
-  readonly binding: Binding;
+  /** When a step opens a conversation, which stays open for its inner `steps`. */
+  readonly opensScope: 'always' | 'withSteps' | 'never';
   /** Null for a message, which has no status and is never retried. */
   readonly statuses: StatusCodes | null;
   /** `pooled` is a connection of the plan's HTTP version. Null if a step uses the connection of its scope. */
@@ -31,6 +31,11 @@ export interface StepKind<Step> {
   protocolOf(step: Step): string | null;
   /** Returns the HTTP request that carries a step, or null if it sends none. */
   requestOf(step: Step): RequestSpec | null;
+  /** Lists the conditions and the messages of a step that do not belong to its request or its assertions. */
+  ownTextsOf(step: Step): {
+    readonly conditions: readonly (string | undefined)[];
+    readonly bodies?: readonly BodySpec[];
+  };
   /** Converts a step from its stored form (stored-plan.ts). */
   restore(stored: StoredStep): Step;
 }

@@ -1,7 +1,8 @@
 import { grpc, type GrpcStep } from './grpc/step.ts';
-import { noBody, type BodySpec, type RequestSpec, type StepKind } from './kind.ts';
+import { noBody, type BodySpec, type RequestSpec, type StepKind, type Binding } from './kind.ts';
 import { request, type RequestStep } from './request/step.ts';
-import { receive, send, websocket, type ReceiveStep, type SendStep, type WebSocketStep } from './websocket/step.ts';
+import { websocket, type WebSocketStep } from './websocket/step.ts';
+import { receive, send, type ReceiveStep, type SendStep } from './message/step.ts';
 
 /** A step that sends or receives something, and so has a row in the report. */
 export type Step = RequestStep | GrpcStep | WebSocketStep | SendStep | ReceiveStep;
@@ -19,3 +20,13 @@ export const requestOf = (step: Step): RequestSpec | null => kindOf(step).reques
 
 /** Returns the body of the request or the message that a step sends. */
 export const bodyOf = (step: Step): BodySpec => ('body' in step ? step : (requestOf(step) ?? noBody));
+
+/** Lists the bodies of all that a step sends, including its automatic messages. */
+export const bodiesOf = (step: Step): readonly BodySpec[] => [
+  bodyOf(step),
+  ...(kindOf(step).ownTextsOf(step).bodies ?? []),
+];
+
+/** Returns the name under which the assertions of a step see what it has received. */
+export const bindingOf = (step: Step): Binding =>
+  step.kind !== 'receive' ? 'response' : step.takesEvents ? 'event' : 'message';

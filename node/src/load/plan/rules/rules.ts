@@ -12,6 +12,7 @@ import { variableNameProblem } from '../schema/response.ts';
 import { keyFindings, mostSteps } from './step-keys.ts';
 import { variableFindings } from './step-variables.ts';
 import { clip, parseDurationMs } from '../values/units.ts';
+import { nearest } from '../../../lib/text/nearest.ts';
 
 /**
  * Checks the rules that involve several fields. It finds repeated names, mutually exclusive keys, and variables that no
@@ -51,7 +52,7 @@ function sequenceFindings(steps: readonly RawStep[], generalHeaders: readonly st
   const path = steps[0]?.path.slice(0, -1);
   if (path === undefined) return [];
   const ofKeys = keyFindings(steps, generalHeaders);
-  const findings = [...ofKeys, ...duplicateStepNames(steps)];
+  const findings = [...ofKeys, ...duplicateStepNames(steps), ...sinceFindings(steps)];
   const rows = withInnerSteps(steps).filter(({ step }) => isRow(step));
   const add = (message: string): number => findings.push({ path, at: 'key', message });
   if (path[0] === 'scenarios') {
@@ -69,6 +70,20 @@ function sequenceFindings(steps: readonly RawStep[], generalHeaders: readonly st
       `may take more than ${planLimits.stepsPerIteration} steps in one iteration; reduce "max" or "times" of their loops`,
     );
   return findings;
+}
+
+/** Checks that the `since` of each `receive` names an earlier step. */
+function sinceFindings(steps: readonly RawStep[]): readonly Finding[] {
+  const rows = reportedNames(steps).filter(({ isGroup }) => !isGroup);
+  return rows.flatMap(({ step, path }, row): readonly Finding[] => {
+    const since = at(at(step, 'receive'), 'since');
+    const earlier = typeof since === 'string' ? rows.slice(0, row).map(({ name }) => String(name)) : [];
+    if (typeof since !== 'string' || earlier.includes(since)) return [];
+    const near = nearest(since, earlier);
+    const hint =
+      near === null ? 'write the name of a request or a "send" before this step' : `did you mean "${clip(near)}"?`;
+    return [{ path: [...path, 'receive', 'since'], message: `no earlier step is named "${clip(since)}"; ${hint}` }];
+  });
 }
 
 function stepFindings({ step, path }: RawStep): readonly Finding[] {

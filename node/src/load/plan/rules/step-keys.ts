@@ -1,7 +1,7 @@
 import { planLimits } from '../limits.ts';
 import type { Finding } from '../problems.ts';
 import { syntaxes } from '../kinds/syntaxes.ts';
-import type { ScopePosition } from '../kinds/syntax.ts';
+import type { OpenScope } from '../kinds/syntax.ts';
 import { atKey, kindsIn, opensScope, stepsAt, type RawStep } from '../raw-steps.ts';
 import { at, entriesAt, listAt } from '../raw-values.ts';
 import { variableNameProblem } from '../schema/response.ts';
@@ -25,7 +25,7 @@ export function keyFindings(
   steps: readonly RawStep[],
   generalHeaders: readonly string[],
   depth = 1,
-  position: ScopePosition = 'outside',
+  scope: OpenScope | null = null,
 ): readonly Finding[] {
   return steps.flatMap((raw) => {
     const { step, path } = raw;
@@ -33,13 +33,13 @@ export function keyFindings(
     const inner = ['parallel', 'steps', 'else'].flatMap((key): readonly Finding[] => {
       if (at(step, key) === undefined) return [];
       if (depth === planLimits.flowDepth) return [atKey(raw, key, nestedTooDeeply)];
-      const isBranch = key === 'parallel' && position === 'inside';
-      const innerPosition = key === 'steps' && opensScope(step) ? 'inside' : isBranch ? 'parallel' : position;
-      return keyFindings(stepsAt(step, key, path), generalHeaders, depth + 1, innerPosition);
+      const opened = key === 'steps' && opensScope(step) ? { opener: step, isBranch: false } : scope;
+      const innerScope = key === 'parallel' ? scope && { ...scope, isBranch: true } : opened;
+      return keyFindings(stepsAt(step, key, path), generalHeaders, depth + 1, innerScope);
     });
     return [
       ...actionFindings(raw),
-      ...kindsIn(step).flatMap((kind) => syntaxes[kind].findings(raw, position, generalHeaders)),
+      ...kindsIn(step).flatMap((kind) => syntaxes[kind].findings(raw, scope, generalHeaders)),
       ...controlFindings(raw),
       ...statusFindings(raw),
       ...inner,

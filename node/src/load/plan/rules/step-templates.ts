@@ -20,6 +20,8 @@ export interface Scope {
   readonly everSet: ReadonlyMap<string, number | null>;
   readonly typeOf: Place['typeOf'];
   readonly belowTitle: () => readonly string[];
+  /** The step that opens the innermost conversation around this place. */
+  opener?: unknown;
 }
 
 /** Checks the templates and expressions of one plan. */
@@ -100,8 +102,8 @@ export class TemplateChecker {
 const subjectPlaces: Readonly<Record<string, string>> = {
   response:
     'the "expect" of an assertion and the "until" of a repeated request; extract the value, and use its variable',
-  event: 'the "until" of "stream"',
-  message: 'the "until" of "receive" or "grpc", and the assertions of "receive"',
+  event: 'the "until" and "where" of "stream", and in a "receive" inside a stream',
+  message: 'the "until" of "grpc", the "when" of "reply", and in a "receive" outside a stream',
 };
 
 /** `spell` writes a name as this place needs it. */

@@ -3,12 +3,12 @@ import { TableRows } from '../files/table.ts';
 import type { LenientSyntax } from '../template/literal-text.ts';
 import type { DataTable } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
-import { isRow, stepsAt, withInnerSteps, type RawStep, isSingleRow, kindsIn } from '../raw-steps.ts';
+import { isRow, stepsAt, withInnerSteps, type RawStep, isSingleRow, kindsIn, opensScope } from '../raw-steps.ts';
 import { at, entriesAt, listAt, textsIn, type PlacedTemplate } from '../raw-values.ts';
 import { builtinVariables } from '../template/template.ts';
 import { TemplateChecker, type Scope } from './step-templates.ts';
 import { syntaxes } from '../kinds/syntaxes.ts';
-import { stepKinds } from '../kinds/kinds.ts';
+import { bindingIn } from '../kinds/syntax.ts';
 
 /** A place that gives a variable a value. */
 interface Setter {
@@ -178,10 +178,11 @@ function checkAction(raw: RawStep, scope: Scope, checker: TemplateChecker): void
     scope.known.add(name);
   }
   for (const template of templatesOf(raw)) checker.template(template, scope);
-  const kinds = kindsIn(step);
-  for (const [key, binding] of kinds.flatMap((kind) => (syntaxes[kind].until ? [syntaxes[kind].until] : [])))
-    checkBare(at(at(step, key), 'until'), [...path, key, 'until'], scope, checker, { result: 'bool', binding });
-  const { binding } = stepKinds[kinds[0] ?? 'request'];
+  const isReceive = at(step, 'receive') !== undefined;
+  const incoming = bindingIn(isReceive ? scope.opener : step);
+  for (const condition of kindsIn(step).flatMap((kind) => syntaxes[kind].conditions(raw)))
+    checkBare(condition.value, condition.path, scope, checker, { result: 'bool', binding: incoming });
+  const binding = isReceive ? incoming : 'response';
   listAt(step, 'assertions').forEach((each, index) =>
     checkBare(at(each, 'expect'), [...path, 'assertions', index, 'expect'], scope, checker, {
       result: 'bool',
@@ -189,9 +190,15 @@ function checkAction(raw: RawStep, scope: Scope, checker: TemplateChecker): void
     }),
   );
   const extracted = at(step, 'onFailure') === 'continue' ? scope.possible : scope.known;
-  for (const name of extractedBy(step)) extracted.add(name);
+  // The response to a gRPC call arrives after its inner steps.
+  const isAnsweredLast = at(step, 'grpc') !== undefined;
+  if (!isAnsweredLast) for (const name of extractedBy(step)) extracted.add(name);
   checkParallel(stepsAt(step, 'parallel', path), scope, checker);
+  const { opener } = scope;
+  if (opensScope(step)) scope.opener = step;
   checkSteps(stepsAt(step, 'steps', path), scope, checker);
+  scope.opener = opener;
+  if (isAnsweredLast) for (const name of extractedBy(step)) extracted.add(name);
 }
 
 function checkParallel(branches: readonly RawStep[], scope: Scope, checker: TemplateChecker): void {

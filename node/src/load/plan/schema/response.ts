@@ -157,7 +157,7 @@ export const assertionSchema = z
     }),
     z.strictObject({
       type: z.literal('expression'),
-      expect: expression('A condition on the `response`, or in a step with `receive` on the `message`.'),
+      expect: expression('A condition on the `response`, or in a step with `receive` on the `message` or the `event`.'),
       ...negatable,
     }),
   ])

@@ -141,7 +141,7 @@ export function stepList(description: string): z.ZodType<readonly StepInput[]> {
 const step: z.ZodType<StepInput> = ownKeys
   .extend({
     steps: stepList(
-      'Instead of `request`: steps that run in order. With a `name`, they are a group with a total time.',
+      'Steps that run in order. With only a `name`, they are a group with a total time. Beside a socket, a `stream` or `grpc`, they run while it is open.',
     ).optional(),
     else: stepList('Steps that run if the condition of `if` does not hold.').optional(),
     parallel: stepList('Instead of `request`: steps that start together. They last as long as the slowest.').optional(),

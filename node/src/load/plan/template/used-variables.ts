@@ -10,7 +10,7 @@ import {
   variablesOf,
   type Template,
 } from './template.ts';
-import { bodyOf, kindOf, requestOf } from '../kinds/kinds.ts';
+import { kindOf, requestOf, bindingOf, bodiesOf } from '../kinds/kinds.ts';
 
 /** Lists the variables that the plan uses anywhere, each once. */
 export function variablesIn(plan: Plan): ReadonlySet<string> {
@@ -32,7 +32,7 @@ export const functionsCalledIn = (plan: Plan): readonly string[] =>
 /** Lists the fields of `response` that the conditions of a plan read. Elsewhere, `response` is an ordinary variable. */
 export function responseFieldsReadIn(plan: Plan): readonly string[] {
   const conditions = sequencesOf(plan).flatMap(({ steps, flow = [] }) => [
-    ...steps.filter((step) => kindOf(step).binding === 'response').flatMap(expectationsOf),
+    ...steps.filter((step) => bindingOf(step) === 'response').flatMap(expectationsOf),
     ...nodesOf(flow).flatMap((node) => (node.type === 'repeat' && isRepeatedStep(node) ? (node.until ?? []) : [])),
   ]);
   return conditions.flatMap(responseFieldsIn);
@@ -43,8 +43,8 @@ export function messageFieldsReadIn(plan: Plan): readonly string[] {
   const conditions = sequencesOf(plan)
     .flatMap(({ steps }) => steps)
     .flatMap((step) => [
-      ...(kindOf(step).binding === 'message' ? expectationsOf(step) : []),
-      ...('until' in step && !('stream' in step) ? [step.until] : []),
+      ...(bindingOf(step) === 'message' ? expectationsOf(step) : []),
+      ...('until' in step && !('stream' in step) && bindingOf(step) !== 'event' ? [step.until] : []),
     ]);
   return conditions.flatMap(messageFieldsIn);
 }
@@ -55,7 +55,12 @@ const expectationsOf = ({ assertions }: Step): readonly string[] =>
 /** Lists the expressions that are written without `${}`, such as conditions. */
 function bareExpressions(plan: Plan): readonly string[] {
   return sequencesOf(plan).flatMap(({ steps, flow = [] }) => [
-    ...steps.flatMap((step) => ['until' in step ? step.until : '', ...expectationsOf(step)]),
+    ...steps.flatMap((step) => [
+      ...kindOf(step)
+        .ownTextsOf(step)
+        .conditions.map((each) => each ?? ''),
+      ...expectationsOf(step),
+    ]),
     ...nodesOf(flow).map(expressionOf),
   ]);
 }
@@ -98,9 +103,9 @@ function jsonTexts(json: string): readonly string[] {
 
 function sentTemplates(step: Step): readonly Template[] {
   const { path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};
-  const { body, content } = bodyOf(step);
+  const bodies = bodiesOf(step).flatMap(({ body, content }) => [body ?? '', ...textsOf(content)]);
   const values = [...queryParams, ...headers].map(({ value }) => value);
-  return [path, ...values, body ?? '', ...textsOf(content)].map(partsOf);
+  return [path, ...values, ...bodies].map(partsOf);
 }
 
 function textsOf(content: RequestContent | undefined): readonly string[] {

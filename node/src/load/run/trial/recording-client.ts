@@ -1,5 +1,5 @@
 import { HttpClient } from '../../generator/http/client.ts';
-import type { Exchange } from '../../generator/http/exchange.ts';
+import type { Exchange, ExchangeHandler } from '../../generator/http/exchange.ts';
 import type { KeptResponse } from '../../generator/http/kept-response.ts';
 import type { HttpRequest } from '../../generator/http/request.ts';
 import { HeaderSelection } from '../../generator/http/header-selection.ts';
@@ -57,7 +57,17 @@ export class RecordingClient extends HttpClient {
     super.send(exchange, { ...request, parseOptions });
   }
 
+  override hold(exchange: Exchange, handler: ExchangeHandler, head: KeptResponse | null): void {
+    if (head !== null) this.#report(exchange, head);
+    super.hold(exchange, handler, head);
+  }
+
   override onCompleted(exchange: Exchange, response: KeptResponse): void {
+    if (!exchange.isHeld) this.#report(exchange, response);
+    super.onCompleted(exchange, response);
+  }
+
+  #report(exchange: Exchange, response: KeptResponse): void {
     this.#observer.onResponse(
       {
         status: response.status,
@@ -69,7 +79,6 @@ export class RecordingClient extends HttpClient {
       },
       exchange,
     );
-    super.onCompleted(exchange, response);
   }
 }
 

@@ -46,6 +46,8 @@ export interface TriedStep {
 export interface TrialListener {
   onStep(step: TriedStep): void;
   onDecision(decision: Decision, variables: Variables): void;
+  /** Called for a reply or a heartbeat. */
+  onAutomatic?(entry: TranscriptEntry): void;
   /** Returns why a request must not be sent, which fails its step, or null. */
   refusalOf?(request: SentRequest): string | null;
 }
@@ -85,7 +87,8 @@ export async function tryScenario(
     client,
     measurements,
     platform: { allowMetadataAddresses },
-    transcript: (context, entry) => attempts.get(context)!.transcript.push(entry),
+    transcript: (context, entry) =>
+      entry.isAutomatic ? listener.onAutomatic?.(entry) : attempts.get(context)!.transcript.push(entry),
     extractorOf: (step) => new RecordingExtractor(step.extract, (found) => attempts.get(step)!.extracted.push(found)),
     observer: {
       attemptBegins(context, row) {

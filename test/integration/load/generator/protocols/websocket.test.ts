@@ -181,7 +181,7 @@ it('a step times out if no message meets its condition, or if the target reads n
   const plan = planWith(url, inSocket(send));
   Object.assign(plan.scenarios[0]!.steps[1]!, { timeoutMs: 50 });
   const deaf = await iterate(plan);
-  expect(deaf.failure).toBe('timeout_error: the target has stopped reading the WebSocket');
+  expect(deaf.failure).toBe('timeout_error: the target has stopped reading messages');
   expect(deaf.steps[0]!.bytesSent).toBeLessThan(50e6);
 });
 
@@ -210,10 +210,15 @@ it('a flooded socket is not read until it has caught up, and other sockets do no
   let nowMs = 0;
   const set = new SocketSet({ ...systemLoop, nowMs: () => nowMs++ });
   const open = (frames: number) => {
+    const conversations = { open: new Set<OpenSocket>(), inboxTotals: { bytes: 0, inboxes: 0 }, keepsMessages: false };
     const connection = new PassThrough() as unknown as Socket;
     const measured = createMeasurements(planWith('http://shop.test', inSocket('{ receive: {} }'))).scenarios[0]!
       .steps[0]!;
-    const socket = new OpenSocket(set, { connection, measured, handshake: null!, keepsMessages: false }, 0);
+    const socket = new OpenSocket(
+      set,
+      { connection, measured, request: null!, outer: null, keepAlive: null, conversations },
+      0,
+    );
     connection.emit('data', Buffer.alloc(3 * frames, Buffer.from([0x81, 1, 0x78])));
     return { socket, connection, received: () => extraCount(measured, 'messagesReceived') };
   };

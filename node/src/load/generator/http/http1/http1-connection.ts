@@ -159,7 +159,10 @@ export class Http1Connection implements Connection {
   #readBody(bytes: Buffer): void {
     if (this.#isAbandoned) return;
     const nowMs = this.#clock.nowMs();
-    this.#isAbandoned = !this.#exchange!.bodyReader!.onData(bytes, this.#parser!, nowMs);
+    const [exchange, parser] = [this.#exchange!, this.#parser!];
+    const reader = exchange.bodyReader!;
+    if (bytes.length > 0) this.#isAbandoned = !reader.onData(bytes, parser, nowMs);
+    else if (reader.onHead !== undefined) this.#isAbandoned = !reader.onHead(exchange, parser.head(), nowMs);
     (this.#pacer ??= new ReadPacer(this.#socket, this.#clock)).charge(nowMs);
   }
 

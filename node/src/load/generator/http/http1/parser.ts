@@ -7,6 +7,7 @@ import { Framing, textOf, withFoldedLine } from './framing.ts';
 /** Enough for the responses of one turn of the event loop. */
 const maxSpareParsers = 256;
 const spareParsers: ResponseParser[] = [];
+const noBytes = Buffer.alloc(0);
 const noOptions: ParseOptions = { isHead: false, keepBody: false, keepHeaders: HeaderSelection.none };
 
 const [statusLine, headerLine, fixedBody, chunkSize, chunkData, chunkEnd, trailerLine, untilClose, done, broken] = [
@@ -43,7 +44,8 @@ export class ResponseParser extends KeptResponse {
   }
 
   /**
-   * Prepares for the next response. With `onBody`, the body of a 2xx response goes there instead of being kept. With
+   * Prepares for the next response. With `onBody`, the body of a 2xx response goes there instead of being kept,
+   * after a call without bytes at the end of the head. With
    * `isUpgrade`, status 101 is a complete response.
    */
   begin(options: ParseOptions, onBody: ((bytes: Buffer) => void) | null = null, isUpgrade = false): void {
@@ -187,6 +189,7 @@ export class ResponseParser extends KeptResponse {
       this.#left = framing.contentLength;
       this.#state = this.#left === 0 ? done : fixedBody;
     }
+    if (this.#onBody !== null && status >= 200 && status < 300 && this.#state !== done) this.#onBody(noBytes);
     return null;
   }
 

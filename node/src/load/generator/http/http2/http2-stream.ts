@@ -2,7 +2,7 @@ import type { ClientHttp2Stream, IncomingHttpHeaders, IncomingHttpStatusHeader }
 import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { ReadPacer } from '../body/read-pacer.ts';
 import type { ConnectionParts, Unanswered } from '../connection.ts';
-import type { Exchange, UserConnections } from '../exchange.ts';
+import type { Exchange, UserConnections, BodyWriter } from '../exchange.ts';
 import { KeptResponse } from '../kept-response.ts';
 import { httpLimits } from '../limits.ts';
 import { phase } from '../phase-clock.ts';
@@ -113,6 +113,8 @@ export class Http2Stream {
   #sendBody(exchange: Exchange, nowMs: number): void {
     const { body } = exchange.request!;
     exchange.phases.enter(phase.send, nowMs);
+    if (exchange.bodyReader?.onWritable !== undefined)
+      return exchange.bodyReader.onWritable(exchange, this.#bodyWriter());
     if (body === null || body.length === 0) return exchange.phases.enter(phase.firstByte, nowMs);
     if (!Buffer.isBuffer(body)) return void this.#upload(body);
     this.#countSent(body);
@@ -121,6 +123,19 @@ export class Http2Stream {
       exchange.phases.enter(phase.firstByte, nowMs);
       this.#stream.end(body);
     }
+  }
+
+  #bodyWriter(): BodyWriter {
+    const stream = this.#stream;
+    return {
+      write: (bytes, onDrain) => {
+        this.#countSent(bytes);
+        if (stream.write(bytes)) return true;
+        stream.once('drain', onDrain);
+        return false;
+      },
+      end: () => void stream.end(),
+    };
   }
 
   /** Stops early if the target responds or the request fails. */
@@ -143,7 +158,7 @@ export class Http2Stream {
   }
 
   #countSent({ length }: Buffer): void {
-    this.#exchange!.bytesSent += length;
+    if (this.#exchange !== null) this.#exchange.bytesSent += length;
     this.#owner.bodyBytesSent += length;
   }
 
@@ -163,7 +178,10 @@ export class Http2Stream {
     response.status = headers[':status']!;
     response.addHeaders(fields);
     this.#left = Number(headers['content-length'] ?? 0);
-    exchange.phases.enter(phase.download, this.#owner.parts.clock.nowMs());
+    const nowMs = this.#owner.parts.clock.nowMs();
+    exchange.phases.enter(phase.download, nowMs);
+    if (response.status < 300 && exchange.bodyReader?.onHead?.(exchange, response, nowMs) === false)
+      this.#abandon(exchange);
   }
 
   #onData(bytes: Buffer): void {

@@ -1,24 +1,22 @@
 import { Queue } from '../../queue.ts';
+import type { StepStart } from '../../scenario/step-protocol.ts';
+import type { Payload } from './message-text.ts';
 
-/** What messages are timed from: a `send` step, or the opening of the socket. */
-export interface Cause {
-  readonly plannedMs: number;
-  readonly sentAtMs: number;
+/** What messages are timed from: a `send`, a request, or the opening of the conversation. */
+export interface Cause extends StepStart {
   /** The steps that have taken one of its messages. */
   readonly readers: object[];
 }
 
-export interface ReceivedMessage {
-  readonly data: Buffer;
-  readonly isBinary: boolean;
+export interface ReceivedMessage extends Payload {
   /** When its last byte was read. */
   readonly atMs: number;
   /** The latest cause before the message arrived. */
   readonly cause: Cause;
 }
 
-/** The memory that unread messages may take for one socket, and for all sockets of a generator. */
-export const inboxLimits = { socketBytes: 1024 * 1024, generatorBytes: 64 * 1024 * 1024 } as const;
+/** The memory that unread messages may take for one conversation, and for all conversations of a generator. */
+export const inboxLimits = { conversationBytes: 1024 * 1024, generatorBytes: 64 * 1024 * 1024 } as const;
 /** Counted for each message in addition to its data. This also bounds the messages that one step has to look through. */
 const overheadBytes = 512;
 
@@ -29,7 +27,7 @@ export interface InboxTotals {
   inboxes: number;
 }
 
-/** The messages of one socket that no step has read yet. When it is full, new ones push out the oldest. */
+/** The messages of one conversation that no step has read yet. When it is full, new ones push out the oldest. */
 export class Inbox {
   readonly #messages = new Queue<ReceivedMessage>();
   readonly #totals: InboxTotals;
@@ -63,9 +61,9 @@ export class Inbox {
 
   /** If all inboxes together hold too much, only those above their fair share drop messages. */
   get #isOverfull(): boolean {
-    const { socketBytes, generatorBytes } = inboxLimits;
+    const { conversationBytes, generatorBytes } = inboxLimits;
     const { bytes, inboxes } = this.#totals;
-    return this.#bytes > socketBytes || (bytes > generatorBytes && this.#bytes > generatorBytes / inboxes);
+    return this.#bytes > conversationBytes || (bytes > generatorBytes && this.#bytes > generatorBytes / inboxes);
   }
 
   #add(bytes: number): void {

@@ -3,38 +3,46 @@ import { noStatus } from '../../../measure/statuses.ts';
 import { formatMs } from '../../../../lib/text/format-number.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
 import type { Response } from '../../response.ts';
-import { compileCondition, Message, type Condition } from '../../scenario/values/expressions.ts';
+import { compileCondition, type Condition } from '../../scenario/values/expressions.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { Cause, ReceivedMessage } from './inbox.ts';
-import { entryOf, textOf } from './message-text.ts';
-import type { OpenSocket } from '../websocket/open-socket.ts';
-import type { StartOnSocket } from './send-step.ts';
-import { SocketWait, type WaitOptions } from './message-wait.ts';
-import type { ReceiveStep } from '../../../plan/kinds/websocket/step.ts';
+import { entryOf, textOf, subjectOf } from './message-text.ts';
+import type { Conversation } from './conversation.ts';
+import type { StartInConversation } from './send-step.ts';
+import { MessageWait, type WaitOptions } from './message-wait.ts';
+import type { ReceiveStep } from '../../../plan/kinds/message/step.ts';
+import { bindingOf } from '../../../plan/kinds/kinds.ts';
 
 interface CompiledReceive extends WaitOptions {
   readonly until: Condition | null;
+  readonly since: number | undefined;
+  /** `message` or `event`, for failures and transcripts. */
+  readonly noun: string;
   readonly transcript: ProtocolParts['transcript'];
 }
 
 /** Compiles a `receive` step. It takes messages in the order of their arrival, until one meets its condition. */
 export function compileReceive(
-  { until }: ReceiveStep,
+  step: ReceiveStep,
   { transcript }: ProtocolParts,
   options: WaitOptions,
-): StartOnSocket {
-  const step = { ...options, transcript, until: until === undefined ? null : compileCondition(until, 'message') };
-  return (context, socket, nowMs) => new Receive(context, socket, step, nowMs).start();
+): StartInConversation {
+  const noun = bindingOf(step);
+  const until = step.until === undefined ? null : compileCondition(step.until, noun);
+  const compiled = { ...options, transcript, until, noun, since: step.since };
+  return (context, conversation, nowMs) => new Receive(context, conversation, compiled, nowMs).start();
 }
 
-/** A step that reads a feed in a loop is timed from the previous message, because no `send` has caused the next one. */
-function causeFor(step: CompiledReceive, socket: OpenSocket, cause: Cause): Cause {
-  return cause.readers.includes(step)
-    ? { plannedMs: socket.lastTakenMs, sentAtMs: socket.lastTakenMs, readers: [] }
-    : cause;
+/** Returns what a step times a message from that arrives at `atMs`, after `cause`. */
+function causeFor(step: CompiledReceive, context: StepContext, lastTakenMs: number, cause: Cause, atMs: number): Cause {
+  const since = step.since === undefined ? undefined : context.startOf(step.since);
+  // A step cannot have caused a message that arrived before it began.
+  if (since !== undefined && since.sentAtMs <= atMs) return { ...since, readers: [] };
+  // A step that reads a feed in a loop is timed from the previous message, because nothing has caused the next one.
+  return cause.readers.includes(step) ? { plannedMs: lastTakenMs, sentAtMs: lastTakenMs, readers: [] } : cause;
 }
 
-class Receive extends SocketWait {
+class Receive extends MessageWait {
   readonly #step: CompiledReceive;
   #skipped = 0;
   /** Why the condition could not be evaluated for the latest message, or null. */
@@ -42,32 +50,39 @@ class Receive extends SocketWait {
   /** The time that the condition has taken for the messages that became available together, at `sinceMs`. */
   #burst = { sinceMs: -Infinity, workMs: 0 };
 
-  constructor(context: StepContext, socket: OpenSocket, step: CompiledReceive, nowMs: number) {
-    super(context, socket, causeFor(step, socket, socket.cause), step, nowMs);
+  constructor(context: StepContext, conversation: Conversation, step: CompiledReceive, nowMs: number) {
+    super(
+      context,
+      conversation,
+      causeFor(step, context, conversation.lastTakenMs, conversation.cause, Infinity),
+      step,
+      nowMs,
+    );
     this.#step = step;
   }
 
   protected override get fedAtMs(): number | null {
-    return this.socket.cause.readers.includes(this.#step) ? this.socket.lastTakenMs : null;
+    return this.conversation.cause.readers.includes(this.#step) ? this.conversation.lastTakenMs : null;
   }
 
   /** Looks first at the messages that have already arrived. */
   override start(): void {
     super.start();
-    const { socket } = this;
-    while (socket.waiter === this) {
-      const message = socket.inbox?.shift();
-      if (message === undefined) return socket.end === null ? undefined : this.onEnd(socket.end, this.startedMs);
+    const { conversation } = this;
+    while (conversation.waiter === this) {
+      const message = conversation.inbox?.shift();
+      if (message === undefined)
+        return conversation.end === null ? undefined : this.onEnd(conversation.end, this.startedMs);
       this.onMessage(message);
     }
   }
 
   override onMessage(message: ReceivedMessage): boolean {
     const { context } = this;
-    const { until, transcript } = this.#step;
-    transcript?.(context, entryOf('received', message));
+    const { until, noun, transcript } = this.#step;
+    transcript?.(context, entryOf('received', message, noun));
     const beganMs = performance.now();
-    const isMet = until === null || until.test(context.variables, new Message(textOf(message)));
+    const isMet = until === null || until.test(context.variables, subjectOf(message));
     // Messages of other kinds lack the fields that the condition reads, so an error only skips the message.
     if (isMet === true) this.#take(message);
     else this.#skip(message, isMet === null ? context.variables.problem : null, performance.now() - beganMs);
@@ -75,10 +90,11 @@ class Receive extends SocketWait {
   }
 
   override timeOut(nowMs: number): void {
+    const { noun } = this.#step;
     const why = this.#problem === null ? '' : ` (${this.#problem})`;
     this.fail(
       'timeout_error',
-      this.#skipped === 0 ? 'no message arrived' : `messages arrived, but none met "until"${why}`,
+      this.#skipped === 0 ? `no ${noun} arrived` : `${noun}s arrived, but none met "until"${why}`,
       nowMs,
     );
   }
@@ -94,11 +110,11 @@ class Receive extends SocketWait {
   }
 
   #take(message: ReceivedMessage): void {
-    const { socket, context } = this;
+    const { conversation, context } = this;
     const { atMs, cause } = message;
-    this.retime(causeFor(this.#step, socket, cause));
+    this.retime(causeFor(this.#step, context, conversation.lastTakenMs, cause, atMs));
     if (!cause.readers.includes(this.#step)) cause.readers.push(this.#step);
-    socket.lastTakenMs = atMs;
+    conversation.noteTaken(message);
     this.#step.transcript?.(context, { direction: 'received', title: `after ${formatMs(atMs - this.plannedMs)}` });
     const response = responseOf(message);
     const failure = context.judge(response, atMs - this.plannedMs, null, atMs);
@@ -109,6 +125,7 @@ class Receive extends SocketWait {
 
 const responseOf = (message: ReceivedMessage): Response => ({
   status: noStatus,
+  message,
   headers: () => [],
   bodyText: () => textOf(message),
   isBodyCut: false,

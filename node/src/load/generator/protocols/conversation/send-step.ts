@@ -1,49 +1,67 @@
 import { TuttiError } from '../../../../lib/errors.ts';
+import type { MessageSpec } from '../../../plan/kinds/kind.ts';
+import type { SendStep } from '../../../plan/kinds/message/step.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { systemLoop } from '../../event-loop.ts';
+import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
 import { compileBody } from '../request/request-body.ts';
-import type { StepContext } from '../../scenario/step-protocol.ts';
-import { entryOf } from './message-text.ts';
-import type { OpenSocket } from '../websocket/open-socket.ts';
-import { SocketWait, type WaitOptions } from './message-wait.ts';
-import type { SendStep } from '../../../plan/kinds/websocket/step.ts';
+import type { Conversation } from './conversation.ts';
+import { entryOf, type Payload } from './message-text.ts';
+import { MessageWait, type WaitOptions } from './message-wait.ts';
 
-/** Starts a step inside a WebSocket. */
-export type StartOnSocket = (context: StepContext, socket: OpenSocket, nowMs: number) => void;
+export type StartInConversation = (context: StepContext, conversation: Conversation, nowMs: number) => void;
 
-/** Waits until a target that reads slowly has accepted the message, so that unsent messages cannot fill the memory. */
-class BlockedSend extends SocketWait {
-  override onDrain(nowMs: number): void {
-    this.finish(null, '', nowMs);
-  }
+/** Returns a message, or why it cannot be built. */
+export type RenderMessage = (context: Pick<StepContext, 'variables' | 'random'>) => Payload | string;
 
-  override timeOut(nowMs: number): void {
-    this.socket.cut('timeout_error', 'the target has stopped reading the WebSocket', nowMs);
-  }
-}
-
-/** Compiles a `send` step, which counts as a request without a time. Throws PLAN_INVALID if it sends a large file. */
-export function compileSend(step: SendStep, { plan, transcript }: ProtocolParts, options: WaitOptions): StartOnSocket {
-  const body = compileBody(step, plan)!;
-  const isBinary = step.binary === true;
+/** Throws PLAN_INVALID if the message is a large file. `name` is the name of its step. */
+export function compileMessage(spec: MessageSpec, name: string, plan: Plan): RenderMessage {
+  const body = compileBody(spec, plan)!;
+  const isBinary = spec.binary === true;
   if (body.isFixed && !Buffer.isBuffer(body.render(null, null)))
-    throw new TuttiError('PLAN_INVALID', `step "${step.name}": the file is too large for a WebSocket message`);
-  return (context, socket, nowMs) => {
-    const { variables, random, measured, plannedMs } = context;
+    throw new TuttiError('PLAN_INVALID', `step "${name}": the file is too large for a message`);
+  return ({ variables, random }) => {
     const rendered = body.render(variables, random) as Buffer | null;
-    if (rendered === null) return context.end('template_error', variables.problem, nowMs);
-    const data = isBinary && step.body !== null ? fromBase64(rendered.toString()) : rendered;
-    if (data === null) return context.end('template_error', 'the message is not valid base64', nowMs);
-    if (socket.end !== null) {
-      socket.unreportedFailure = null;
-      return context.end(socket.end.category, socket.end.reason, nowMs);
-    }
-    transcript?.(context, entryOf('sent', { data, isBinary }));
-    const isTaken = socket.send(data, isBinary, plannedMs);
-    if (!isTaken) return new BlockedSend(context, socket, socket.cause, options, nowMs).start();
-    measured.latenessUs.record((socket.cause.sentAtMs - plannedMs) * 1000);
-    context.end(null, '', socket.cause.sentAtMs);
+    if (rendered === null) return variables.problem;
+    const data = isBinary && spec.body !== null ? fromBase64(rendered.toString()) : rendered;
+    return data === null ? 'the message is not valid base64' : { data, isBinary };
   };
 }
 
 const fromBase64 = (text: string): Buffer | null =>
   /^[\w+/\s-]*(?:=\s*){0,2}$/.test(text) ? Buffer.from(text, 'base64') : null;
+
+/** Waits until a target that reads slowly has accepted the message, so that unsent messages cannot fill the memory. */
+class BlockedSend extends MessageWait {
+  override onDrain(nowMs: number): void {
+    this.finish(null, '', nowMs);
+  }
+
+  override timeOut(nowMs: number): void {
+    this.conversation.cut('timeout_error', 'the target has stopped reading messages', nowMs);
+  }
+}
+
+/** Compiles a `send` step, which counts as a request without a time. Throws PLAN_INVALID if it sends a large file. */
+export function compileSend(step: SendStep, parts: ProtocolParts, options: WaitOptions): StartInConversation {
+  const render = compileMessage(step, step.name, parts.plan);
+  const loop = parts.platform.loop ?? systemLoop;
+  return (context, conversation, nowMs) => {
+    const { measured, plannedMs } = context;
+    const message = render(context);
+    if (typeof message === 'string') return context.end('template_error', message, nowMs);
+    if (conversation.end !== null) {
+      conversation.noteReported();
+      return context.end(conversation.end.category, conversation.end.reason, nowMs);
+    }
+    const sentAtMs = loop.nowMs();
+    const isAccepted = conversation.write(message);
+    if (typeof isAccepted === 'string') return context.end('template_error', isAccepted, nowMs);
+    parts.transcript?.(context, entryOf('sent', message));
+    conversation.noteSend({ plannedMs, sentAtMs });
+    if (!isAccepted) return new BlockedSend(context, conversation, conversation.cause, options, nowMs).start();
+    measured.latenessUs.record((sentAtMs - plannedMs) * 1000);
+    context.end(null, '', sentAtMs);
+  };
+}

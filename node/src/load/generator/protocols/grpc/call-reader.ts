@@ -19,6 +19,8 @@ export interface CallStep {
   readonly isStream: boolean;
   readonly until: Condition | null;
   readonly transcript: ProtocolParts['transcript'];
+  /** Gets each message of a stream, as JSON. */
+  readonly onMessage?: (json: string) => unknown;
 }
 
 /** The headers and trailers that a reader needs. */
@@ -147,6 +149,7 @@ export class CallReader implements ResponseReader {
       this.#decode(frame, response);
       if (this.#problem !== null) return;
       this.#recordEvent(nowMs);
+      this.#step.onMessage?.(this.#toJson().text);
       this.#hasMetCondition = until?.test(this.#context.variables, new Message(this.#toJson().text)) === true;
     } else if (this.#count === 1) this.#unaryMessage = frame;
     else this.#problem = 'the response has more than one message';

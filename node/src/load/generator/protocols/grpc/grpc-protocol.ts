@@ -16,22 +16,30 @@ import { CallReader, grpcHeaders } from './call-reader.ts';
 import { countDecoding } from './decode.ts';
 import { frameOf } from './framing.ts';
 import type { GrpcStep } from '../../../plan/kinds/grpc/step.ts';
+import { ConversationProtocol } from '../conversation/conversation-protocol.ts';
+import { closingMs, compileCallEnd, openCallReader } from './open-call.ts';
+
+export const createProtocol = (parts: ProtocolParts): Protocol => new GrpcProtocol(parts);
 
 /** Runs the `grpc` steps. A call is an HTTP/2 request, so the request protocol enforces its timeout. */
-export function createProtocol(parts: ProtocolParts): Protocol {
-  const sender = new RequestSender(parts.plan, parts.client, parts.examples);
-  const roots = parts.plan.protos!.map(unpackDefinitions);
-  roots.forEach(countDecoding);
-  return {
-    compile: (step: GrpcStep, _checker, _extractor, needs) =>
-      compileCall(step, needs, roots[step.proto]!, sender, parts),
-    expire: () => undefined,
-    noteLongWaits: () => undefined,
-    close: () => undefined,
-    nextDeadlineMs: Infinity,
-    waitingSinceMs: Infinity,
-    shortage: null,
-  };
+class GrpcProtocol extends ConversationProtocol {
+  readonly #sender = new RequestSender(this.parts.plan, this.parts.client, this.parts.examples);
+  readonly #roots = this.parts.plan.protos!.map(unpackDefinitions);
+
+  constructor(parts: ProtocolParts) {
+    super(parts);
+    this.#roots.forEach(countDecoding);
+  }
+
+  compile(step: GrpcStep, _checker: unknown, _extractor: unknown, needs: StepNeeds): StartStep {
+    return compileCall(step, needs, this.#roots[step.proto]!, this.#sender, this.parts);
+  }
+
+  compileEnd(step: GrpcStep, { timeoutMs }: StepNeeds): StartStep | null {
+    const { requestStream, responseStream } = methodsOf(this.#roots[step.proto]!).get(step.rpc)!;
+    if (requestStream !== true) return null;
+    return compileCallEnd(this.optionsFor(responseStream ? Math.min(timeoutMs, closingMs) : timeoutMs), this.parts);
+  }
 }
 
 /** The headers of an ordinary HTTP request that do not apply to a call. */
@@ -54,6 +62,8 @@ function compileCall(
     isStream: method.responseStream === true,
     until: step.until === undefined ? null : compileCondition(step.until, 'message'),
     transcript,
+    takesStream: method.requestStream === true,
+    encode: (json: Buffer) => encode(method.resolvedRequestType!, json),
   };
   const keepHeaders = HeaderSelection.of([...grpcHeaders, 'set-cookie', ...needs.headers]);
   const template = new RequestTemplate(plan, step, { isHead: false, keepBody: false, keepHeaders }, (url, dynamic) =>
@@ -62,10 +72,11 @@ function compileCall(
   const ownHeaders = [
     { name: 'content-type', value: 'application/grpc' },
     { name: 'te', value: 'trailers' },
-    { name: 'grpc-timeout', value: `${Math.ceil(needs.timeoutMs)}m` },
+    // With inner steps, the timeout covers only the opening, so the call has no deadline.
+    ...(step.hasSteps ? [] : [{ name: 'grpc-timeout', value: `${Math.ceil(needs.timeoutMs)}m` }]),
   ];
   const toCall = (request: HttpRequest): HttpRequest | string => {
-    const body = encode(method.resolvedRequestType!, request.body as Buffer);
+    const body = call.takesStream ? (request.body as Buffer) : call.encode(request.body as Buffer);
     if (typeof body === 'string') return body;
     const headers = [...request.headers.filter((header) => !httpOnly.test(header.name)), ...ownHeaders];
     // The path of baseUrl does not apply.
@@ -80,8 +91,9 @@ function compileCall(
     if (last?.rendered !== rendered) last = { rendered, request: toCall(rendered) };
     const { request } = last;
     if (typeof request === 'string') return context.end('template_error', request, nowMs);
-    transcript?.(context, { direction: 'sent', title: 'message', body: (rendered.body as Buffer).toString() });
-    send(context, request, new CallReader(call, context));
+    if (!call.takesStream)
+      transcript?.(context, { direction: 'sent', title: 'message', body: (rendered.body as Buffer).toString() });
+    send(context, request, step.hasSteps ? openCallReader(call, parts, context) : new CallReader(call, context));
   };
 }
 

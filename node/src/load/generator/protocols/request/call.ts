@@ -136,6 +136,11 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     this.#end(category, exchange.failureReason || (reader?.whyUnfinished?.() ?? ''), nowMs);
   }
 
+  /** Ends the attempt without a response, which a later part of the step waits for. */
+  endUnanswered(nowMs: number): void {
+    this.#end(null, '', nowMs);
+  }
+
   override giveUp(loadEndMs: number, nowMs: number): void {
     this.#reader?.onUnanswered?.(nowMs);
     super.giveUp(loadEndMs, nowMs);
@@ -190,9 +195,12 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
 
   #end(failure: ErrorCategory | null, reason: string, nowMs: number): void {
     this.recordEnd();
-    this.#countTransfer();
     this.#reader = null;
-    this.#free.push(this);
+    // The conversation that holds an exchange counts its bytes, and keeps it from being reused.
+    if (!this.#exchange.isHeld) {
+      this.#countTransfer();
+      this.#free.push(this);
+    }
     this.context.end(failure, reason, nowMs);
   }
 

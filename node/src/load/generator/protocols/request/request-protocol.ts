@@ -4,10 +4,10 @@ import type { HttpClient } from '../../http/client.ts';
 import { HeaderSelection } from '../../http/header-selection.ts';
 import { keptBodyBytes } from '../../response.ts';
 import type { Extractor } from '../../scenario/response/extractor.ts';
-import type { Protocol, StartStep, StepNeeds } from '../../scenario/step-protocol.ts';
+import type { Protocol, StartStep, StepNeeds, StepContext } from '../../scenario/step-protocol.ts';
 import type { ResponseChecker } from '../../scenario/response/response-checker.ts';
 import { compileStream, streamHeaders, type StreamTranscript } from '../stream/stream-reader.ts';
-import { Call } from './call.ts';
+import { Call, type ResponseReader } from './call.ts';
 import type { ExampleSource } from './example-picker.ts';
 import { redirectStatuses } from '../../http/redirect.ts';
 import { RequestSender } from './request-sender.ts';
@@ -48,10 +48,17 @@ export class RequestProtocol implements Protocol {
     return this.#client.shortage;
   }
 
-  compile(step: RequestStep, checker: ResponseChecker, extractor: Extractor, needs: StepNeeds): StartStep {
+  /** `ownReader` reads the responses of a step in another way than its keys say. */
+  compile(
+    step: RequestStep,
+    checker: ResponseChecker,
+    extractor: Extractor,
+    needs: StepNeeds,
+    ownReader?: (context: StepContext) => ResponseReader,
+  ): StartStep {
     const client = this.#client;
     const keptBytes = needs.body ? keptBodyBytes : this.#showsBodies ? reusableBytes : 0;
-    const readerFor = compileStream(step, keptBytes, this.#transcript);
+    const readerFor = ownReader ?? compileStream(step, keptBytes, this.#transcript);
     const parseOptions = {
       isHead: step.method === 'HEAD',
       keepBody: needs.body,

@@ -17,7 +17,7 @@ export type SendRequest = (context: StepContext, request: HttpRequest, reader: R
  */
 export class RequestSender {
   /** Null outside the load. */
-  readonly watch: ThresholdWatch | null;
+  readonly #watch: ThresholdWatch | null;
   readonly #plan: Plan;
   readonly #client: HttpClient;
   readonly #examples: ExampleSource | null;
@@ -25,7 +25,7 @@ export class RequestSender {
   readonly #free: Call[] = [];
 
   constructor(plan: Plan, client: HttpClient, examples: ExampleSource | null) {
-    this.watch = examples && new ThresholdWatch(plan.thresholds ?? [], examples.runMs);
+    this.#watch = examples && new ThresholdWatch(plan.thresholds ?? [], examples.runMs);
     this.#plan = plan;
     this.#client = client;
     this.#examples = examples;
@@ -41,7 +41,7 @@ export class RequestSender {
     const isTraced =
       this.#plan.traceparent === true && requestOf(step)?.withoutHeaders?.includes('traceparent') !== true;
     return (context, request, reader) => {
-      const call = this.#free.pop() ?? new Call(this.#client, this.#free, this.watch);
+      const call = this.#free.pop() ?? new Call(this.#client, this.#free, this.#watch);
       call.start(context, isTraced ? withTraceparent(request) : request, options, reader);
     };
   }

@@ -1,5 +1,4 @@
 import { checkWork, spendWork, whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
-import { countExtra, recordExtra } from '../../../measure/extras.ts';
 import { KeptBody } from '../../http/body/kept-body.ts';
 import type { Reading, ResponseReader } from '../request/call.ts';
 import { keptBodyBytes, type Response } from '../../response.ts';
@@ -8,6 +7,7 @@ import type { StepContext } from '../../scenario/step-protocol.ts';
 import { maxEventLength, parserFor, type CreateParser, type EventListener, type EventParser } from './event-parsers.ts';
 import { TextStream } from './text-stream.ts';
 import type { RequestStep } from '../../../plan/kinds/request/step.ts';
+import { EventTimes } from './event-times.ts';
 
 /** Takes the events of a stream for `tutti try`. */
 export type StreamTranscript = (
@@ -21,6 +21,7 @@ interface StreamOptions {
   /** Whether the format is server-sent events. */
   readonly isSse: boolean;
   readonly until: Condition | null;
+  readonly where: Condition | null;
   /** How much of the events' data the step needs. */
   readonly keptBytes: number;
   readonly transcript: StreamTranscript | null;
@@ -31,7 +32,7 @@ export const streamHeaders = ['content-encoding', 'content-type'];
 
 /** Returns what creates the reader for each request of a step, or null if the step has no `stream`. */
 export function compileStream(
-  { stream, until }: RequestStep,
+  { stream, until, where }: RequestStep,
   keptBytes: number,
   transcript: StreamTranscript | null,
 ): ((context: StepContext) => ResponseReader) | null {
@@ -40,14 +41,15 @@ export function compileStream(
     createParser: parserFor(stream),
     isSse: stream === 'sse',
     until: until === undefined ? null : compileCondition(until, 'event'),
+    where: where === undefined ? null : compileCondition(where, 'event'),
     keptBytes: transcript === null ? keptBytes : keptBodyBytes,
     transcript,
   };
   return (context) => new StreamReader(options, context);
 }
 
-const subject = 'reading the stream';
-const eventUnits = 20;
+export const subject = 'reading the stream';
+export const eventUnits = 20;
 const lineFeed = Buffer.from('\n');
 
 /** Reads one streamed response: times its events as they arrive, and closes it at the first event that meets `until`. */
@@ -55,6 +57,7 @@ class StreamReader implements ResponseReader, EventListener {
   readonly #options: StreamOptions;
   readonly #context: StepContext;
   readonly #parser: EventParser;
+  readonly #times: EventTimes;
   readonly #kept = new KeptBody();
   #text: TextStream | null = null;
   #events = 0;
@@ -72,6 +75,7 @@ class StreamReader implements ResponseReader, EventListener {
   constructor(options: StreamOptions, context: StepContext) {
     this.#options = options;
     this.#context = context;
+    this.#times = new EventTimes(context);
     this.#parser = options.createParser(this);
   }
 
@@ -90,17 +94,17 @@ class StreamReader implements ResponseReader, EventListener {
 
   onEvent(data: string, type?: string, id?: string): void {
     if (!this.#isReading) return;
-    const { measured, plannedMs, variables } = this.#context;
-    const { until, keptBytes } = this.#options;
+    const { variables } = this.#context;
+    const { until, where, keptBytes } = this.#options;
     spendWork(eventUnits, subject);
-    countExtra(measured, 'events');
-    if (this.#events++ > 0) recordExtra(measured, 'eventGap', (this.#nowMs - this.#latestMs) * 1000);
-    else recordExtra(measured, 'firstEvent', ((this.#firstMs = this.#nowMs) - plannedMs) * 1000);
+    if (this.#events++ === 0) this.#firstMs = this.#nowMs;
     this.#latestMs = this.#nowMs;
     if (keptBytes > 0) this.#keep(data);
-    if (until === null) return;
+    if (until === null && where === null) return this.#times.record(this.#nowMs);
     checkWork(subject);
-    const isMet = until.test(variables, new Message(data, type, id));
+    const event = new Message(data, type, id);
+    this.#times.record(this.#nowMs, where === null || where.test(variables, event) === true);
+    const isMet = until !== null && until.test(variables, event);
     if (isMet === null) this.#untilProblem = `; for an event, ${variables.problem}`;
     this.#isMet = isMet === true;
   }
@@ -118,6 +122,8 @@ class StreamReader implements ResponseReader, EventListener {
         return null;
       });
     this.#close();
+    // Otherwise a stream without a single word would not count against a threshold on the first word.
+    if (this.#options.where !== null) this.#times.recordMissing(nowMs);
     const response = {
       status: head.status,
       headers: (name: string) => head.headers(name),
@@ -137,8 +143,7 @@ class StreamReader implements ResponseReader, EventListener {
   }
 
   onUnanswered(nowMs: number): void {
-    const { measured, plannedMs } = this.#context;
-    if (this.#events === 0) recordExtra(measured, 'noFirstEvent', (nowMs - plannedMs) * 1000);
+    this.#times.recordMissing(nowMs);
     this.#close();
   }
 

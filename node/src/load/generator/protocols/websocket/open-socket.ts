@@ -1,46 +1,31 @@
 import type { Socket } from 'node:net';
 import { countExtra } from '../../../measure/extras.ts';
-import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
+import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { WorkQueue, type EventLoop } from '../../event-loop.ts';
-import type { HttpRequest } from '../../http/request.ts';
 import { Queue } from '../../queue.ts';
-import type { Scope } from '../../scenario/step-protocol.ts';
 import {
   closeCodes,
   closeFrame,
   createFrameReader,
   frameOf,
   frameProblem,
-  isFailure,
+  meaningOf,
   opcodes,
   type FrameReader,
 } from './frames.ts';
-import { Inbox, type Cause, type InboxTotals, type ReceivedMessage } from '../conversation/inbox.ts';
+import type { Cause } from '../conversation/inbox.ts';
+import { Conversation, type ConversationEnd, type ConversationParts } from '../conversation/conversation.ts';
+import type { Payload } from '../conversation/message-text.ts';
+import type { KeepAlive } from './keep-alive.ts';
 
 /** A socket parses this much in one turn, which takes about a millisecond if it is full of tiny messages. */
 const turnBytes = 8 * 1024;
 /** How long a target has to answer a close frame and end the connection. */
 const closingMs = 5_000;
 
-/** Why a socket carries no more messages. */
-export interface SocketEnd {
-  readonly category: ErrorCategory;
-  readonly reason: string;
-}
-
-/** A step that waits on a socket. */
-export interface Waiter {
-  /** Returns false to leave the message in the inbox. */
-  onMessage(message: ReceivedMessage): boolean;
-  onDrain(nowMs: number): void;
-  onEnd(end: SocketEnd, nowMs: number): void;
-}
-
 /** The WebSockets of a generator, and what they share. */
 export class SocketSet {
   readonly loop: EventLoop;
-  readonly all = new Set<OpenSocket>();
-  readonly inboxTotals: InboxTotals = { bytes: 0, inboxes: 0 };
   /** Sockets with a little to parse. They do not wait behind the sockets in `busy`, which may be flooded. */
   readonly ready: WorkQueue<OpenSocket>;
   readonly busy: WorkQueue<OpenSocket>;
@@ -59,34 +44,21 @@ interface Unparsed {
   readonly cause: Cause;
 }
 
-export interface SocketParts {
+export interface SocketParts extends Omit<ConversationParts, 'isTwoWay'> {
   readonly connection: Socket;
-  readonly handshake: HttpRequest;
-  /** The measurements of the step that opened the socket. */
-  readonly measured: StepMeasurements;
-  /** Whether any step reads messages. */
-  readonly keepsMessages: boolean;
+  /** Null if the step has neither replies nor a heartbeat. */
+  readonly keepAlive: KeepAlive | null;
 }
 
 /**
  * A WebSocket after its handshake. Bytes are timestamped when they are read, and are parsed later, in turns. Reading stops
  * while much is unparsed, so a target that floods is slowed down by TCP.
  */
-export class OpenSocket implements Scope {
-  readonly handshake: HttpRequest;
-  /** Null if no step reads messages, or none will any more. */
-  inbox: Inbox | null;
-  cause: Cause;
-  /** The arrival time of the last message that a step took. */
-  lastTakenMs = 0;
-  waiter: Waiter | null = null;
-  /** Null while it is open. */
-  end: SocketEnd | null = null;
-  /** A step that fails because of `end` clears it. */
-  unreportedFailure: SocketEnd | null = null;
+export class OpenSocket extends Conversation {
   readonly #set: SocketSet;
   readonly #connection: Socket;
-  readonly #measured: StepMeasurements;
+  readonly #keepAlive: KeepAlive | null;
+  readonly #open: Set<{ abandon(): void }>;
   readonly #unparsed = new Queue<Unparsed>();
   #unparsedBytes = 0;
   #isQueued = false;
@@ -95,54 +67,48 @@ export class OpenSocket implements Scope {
   #reader: FrameReader | null = null;
   /** Whether its close code has been counted. Nothing is parsed after that. */
   #isConcluded = false;
+  /** Cancels the next heartbeat, or after the end the wait for the target's close frame. */
   #cancelTimer: (() => void) | null = null;
 
-  constructor(set: SocketSet, { connection, handshake, measured, keepsMessages }: SocketParts, nowMs: number) {
-    this.handshake = handshake;
-    this.inbox = keepsMessages ? new Inbox(set.inboxTotals) : null;
-    this.cause = { plannedMs: nowMs, sentAtMs: nowMs, readers: [] };
+  constructor(set: SocketSet, parts: SocketParts, nowMs: number) {
+    super({ ...parts, isTwoWay: true }, nowMs);
+    const { connection, conversations, keepAlive } = parts;
     this.#set = set;
     this.#connection = connection;
-    this.#measured = measured;
-    set.all.add(this);
-    countExtra(measured, 'openWebSockets');
+    this.#keepAlive = keepAlive;
+    this.#open = conversations.open.add(this);
+    countExtra(this.measured, 'openWebSockets');
+    this.#scheduleHeartbeat(nowMs);
     connection.on('data', (bytes: Buffer) => this.#read(bytes));
     connection.on('drain', () => this.waiter?.onDrain(set.loop.nowMs()));
     if (connection.closed) this.#read(null);
     else connection.on('close', () => this.#read(null)).resume();
   }
 
-  /** When the oldest unparsed bytes were read. Infinity if there are none. */
-  get unparsedSinceMs(): number {
+  override get unparsedSinceMs(): number {
     return this.#unparsed.first?.atMs ?? Infinity;
   }
 
-  /** Sends a message on an open socket. Returns false if the target has to read some of it before more is sent. */
-  send(data: Buffer, isBinary: boolean, plannedMs: number): boolean {
-    const frame = frameOf(isBinary ? opcodes.binary : opcodes.text, data);
-    this.cause = { plannedMs, sentAtMs: this.#set.loop.nowMs(), readers: [] };
-    countExtra(this.#measured, 'messagesSent');
-    return this.#write(frame);
+  write({ data, isBinary }: Payload): boolean {
+    countExtra(this.measured, 'messagesSent');
+    return this.#write(frameOf(isBinary ? opcodes.binary : opcodes.text, data));
   }
 
-  /** Starts the closing handshake, because the inner steps have ended. */
   close(nowMs: number): void {
-    this.inbox?.clear();
-    this.inbox = null;
-    this.#shut(closeCodes.normal, 'reset_error', 'the WebSocket has been closed', nowMs);
+    this.leave();
+    this.#shut(closeCodes.normal, { category: 'reset_error', reason: 'the WebSocket has been closed' }, nowMs);
   }
 
-  /** Closes it without waiting for the target's close code, because the run has ended. */
   abandon(): void {
     const code = this.end === null ? closeCodes.goingAway : closeCodes.normal;
-    this.waiter = null;
-    this.#conclude(code, 'reset_error', 'the run has ended', this.#set.loop.nowMs());
+    this.leave();
+    this.#conclude(code, { category: 'reset_error', reason: 'the run has ended' }, this.#set.loop.nowMs());
   }
 
-  /** Ends the connection without a close frame, and fails the step that waits. */
+  /** Sends no close frame. */
   cut(category: ErrorCategory, reason: string, nowMs: number): void {
     this.#connection.destroy();
-    this.#conclude(closeCodes.abnormal, category, reason, nowMs);
+    this.#conclude(closeCodes.abnormal, { category, reason }, nowMs);
   }
 
   /** Parses some of what has been read. */
@@ -176,14 +142,14 @@ export class OpenSocket implements Scope {
   #parse(from: Unparsed, bytes: Buffer): void {
     this.#unparsedBytes -= bytes.length;
     if (this.#isConcluded) return;
-    this.#measured.bytesReceived += bytes.length;
+    this.measured.bytesReceived += bytes.length;
     this.#parsing = from;
     const reader = (this.#reader ??= this.#createReader());
     reader.write(bytes);
     this.#parsing = null;
     if (reader.errored === null) return;
     const { code, reason } = frameProblem(reader.errored);
-    this.#conclude(code, 'protocol_error', reason, from.atMs);
+    this.#conclude(code, { category: 'protocol_error', reason }, from.atMs);
   }
 
   #createReader(): FrameReader {
@@ -195,48 +161,67 @@ export class OpenSocket implements Scope {
       })
       .on('conclude', (code: number) => {
         const reason = `the target closed the WebSocket with code ${code}`;
-        this.#conclude(code, 'reset_error', reason, this.#parsing!.atMs);
+        this.#conclude(code, { category: 'reset_error', reason, byTarget: meaningOf(code) }, this.#parsing!.atMs);
       });
   }
 
   #deliver(data: Buffer, isBinary: boolean): void {
     if (this.#isConcluded) return;
-    countExtra(this.#measured, 'messagesReceived');
+    countExtra(this.measured, 'messagesReceived');
     const { atMs, cause } = this.#parsing!;
     const message = { data, isBinary, atMs, cause };
-    if (this.waiter?.onMessage(message) === true) return;
-    const dropped = this.inbox?.push(message) ?? 0;
-    if (dropped > 0) countExtra(this.#measured, 'messagesDropped', dropped);
+    const reply = this.end === null ? (this.#keepAlive?.replyTo(message) ?? null) : null;
+    if (reply !== null) return this.#sendAutomatic(reply);
+    const dropped = this.deliver(message);
+    if (dropped > 0) countExtra(this.measured, 'messagesDropped', dropped);
+  }
+
+  #scheduleHeartbeat(afterMs: number): void {
+    const everyMs = this.#keepAlive?.everyMs;
+    if (everyMs === undefined) return;
+    this.#cancelTimer = this.#set.loop.at(afterMs + everyMs, () => {
+      // After a pause of the generator, the missed heartbeats are not made up for.
+      this.#scheduleHeartbeat(Math.max(afterMs + everyMs, this.#set.loop.nowMs() - everyMs / 2));
+      this.#sendAutomatic(this.#keepAlive!.heartbeat());
+    });
+  }
+
+  /** Sends a reply or a heartbeat. If it could not be built, that fails the conversation. */
+  #sendAutomatic(message: Payload | string): void {
+    if (typeof message === 'string')
+      this.#shut(closeCodes.normal, { category: 'template_error', reason: message }, this.#set.loop.nowMs());
+    // Messages to a target that does not read would fill the memory.
+    else if (!this.#connection.writableNeedDrain) this.write(message);
   }
 
   #ended(nowMs: number): void {
-    this.cut('reset_error', 'the connection ended without a close frame (1006)', nowMs);
+    const reason = 'the connection ended without a close frame (1006)';
+    this.#conclude(closeCodes.abnormal, { category: 'reset_error', reason, byTarget: 'abnormal' }, nowMs);
     this.#cancelTimer?.();
-    this.#set.all.delete(this);
+    this.#open.delete(this);
   }
 
   /** Counts the close code, and closes the connection gracefully. */
-  #conclude(code: number, category: ErrorCategory, reason: string, nowMs: number): void {
+  #conclude(code: number, end: ConversationEnd, nowMs: number): void {
     if (this.#isConcluded) return;
     this.#isConcluded = true;
-    countExtra(this.#measured, 'closeCodes', 1, code);
-    this.#shut(code, category, reason, nowMs);
+    countExtra(this.measured, 'closeCodes', 1, code);
+    this.#shut(code, end, nowMs);
     this.#connection.end();
   }
 
   /** Sends the close frame, unless it has been sent, and fails the step that waits. */
-  #shut(code: number, category: ErrorCategory, reason: string, nowMs: number): void {
+  #shut(code: number, end: ConversationEnd, nowMs: number): void {
     if (this.end !== null) return;
-    this.end = { category, reason };
-    if (isFailure(code)) this.unreportedFailure = this.end;
-    countExtra(this.#measured, 'openWebSockets', -1);
+    this.#cancelTimer?.();
+    countExtra(this.measured, 'openWebSockets', -1);
     if (this.#connection.writable) this.#write(closeFrame(code));
     this.#cancelTimer = this.#set.loop.at(nowMs + closingMs, () => this.#connection.destroy());
-    this.waiter?.onEnd(this.end, nowMs);
+    this.setEnd(end, nowMs);
   }
 
   #write(frame: Buffer): boolean {
-    this.#measured.bytesSent += frame.length;
+    this.measured.bytesSent += frame.length;
     return this.#connection.write(frame);
   }
 }

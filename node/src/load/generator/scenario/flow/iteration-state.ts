@@ -7,6 +7,7 @@ import type { Random } from '../values/random.ts';
 import type { UserState } from '../user-state.ts';
 import type { Variables, VariableSources } from '../values/variables.ts';
 import type { FlowObserver } from './observer.ts';
+import type { StepStart } from '../step-protocol.ts';
 
 export interface Sleeper {
   resume(nowMs: number): void;
@@ -51,6 +52,8 @@ export interface IterationState {
   actionsInARow: number;
   /** Whether one of its steps was still waiting for a response when the run ended. */
   isUnanswered: boolean;
+  /** The starts of the steps that a `since` names, by row. Null until there is one. */
+  starts: Map<number, StepStart> | null;
   /** Subtracts a wait from the duration of the iteration. */
   leaveOut(fromMs: number, toMs: number): void;
 }

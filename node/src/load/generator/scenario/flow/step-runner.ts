@@ -7,7 +7,7 @@ import { maxHeldLength } from '../../../secrets/run-secrets.ts';
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import type { Response } from '../../response.ts';
 import type { CompiledStep, Condition, Credentials } from '../compile.ts';
-import type { Scope, Sent, StepContext } from '../step-protocol.ts';
+import type { Scope, Sent, StepContext, StepStart } from '../step-protocol.ts';
 import type { Random } from '../values/random.ts';
 import { ResponseView, type RequestChain } from '../response/response-view.ts';
 import type { UserState } from '../user-state.ts';
@@ -89,6 +89,10 @@ export abstract class StepRunner implements StepContext {
     });
   }
 
+  startOf(row: number): StepStart | undefined {
+    return this.iteration.starts?.get(row);
+  }
+
   open(scope: Scope): void {
     this.#opened = scope;
   }
@@ -146,7 +150,8 @@ export abstract class StepRunner implements StepContext {
     const { observer } = this.iteration.host;
     const wasSent = category !== 'template_error' && category !== 'auth_error';
     const failure = category === null ? null : { row: step.row, category, reason: reason || this.#unmet };
-    if (wasSent) this.measured.requests++;
+    if (step.endsLater && failure === null) this.segment = null;
+    else if (wasSent) this.measured.requests++;
     if (wasSent) this.#tallyBegun();
     if (this.#hasBegun) tally(this.measured, this.segment, 'ended');
     if (failure === null) tally(this.measured, this.segment, 'succeeded');
@@ -215,6 +220,7 @@ export abstract class StepRunner implements StepContext {
     if (credentials !== null && typeof credentials !== 'string')
       return this.end(credentials.category, credentials.reason, nowMs);
     this.authorization = credentials;
+    if (step.isNamedBySince || this.scope !== null) this.#noteStart(step, nowMs);
     const endedBefore = this.#endedAttempts;
     try {
       withWorkLimit(() => step.start(this, nowMs));
@@ -224,7 +230,7 @@ export abstract class StepRunner implements StepContext {
       this.end('template_error', `the step cannot be sent: ${whyEvaluationFailed(error)}`, nowMs);
     }
     // If the attempt has already ended, it has no segment any more, and this counts nothing.
-    this.#tallyBegun();
+    if (this.step?.endsLater !== true) this.#tallyBegun();
   }
 
   /** Evaluates an expression between steps. Returns null if it throws, and `problem` of the variables then says why. */
@@ -272,6 +278,12 @@ export abstract class StepRunner implements StepContext {
     measured.errors.set(category, (measured.errors.get(category) ?? 0) + 1);
     if (reason !== '' && !measured.errorReasons.has(category))
       measured.errorReasons.set(category, clip(this.mask().excerpt(reason), 500));
+  }
+
+  #noteStart({ row, isNamedBySince, statuses }: CompiledStep, nowMs: number): void {
+    const start = { plannedMs: this.plannedMs, sentAtMs: nowMs };
+    if (isNamedBySince) (this.iteration.starts ??= new Map()).set(row, start);
+    if (statuses !== null) this.scope?.noteRequest(start);
   }
 
   #tallyBegun(): void {

@@ -198,8 +198,10 @@ export class Strand extends StepRunner {
         const reason = whyUnmet(until, round, null);
         return this.#failBetweenSteps({ row, category: 'assertion_failed', reason }, 0, nowMs);
       }
-    } else if (block?.type === 'step' && this.scope?.unreportedFailure) {
-      return this.#failBetweenSteps({ row: block.row, ...this.scope.unreportedFailure }, 0, nowMs);
+    } else if (block?.type === 'step') {
+      const failure = this.scope?.takeFailure() ?? null;
+      if (failure !== null) return this.#failBetweenSteps({ row: block.row, ...failure }, 0, nowMs);
+      this.#leave(false, nowMs);
     } else this.#leave(false, nowMs);
     this.proceed(nowMs);
   }
@@ -248,6 +250,7 @@ export class Strand extends StepRunner {
   #pause(ms: number, nowMs: number): void {
     this.plannedMs += ms;
     this.pausedMs += ms;
+    if (ms > 0) this.scope?.noteThinkTime(this.plannedMs);
     this.proceed(nowMs);
   }
 

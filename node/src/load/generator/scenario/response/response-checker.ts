@@ -4,7 +4,7 @@ import type { ErrorCategory, StepMeasurements } from '../../../measure/measureme
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import { compileAssertion, type CompiledAssertion } from './assertion.ts';
 import type { ResponseView } from './response-view.ts';
-import { kindOf } from '../../../plan/kinds/kinds.ts';
+import { kindOf, bindingOf } from '../../../plan/kinds/kinds.ts';
 import type { StatusCodes } from '../../../plan/error-categories.ts';
 
 /** Checks the responses of a step against its assertions, and decides whether the step succeeded. */
@@ -18,7 +18,7 @@ export class ResponseChecker {
 
   constructor(step: Step) {
     this.#statuses = kindOf(step).statuses;
-    this.#assertions = step.assertions.map((each) => compileAssertion(each, kindOf(step).binding));
+    this.#assertions = step.assertions.map((each) => compileAssertion(each, bindingOf(step)));
     this.needsBody = this.#assertions.some(({ needsBody }) => needsBody);
     this.neededHeaders = this.#assertions.flatMap(({ neededHeaders = [] }) => neededHeaders);
     this.#expectedStatuses = step.assertions.flatMap((each) =>

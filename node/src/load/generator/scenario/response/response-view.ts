@@ -36,6 +36,19 @@ export class ResponseView {
     return (this.#body ??= this.response.bodyText());
   }
 
+  /** The bytes of a message, and the type and the id of an event. */
+  get bytes(): Uint8Array {
+    return this.response.message?.data ?? Buffer.from(this.body);
+  }
+
+  get type(): string {
+    return this.response.message?.type ?? 'message';
+  }
+
+  get id(): string {
+    return this.response.message?.id ?? '';
+  }
+
   /** The body parsed as HTML. The parser accepts any text. */
   get html(): HtmlDocument {
     return (this.#html ??= new HtmlDocument(this.body));

@@ -88,12 +88,18 @@ export class Message implements Subject {
   readonly body: string;
   readonly type: string;
   readonly id: string;
+  readonly #bytes: Uint8Array | undefined;
   #json: JsonDocument | null | undefined = undefined;
 
-  constructor(text: string, type = 'message', id = '') {
+  constructor(text: string, type = 'message', id = '', bytes?: Uint8Array) {
+    this.#bytes = bytes;
     this.body = text;
     this.type = type;
     this.id = id;
+  }
+
+  get bytes(): Uint8Array {
+    return this.#bytes ?? Buffer.from(this.body);
   }
 
   get json(): JsonDocument | null {

@@ -12,8 +12,8 @@ const serverErrors = ['UNKNOWN', 'UNIMPLEMENTED', 'INTERNAL', 'UNAVAILABLE', 'DA
 
 export const grpcStatuses: StatusCodes = {
   failureOf(status) {
-    const name = grpcStatusNames[status] ?? 'UNKNOWN';
-    if (name === 'OK') return null;
+    const name = grpcStatusNames[status];
+    if (name === undefined || name === 'OK') return null;
     if (name === 'DEADLINE_EXCEEDED') return 'timeout_error';
     return serverErrors.includes(name) ? 'server_error' : 'client_error';
   },

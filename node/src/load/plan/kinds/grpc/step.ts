@@ -14,6 +14,8 @@ export interface GrpcStep extends StepBase, Pick<TargetSpec, 'headers' | 'withou
   readonly proto: number;
   /** The condition on a `message` that ends the server's stream. */
   readonly until?: string;
+  /** Present if the call stays open for inner steps. */
+  readonly hasSteps?: true;
 }
 
 /** Returns the HTTP/2 request of a call. The generator encodes its JSON body as Protocol Buffers. */
@@ -28,12 +30,12 @@ export const callRequest = ({ url, rpc, headers, withoutHeaders, message }: Grpc
 });
 
 export const grpc: StepKind<GrpcStep> = {
-  opensScope: false,
-  binding: 'response',
+  opensScope: 'withSteps',
   statuses: grpcStatuses,
   connection: 'http2',
   protocolOf: () => 'gRPC',
   requestOf: callRequest,
+  ownTextsOf: ({ until }) => ({ conditions: [until] }),
   restore: ({ path, content, proto = 0, ...stored }) => ({
     ...omit(stored, 'method', 'queryParams', 'body', 'bodyBytes'),
     kind: 'grpc',

@@ -8,7 +8,7 @@ import { isGrpcStatus } from '../../values/statuses.ts';
 import { buildHeaders } from '../request/build.ts';
 import { headerFindings } from '../request/rules.ts';
 import { filePath, requestSchema } from '../request/schema.ts';
-import { receivingKeys, type StepSyntax } from '../syntax.ts';
+import { receivingKeys, type StepSyntax, placed, withStepsFindings } from '../syntax.ts';
 import type { GrpcStep } from './step.ts';
 
 const grpcSchema = z
@@ -28,7 +28,7 @@ const grpcSchema = z
     url: checkedText(
       {
         title: 'a URL such as "https://api.example"',
-        description: 'The server, if it is not that of `baseUrl`. Template.',
+        description: 'The server, if it differs from `baseUrl`. Template.',
         mask: 'url',
       },
       (text) => (/^(?:https?:\/\/|\$\{)/i.test(text) ? pathProblem(text) : 'does not start with http:// or https://'),
@@ -50,15 +50,18 @@ const grpcSchema = z
   })
   .meta({
     title: 'a mapping with proto and method',
-    description: 'A gRPC call: unary, or with a stream of the server.',
+    description: 'A gRPC call. With `steps`, it stays open while they send and receive its messages.',
   });
 
 export const grpcKeys = { grpc: grpcSchema.optional() };
 
-export const grpc: StepSyntax<z.output<z.ZodObject<typeof grpcKeys>>, GrpcStep> = {
-  otherKeys: [...receivingKeys, 'cache'],
-  until: ['grpc', 'message'],
-  findings: ({ step, path }) => headerFindings(entriesAt(at(step, 'grpc'), 'metadata'), [...path, 'grpc', 'metadata']),
+export const grpc: StepSyntax<z.output<z.ZodObject<typeof grpcKeys>> & { readonly steps?: unknown }, GrpcStep> = {
+  otherKeys: [...receivingKeys, 'cache', 'steps'],
+  conditions: (raw) => [placed(raw, 'grpc', 'until')],
+  findings: (raw) => [
+    ...headerFindings(entriesAt(at(raw.step, 'grpc'), 'metadata'), [...raw.path, 'grpc', 'metadata']),
+    ...withStepsFindings(raw, 'grpc'),
+  ],
   statusProblem: (expected) =>
     isGrpcStatus(expected) ? null : 'is an HTTP status; for gRPC, write a name such as OK or NOT_FOUND',
   templates: (value, path) =>
@@ -73,6 +76,7 @@ export const grpc: StepSyntax<z.output<z.ZodObject<typeof grpcKeys>>, GrpcStep> 
       message: jsonOf(message ?? {}, [...path, 'grpc', 'message'], document),
       proto: data.protos.positionOf(input.grpc!),
       ...(until !== undefined && { until }),
+      ...(input.steps !== undefined && { hasSteps: true }),
     };
   },
 };

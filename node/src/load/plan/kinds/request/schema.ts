@@ -119,5 +119,6 @@ export const streamSchema = z
     until: expression(
       'Leaves the stream once this holds for an `event`. Without it, it is read to its end.',
     ).optional(),
+    where: expression('Only an `event` for which this holds counts for `firstEvent` and `eventGap`.').optional(),
   })
   .meta({ title: 'a mapping with format', description: 'Reads the response to `request` as a stream of events.' });

@@ -8,15 +8,19 @@ export interface RequestStep extends StepBase, RequestSpec {
   readonly stream?: 'sse' | 'lines';
   /** The condition on an `event` that ends the stream. */
   readonly until?: string;
+  /** The condition for the events that count for `firstEvent` and `eventGap`. */
+  readonly where?: string;
+  /** Present if the stream stays open for inner steps. */
+  readonly hasSteps?: true;
 }
 
 export const request: StepKind<RequestStep> = {
-  opensScope: false,
-  binding: 'response',
+  opensScope: 'withSteps',
   statuses: httpStatuses,
   connection: 'pooled',
   protocolOf: ({ stream }) => (stream === undefined ? null : 'streams'),
   requestOf: (step) => step,
+  ownTextsOf: ({ until, where }) => ({ conditions: [until, where] }),
   restore: (stored) => ({ ...stored, kind: 'request' }),
 };
 

@@ -1,24 +1,33 @@
 import type * as z from 'zod';
-import { at } from '../../raw-values.ts';
+import { at, listAt } from '../../raw-values.ts';
 import { isGrpcStatus } from '../../values/statuses.ts';
-import { receivingKeys, type StepSyntax } from '../syntax.ts';
+import { receivingKeys, type StepSyntax, placed, withStepsFindings } from '../syntax.ts';
 import { buildBody, buildTarget } from './build.ts';
 import { requestFindings, requestTemplates } from './rules.ts';
 import { requestSchema, streamSchema } from './schema.ts';
 import type { RequestStep } from './step.ts';
+import { atKey, type RawStep } from '../../raw-steps.ts';
+import type { Finding } from '../../problems.ts';
 
 export const requestKeys = { request: requestSchema.optional(), stream: streamSchema.optional() };
 
-type Input = z.output<z.ZodObject<typeof requestKeys>> & { readonly followRedirects: boolean };
+type Input = z.output<z.ZodObject<typeof requestKeys>> & {
+  readonly followRedirects: boolean;
+  readonly steps?: unknown;
+};
 
 export const request: StepSyntax<Input, RequestStep> = {
-  otherKeys: [...receivingKeys, 'stream', 'followRedirects', 'cache'],
-  until: ['stream', 'event'],
-  findings: ({ step, path }, _position, generalHeaders) =>
-    requestFindings(at(step, 'request'), [...path, 'request'], generalHeaders),
+  otherKeys: [...receivingKeys, 'stream', 'followRedirects', 'cache', 'steps'],
+  conditions: (raw) => [placed(raw, 'stream', 'until'), placed(raw, 'stream', 'where')],
+  findings: (raw, _scope, generalHeaders) => [
+    ...requestFindings(at(raw.step, 'request'), [...raw.path, 'request'], generalHeaders),
+    ...(at(raw.step, 'stream') === undefined && at(raw.step, 'steps') !== undefined
+      ? [atKey(raw, 'steps', 'cannot be combined with request, unless it has a "stream"; give each a step of its own')]
+      : [...withStepsFindings(raw, 'stream'), ...bodyFindings(raw)]),
+  ],
   statusProblem: (expected) => (isGrpcStatus(expected) ? 'is a gRPC status; write a number such as 200' : null),
   templates: requestTemplates,
-  build({ request: input, stream, followRedirects }, place) {
+  build({ request: input, stream, followRedirects, steps }, place) {
     const path = [...place.path, 'request'];
     return {
       kind: 'request',
@@ -28,6 +37,21 @@ export const request: StepSyntax<Input, RequestStep> = {
       ...(!followRedirects && { followRedirects }),
       ...(stream && { stream: stream.format }),
       ...(stream?.until !== undefined && { until: stream.until }),
+      ...(stream?.where !== undefined && { where: stream.where }),
+      ...(steps !== undefined && { hasSteps: true }),
     };
   },
 };
+
+/** With inner steps, the step ends when the head of the response arrives. */
+function bodyFindings({ step, path }: RawStep): readonly Finding[] {
+  if (at(step, 'steps') === undefined) return [];
+  const message = 'looks at the body, but the events go to the inner steps; move it to a step with "receive"';
+  return ['extract', 'assertions'].flatMap((list) =>
+    listAt(step, list).flatMap((item, index) =>
+      ['jsonPath', 'regex', 'css', 'bodyContains', 'bodyMatches'].includes(String(at(item, 'type')))
+        ? [{ path: [...path, list, index], message }]
+        : [],
+    ),
+  );
+}

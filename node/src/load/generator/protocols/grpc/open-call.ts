@@ -1,0 +1,164 @@
+import { noStatus, statusName } from '../../../measure/statuses.ts';
+import { grpcStatuses } from '../../../plan/kinds/grpc/statuses.ts';
+import { systemLoop } from '../../event-loop.ts';
+import type { BodyWriter } from '../../http/exchange.ts';
+import type { Response } from '../../response.ts';
+import type { StartStep, StepContext } from '../../scenario/step-protocol.ts';
+import type { ConversationEnd } from '../conversation/conversation.ts';
+import { HttpConversation, type HeldExchange } from '../conversation/http-conversation.ts';
+import type { Payload } from '../conversation/message-text.ts';
+import { MessageWait, type WaitOptions } from '../conversation/message-wait.ts';
+import type { ProtocolParts } from '../protocol-parts.ts';
+import type { Call, Reading, ResponseReader } from '../request/call.ts';
+import { CallReader, type CallStep } from './call-reader.ts';
+
+/** What the calls of one step with inner steps have in common. */
+export interface OpenCallStep extends CallStep {
+  /** Whether the client streams. Otherwise the request has the only message. */
+  readonly takesStream: boolean;
+  /** Returns a message for the wire, or why the JSON does not fit its type. */
+  encode(json: Buffer): Buffer | string;
+}
+
+const noResponse: Response = {
+  status: noStatus,
+  headers: () => [],
+  bodyText: () => '',
+  isBodyCut: false,
+  bodyProblem: null,
+};
+
+/**
+ * Returns the reader of a call that stays open for inner steps. The call is open once a connection carries it, because
+ * servers send their headers only with their first message.
+ */
+export function openCallReader(step: OpenCallStep, parts: ProtocolParts, context: StepContext): ResponseReader {
+  const loop = parts.platform.loop ?? systemLoop;
+  let call: OpenCall;
+  return {
+    onWritable(exchange, body) {
+      const [opening, nowMs] = [exchange.handler as Call, loop.nowMs()];
+      call = new OpenCall({ parts, context, exchange, head: null, isTwoWay: step.takesStream }, step, body, nowMs);
+      // The pool is in the middle of handing out the connection, so the inner steps begin later.
+      call.cancelOpening = loop.at(-Infinity, () => {
+        context.open(call);
+        if (step.takesStream) opening.endUnanswered(nowMs);
+        else opening.onResponse(exchange, noResponse, nowMs);
+      });
+    },
+    onData: (bytes, response, nowMs) => call.whileReading(() => call.read(bytes, response, nowMs)),
+    finish: (response) => ({ response }),
+  };
+}
+
+class OpenCall extends HttpConversation {
+  cancelOpening = (): void => undefined;
+  /** The status and the last message, once the target has ended the call, and when that was. */
+  outcome: (Reading & { readonly atMs: number }) | null = null;
+  readonly step: OpenCallStep;
+  readonly #body: BodyWriter;
+  readonly #reader: CallReader;
+  readonly #onDrain: () => void;
+  /** The messages of the current read, as JSON. */
+  readonly #messages: string[] = [];
+  #hasEndedRequest = false;
+
+  constructor(held: HeldExchange, step: OpenCallStep, body: BodyWriter, nowMs: number) {
+    super(held, nowMs);
+    const { measured, plannedMs, variables } = held.context;
+    const onMessage = (json: string): number => this.#messages.push(json);
+    // The context moves on to the inner steps, so the reader gets a copy of what it needs.
+    const opening = { measured, plannedMs, variables } as StepContext;
+    this.#reader = new CallReader({ ...step, transcript: null, ...(this.inbox && { onMessage }) }, opening);
+    this.step = step;
+    this.#body = body;
+    this.#onDrain = () => this.waiter?.onDrain((held.parts.platform.loop ?? systemLoop).nowMs());
+    if (step.takesStream) return;
+    body.write(this.request.body as Buffer, this.#onDrain);
+    body.end();
+  }
+
+  write({ data }: Payload): boolean | string {
+    const frame = this.step.encode(data);
+    return typeof frame === 'string' ? frame : this.#body.write(frame, this.#onDrain);
+  }
+
+  /** Tells the target that no more messages follow. */
+  endRequest(): void {
+    this.#hasEndedRequest = true;
+    if (this.isInFlight) this.#body.end();
+  }
+
+  read(bytes: Buffer, response: Response, nowMs: number): void {
+    const { cause } = this;
+    const isReadable = this.#reader.onData(bytes, response, nowMs);
+    for (const json of this.#messages.splice(0))
+      this.deliver({ data: Buffer.from(json), isBinary: false, atMs: nowMs, cause });
+    if (isReadable || !this.isInFlight) return;
+    this.cancel();
+    this.finish(response, nowMs);
+  }
+
+  /** If the client streams, the last part of the step judges the end. */
+  override takeFailure(): ConversationEnd | null {
+    return this.step.takesStream ? null : super.takeFailure();
+  }
+
+  override abandon(): void {
+    this.cancelOpening();
+    super.abandon();
+  }
+
+  protected finish(http: Response, nowMs: number): void {
+    const { response, failure, reason } = (this.outcome = { ...this.#reader.finish(http), atMs: nowMs });
+    if (failure !== undefined) return this.setEnd({ category: failure, reason: reason ?? '' }, nowMs);
+    const category = grpcStatuses.failureOf(response.status);
+    const end = {
+      category: category ?? 'reset_error',
+      reason: reason ?? `the target ended the call with ${statusName(response.status)}`,
+    };
+    this.setEnd(this.#hasEndedRequest ? end : { ...end, byTarget: category === null ? 'normal' : 'abnormal' }, nowMs);
+  }
+}
+
+/** How long a target that streams too has to end the call after the client. Some never do, which is no failure. */
+export const closingMs = 5_000;
+
+/** Compiles the last part of a call in which the client streams: it ends the request, and judges the response. */
+export function compileCallEnd(options: WaitOptions, { transcript }: ProtocolParts): StartStep {
+  return (context, nowMs) => {
+    const call = context.scope as OpenCall;
+    // A target that has responded early is timed from the last message that it got.
+    const cause = call.end === null ? { plannedMs: context.plannedMs, sentAtMs: nowMs, readers: [] } : call.cause;
+    const wait = new CallEnd(context, call, cause, options, nowMs);
+    wait.transcript = transcript;
+    wait.start();
+    if (call.end === null) call.endRequest();
+    else wait.onEnd(call.end, nowMs);
+  };
+}
+
+class CallEnd extends MessageWait {
+  transcript: ProtocolParts['transcript'] = null;
+
+  override onEnd(end: ConversationEnd, nowMs: number): void {
+    const { context } = this;
+    const { outcome } = this.conversation as OpenCall;
+    if (outcome === null) return super.onEnd(end, nowMs);
+    const { response, reason = '' } = outcome;
+    const atMs = Math.max(outcome.atMs, this.sentAtMs);
+    this.transcript?.(context, {
+      direction: 'received',
+      title: String(statusName(response.status)),
+      body: response.bodyText(),
+    });
+    const failure = outcome.failure ?? context.judge(response, atMs - this.plannedMs, null, atMs);
+    this.recordResponse(response, failure, atMs);
+    this.finish(failure, reason, atMs);
+  }
+
+  override timeOut(nowMs: number): void {
+    if ((this.conversation as OpenCall).step.isStream) this.finish(null, '', nowMs);
+    else super.timeOut(nowMs);
+  }
+}

@@ -1,0 +1,29 @@
+import { countExtra, recordExtra } from '../../../measure/extras.ts';
+import type { StepMeasurements } from '../../../measure/measurements.ts';
+
+/** Counts the events of one stream, and records the time to the first and the gaps between them. */
+export class EventTimes {
+  readonly #measured: StepMeasurements;
+  readonly #plannedMs: number;
+  /** When the latest timed event arrived. */
+  #latestMs: number | null = null;
+
+  constructor({ measured, plannedMs }: { readonly measured: StepMeasurements; readonly plannedMs: number }) {
+    this.#measured = measured;
+    this.#plannedMs = plannedMs;
+  }
+
+  /** `isTimed` is false for an event that does not meet `where`. */
+  record(nowMs: number, isTimed = true): void {
+    countExtra(this.#measured, 'events');
+    if (!isTimed) return;
+    const name = this.#latestMs === null ? 'firstEvent' : 'eventGap';
+    recordExtra(this.#measured, name, (nowMs - (this.#latestMs ?? this.#plannedMs)) * 1000);
+    this.#latestMs = nowMs;
+  }
+
+  /** Records how long the stream has waited, if it ends without a timed event. */
+  recordMissing(nowMs: number): void {
+    if (this.#latestMs === null) recordExtra(this.#measured, 'noFirstEvent', (nowMs - this.#plannedMs) * 1000);
+  }
+}

@@ -1,0 +1,38 @@
+import { omit, type MessageSpec, type StepBase, type StepKind } from '../kind.ts';
+
+/** Sends a message in the innermost open conversation. */
+export interface SendStep extends StepBase, MessageSpec {
+  readonly kind: 'send';
+}
+
+/** Waits for a message of the innermost open conversation. */
+export interface ReceiveStep extends StepBase {
+  readonly kind: 'receive';
+  /** Messages that do not meet this condition are skipped. */
+  readonly until?: string;
+  /** The position in the scenario of the step from whose start the message is timed. */
+  readonly since?: number;
+  /** Present inside a stream, where conditions see an `event` instead of a `message`. */
+  readonly takesEvents?: true;
+}
+
+const message = {
+  opensScope: 'never',
+  statuses: null,
+  connection: null,
+  protocolOf: () => null,
+  requestOf: () => null,
+} as const;
+const requestKeys = ['method', 'path', 'queryParams', 'headers'] as const;
+
+export const send: StepKind<SendStep> = {
+  ...message,
+  ownTextsOf: () => ({ conditions: [] }),
+  restore: (stored) => ({ ...omit(stored, ...requestKeys), kind: 'send' }),
+};
+
+export const receive: StepKind<ReceiveStep> = {
+  ...message,
+  ownTextsOf: ({ until }) => ({ conditions: [until] }),
+  restore: (stored) => ({ ...omit(stored, ...requestKeys, 'body', 'bodyBytes'), kind: 'receive' }),
+};
