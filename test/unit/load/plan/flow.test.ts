@@ -9,6 +9,8 @@ import { changed, minimal, planOf, problemsOf } from './a-plan.ts';
 import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/stored-plan.ts';
 
 const get = 'request: { method: GET, path: / }';
+const inStream = (step: string, keys = ''): string =>
+  `{ ${get}, stream: { format: sse }, ${keys} steps: [{ ${step} }] }`;
 const using = (text: string): string => `{ request: { method: GET, path: '/${text}' } }`;
 const withSteps = (...steps: readonly string[]): string =>
   minimal.replace('- request: {method: GET, path: /}', () => steps.map((step) => `- ${step}`).join('\n      '));
@@ -99,6 +101,9 @@ describe('a plan with flow', () => {
     [withSteps(`{ if: user > 1, ${get} }`), 20],
     [changed('concurrent', 'concurrent, iterations: 5'), 21],
     [withSteps(`{ ${get}, stream: { format: sse } }`), 22],
+    [withSteps('{ websocket: { path: / }, steps: [receive: {}] }'), 22],
+    [withSteps('{ websocket: { path: / }, steps: [websocket: { path: / }] }'), 23],
+    [withSteps(inStream(get)), 23],
   ])('needs a newer format only for what it uses: %#', (text, format) => {
     expect(formatOfPlan(planOf(text))).toBe(format);
   });
@@ -174,6 +179,16 @@ describe('problems', () => {
     ],
     [[`{ steps: [{ ${get} }], timeout: 1s }`], 'has no effect beside "steps"'],
     [['receive: {}'], 'needs an open socket'],
+    [[`{ ${get}, steps: [{ ${get} }] }`], 'unless it has a "stream"'],
+    [[inStream('send: { text: a }')], 'cannot send on a stream of events'],
+    [[inStream('receive: { until: message.text == "" }')], 'there is no message here'],
+    [[inStream('parallel: [receive: {}]')], 'cannot run in "parallel"'],
+    [[inStream('receive: {}', 'cache: { ttl: 1m },')], 'cache: cannot be combined with "steps"'],
+    [[inStream('receive: {}', 'assertions: [{ type: bodyContains, text: a }],')], 'the events go to the inner steps'],
+    [[inStream('receive: { since: Step 2 }')], 'no earlier step is named "Step 2"; did you mean "Step 1"?'],
+    [['websocket: { path: /, heartbeat: { every: 1s } }'], 'heartbeat: needs exactly one of text'],
+    [['websocket: { path: /, heartbeat: { every: 1s, file: beat.bin } }'], 'heartbeat.file'],
+    [["websocket: { path: /, reply: [{ when: 'true', text: '${pong}' }] }"], 'sets ${pong}'],
     [['set: { a: 1 }'], 'send nothing'],
   ])('%j: %s', (steps, message) => {
     expect(problemsOf(withSteps(...steps)).join('\n')).toContain(message);

@@ -87,10 +87,7 @@ it('a broken file is named with its line', async () => {
 
 it.each([
   ['method: Orders/Put', '10:19 the .proto file has no such method; did you mean "shop.Orders/Put"?'],
-  [
-    'method: shop.Orders/Upload',
-    '10:11 takes a stream of messages; add "steps" with a "send" for each',
-  ],
+  ['method: shop.Orders/Upload', '10:11 takes a stream of messages; add "steps" with a "send" for each'],
   ["method: shop.Orders/Put, until: 'true'", '10:36 shop.Orders/Put returns no stream; remove "until"'],
 ])('the call is checked: %s', async (keys, problem) => {
   expect(await problemsOf(planText(keys))).toEqual([problem]);
@@ -136,4 +133,23 @@ it('JSON keeps its values on the way to bytes and back, and gets the defaults', 
     limit: '9007199254740993',
     extra: { a: [1, null] },
   });
+});
+
+it.each([
+  ['Upload', 'send: { json: { orderId: one } }', 'send.json.orderId'],
+  ['Upload', 'send: { text: one }', 'is not a gRPC message'],
+  ['Upload', 'receive: {}', 'returns no stream'],
+  ['Upload, message: {}', 'send: { json: {} }', 'takes a stream; send each message'],
+  ['Put', 'request: { method: GET, path: / }', 'has no stream'],
+])('the inner steps of a call are checked: %s, %s', (method, step, problem) => {
+  const grpc = `{ proto: protos/shop/v1/shop.proto, importPaths: [vendor], method: shop.Orders/${method} }`;
+  const files = Object.fromEntries(
+    Object.entries(sources).map(([path, text]) => [path, Buffer.from(text).toString('base64')]),
+  );
+  const text = `{ version: '1.0', config: { baseUrl: 'http://a.test', duration: 1s }, load: { model: concurrent },
+    scenarios: [{ name: a, steps: [{ grpc: ${grpc}, steps: [{ ${step} }] }] }] }`;
+  const parsed = parsePlan(text, files);
+  expect(parsed.ok || parsed.problems.map(({ field, message }) => `${field} ${message}`)).toEqual([
+    expect.stringContaining(problem),
+  ]);
 });
