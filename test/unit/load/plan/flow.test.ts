@@ -190,6 +190,8 @@ describe('problems', () => {
     [['websocket: { path: /, heartbeat: { every: 1s, file: beat.bin } }'], 'heartbeat.file'],
     [["websocket: { path: /, reply: [{ when: 'true', text: '${pong}' }] }"], 'sets ${pong}'],
     [['set: { a: 1 }'], 'send nothing'],
+    [['thinkTime: 1s'], 'send nothing'],
+    [[get, '{ name: a, thinkTime: 1s }'], 'request: is missing'],
   ])('%j: %s', (steps, message) => {
     expect(problemsOf(withSteps(...steps)).join('\n')).toContain(message);
   });
@@ -197,6 +199,7 @@ describe('problems', () => {
   it.each([
     [[sometimes, `{ if: has(vars.a), steps: [${using('${a}')}] }`]],
     [[sometimes, using('${has(vars.a) ? a : 0}')]],
+    [['thinkTime: 1s', get]],
     [[header.replace('{', '{ onFailure: continue, repeat: { until: page == "", max: 9 },')]],
     [[using('${[1, 2].join(",")}')]],
     [[sometimes, `{ if: '!has(vars.a)', set: { a: 2 } }`, using('${a}')]],

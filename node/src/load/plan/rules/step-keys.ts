@@ -61,6 +61,7 @@ function actionFindings(raw: RawStep): readonly Finding[] {
   const has = (key: string): boolean => at(raw.step, key) !== undefined;
   const [action, ...others] = actions.filter(has);
   if (action === undefined) {
+    if (has('thinkTime') && Object.keys(raw.step as object).length === 1) return [];
     const isBlock = has('if') || has('forEach');
     return [
       isBlock
