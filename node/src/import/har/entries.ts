@@ -12,6 +12,7 @@ import {
   isReplacedBySocket,
   type Message,
   opensSocket,
+  readCloser,
   readMessages,
   withoutHandshake,
 } from '../websocket/read-socket.ts';
@@ -32,6 +33,7 @@ export interface Entry {
   readonly endedMs: number;
   /** The messages, if the request opened a WebSocket. */
   readonly messages: readonly Message[];
+  readonly closedBy: 'client' | 'server' | null;
 }
 
 const staticPath = /\.(?:css|m?js|map|png|jpe?g|gif|svg|ico|webp|avif|bmp|woff2?|[ot]tf|eot|mp[34]|webm)$/i;
@@ -160,6 +162,7 @@ function readEntry(raw: unknown, number: number): Entry {
     answeredMs: Math.max(startedMs, endedMs - Math.max(0, Number(recordOf(entry.timings).receive) || 0)),
     endedMs,
     messages: readMessages(entry),
+    closedBy: readCloser(entry),
   };
 }
 

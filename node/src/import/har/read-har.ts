@@ -1,11 +1,10 @@
 import { planLimits } from '../../load/plan/limits.ts';
 import { mostFrequent } from '../collections.ts';
-import { changesSomething, type Request } from '../http/request.ts';
+import { type Request } from '../http/request.ts';
 import { tooLarge } from '../omissions.ts';
 import { createStep, type DraftStep } from '../plan/draft-plan.ts';
 import type { Reader } from '../reader.ts';
 import { recordOf } from '../text/json.ts';
-import { messagesOf } from '../websocket/message-steps.ts';
 import { withSocketStep } from '../websocket/socket-step.ts';
 import { noteCookies, withoutFixedCookies, withScriptCookies } from './cookies.ts';
 import { Correlator, type Findings } from './correlation/correlator.ts';
@@ -31,11 +30,9 @@ export const readHar: Reader = (content, parts) => {
   const hops = entries.map((entry, at) =>
     withSocketStep({ entry, step: createStep(names[at]!, entry.source, requests[at]!) }, entries, omissions),
   );
-  const causesMs = entries.filter(({ request }) => changesSomething(request)).map(({ startedMs }) => startedMs);
-  const messages = new Map(hops.map((hop) => [hop, messagesOf(hop, causesMs, omissions)]));
   const withMessages = (chain: readonly Hop[]): (readonly Hop[])[] => [
     chain,
-    ...messages.get(chain.at(-1)!)!.map((hop) => [hop]),
+    ...(chain.at(-1)!.messages ?? []).map((hop) => [hop]),
   ];
   const chains = inOrder(chainsOf(hops).flatMap(withMessages));
   const everyHop = inOrder(hops.flatMap((hop) => withMessages([hop]))).flat();

@@ -12,6 +12,7 @@ export interface Hop {
   readonly step: DraftStep;
   /** Present if the request opens a connection for messages. */
   readonly connection?: Connection;
+  readonly messages?: readonly Hop[];
   /** Whether the plan leaves the step out unless a later step needs a value from it. */
   readonly isOptional?: boolean;
 }

@@ -75,7 +75,12 @@ class Timeline {
     items.forEach((item, at) => {
       endedMs = Math.max(endedMs, item.closedMs === undefined ? item.endedMs : item.startedMs);
       const next = items[at + 1];
-      if (next === undefined) return;
+      if (next === undefined) {
+        // The user stays for as long as a connection was open, even if nothing but heartbeats passed.
+        const stayMs = Math.max(...items.map(({ connection }) => connection?.closedMs ?? -Infinity)) - endedMs;
+        if (stayMs >= minPauseMs) this.#pausesMs.set(item, stayMs);
+        return;
+      }
       // While images and scripts load, the page is still at work on the same action.
       const loading = busy.filter(([startedMs, ownEndMs]) => startedMs < next.startedMs && ownEndMs <= next.startedMs);
       const idleMs = next.startedMs - loading.reduce((latest, [, ownEndMs]) => Math.max(latest, ownEndMs), endedMs);
@@ -110,9 +115,12 @@ class Timeline {
     const step = item.steps.at(-1)!;
     const first = this.#paused([], item);
     const connection = step.inner && item.connection;
-    // A plan cannot open one connection inside another, only in parallel with it.
-    if (connection && beside.every(({ steps }) => steps[0]!.inner === undefined)) {
-      step.inner = [...first, ...this.arrange(beside, depth + 1)];
+    const covered = connection ? coveredMessages(step, beside) : [];
+    const isFlat = beside.every(({ steps }) => steps[0]!.inner === undefined);
+    if (connection && (isFlat || depth <= maxOpenDepth) && !covered.some(isIndispensable)) {
+      const inner = beside.filter((each) => !covered.includes(each));
+      for (const each of covered) this.#movePause(each, beside, inner);
+      step.inner = [...first, ...this.arrange(inner, depth + 1)];
       return item.steps;
     }
     const own = beside.filter((each) => connectionOf(each) === step);
@@ -126,6 +134,13 @@ class Timeline {
     const rest = [...first, ...this.arrange(others, isBeside ? depth + 2 : depth)];
     if (!isBeside) return [...item.steps, ...rest];
     return [{ name: `${step.name}, and meanwhile`, isParallel: true, steps: [inOrder(item.steps), { steps: rest }] }];
+  }
+
+  /** Gives the pause after an item that the plan leaves out to the kept item before it. */
+  #movePause(item: Item, all: readonly Item[], kept: readonly Item[]): void {
+    const before = all.slice(0, all.indexOf(item)).findLast((each) => kept.includes(each))!;
+    const pauseMs = this.#pausesMs.get(item);
+    if (pauseMs !== undefined) this.#pausesMs.set(before, (this.#pausesMs.get(before) ?? 0) + pauseMs);
   }
 
   #action(items: readonly Item[]): readonly DraftNode[] {
@@ -167,6 +182,19 @@ function whileOpen({ closedMs, steps }: Item, later: readonly Item[]): readonly 
   });
   return later.slice(0, count);
 }
+
+/**
+ * Returns the messages of a connection that passed while another connection or a stream was open. They cannot be steps
+ * there, because `send` and `receive` use the innermost connection.
+ */
+function coveredMessages(connection: DraftStep, items: readonly Item[]): readonly Item[] {
+  const covered = items.flatMap((item, at) =>
+    item.closedMs === undefined ? [] : whileOpen(item, items.slice(at + 1)),
+  );
+  return [...new Set(covered)].filter((item) => connectionOf(item) === connection);
+}
+
+const isIndispensable = ({ steps: [step] }: Item): boolean => step!.message!.isSent || step!.extract.length > 0;
 
 const connectionOf = ({ steps }: Item): DraftStep | undefined => steps[0]!.message?.connection;
 

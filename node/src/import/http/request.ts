@@ -30,8 +30,8 @@ export type Body =
   | { readonly kind: 'text'; readonly text: string }
   /** Replaces a body that a plan cannot hold. */
   | { readonly kind: 'size'; readonly bytes: number }
-  /** A binary message of a WebSocket. */
-  | { readonly kind: 'binary'; readonly base64: string }
+  /** A binary message of a WebSocket: its bytes as Latin-1, and between them the UUIDs, which can be replaced. */
+  | { readonly kind: 'binary'; readonly parts: readonly (string | Field)[] }
   /** Opens a WebSocket. */
   | { readonly kind: 'socket'; readonly subprotocols: readonly string[] };
 
@@ -88,8 +88,11 @@ export function mapValues(
     );
   };
   const subprotocol = (name: string): string => change(name, { in: 'header', name: 'subprotocol' });
+  const binaryPart = (part: string | Field): string | Field =>
+    typeof part === 'string' ? part : { ...part, value: change(part.value, { in: 'text', name: part.name }) };
   const body = (old: Body): Body => {
-    if (old.kind === 'size' || old.kind === 'binary') return old;
+    if (old.kind === 'size') return old;
+    if (old.kind === 'binary') return { kind: 'binary', parts: old.parts.map(binaryPart) };
     if (old.kind === 'json') return { kind: 'json', value: json(old.value, '', [], []) };
     if (old.kind === 'text') return { kind: 'text', text: change(old.text, { in: 'text', name: '' }) };
     if (old.kind === 'socket') return { kind: 'socket', subprotocols: old.subprotocols.map(subprotocol) };

@@ -1,4 +1,4 @@
-import { Document, isMap, isScalar, isSeq, type Node, Scalar, type ScalarTag, YAMLMap, YAMLSeq } from 'yaml';
+import { Document, isMap, isScalar, isSeq, type Node, Scalar, type ScalarTag, visit, YAMLMap, YAMLSeq } from 'yaml';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import { scanTemplate } from '../../load/plan/template/template.ts';
@@ -82,7 +82,14 @@ export function writePlan(draft: Draft, baseUrl: string | undefined): WrittenPla
     ...(draft.redirectOrigins ?? []),
   ]);
   const otherBases = [...bases].flatMap((each) => (each && each !== base && each !== baseUrl ? [each] : []));
-  return { text: document.toString({ lineWidth: 0, singleQuote: true }), otherBases, steps: writer.steps };
+  visit(document, {
+    Scalar(_, node) {
+      // As a block, a text of only line breaks is invisible, and takes in the empty line after it.
+      if (typeof node.value === 'string' && /^\s*\n$/.test(node.value)) node.type = 'QUOTE_DOUBLE';
+    },
+  });
+  const text = document.toString({ lineWidth: 0, singleQuote: true, doubleQuotedMinMultiLineLength: Infinity });
+  return { text, otherBases, steps: writer.steps };
 }
 
 const requestsOf = (nodes: readonly DraftNode[]): readonly DraftStep[] =>
@@ -136,7 +143,7 @@ class StepWriter {
 
   #group({ name: wanted, steps, isParallel, thinkTime: pause }: DraftGroup, field: string, shared: Shared): Node {
     const thinkTime = pause && this.#inline(pause);
-    if (steps.length === 0) return commented(this.#node({ set: {}, thinkTime }), 'This step only waits.');
+    if (steps.length === 0) return this.#node({ thinkTime });
     const name = wanted && shared.names.unique(shortName(wanted));
     if (!isParallel) return this.#node({ name, steps: this.list(steps, `${field}.steps`, shared), thinkTime });
     // A step and its `set` steps must stay in the same branch.

@@ -55,7 +55,10 @@ export const mapLiterals = (template: string, change: (text: string) => string):
 export const escapeRegex = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
 /** Returns a text as a CEL string literal. */
-export const celText = (text: string): string => `'${JSON.stringify(text).slice(1, -1).replaceAll("'", "\\'")}'`;
+export const celText = (text: string): string =>
+  `'${JSON.stringify(text)
+    .slice(1, -1)
+    .replace(/\\.|'/g, (found) => (found === '\\"' ? '"' : found === "'" ? "\\'" : found))}'`;
 
 /** Decodes a percent-encoded text. Returns the text unchanged if it is not valid UTF-8. */
 export function percentDecoded(text: string): string {

@@ -1,91 +1,127 @@
+import { isUtf8 } from 'node:buffer';
 import type { Hop } from '../har/redirects.ts';
 import { maxBodyLength } from '../http/parse-body.ts';
-import type { Body } from '../http/request.ts';
+import { type Body, valuesOf } from '../http/request.ts';
 import type { Omissions } from '../omissions.ts';
 import { createStep, type DraftStep } from '../plan/draft-plan.ts';
-import { parseJson, recordOf, textOf } from '../text/json.ts';
+import { parseJson } from '../text/json.ts';
 import { looksRandom } from '../text/names.ts';
-import { celText } from '../text/templates.ts';
+import { expressionOf } from '../text/templates.ts';
 import { holdsSecret } from '../values/secrets.ts';
+import { answersIn } from './answers.ts';
+import { base64Of, binaryBodyOf } from './binary-messages.ts';
+import type { Heartbeats } from './heartbeats.ts';
+import { kindOf, type RequestId } from './message-kinds.ts';
 import type { Message } from './read-socket.ts';
+
+type Action = NonNullable<DraftStep['action']>;
 
 /** A conversation can have thousands of messages, and each is a row of the report. */
 const maxSent = 20;
-const maxReceived = 200;
-/** A later message is probably not a reply, but a heartbeat or a broadcast, which a plan cannot wait for. */
-const maxAnswerMs = 2_000;
+const maxReceived = 500;
 const caveat = 'Some WebSocket messages are missing or hard-coded (see above). Check that the site still acts on them.';
-const typeKeys = ['type', 'event', 'action', 'op', 'method', 'cmd', 'command', 'msg_type', 'msg', 'kind', 'target'];
 
 /**
- * Makes a step of each message of a WebSocket. A message from the server is optional unless it is the first after the
- * opening, after a message from the client, or after one of the requests that began at `causesMs`.
+ * Makes a step of each message of a WebSocket, except its heartbeats. A message from the server is optional unless it
+ * answers the client, or one of the requests that began at `causesMs`.
  */
-export function messagesOf(socket: Hop, causesMs: readonly number[], omissions: Omissions): readonly Hop[] {
+export function messagesOf(
+  socket: Hop,
+  heartbeats: Heartbeats,
+  causesMs: readonly number[],
+  omissions: Omissions,
+): readonly Hop[] {
   const { entry } = socket;
-  const hops: Hop[] = [];
+  const note = (what: string): void => {
+    omissions.note(what, entry.source);
+    omissions.replayCaveats.add(caveat);
+  };
+  const messages: Message[] = [];
   const counts = { sent: 0, received: 0 };
-  let [causeMs, previousMs] = [entry.startedMs, entry.startedMs];
-  for (const message of entry.messages) {
-    const atMs = message.atMs >= previousMs ? message.atMs : previousMs;
-    causeMs = causesMs.findLast((ms) => ms > previousMs && ms <= atMs) ?? causeMs;
-    const isAnswer = causeMs !== -Infinity && !(atMs - causeMs > maxAnswerMs);
-    [causeMs, previousMs] = [message.isSent ? atMs : -Infinity, atMs];
-    if (message.isSent && message.isBinary)
-      omissions.note('ids within binary messages, which are sent as they were recorded', entry.source);
-    const problem = problemOf(message, ++counts[message.isSent ? 'sent' : 'received']);
-    if (message.isSent && (message.isBinary || problem !== null)) omissions.replayCaveats.add(caveat);
-    if (problem === null) hops.push({ ...hopOf(message, atMs, socket), isOptional: !message.isSent && !isAnswer });
-    else if (message.isSent) {
-      omissions.note(`WebSocket messages ${problem}`, entry.source);
-      causeMs = -Infinity;
+  let atMs = entry.startedMs;
+  /** The messages that follow one that the plan does not send. They may answer it, so the plan does not wait. */
+  const orphans = new Set<Message>();
+  let isAfterOmitted = false;
+  for (const recorded of entry.messages) {
+    if (heartbeats.messages.has(recorded)) continue;
+    atMs = recorded.atMs >= atMs ? recorded.atMs : atMs;
+    const message = { ...recorded, atMs };
+    if (!message.isSent) {
+      if (++counts.received <= maxReceived) messages.push(message);
+      if (isAfterOmitted) orphans.add(message);
+      continue;
     }
+    const problem = problemOf(message, ++counts.sent);
+    isAfterOmitted = problem !== null;
+    if (problem === null) messages.push(message);
+    else note(`WebSocket messages ${problem}`);
+    if (problem === null && message.isBinary && (withoutUuids(message).match(/\w{16,}/g) ?? []).some(looksRandom))
+      note('ids other than UUIDs within binary messages, which are sent as they were recorded');
   }
-  return hops;
+  const { awaited, ids } = answersIn(messages, entry.response.url, entry.startedMs, causesMs);
+  return messages.map((message) => {
+    if (message.isSent) return hopOf(message, socket, sentBodyOf(message), send);
+    const id = ids.get(message);
+    // The id is the body of the step, so that it gets the same variable as in the message that it answers.
+    const body: Body | null = id?.json === undefined ? null : { kind: 'json', value: id.json };
+    const isOptional = !awaited.has(message) || (orphans.has(message) && id === undefined);
+    return { ...hopOf(message, socket, body, receive(message, id, heartbeats)), isOptional };
+  });
 }
 
-function problemOf({ isSent, isBinary, data }: Message, number: number): string | null {
-  if (!isSent) return number > maxReceived ? 'too many' : null;
+const withoutUuids = ({ text }: Message): string =>
+  binaryBodyOf(text)
+    .parts.filter((part) => typeof part === 'string')
+    .join('');
+
+function problemOf(message: Message, number: number): string | null {
   if (number > maxSent) return `after the first ${maxSent}`;
-  if (data.length > maxBodyLength) return `of more than ${maxBodyLength / 1024} KiB`;
-  const content = isBinary ? Buffer.from(data, 'base64').toString('latin1') : '';
-  // A UUID is the id of a client session or a message, not a credential.
-  return holdsSecret(content.replace(/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi, ''))
+  if (message.data.length > maxBodyLength) return `of more than ${maxBodyLength / 1024} KiB`;
+  return message.isBinary && holdsSecret(withoutUuids(message))
     ? 'that are binary and hold a password or a token'
     : null;
 }
 
-function hopOf(message: Message, atMs: number, { entry, step: connection }: Hop): Hop {
-  const { isSent, isBinary, data } = message;
-  const value = isBinary ? undefined : parseJson(data);
-  const asText: Body = value === undefined ? { kind: 'text', text: data } : { kind: 'json', value };
-  const body: Body | null = !isSent ? null : isBinary ? { kind: 'binary', base64: data } : asText;
+function sentBodyOf({ isBinary, text }: Message): Body {
+  if (isBinary) return binaryBodyOf(text);
+  const value = parseJson(text);
+  return value === undefined ? { kind: 'text', text } : { kind: 'json', value };
+}
+
+function hopOf(message: Message, { entry, step: connection }: Hop, body: Body | null, action: Action): Hop {
+  const { isSent, atMs } = message;
   // The correlator finds values in requests and responses, so a message takes the form of one or the other.
   const request = { method: isSent ? 'POST' : 'GET', base: '', path: '', query: [], headers: [], body };
-  const text = (): string => (isSent || isBinary ? '' : data);
-  const response = { ...entry.response, number: -1, headers: [], mimeType: '', text };
-  const { type, until } = typeOf(message, value);
-  const step = createStep(`${isSent ? 'send' : 'receive'} ${type}`, '', request);
+  const text = isSent ? '' : extractableTextOf(message);
+  const response = { ...entry.response, number: -1, headers: [], mimeType: '', text: () => text };
+  const step = createStep(`${isSent ? 'send' : 'receive'} ${kindOf(message).type}`, '', request);
   return {
-    step: { ...step, message: { isSent, connection }, action: isSent ? send : () => ({ receive: { until } }) },
+    step: { ...step, message: { isSent, connection }, action },
     entry: { ...entry, request, response, messages: [], startedMs: atMs, answeredMs: atMs, endedMs: atMs },
   };
 }
 
-const send: NonNullable<DraftStep['action']> = ({ body }, written) => {
-  if (body?.kind === 'binary') return { send: { base64: body.base64 } };
+/** Extractions see a binary message as text only if it is UTF-8. */
+function extractableTextOf({ isBinary, data }: Message): string {
+  if (!isBinary) return data;
+  const bytes = Buffer.from(data, 'base64');
+  return isUtf8(bytes) ? bytes.toString() : '';
+}
+
+const send: Action = ({ body }, written) => {
+  if (body?.kind === 'binary') return { send: { base64: base64Of(body) } };
   return { send: body?.kind === 'text' ? { text: body.text } : written.body };
 };
 
-/** Returns the type of a message, and the condition that matches messages of this type. */
-function typeOf({ isBinary, data }: Message, json: unknown): { readonly type: string; readonly until?: string } {
-  const isWord = (text: string): boolean => /^[\w .:/-]{1,40}$/.test(text) && !looksRandom(text);
-  if (isBinary) return { type: 'binary' };
-  const key = typeKeys.find((each) => typeof recordOf(json)[each] === 'string' && isWord(textOf(recordOf(json)[each])));
-  const type = textOf(recordOf(json)[key ?? '']);
-  if (key !== undefined) return { type, until: `message.json.${key} == ${JSON.stringify(type)}` };
-  // Protocols such as Socket.IO put the name of the event first in a list, after a code: `42["chat", ...]`.
-  const [quoted, event = ''] = /(?<=^\d*(?:\/[\w-]+,\d*)?\[)"([^"]+)"/.exec(data) ?? [];
-  if (quoted !== undefined && isWord(event)) return { type: event, until: `message.text.contains(${celText(quoted)})` };
-  return { type: data.length <= 12 && /^\d*[a-z]*$/i.test(data) ? data : 'message' };
-}
+/** Without a condition, a `receive` would take any message that is waiting, and the plan would run ahead of the server. */
+const receive =
+  (message: Message, id: RequestId | undefined, { unanswered }: Heartbeats): Action =>
+  (request) => {
+    const [template = ''] = valuesOf(request).at(-1) ?? [];
+    const { type, until } = kindOf(message);
+    const ofId = id?.until(message, expressionOf(template));
+    // An answer without a type is the first message with its id.
+    const own = new Set([ofId !== undefined && type === 'message' ? undefined : until, ofId].filter(Boolean));
+    const conditions = own.size > 0 ? [...own] : unanswered.map((condition) => `!(${condition})`);
+    return { receive: { until: conditions.join(' && ') || undefined } };
+  };

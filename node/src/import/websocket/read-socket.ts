@@ -7,6 +7,8 @@ export interface Message {
   readonly isSent: boolean;
   /** In base64 if the message is binary. */
   readonly data: string;
+  /** The content, for searching. Each byte of a binary message is one character. */
+  readonly text: string;
   readonly isBinary: boolean;
   /** NaN if the recorder does not say. */
   readonly atMs: number;
@@ -36,8 +38,15 @@ export const readMessages = (entry: Readonly<Record<string, unknown>>): readonly
     if (opcode !== 1 && opcode !== 2) return [];
     // Chrome writes seconds, and Playwright milliseconds.
     const atMs = Number(time) < 1e11 ? Number(time) * 1000 : Number(time);
-    return { isSent: type === 'send', data: textOf(data), isBinary: opcode === 2, atMs };
+    const text = opcode === 2 ? Buffer.from(textOf(data), 'base64').toString('latin1') : textOf(data);
+    return { isSent: type === 'send', data: textOf(data), text, isBinary: opcode === 2, atMs };
   });
+
+/** Returns the side that sent the first close frame. Proxies record these frames, but browsers do not. */
+export function readCloser(entry: Readonly<Record<string, unknown>>): 'client' | 'server' | null {
+  const frame = listOf(entry._webSocketMessages).find((raw) => recordOf(raw).opcode === 8);
+  return frame === undefined ? null : recordOf(frame).type === 'send' ? 'client' : 'server';
+}
 
 /** Detects a poll that overlaps or follows a session's upgrade to a WebSocket. The server would refuse it. */
 export function isReplacedBySocket({ request, response, endedMs }: Exchange, sockets: readonly Exchange[]): boolean {
