@@ -1,6 +1,7 @@
 import { visibleText } from '../lib/escape/terminal.ts';
 import { type Markup, markup, markupLines } from '../lib/escape/markup.ts';
 import { exitCodes } from '../lib/exit-codes.ts';
+import { wordsOf } from '../load/measure/kinds/kinds.ts';
 import { phases } from '../load/measure/phases.ts';
 import type { GroupReport, RunReport, StepReport, ThresholdReport } from '../load/result/schema/report.ts';
 import { formatCount, formatCounted } from '../lib/text/format-number.ts';
@@ -101,17 +102,18 @@ function groupCase({ name: group, failed, duration }: GroupReport): TestCase {
 
 function stepCase(step: StepReport, report: RunReport): TestCase {
   const { name, requests, failed, response } = step;
-  if (attemptsOf(step) === 0) return { name, outcome: 'skipped', message: 'no request of this step has ended' };
+  if (attemptsOf(step) === 0) return { name, outcome: 'skipped', message: 'no execution of this step has ended' };
+  const { noun, time } = wordsOf(step);
   return {
     name,
     outcome: failed > 0 && isTotalFailure(report) ? 'failure' : 'passed',
-    message: `${formatCounted(requests, 'request')}, ${formatCount(failed)} failed`,
+    message: `${formatCounted(requests, noun)}, ${formatCount(failed)} failed`,
     details: [
-      ...(response.count === 0 ? [] : [`response time: ${timesText(response)}`]),
+      ...(response.count === 0 ? [] : [`${time}: ${timesText(response)}`]),
       ...differingOutcomes(step).map(
         ([outcome, times]) => `${formatCount(times.count)} ${outcome}: ${timesText(times)}`,
       ),
-      ...phases.flatMap((phase) => (step.phases?.[phase] ? [phaseText(phase, step.phases[phase])] : [])),
+      ...phases.flatMap((phase) => (step.phases?.[phase] ? [phaseText(phase, step.phases[phase], noun)] : [])),
       ...kindsIn(step).flatMap(({ lines }) => lines(step)),
       ...problemsOf(step).map(({ cause, count, meaning }) => `${formatCount(count)} ${cause}: ${meaning}`),
       ...assertionLines(step, maxAssertions),

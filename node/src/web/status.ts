@@ -1,6 +1,6 @@
 import type { LiveRun, LiveView } from '../load/result/progress.ts';
 import { capitalized, formatCounted, formatRunTime } from '../lib/text/format-number.ts';
-import { silentSteps } from '../report/content/silent-steps.ts';
+import { awaitedBy, silentSteps } from '../report/content/silent-steps.ts';
 
 /** Derives the page's status and alerts from the responses of its node. */
 
@@ -63,7 +63,7 @@ function silenceAlert(run: LiveRun): Alert | null {
   }
   const [worst, ...others] = silentSteps(run);
   if (worst === undefined) return null;
-  const title = others.length === 0 ? 'A step gets no response' : `${others.length + 1} steps get no response`;
+  const title = `${others.length === 0 ? 'A step gets' : `${others.length + 1} steps get`} no ${awaitedBy([worst, ...others])}`;
   return { title, detail: `${worst.name}: ${worst.text}.${others.length === 0 ? '' : ' See the table of steps.'}` };
 }
 

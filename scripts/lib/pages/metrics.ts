@@ -22,7 +22,8 @@ rules and a dashboard for Grafana.
 ## The run
 
 These are merged across the cluster, so every node has the same values: do not add them up over the nodes. All have the labels
-\`run_id\` and \`tenant\`. Those of groups, retries, versions of HTTP, streams and WebSockets appear only if the run has them.
+\`run_id\` and \`tenant\`. Those of groups, retries, versions of HTTP, streams, WebSockets and conversations that ended early
+appear only if the run has them.
 
 ${tableOf(metrics.filter(isOfRun))}
 

@@ -5,7 +5,7 @@ import { buildReport } from '../../../node/src/load/result/build/build-report.ts
 import { decodeMeasurements, encodeMeasurements } from '../../../node/src/load/measure/encoding/encoding.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { addMeasurements, clearMeasurements, createMeasurements } from '../../../node/src/load/measure/merge.ts';
-import { formatOfMeasurements } from '../../../node/src/cluster/state/formats.ts';
+import { formatOfMeasurements, withoutExtrasOfFormat23 } from '../../../node/src/cluster/state/formats.ts';
 import { withoutNewerFields } from '../../../node/src/cluster/state/newer-fields.ts';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import type { ThresholdReport } from '../../../node/src/load/result/schema/report.ts';
@@ -30,7 +30,8 @@ describe('the measurements of groups, retries, streams and WebSockets', () => {
 
   it('need a newer format only where they are used', () => {
     const encoded = encodeMeasurements(featureSecond(0));
-    expect(formatOfMeasurements(encoded)).toBe(22);
+    expect(formatOfMeasurements(encoded)).toBe(23);
+    expect(formatOfMeasurements(withoutExtrasOfFormat23(encoded))).toBe(22);
     expect(formatOfMeasurements([{ ...encoded[0]!, steps: [] }])).toBe(20);
     expect(formatOfMeasurements(withoutNewerFields(encoded))).toBe(0);
     expect(JSON.stringify(encodeMeasurements(measured(1)))).not.toContain('extras');

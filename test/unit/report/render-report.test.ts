@@ -65,7 +65,7 @@ describe('the text report', () => {
 
   it('says what the percentiles do not include: requests without a response, unanswered iterations', () => {
     const measurements = measured(10);
-    measurements.scenarios[0]!.steps[0]!.requests += 5;
+    Object.assign(measurements.scenarios[0]!.steps[0]!, { requests: 15, failed: 5 });
     const regions = [{ region: 'eu', measurements }];
     const nodes = [node('a', { fired: 2_000, answered: 1_998 }, { inFlight: 2 })];
     expect(text(input({ regions, nodes }), 200)).toMatch(
@@ -122,7 +122,7 @@ describe('the text report', () => {
     const measurements = measured(10);
     const [first, second] = measurements.scenarios[0]!.steps;
     first!.extractionsFailed = 4;
-    second!.requests += 5;
+    Object.assign(second!, { requests: 15, failed: 5 });
     second!.errors.set('template_error', 3).set('timeout_error', 2);
     const page = text(input({ regions: [{ region: 'eu', measurements }] }), 200);
     expect(page).toMatch(/Not included .*: 2 requests that failed without a response, 3 steps that could not be built/);

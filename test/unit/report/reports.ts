@@ -33,6 +33,7 @@ export function eventfulReport(): RunReport {
       const measurements = createMeasurements(plan);
       for (const step of measurements.scenarios.flatMap(({ steps }) => steps)) {
         Object.assign(step, { requests: count, waiting: isSilent ? 30 * (second - 19) : 1 });
+        if (count > 0) step.statuses.set(200, count);
         for (let n = 0; n < count; n++) {
           const us = (n % 3 === 0 ? 200_000 : 5_000) * (1 + 0.2 * Math.sin(n + second) ** 3);
           step.responseUs.record(us);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Period, StepReport } from '../../../node/src/load/result/schema/report.ts';
-import { silentSteps } from '../../../node/src/report/content/silent-steps.ts';
+import { silenceOf, silentSteps } from '../../../node/src/report/content/silent-steps.ts';
 import { hanging, liveRun, noAnswers, period, progress } from '../cli/terminal/sample.ts';
 
 const silent = (waiting: number, change = {}): Period =>
@@ -11,8 +11,13 @@ const stepsOf = (...recentSteps: readonly (Period | null)[][]): ReturnType<typeo
 
 it('names the steps that get no response, also if their requests time out', () => {
   expect(stepsOf([period(9), silent(1)], [silent(80, timeouts)])).toEqual([
-    { name: 'buy: log in', waiting: 80, text: 'no response in the last 5 s, 80 requests waiting' },
-    { name: 'browse: show one product', waiting: 1, text: 'no response in the last 5 s, 1 request waiting' },
+    { name: 'buy: log in', waiting: 80, awaited: 'response', text: 'no response in the last 5 s, 80 requests waiting' },
+    {
+      name: 'browse: show one product',
+      waiting: 1,
+      awaited: 'response',
+      text: 'no response in the last 5 s, 1 request waiting',
+    },
   ]);
 });
 
@@ -28,6 +33,14 @@ it.each([
   ['sends WebSocket messages, which have no time', silent(1, { requests: 9 })],
 ])('does not name a step that %s', (_what, recent) => {
   expect(stepsOf([recent])).toEqual([]);
+});
+
+it('says that a step that receives gets no message', () => {
+  const { report } = liveRun(progress());
+  const steps = [{ ...report.scenarios[0]!.steps[0]!, kind: 'receive' as const }];
+  const scenarios = [{ ...report.scenarios[0]!, steps }];
+  const found = silentSteps({ report: { ...report, scenarios }, recentSteps: [[silent(80, timeouts)]] });
+  expect([silenceOf(found), found[0]!.text]).toEqual(['no message in', 'no message in the last 5 s, 80 users waiting']);
 });
 
 const usually = (ms: number): Partial<StepReport> => ({ response: { ...period(0).response, p95: ms, p999: ms } });

@@ -4,7 +4,7 @@ import { alertOf, type Connection, isOutOfDate, loadText } from '../../../node/s
 
 /** A run whose steps had these numbers of responses in the last five seconds. 159 requests of each are waiting. */
 function runWith(responses: Record<string, number>, { silentMs = 0, ended = null as string | null } = {}): LiveRun {
-  const steps = Object.keys(responses).map((name) => ({ name, response: { count: 0 } }));
+  const steps = Object.keys(responses).map((name) => ({ name, kind: 'request', response: { count: 0 } }));
   const periods = Object.values(responses).map((count) => ({
     fromMs: 0,
     toMs: 5_000,

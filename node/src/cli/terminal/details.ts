@@ -109,16 +109,14 @@ function errors({ recent, failedRequests }: RunProgress, live: LiveRun | null): 
     span(`; whole run ${live === null ? formatCount(failedRequests) : listed(live.report.totals.errors) || '-'}`),
   ];
   if (live === null) return { brief: [brief], full: [] };
-  const meanings: Readonly<Record<string, string | undefined>> = {
-    ...meaningsIn(live.report),
-    ...live.report.totals.errorReasons,
-  };
+  const { report } = live;
+  const meanings = causes.map(
+    ({ cause }) => report.totals.errorReasons?.[cause] ?? meaningsIn(report, cause).join('; '),
+  );
   const counts = rowsOf(causeTable('Errors', causes, 'Now'), Infinity, ({ item }) =>
     item.now > 0 ? 'red' : undefined,
   );
-  const full = counts.map((row, index) =>
-    index === 0 ? row : [...row, span(`  ${meanings[causes[index - 1]!.cause] ?? ''}`, 'dim')],
-  );
+  const full = counts.map((row, index) => (index === 0 ? row : [...row, span(`  ${meanings[index - 1]!}`, 'dim')]));
   return { brief: [brief], full };
 }
 

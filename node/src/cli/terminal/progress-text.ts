@@ -3,7 +3,7 @@ import type { LiveRun, RecentFigures, RunProgress } from '../../load/result/prog
 import { formatCount, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
-import { silentSteps } from '../../report/content/silent-steps.ts';
+import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
 import { thresholdFailure } from '../../load/judge/findings/thresholds.ts';
 import { formatBound, formatTime, type TimeName } from '../../load/result/times.ts';
 import { isDoubtful, verdictText } from '../../load/judge/findings/verdict-text.ts';
@@ -56,10 +56,13 @@ export interface Warning {
 export function warningsOf(progress: RunProgress, live: LiveRun): readonly Warning[] {
   const { report } = live;
   const { title, reasons } = verdictText(report);
-  const silent = alarmText(progress) === null ? silentSteps(live).map(({ name }) => name) : [];
+  const silent = alarmText(progress) === null ? silentSteps(live) : [];
+  const names = silent.map(({ name }) => name).sort();
   const failing = (report.thresholds ?? []).filter(({ passed }) => passed === false).map(({ text }) => text);
   const texts = [
-    ...(silent.length > 0 ? [`NO RESPONSE TO ${silent.length > 1 ? 'STEPS' : 'STEP'} ${firstOf(silent.sort())}`] : []),
+    ...(silent.length > 0
+      ? [`${silenceOf(silent).toUpperCase()} ${silent.length > 1 ? 'STEPS' : 'STEP'} ${firstOf(names)}`]
+      : []),
     ...(failing.length > 0 ? [`${thresholdFailure(report)!.toUpperCase()}: ${firstOf(failing)}`] : []),
   ];
   return [

@@ -3,7 +3,7 @@ import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
 import { formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import { colorsFor } from '../../report/text/layout.ts';
 import { stageText } from '../../load/judge/findings/setup-teardown.ts';
-import { silentSteps } from '../../report/content/silent-steps.ts';
+import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
 import { attemptsOf, compactTime, type TimeName } from '../../load/result/times.ts';
 import { clip } from '../../report/text/width.ts';
 import { histograms, timeCharts } from './charts.ts';
@@ -91,11 +91,11 @@ function silentStepRows({ progress, live }: ViewInput, width: number): readonly 
   const shown = silent.length > maxSilentStepsShown ? silent.slice(0, maxSilentStepsShown - 1) : silent;
   const more = silent.length - shown.length;
   return [
-    ...shown.map(({ name, waiting }) => {
-      const count = `, ${formatCount(waiting)} waiting`;
-      return clip(`NO RESPONSE TO STEP ${name}`, width - count.length) + count;
+    ...shown.map((step) => {
+      const count = `, ${formatCount(step.waiting)} waiting`;
+      return clip(`${silenceOf([step]).toUpperCase()} STEP ${step.name}`, width - count.length) + count;
     }),
-    ...(more > 0 ? [`and no response to ${formatCounted(more, 'more step')}`] : []),
+    ...(more > 0 ? [`and ${silenceOf(silent.slice(shown.length))} ${formatCounted(more, 'more step')}`] : []),
   ].map((text) => [span(text, 'red')]);
 }
 

@@ -28,7 +28,7 @@ export class TryPrinter implements TrialListener {
 
   onStep(step: TriedStep): void {
     this.#rowsThatRan.add(step.row);
-    for (const line of describeStep(step, this.#mask, this.#colors)) this.#print(line);
+    for (const line of describeStep(step, this.#scenario, this.#mask, this.#colors)) this.#print(line);
   }
 
   onAutomatic(entry: TranscriptEntry): void {

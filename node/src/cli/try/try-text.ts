@@ -8,7 +8,7 @@ import { clip } from '../../load/plan/values/units.ts';
 import { phases } from '../../load/measure/phases.ts';
 import { formatBytes, formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import type { Colors } from '../../report/text/layout.ts';
-import { errorMeanings, meaningsWithGrpc } from '../../load/judge/findings/errors.ts';
+import { reportedKind, wordsOfKind } from '../../load/measure/kinds/kinds.ts';
 import { phaseBar, phaseGlyphs } from '../../report/text/phase-bars.ts';
 import { phaseNames } from '../../report/content/phases.ts';
 import type { ReceivedResponse, SentRequest } from '../../load/run/trial/recording-client.ts';
@@ -23,7 +23,12 @@ const shownValue = (name: string, value: string, mask: TrafficMask): string =>
   clip(mask.value(name, value.slice(0, maskedCharacters)), 200);
 
 /** Describes a step of `tutti try`: its requests and responses, the values that were extracted, and what failed. */
-export function describeStep(step: TriedStep, mask: TrafficMask, colors: Colors): readonly string[] {
+export function describeStep(
+  step: TriedStep,
+  scenario: Scenario,
+  mask: TrafficMask,
+  colors: Colors,
+): readonly string[] {
   const safe = (lines: readonly string[]): string[] =>
     lines.map((line) => `   ${line.split('\t').map(visibleText).join('\t')}`.trimEnd());
   const entries = (direction: TranscriptEntry['direction']): readonly string[] =>
@@ -38,7 +43,7 @@ export function describeStep(step: TriedStep, mask: TrafficMask, colors: Colors)
     value === null ? `${name}: ${mask.text(problem)}` : `${name} = ${shownValue(name, value, mask)}`,
   );
   const { category, reason } = step.failure ?? { category: null, reason: null };
-  const meanings = step.transcript.length > 0 ? meaningsWithGrpc : errorMeanings;
+  const meanings = wordsOfKind(reportedKind(scenario.steps[step.row] ?? { kind: 'request' })).errors;
   const failure = category === null ? [] : [`FAILED: ${category}: ${reason ?? meanings[category]}`];
   const assertions = step.failedAssertions.map(
     (failed) => `FAILED: assertion ${failed.number}: ${mask.text(failed.expected)}; found ${failed.found}`,

@@ -1,5 +1,7 @@
 import type { GroupReport, RunReport, ScenarioReport, StepReport } from './schema/report.ts';
-import { formatCount } from '../../lib/text/format-number.ts';
+import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
+import type { StepWords } from '../measure/kinds/kind.ts';
+import { wordsOf } from '../measure/kinds/kinds.ts';
 
 interface Named {
   readonly scenario: string;
@@ -41,6 +43,27 @@ export const statusesText = (statuses: StepReport['statuses']): string =>
   Object.entries(statuses)
     .map(([status, count]) => `${status} × ${formatCount(count)}`)
     .join(', ');
+
+/** Returns the noun that covers everything a run counts as requests: "step" if some of them are messages. */
+export const attemptNoun = ({ scenarios }: Scenarios): 'request' | 'step' =>
+  scenarios.some(({ steps }) => steps.some((step) => wordsOf(step).awaited !== 'response')) ? 'step' : 'request';
+
+/**
+ * Adds up a count of the steps by their kind, as in ["3 requests got no response", "1 message did not arrive"].
+ * `restOf` returns the text after the noun. Counts of 0 are left out.
+ */
+export function countsByKind(
+  { scenarios }: Scenarios,
+  countOf: (step: StepReport) => number,
+  restOf: (words: StepWords) => string = () => '',
+): readonly string[] {
+  const sums = new Map<StepWords, number>();
+  for (const step of scenarios.flatMap(({ steps }) => steps)) {
+    const [words, count] = [wordsOf(step), countOf(step)];
+    if (count > 0) sums.set(words, count + (sums.get(words) ?? 0));
+  }
+  return [...sums].map(([words, sum]) => `${formatCounted(sum, words.noun)} ${restOf(words)}`.trimEnd());
+}
 
 /** Replaces each step of the scenarios. `position` counts the steps of all scenarios, in the order of the plan. */
 export function mapSteps(

@@ -1,5 +1,6 @@
 import { hasLoadRates } from './rates.ts';
-import type { Breakdown, Percentiles, Rank, RunReport } from './schema/report.ts';
+import type { Breakdown, Percentiles, Rank, RunReport, StepReport } from './schema/report.ts';
+import { countsByKind } from './steps.ts';
 import { formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
 
 // Formats response times and failure rates, and marks the values that would make the target look better than it is.
@@ -35,6 +36,21 @@ interface Attempts {
 /** Returns the denominator of the failure rate: the requests, plus the steps that could not be built. */
 export const attemptsOf = ({ requests, notBuilt = 0 }: Attempts): number => requests + notBuilt;
 
+/**
+ * Returns how often a step failed because the target closed its conversation. Runs with nodes of 0.3.0 do not count
+ * that, but there it is the only reset that `notBuilt` includes.
+ */
+export function failedByClose({ conversations, notBuilt = 0, errors }: StepReport): number {
+  const others = (errors.template_error ?? 0) + (errors.auth_error ?? 0) + (errors.assertion_failed ?? 0);
+  return conversations?.failedByClose ?? Math.max(0, Math.min(errors.reset_error ?? 0, notBuilt - others));
+}
+
+/** Splits the `notBuilt` of a run into the conversations that the target closed, and the rest. */
+export function splitNotBuilt({ totals, scenarios }: RunReport): Readonly<Record<'notBuilt' | 'closed', number>> {
+  const closed = scenarios.flatMap(({ steps }) => steps).reduce((sum, step) => sum + failedByClose(step), 0);
+  return { notBuilt: (totals.notBuilt ?? 0) - closed, closed };
+}
+
 export const failedShare = (counts: Attempts & { readonly failed: number }): string =>
   formatShare(counts.failed, attemptsOf(counts));
 
@@ -64,10 +80,14 @@ export function differingOutcomes({
 
 /** Returns the notes to show next to the percentiles: which times are lower bounds, and which requests are left out. */
 export function timeNotes(report: RunReport): readonly string[] {
-  const { unanswered = 0 } = report.totals.response;
+  const unanswered = countsByKind(
+    report,
+    ({ response }) => response.unanswered ?? 0,
+    (words) => words.unanswered,
+  );
   const missing = missingTimes(report);
   return [
-    ...(unanswered > 0 ? [`≥ is a lower bound: ${formatCounted(unanswered, 'request')} got no response.`] : []),
+    ...(unanswered.length > 0 ? [`≥ is a lower bound: ${unanswered.join(', ')}.`] : []),
     ...(missing.length > 0 ? [`Not included in these times: ${missing.join(', ')}.`] : []),
     ...(hasInflatedRates(report)
       ? ['The rates are too high: by the rules of an earlier release, they include requests after the end of the load.']
@@ -81,9 +101,9 @@ function hasInflatedRates({ run, totals, timeline = [] }: RunReport): boolean {
   return !hasLoadRates(run) && later.reduce((sum, { requests }) => sum + requests, 0) > totals.requests * 0.05;
 }
 
-function missingTimes({ run, totals, books, nodes, scenarios }: RunReport): readonly string[] {
-  const { requests, response, errors } = totals;
-  const notBuilt = totals.notBuilt ?? errors.template_error ?? 0;
+function missingTimes(report: RunReport): readonly string[] {
+  const { run, totals, books, nodes } = report;
+  const notBuilt = totals.notBuilt === undefined ? (totals.errors.template_error ?? 0) : splitNotBuilt(report).notBuilt;
   // These iterations do not count against the target: their responses may have arrived after the node was lost.
   const whenLost = nodes
     .filter(({ state }) => state === 'lost')
@@ -91,20 +111,21 @@ function missingTimes({ run, totals, books, nodes, scenarios }: RunReport): read
   // Under version 1 of the counting rules, a request without a response has no time, and a step that could not be built
   // counts as a request.
   const hasFirstRules = run.rules === undefined;
-  // A step that expects no response, such as one that only sends a message, succeeds without a time.
-  const untimed = scenarios
-    .flatMap(({ steps }) => steps)
-    .reduce((sum, step) => sum + (step.response.count === 0 ? attemptsOf(step) - step.failed : 0), 0);
-  const failed = Math.max(0, requests - response.count - untimed - (hasFirstRules ? notBuilt : 0));
+  // Some steps also succeed without a time, such as one that sends a message, so only failures are counted.
+  const untimedFailures = ({ requests, failed, response, outcomes, errors, ...step }: StepReport): number =>
+    Math.min(requests - response.count, failed - (step.notBuilt ?? 0) - (outcomes?.failed.count ?? 0)) -
+    (hasFirstRules ? (errors.template_error ?? 0) : 0);
   // While the run is in progress, unanswered iterations are simply in flight.
   const atEnd = hasFirstRules && run.ended !== null ? books.unanswered - whenLost : 0;
   const parts = [
-    [failed, 'request', 'that failed without a response'],
     [notBuilt, 'step', 'that could not be built'],
     [atEnd, 'iteration', 'unanswered at the end'],
     [whenLost, 'iteration', 'in flight on a node that was lost'],
   ] as const;
-  return parts.filter(([count]) => count > 0).map(([count, noun, rest]) => `${formatCounted(count, noun)} ${rest}`);
+  return [
+    ...countsByKind(report, untimedFailures, ({ untimed }) => `that ${untimed}`),
+    ...parts.filter(([count]) => count > 0).map(([count, noun, rest]) => `${formatCounted(count, noun)} ${rest}`),
+  ];
 }
 
 /** Returns why a report has no phases and no examples, or null if it has them. */

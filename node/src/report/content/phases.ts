@@ -1,7 +1,8 @@
 import { formatCounted, formatMs } from '../../lib/text/format-number.ts';
+import { wordsOf } from '../../load/measure/kinds/kinds.ts';
 import { type Phase, phases } from '../../load/measure/phases.ts';
 import type { Breakdown, PhaseReport, RunReport } from '../../load/result/schema/report.ts';
-import { stepsOf } from '../../load/result/steps.ts';
+import { type NamedStep, stepsOf } from '../../load/result/steps.ts';
 import { formatTime } from '../../load/result/times.ts';
 
 /** Where the time of requests went. Every medium draws these rows as stacked bars. */
@@ -20,13 +21,19 @@ export interface PhaseRow {
   readonly title: string;
   readonly phases: NonNullable<Breakdown['phases']>;
   readonly totalMs: number;
+  /** Names what went through the phases, such as "request" or "stream". */
+  readonly noun: string;
 }
 
 /** Returns a row for each entry that has phases. */
-export function phaseRows(entries: readonly (Breakdown & { readonly title: string })[]): readonly PhaseRow[] {
-  return entries.flatMap(({ title, phases: had = {} }) => {
+export function phaseRows(
+  entries: readonly (NamedStep | (Breakdown & { readonly title: string }))[],
+): readonly PhaseRow[] {
+  return entries.flatMap((entry) => {
+    const { title, phases: had = {} } = entry;
+    const noun = 'statuses' in entry ? wordsOf(entry).noun : 'request';
     const totalMs = Object.values(had).reduce((sum, { perRequest }) => sum + perRequest, 0);
-    return totalMs === 0 ? [] : [{ title, phases: had, totalMs }];
+    return totalMs === 0 ? [] : [{ title, phases: had, totalMs, noun }];
   });
 }
 
@@ -46,8 +53,8 @@ export const phasesIn = (rows: readonly PhaseRow[]): readonly Phase[] =>
   phases.filter((phase) => rows.some((row) => phase in row.phases));
 
 /** Returns, for example, "TLS: 1.20 ms per request; 40 requests had it, p50 28.0 ms, p95 41.0 ms". */
-export const phaseText = (phase: Phase, times: PhaseReport): string =>
-  `${phaseNames[phase]}: ${formatMs(times.perRequest)} per request; ${formatCounted(times.count, 'request')} had it, ` +
+export const phaseText = (phase: Phase, times: PhaseReport, noun: string): string =>
+  `${phaseNames[phase]}: ${formatMs(times.perRequest)} per ${noun}; ${formatCounted(times.count, noun)} had it, ` +
   `p50 ${formatTime(times, 'p50')}, p95 ${formatTime(times, 'p95')}`;
 
 /** One segment of a stacked bar. `x` and `width` are SVG percentages, such as "12.50%". */
@@ -66,6 +73,6 @@ export function phaseSegments(row: PhaseRow, longestMs: number): readonly PhaseS
     const times = row.phases[phase]!;
     const x = percent(endMs);
     endMs += times.perRequest;
-    return { phase, x, width: percent(times.perRequest), text: phaseText(phase, times) };
+    return { phase, x, width: percent(times.perRequest), text: phaseText(phase, times, row.noun) };
   });
 }

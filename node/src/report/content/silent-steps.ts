@@ -1,3 +1,5 @@
+import type { StepWords } from '../../load/measure/kinds/kind.ts';
+import { wordsOf } from '../../load/measure/kinds/kinds.ts';
 import type { LiveRun } from '../../load/result/progress.ts';
 import type { Period, StepReport } from '../../load/result/schema/report.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
@@ -9,6 +11,7 @@ export interface SilentStep {
   /** Starts with the name of the scenario if the plan has several scenarios. */
   readonly name: string;
   readonly waiting: number;
+  readonly awaited: StepWords['awaited'];
   /** Such as "no response in the last 5 s, 80 requests waiting". */
   readonly text: string;
 }
@@ -30,11 +33,23 @@ export function silentSteps(run: Pick<LiveRun, 'report' | 'recentSteps'>): reado
     if (recent === null) return [];
     const { fromMs, toMs, waiting } = recent;
     if (waiting === 0 || toMs - fromMs < minPeriodMs || isResponding(recent) || !isOverdue(recent, step)) return [];
-    const text = `no response in the last ${(toMs - fromMs) / 1_000} s, ${formatCounted(waiting, 'request')} waiting`;
-    return [{ name, waiting, text }];
+    const { awaited, noun } = wordsOf(step);
+    const waiters = formatCounted(waiting, awaited === 'message' ? 'user' : noun);
+    const text = `no ${awaited} in the last ${(toMs - fromMs) / 1_000} s, ${waiters} waiting`;
+    return [{ name, waiting, awaited, text }];
   });
   return silent.sort((one, other) => other.waiting - one.waiting);
 }
+
+/** Returns the word for what the steps wait for: their own if they agree, and otherwise "response". */
+export function awaitedBy(steps: readonly SilentStep[]): SilentStep['awaited'] {
+  const [first = 'response', ...others] = new Set(steps.map(({ awaited }) => awaited));
+  return others.length === 0 ? first : 'response';
+}
+
+/** Returns the words that precede the names of silent steps, such as "no response to" or "no message in". */
+export const silenceOf = (steps: readonly SilentStep[]): string =>
+  awaitedBy(steps) === 'response' ? 'no response to' : `no ${awaitedBy(steps)} in`;
 
 /**
  * A step shows that it is alive by a response, by an event of its stream, or by a success that has no response time.

@@ -1,5 +1,6 @@
 import type { RunPeriod, RunReport } from '../../load/result/schema/report.ts';
 import { formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
+import { attemptNoun } from '../../load/result/steps.ts';
 import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import { eventsOf } from '../../load/judge/findings/stalls.ts';
 
@@ -25,7 +26,7 @@ export function storyOf(report: RunReport): readonly Moment[] {
   const between = [
     ...(report.events ? eventsOf(report) : eventsOfOlderNode(report)),
     ...(run.rules === undefined ? silences(timeline) : []),
-    ...firstFailure(timeline),
+    ...firstFailure(timeline, attemptNoun(report)),
   ];
   const end = run.ended === null ? [] : [{ atMs: run.durationMs, text: endOf(run), mark: null }];
   return [
@@ -79,9 +80,9 @@ function silences(timeline: readonly RunPeriod[]): readonly Unmarked[] {
     }));
 }
 
-function firstFailure(timeline: readonly RunPeriod[]): readonly Unmarked[] {
+function firstFailure(timeline: readonly RunPeriod[], noun: string): readonly Unmarked[] {
   const first = timeline.find(({ failed }) => failed > 0);
   if (first === undefined) return [];
   const causes = errorsByCount(first.errors).map(([cause]) => cause);
-  return [{ atMs: first.fromMs, text: `the first requests failed (${causes.join(', ')})` }];
+  return [{ atMs: first.fromMs, text: `the first ${noun}s failed (${causes.join(', ')})` }];
 }

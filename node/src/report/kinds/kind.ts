@@ -4,8 +4,8 @@ import type { Series } from '../series.ts';
 import type { Table } from '../tables/table.ts';
 
 /**
- * What one kind of step adds to the reports. The live page loads the kinds too, so a kind only describes its CSV
- * columns and metrics, and does not import the code that writes them.
+ * The parts that one kind of step adds to the reports. The live page loads the kinds too, so a kind only describes its
+ * CSV columns and metrics, and does not import the code that writes them.
  */
 export interface KindReport {
   /** The field in which a step, or the totals of a run, holds the measurements of this kind. */
@@ -13,7 +13,7 @@ export interface KindReport {
   /** Returns a table with rows for the steps of this kind. */
   readonly table?: (steps: readonly NamedStep[]) => Table;
   /** Summarizes the run in one line. Only called if the run's totals have the `field`. */
-  readonly fact: (report: RunReport) => Fact;
+  readonly fact?: (report: RunReport) => Fact;
   /** Describes one step for JUnit. Only called if the step has the `field`. */
   readonly lines: (step: Features) => readonly string[];
   readonly chart?: {

@@ -2,18 +2,20 @@ import type { Features, RunReport } from '../../load/result/schema/report.ts';
 import { stepsOf } from '../../load/result/steps.ts';
 import { groupTable } from '../tables/requests.ts';
 import type { Table } from '../tables/table.ts';
+import { conversations } from './conversation.ts';
 import type { Fact, KindReport } from './kind.ts';
 import { httpVersions, retries } from './request.ts';
 import { stream } from './stream.ts';
 import { webSocket } from './websocket.ts';
 
 /** Every report shows the kinds in this order. Add new kinds at the end. gRPC steps have no rows of their own. */
-export const kinds: readonly KindReport[] = [retries, httpVersions, stream, webSocket];
+export const kinds: readonly KindReport[] = [retries, httpVersions, stream, webSocket, conversations];
 
 /** Returns the kinds for which a step, or the totals of a run, has measurements. */
 export const kindsIn = (measured: Features): readonly KindReport[] => kinds.filter(({ field }) => measured[field]);
 
-export const kindFacts = (report: RunReport): readonly Fact[] => kindsIn(report.totals).map(({ fact }) => fact(report));
+export const kindFacts = (report: RunReport): readonly Fact[] =>
+  kindsIn(report.totals).flatMap(({ fact }) => (fact ? [fact(report)] : []));
 
 /** Returns the tables that only some plans have: one for groups, and one for each kind of step. */
 export function featureTables(report: RunReport): readonly Table[] {

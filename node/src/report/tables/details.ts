@@ -51,7 +51,7 @@ function tableOfExamples(title: string, examples: readonly StepExample[], note: 
   const columns = [
     text<StepExample>('Step', ({ step }) => step),
     figure('Time', exampleTime),
-    text('Result', exampleResult),
+    text<StepExample>('Result', (example) => exampleResult(example, example.words)),
     ...(has('body') ? [text<StepExample>('Start of the body', ({ body = '' }) => body)] : []),
     figure<StepExample>('At', ({ atMs }) => formatRunTime(atMs)),
     text<StepExample>('Node', ({ node }) => node, { isUnbroken: true }),
@@ -66,4 +66,4 @@ export const exampleTable = (report: RunReport): Table =>
 const maxSlowest = 10;
 
 export const slowestTable = (report: RunReport): Table =>
-  tableOfExamples('Slowest requests', slowestRequests(report, maxSlowest), 'Up to three requests for each step.');
+  tableOfExamples('Slowest requests', slowestRequests(report, maxSlowest), 'Up to three for each step.');

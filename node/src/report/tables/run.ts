@@ -1,5 +1,5 @@
-import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
-import { errorMeanings, errorsByCount, meaningsFor } from '../../load/judge/findings/errors.ts';
+import { formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+import { errorText, explainErrors } from '../../load/judge/findings/errors.ts';
 import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
 import { lossCounters } from '../../load/measure/step-counters.ts';
 import type { NodeReport, RunReport, ScenarioReport, StepReport } from '../../load/result/schema/report.ts';
@@ -63,26 +63,13 @@ type Problem = Readonly<{ cause: string; count: number; meaning: string }>;
 
 /** Lists the errors of a step, and its losses, such as a missing value, which often explain errors in later steps. */
 export function problemsOf(step: StepReport): readonly Problem[] {
-  const errors = errorsByCount(step.errors).map(([cause, count]) => {
-    // A newer node may report a cause that this version does not know.
-    const meaning = Object.hasOwn(errorMeanings, cause) ? meaningsFor(step)[cause] : '';
-    const detail = step.errorReasons?.[cause] ?? statusesOf(step, cause);
-    return { cause, count, meaning: [meaning, detail].filter((part) => part !== '').join(': ') };
-  });
+  const errors = explainErrors([step]).map((error) => ({ ...error, meaning: errorText(error) }));
   const losses = lossCounters.map(({ name, what, meaning, brief = meaning }) => ({
     cause: what,
     count: step[name],
     meaning: brief,
   }));
   return [...errors, ...losses].filter(({ count }) => count > 0);
-}
-
-function statusesOf({ statuses }: StepReport, cause: string): string {
-  const hundreds = { client_error: '4', server_error: '5' }[cause];
-  return Object.entries(statuses)
-    .filter(([status]) => status[0] === hundreds)
-    .map(([status, count]) => `${status} (${formatCounted(count, 'time')})`)
-    .join(', ');
 }
 
 const countColumn = (title: string, name: 'fired' | 'failed' | 'dropped' | 'notFired'): Column<NodeReport> =>

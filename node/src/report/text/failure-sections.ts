@@ -1,3 +1,4 @@
+import { wordsOf } from '../../load/measure/kinds/kinds.ts';
 import type { RunReport, StepReport } from '../../load/result/schema/report.ts';
 import { bodiesNote, exampleText, slowestRequests } from '../content/examples.ts';
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
@@ -55,11 +56,14 @@ export function assertionLines({ assertions: { failures = [] } }: StepReport, mo
 }
 
 /** Lists the examples of a step's failures. It omits a body that equals the body of the previous example. */
-export function exampleLines({ examples = [] }: StepReport): TextLines {
+export function exampleLines(step: StepReport): TextLines {
+  const { examples = [] } = step;
+  const words = wordsOf(step);
+  const label = words.awaited === 'response' ? 'body' : 'message';
   return examples.flatMap((example, at) => {
     const { body = '' } = example;
     const isNew = body !== '' && body !== examples[at - 1]?.body;
-    return [`example: ${exampleText(example)}`, ...(isNew ? [`  body: ${body}`] : [])];
+    return [`example: ${exampleText(example, words)}`, ...(isNew ? [`  ${label}: ${body}`] : [])];
   });
 }
 
@@ -67,7 +71,7 @@ const maxSlowest = 5;
 
 export function slowest(report: RunReport, colors: Colors, width: number): TextLines {
   const lines = slowestRequests(report, maxSlowest).flatMap((each) =>
-    wrap(`  step ${each.step}: ${exampleText(each)}`, width, '    '),
+    wrap(`  step ${each.step}: ${exampleText(each, each.words)}`, width, '    '),
   );
   return lines.length === 0 ? [] : [colors.bold('slowest requests'), ...lines];
 }

@@ -1,13 +1,10 @@
-import { failureOfStatus } from '../../load/plan/values/statuses.ts';
-import { statusCode } from '../../load/measure/statuses.ts';
 import { formatBytes, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import type { ErrorCategory } from '../../load/measure/measurements.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
 import { hookFacts } from '../../load/judge/findings/setup-teardown.ts';
-import { timeNotes } from '../../load/result/times.ts';
+import { splitNotBuilt, timeNotes } from '../../load/result/times.ts';
 import { lossCounters } from '../../load/measure/step-counters.ts';
-import { errorsByCount, meaningsIn } from '../../load/judge/findings/errors.ts';
+import { errorText, explainErrors } from '../../load/judge/findings/errors.ts';
 import { kindFacts } from '../kinds/kinds.ts';
 import { summaryTable } from '../tables/summary.ts';
 import { connectionsText } from '../tables/usage.ts';
@@ -18,11 +15,13 @@ import { tableLines } from './table.ts';
 export function totals(report: RunReport, _colors: Colors, width: number): TextLines {
   const { totals: sum } = report;
   const failed = (count: number, of: number): string => `${formatCount(count)} failed (${formatShare(count, of)})`;
-  const { notBuilt = 0, duringLoad: { begun = 0 } = {} } = sum;
+  const { notBuilt, closed } = splitNotBuilt(report);
+  const begun = sum.duringLoad?.begun ?? 0;
   const open = begun > sum.requests ? ` ended of ${formatCount(begun)} begun` : '';
   return [
-    `requests    ${formatCount(sum.requests)}${open} (${formatRate(sum.requestsPerSecond)} per second), ${failed(sum.failedRequests - notBuilt, sum.requests)}`,
+    `requests    ${formatCount(sum.requests)}${open} (${formatRate(sum.requestsPerSecond)} per second), ${failed(sum.failedRequests - notBuilt - closed, sum.requests)}`,
     ...(notBuilt > 0 ? [`not built   ${formatCounted(notBuilt, 'step')}, which failed without sending a request`] : []),
+    ...(closed > 0 ? [`closed      ${formatCounted(closed, 'conversation')} failed, closed by the target`] : []),
     `iterations  ${formatCount(sum.iterations)}, ${failed(sum.failedIterations, sum.iterations)}`,
     ...(sum.resent > 0
       ? [`resent      ${formatCounted(sum.resent, 'request')}, because the target had closed the kept-alive connection`]
@@ -53,15 +52,16 @@ export function steps(report: RunReport, colors: Colors, width: number, room: nu
     lines.push('', head, ...[...worst, ...rows.filter(({ kind }) => kind === 'total')].map(({ line }) => line));
   }
   // The notes come first, which leaves more of the last screen to the table.
-  const notes = ['Response time = sent late by + service time.', ...timeNotes(report)];
+  const notes = ['Response time is the service time plus any delay in sending the request.', ...timeNotes(report)];
   return [...notes.flatMap((each) => wrap(each, width, '')).map(colors.dim), head, ...lines];
 }
 
 export function errors(report: RunReport, colors: Colors, width: number): TextLines {
-  const causes = errorsByCount(report.totals.errors).map(([error, count]) => {
-    const details = report.totals.errorReasons?.[error] ?? statusesOf(error, report);
-    return { what: error, count, meaning: [meaningsIn(report)[error], details].flat().join(': ') };
-  });
+  const causes = explainErrors(report.scenarios.flatMap((scenario) => scenario.steps)).map((error) => ({
+    what: error.cause,
+    count: error.count,
+    meaning: errorText(error),
+  }));
   const found = [...causes, ...losses(report)];
   if (found.length === 0) return [];
   const cells = found.map(({ what, count }) => [`  ${what}`, formatCount(count)]);
@@ -70,22 +70,6 @@ export function errors(report: RunReport, colors: Colors, width: number): TextLi
   );
   return [colors.bold('errors'), ...lines];
 }
-
-/** Names the status codes behind this error, the most frequent first. */
-function statusesOf(error: ErrorCategory, { scenarios }: RunReport): readonly string[] {
-  if (error !== 'client_error' && error !== 'server_error') return [];
-  const counts = new Map<string, number>();
-  for (const step of scenarios.flatMap(({ steps }) => steps).filter(({ errors }) => error in errors)) {
-    for (const [status, count] of Object.entries(step.statuses))
-      if (failureOfStatus(statusCode(/^\d/.test(status) ? Number(status) : status)) === error)
-        counts.set(status, count + (counts.get(status) ?? 0));
-  }
-  const most = [...counts].sort(([, one], [, other]) => other - one).slice(0, maxStatusesNamed);
-  const named = most.map(([status, count]) => `${status} (${formatCounted(count, 'time')})`);
-  return named.length === 0 ? [] : [named.join(', ')];
-}
-
-const maxStatusesNamed = 5;
 
 /** A plan may have hundreds of steps. The JSON result lists them all. */
 const maxStepsNamed = 3;

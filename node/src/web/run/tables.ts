@@ -44,13 +44,13 @@ export function Tables({ run }: Props): ComponentChild {
 
 function Steps({ run }: Props): ComponentChild {
   const hasScenarios = run.report.scenarios.length > 1;
-  const silent = new Set(silentSteps(run).map(({ name }) => name));
+  const silent = new Map(silentSteps(run).map(({ name, awaited }) => [name, awaited]));
   return h(TableCard<LiveStep>, {
     table: liveRequestTable('Step', liveSteps(run), run.progress.recent !== undefined),
     draw: {
       Step: ({ scenario, name }) => [hasScenarios && h('span', { class: 'muted' }, `${scenario} / `), name],
       Waiting: ({ title }, count) =>
-        silent.has(title) ? h('strong', { class: 'bad' }, `${count}, no response`) : count,
+        silent.has(title) ? h('strong', { class: 'bad' }, `${count}, no ${silent.get(title)}`) : count,
     },
   });
 }
@@ -87,7 +87,7 @@ function Errors({ run: { report, progress } }: Props): ComponentChild {
   }));
   const described = ({ cause }: CauseCount): ComponentChildren => [
     cause,
-    h('span', { class: 'muted' }, `: ${meaningsIn(report)[cause]}`),
+    h('span', { class: 'muted' }, `: ${meaningsIn(report, cause).join('; ')}`),
     errorReasons[cause] && h('small', null, errorReasons[cause]),
   ];
   const table = causeTable('Cause', causes, progress.recent ? 'Last seconds' : null);

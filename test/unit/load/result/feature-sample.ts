@@ -31,6 +31,7 @@ export function featureSecond(second: number): Measurements {
   countExtra(pay!, 'retriedSteps', 2);
   countExtra(chat!, 'events', 100);
   recordExtra(chat!, 'noFirstEvent', 2_000_000);
+  countExtra(live!, 'endedEarly');
   countExtra(live!, 'messagesSent', 10);
   countExtra(live!, 'messagesReceived', 20);
   countExtra(live!, 'openWebSockets', 10 * (second + 1));

@@ -2,8 +2,8 @@ import type { RunReport } from '../../result/schema/report.ts';
 import { isTotalFailure } from '../total-failure.ts';
 import { formatCount, formatCounted, formatShare } from '../../../lib/text/format-number.ts';
 import { meaningsIn, errorsByCount } from './errors.ts';
-import { stepsOf } from '../../result/steps.ts';
-import { attemptsOf } from '../../result/times.ts';
+import { attemptNoun, countsByKind, stepsOf } from '../../result/steps.ts';
+import { attemptsOf, splitNotBuilt } from '../../result/times.ts';
 
 /** A threshold may allow more failed requests than this, but a green headline above them would mislead. */
 const maxAcceptedShare = 0.01;
@@ -17,18 +17,29 @@ export interface FailedRequests {
 
 /** Says how many requests failed and where, because a run can pass despite failures. Null if none failed. */
 export function failedRequests(report: RunReport): FailedRequests | null {
-  const { failedRequests: failed, notBuilt = 0 } = report.totals;
+  const failed = report.totals.failedRequests;
   if (failed === 0) return null;
   const attempts = attemptsOf(report.totals);
   const isJudged = areFailuresJudged(report);
   const isUnjudged = isJudged === false && !isTotalFailure(report);
-  const share = formatShare(failed, attempts) + (notBuilt > 0 ? `; ${formatCount(notBuilt)} not built` : '');
+  const { notBuilt, closed } = splitNotBuilt(report);
+  const share = [
+    formatShare(failed, attempts),
+    ...(notBuilt > 0 ? [`${formatCount(notBuilt)} not built`] : []),
+    ...(closed > 0 ? [`${formatCount(closed)} closed by the target`] : []),
+  ].join('; ');
   const parts = [
-    `${formatCount(failed)} of ${formatCounted(attempts, notBuilt > 0 ? 'step' : 'request')} failed (${share})`,
+    `${formatCount(failed)} of ${formatCounted(attempts, notBuilt + closed > 0 ? 'step' : attemptNoun(report))} failed (${share})`,
     ...placeOfFailures(report),
     ...(isUnjudged ? ['and no threshold judges that'] : []),
   ];
   return { text: parts.join(', '), isAccepted: isJudged === true && failed < attempts * maxAcceptedShare };
+}
+
+/** Says how many conversations the target ended early, which is worth knowing even if nothing failed. Null if none. */
+export function endedEarly(report: RunReport): string | null {
+  const counts = countsByKind(report, ({ conversations }) => conversations?.endedEarly ?? 0);
+  return counts.length === 0 ? null : `${counts.join(', ')} ended early, closed by the target`;
 }
 
 function placeOfFailures(report: RunReport): readonly string[] {
@@ -45,10 +56,10 @@ export function totalFailure(report: RunReport): string | null {
   const succeeded = iterations - failedIterations;
   const what =
     failed === attemptsOf(report.totals)
-      ? 'every request failed'
+      ? `every ${attemptNoun(report)} failed`
       : `${succeeded === 0 ? 'none' : `only ${formatCount(succeeded)}`} of ${formatCounted(iterations, 'iteration')} succeeded`;
   const [most] = errorsByCount(errors);
-  return `${what}${most === undefined ? '' : `, mostly because of ${most[0]}: ${meaningsIn(report)[most[0]]}`}`;
+  return `${what}${most === undefined ? '' : `, mostly because of ${most[0]}: ${meaningsIn(report, most[0])[0]!}`}`;
 }
 
 /** Returns whether a threshold on failures covers a step that has failures, or null if the result is too old to say. */

@@ -1,7 +1,8 @@
 import { exitCodes } from '../../../lib/exit-codes.ts';
 import type { RunReport } from '../../result/schema/report.ts';
+import { attemptNoun } from '../../result/steps.ts';
 import { exitCodeOf } from '../exit-code.ts';
-import { failedRequests, totalFailure } from './failed-requests.ts';
+import { endedEarly, failedRequests, totalFailure } from './failed-requests.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
 import { heldText } from './held-text.ts';
 import { cappedIterations, teardownFailure } from './setup-teardown.ts';
@@ -24,7 +25,7 @@ export interface Headline {
 /** Puts the outcome of a run into the words that the terminal, the page and the report files share. */
 export function headlineOf(report: RunReport): Headline {
   const headline = outcomeOf(report);
-  const more = [tooShortText(report), heldText(report)].filter((text) => text !== null);
+  const more = [endedEarly(report), tooShortText(report), heldText(report)].filter((text) => text !== null);
   return { ...headline, notes: [...headline.notes, ...more] };
 }
 
@@ -78,7 +79,8 @@ function outcomeOf(report: RunReport): Headline {
   if (isWorrying) return headline(`${word} with failures`, 'warning');
   if (stalled !== null)
     return { ...headline(`${word} with stalls`, 'warning', stalled), notes: failed ? [failed.text] : [] };
-  if (judged === 0) return headline(word, 'good', 'no request failed, and no threshold judges the times');
+  if (judged === 0)
+    return headline(word, 'good', `no ${attemptNoun(report)} failed, and no threshold judges the times`);
   return headline(word, 'good', `${judged} of ${formatCounted(thresholds.length, 'threshold')} passed`);
 }
 

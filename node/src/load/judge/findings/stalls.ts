@@ -1,5 +1,6 @@
 import type { RunEvent, RunReport, Stall } from '../../result/schema/report.ts';
 import { formatCount, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
+import { attemptNoun } from '../../result/steps.ts';
 
 /** An event of the run, or a stall of its target. */
 export interface TimelineEvent extends Omit<RunEvent, 'kind'> {
@@ -8,16 +9,21 @@ export interface TimelineEvent extends Omit<RunEvent, 'kind'> {
 
 const lengthOf = ({ fromMs, toMs }: Stall): number => toMs - fromMs;
 
-export const stallText = (stall: Stall): string =>
-  `the target stalled for ${formatRunTime(lengthOf(stall))}, and requests waited up to ${formatMs(stall.longestWaitMs)}`;
+const stallText = (stall: Stall, noun: string): string =>
+  `the target stalled for ${formatRunTime(lengthOf(stall))}, and ${noun}s waited up to ${formatMs(stall.longestWaitMs)}`;
 
 /** The charts mark all stalls, but listing more than this many would bury the other events. */
 const maxStallsListed = 10;
 
 /** Returns the events and the longest stalls, in chronological order. */
-export function eventsOf({ events = [], stalls = [] }: RunReport): readonly TimelineEvent[] {
+export function eventsOf(report: RunReport): readonly TimelineEvent[] {
+  const { events = [], stalls = [] } = report;
   const longest = stalls.toSorted((one, other) => lengthOf(other) - lengthOf(one)).slice(0, maxStallsListed);
-  const listed = longest.map((stall): TimelineEvent => ({ atMs: stall.fromMs, kind: 'stall', text: stallText(stall) }));
+  const listed = longest.map((stall): TimelineEvent => ({
+    atMs: stall.fromMs,
+    kind: 'stall',
+    text: stallText(stall, attemptNoun(report)),
+  }));
   return [...events, ...listed].sort((one, other) => one.atMs - other.atMs);
 }
 

@@ -1,5 +1,6 @@
 import type { Features } from '../../result/schema/report.ts';
-import type { ExtrasReader } from './kind.ts';
+import type { ExtrasReader, StepWords } from './kind.ts';
+import { requestWords } from './request.ts';
 
 /** The step that opened a conversation counts these: a socket, or a stream or a gRPC call with inner steps. */
 const counters = [
@@ -14,4 +15,42 @@ function features({ count }: ExtrasReader<(typeof counters)[number]>): Features 
   return conversations.endedEarly + conversations.failedByClose === 0 ? {} : { conversations };
 }
 
-export const conversation = { counters, features };
+export const conversation = { counters, inTimeline: counters, features };
+
+/** A `send` step has a time only if it gave up waiting for a target that does not read. */
+export const sendWords: StepWords = {
+  noun: 'message',
+  awaited: 'progress',
+  time: 'time blocked',
+  succeeded: 'sent',
+  unanswered: 'could not be sent in time',
+  untimed: 'could not be sent',
+  errors: {
+    ...requestWords.errors,
+    timeout_error: 'the target did not read the message within the timeout',
+    reset_error: 'the conversation ended before the message was sent',
+    protocol_error: 'the message was not sent because the target broke the protocol or exceeded a limit',
+    client_error: 'the target rejected the conversation before the message was sent',
+    server_error: 'the target ended the conversation with an error before the message was sent',
+    template_error: 'the message could not be built because a variable or an expression had no usable value',
+  },
+};
+
+export const receiveWords: StepWords = {
+  noun: 'message',
+  awaited: 'message',
+  time: 'time to the message',
+  succeeded: 'received',
+  unanswered: 'did not arrive',
+  untimed: 'did not arrive',
+  errors: {
+    ...requestWords.errors,
+    timeout_error: 'the expected message did not arrive within the timeout',
+    reset_error: 'the conversation ended before the message arrived',
+    protocol_error: 'no message was received because the target broke the protocol or exceeded a limit',
+    client_error: 'the target rejected the conversation before the message arrived',
+    server_error: 'the target ended the conversation with an error before the message arrived',
+    assertion_failed: 'the message did not meet an assertion of the plan',
+    template_error: 'the step could not run because a variable or an expression had no usable value',
+  },
+};

@@ -1,3 +1,4 @@
+import type { ErrorCategory } from '../../plan/error-categories.ts';
 import type { Features } from '../../result/schema/report.ts';
 import type { Histogram } from '../histogram/histogram.ts';
 
@@ -9,7 +10,7 @@ export interface ExtrasReader<Counter, Time = never> {
   readonly timesUs: (name: Time) => Histogram;
 }
 
-/** What a kind of step measures in addition to its requests, and how that appears in the result. */
+/** The measurements that a kind of step has in addition to its requests, and their part of the result. */
 export interface MeasuredKind<Counter extends string, Time extends string = never> {
   readonly counters: readonly Counter[];
   readonly times?: readonly Time[];
@@ -19,4 +20,22 @@ export interface MeasuredKind<Counter extends string, Time extends string = neve
   readonly gauges?: readonly Counter[];
   /** Returns this kind's part of the result, which is empty if nothing was measured. */
   features(read: ExtrasReader<Counter, Time>): Features;
+}
+
+/** The words in which reports describe the steps of one kind. */
+export interface StepWords {
+  /** Names one execution of the step, as in "3 streams". */
+  readonly noun: string;
+  /** The step waits for this, as in "no response in the last 5 s". */
+  readonly awaited: 'response' | 'message' | 'progress';
+  /** Names the time of the step. */
+  readonly time: string;
+  /** The result of an example that succeeded without a status. */
+  readonly succeeded: string;
+  /** Follows a count and the noun, as in "3 requests got no response". */
+  readonly unanswered: string;
+  /** Follows a count, the noun and "that", for failures that have no time. */
+  readonly untimed: string;
+  /** The meaning of each cause of failure. */
+  readonly errors: Readonly<Record<ErrorCategory, string>>;
 }

@@ -1,9 +1,10 @@
-import type { Features } from '../../result/schema/report.ts';
-import { conversation } from './conversation.ts';
-import type { ExtrasReader, MeasuredKind } from './kind.ts';
-import { request } from './request.ts';
-import { stream } from './stream.ts';
-import { webSocket } from './websocket.ts';
+import type { Features, StepReport } from '../../result/schema/report.ts';
+import { conversation, receiveWords, sendWords } from './conversation.ts';
+import { grpcWords } from './grpc.ts';
+import type { ExtrasReader, MeasuredKind, StepWords } from './kind.ts';
+import { request, requestWords } from './request.ts';
+import { stream, streamWords } from './stream.ts';
+import { webSocket, webSocketWords } from './websocket.ts';
 
 /** The kinds of step that have measurements of their own. Their order is the order of the fields in JSON. */
 const kinds = [request, stream, webSocket, conversation] as const;
@@ -23,3 +24,34 @@ export const timelineCounters = kinds.flatMap((kind) => ('inTimeline' in kind ? 
 /** Returns the parts of the result that the kinds contribute. */
 export const featuresOfKinds = (read: ExtrasReader<KindCounter, KindTime>): Features =>
   all.reduce<Features>((features, kind) => ({ ...features, ...kind.features(read) }), {});
+
+const words = {
+  request: requestWords,
+  stream: streamWords,
+  grpc: grpcWords,
+  websocket: webSocketWords,
+  send: sendWords,
+  receive: receiveWords,
+};
+
+/** The kind of a step in a result: its key in the plan, or `stream` for a request that has that key. */
+export type ReportedKind = keyof typeof words;
+
+export const reportedKind = (step: { readonly kind: ReportedKind; readonly stream?: unknown }): ReportedKind =>
+  step.kind === 'request' && step.stream !== undefined ? 'stream' : step.kind;
+
+/** Returns the words for a kind of step. A kind of a later release is described as a request. */
+export const wordsOfKind = (kind: ReportedKind): StepWords => (Object.hasOwn(words, kind) ? words[kind] : requestWords);
+
+/** Returns the words for a step of a result. */
+export const wordsOf = (step: StepReport): StepWords => wordsOfKind(step.kind ?? guessedKind(step));
+
+/** Results of 0.3.0 and earlier lack the kind, but the figures of a step that has ever succeeded give it away. */
+function guessedKind(step: StepReport): ReportedKind {
+  const statuses = Object.keys(step.statuses);
+  if (step.webSocket !== undefined) return 'websocket';
+  if (statuses.some((status) => Number.isNaN(Number(status)))) return 'grpc';
+  if (step.stream !== undefined) return 'stream';
+  if (statuses.length > 0 || step.requests + (step.notBuilt ?? 0) <= step.failed) return 'request';
+  return (step.outcomes?.succeeded ?? step.response).count > 0 ? 'receive' : 'send';
+}

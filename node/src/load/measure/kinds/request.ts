@@ -1,5 +1,5 @@
 import type { Features } from '../../result/schema/report.ts';
-import type { ExtrasReader } from './kind.ts';
+import type { ExtrasReader, StepWords } from './kind.ts';
 
 const counters = [
   // Requests that repeated a failed attempt.
@@ -20,3 +20,26 @@ function features({ count, countsByKey }: ExtrasReader<(typeof counters)[number]
 }
 
 export const request = { counters, features };
+
+export const requestWords: StepWords = {
+  noun: 'request',
+  awaited: 'response',
+  time: 'response time',
+  succeeded: 'answered',
+  unanswered: 'got no response',
+  untimed: 'failed without a response',
+  errors: {
+    dns_error: 'the host name of the target could not be resolved',
+    connect_error: 'the target did not accept the connection',
+    tls_error: 'no TLS connection could be established',
+    timeout_error: 'no complete response arrived within the timeout',
+    reset_error: 'the connection closed before the response was complete',
+    protocol_error: 'the response was not valid HTTP or exceeded a limit',
+    client_error: 'the target responded with status 4xx',
+    server_error: 'the target responded with status 5xx',
+    assertion_failed: 'the response did not meet an assertion of the plan',
+    template_error: 'the request could not be built because a variable or an expression had no usable value',
+    local_error: 'the generating machine ran out of sockets, ports or memory',
+    auth_error: 'the request was not sent because no token could be obtained',
+  },
+};

@@ -1,6 +1,7 @@
 import type { Features } from '../../result/schema/report.ts';
 import { percentiles } from '../histogram/percentiles.ts';
-import type { ExtrasReader } from './kind.ts';
+import type { ExtrasReader, StepWords } from './kind.ts';
+import { requestWords } from './request.ts';
 
 /** `events` counts the events, lines or messages of streamed responses. */
 const counters = ['events'] as const;
@@ -22,3 +23,16 @@ function features({ count, timesUs }: ExtrasReader<'events', (typeof times)[numb
 }
 
 export const stream = { counters, times, inTimeline: counters, features };
+
+export const streamWords: StepWords = {
+  ...requestWords,
+  noun: 'stream',
+  unanswered: 'did not finish',
+  errors: {
+    ...requestWords.errors,
+    timeout_error: 'the stream did not open, or did not finish, within the timeout',
+    reset_error: 'the stream ended before it was complete',
+    protocol_error: 'the stream was not valid or exceeded a limit',
+    assertion_failed: 'the stream did not meet an assertion of the plan',
+  },
+};

@@ -1,5 +1,6 @@
 import type { Features } from '../../result/schema/report.ts';
-import type { ExtrasReader } from './kind.ts';
+import type { ExtrasReader, StepWords } from './kind.ts';
+import { requestWords } from './request.ts';
 
 const gauges = ['openWebSockets'] as const;
 /** `closeCodes` counts the closed WebSockets, with the close code as the key. */
@@ -14,3 +15,22 @@ function features({ count, countsByKey }: ExtrasReader<(typeof counters)[number]
 }
 
 export const webSocket = { counters, gauges, features };
+
+export const webSocketWords: StepWords = {
+  ...requestWords,
+  noun: 'WebSocket',
+  time: 'time to open',
+  unanswered: 'did not open',
+  untimed: 'could not be opened',
+  errors: {
+    ...requestWords.errors,
+    timeout_error: 'the WebSocket did not open within the timeout',
+    reset_error: 'the connection closed before the WebSocket was open',
+    protocol_error: 'the target did not follow the WebSocket protocol, or exceeded a limit',
+    client_error: 'the target refused the WebSocket with status 4xx',
+    server_error: 'the target refused the WebSocket with status 5xx',
+    assertion_failed: 'the handshake did not meet an assertion of the plan',
+    template_error: 'the handshake could not be built because a variable or an expression had no usable value',
+    auth_error: 'the WebSocket was not opened because no token could be obtained',
+  },
+};

@@ -29,7 +29,7 @@ import { duringLoadOf } from './build-rates.ts';
 import type { ReportedStep, ReportInput } from './report-input.ts';
 import { extraCount, extraCounts, extraTimes } from '../../measure/extras.ts';
 import { together } from '../../measure/histogram/histogram.ts';
-import { featuresOfKinds } from '../../measure/kinds/kinds.ts';
+import { featuresOfKinds, reportedKind } from '../../measure/kinds/kinds.ts';
 import { mapSteps } from '../steps.ts';
 
 export function totalsOf(
@@ -103,10 +103,11 @@ function withStatusName(example: RequestExample): RequestExample {
   return typeof name === 'string' ? { ...rest, grpcStatus: name } : example;
 }
 
-function stepOf({ name, assertions = [] }: ReportedStep, step: StepMeasurements): StepReport {
+function stepOf({ name, kind, stream, assertions = [] }: ReportedStep, step: StepMeasurements): StepReport {
   const failures = [...step.failedAssertions].sort(([one], [other]) => one - other);
   return {
     name,
+    ...(kind && { kind: reportedKind({ kind, stream }) }),
     requests: step.requests,
     failed: step.failed,
     statuses: Object.fromEntries(step.statuses),

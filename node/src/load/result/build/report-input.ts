@@ -40,6 +40,8 @@ export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardo
 
 export interface ReportedStep {
   readonly name: string;
+  readonly kind?: Step['kind'];
+  readonly stream?: unknown;
   readonly assertions?: readonly Assertion[];
   readonly thinkTime?: Step['thinkTime'];
 }

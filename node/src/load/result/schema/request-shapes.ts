@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { ReportedKind } from '../../measure/kinds/kinds.ts';
 import type { Phase } from '../../measure/phases.ts';
 import type { ErrorCategory } from '../../plan/error-categories.ts';
 import {
@@ -32,6 +33,8 @@ export const period = object({
   openWebSockets: optional(amount),
   /** The events of streams. Omitted if there are none. */
   events: optional(amount),
+  /** As in `Features.conversations`. Each is omitted if it is 0. */
+  ...each(optional(amount), 'endedEarly', 'failedByClose'),
   /**
    * The percentiles are accurate to 2.5 %; the other values are exact. A request counts as unanswered if, at the end of
    * the period, it has waited for more than a second and for longer than the slowest response of the period took.
@@ -88,8 +91,9 @@ export type PhaseReport = TypeOf<typeof phase>;
 const breakdown = object({
   duringLoad: optional(duringLoad),
   /**
-   * Steps that could not be built (`template_error`, `auth_error`). They count as failed but not as requests, so the
-   * share of failures is failed / (requests + notBuilt). Omitted if there are none.
+   * Failures without a request of their own: steps that could not be built (`template_error`, `auth_error`), and
+   * conversations that failed after they had opened. They count as failed but not as requests, so the share of failures
+   * is failed / (requests + notBuilt). Omitted if there are none.
    */
   notBuilt: optional(amount),
   /** The response times by outcome, where unanswered requests are failed. Omitted if no failed request has a time. */
@@ -180,15 +184,17 @@ const assertionFailure = object({
   /** The position of the assertion in its step, counted from 1. */
   number: amount,
   failed: amount,
-  /** What the plan expects, as in `$.status is "active"`. */
+  /** The expectation of the plan, as in `$.status is "active"`. */
   expected: text,
-  /** What one of the responses had instead. */
+  /** The value that one of the responses had instead. */
   example: text,
 });
 export type AssertionFailure = TypeOf<typeof assertionFailure>;
 
 const step = object({
   name: text,
+  /** Results of release 0.3.0 and earlier lack this field. */
+  kind: optional(openEnum<ReportedKind>()),
   ...requestFigures,
   /** Includes `notBuilt`. */
   failed: amount,

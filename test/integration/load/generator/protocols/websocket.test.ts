@@ -11,6 +11,7 @@ import { monotonicMs } from '../../../../../node/src/lib/clock.ts';
 import { systemLoop } from '../../../../../node/src/load/generator/event-loop.ts';
 import { Inbox, inboxLimits } from '../../../../../node/src/load/generator/protocols/conversation/inbox.ts';
 import { OpenSocket, SocketSet } from '../../../../../node/src/load/generator/protocols/websocket/open-socket.ts';
+import { wordsOfKind } from '../../../../../node/src/load/measure/kinds/kinds.ts';
 import { exampleResult } from '../../../../../node/src/report/content/examples.ts';
 import { extraCount, extraCounts } from '../../../../../node/src/load/measure/extras.ts';
 import type { StepMeasurements } from '../../../../../node/src/load/measure/measurements.ts';
@@ -274,7 +275,7 @@ it('the end of a run only cuts short a user who reads a feed that is alive', asy
     await once(socket, 'pong');
   });
   expect([cutShort, steps[1]!.requests, steps[1]!.failed, steps[1]!.unanswered]).toEqual([1, 1, 0, null]);
-  expect(exampleResult(steps[1]!.slowest[0]!)).toBe('answered');
+  expect(exampleResult(steps[1]!.slowest[0]!, wordsOfKind('receive'))).toBe('received');
 });
 
 it('a socket goes through the proxy, and never to a metadata address', async () => {

@@ -42,7 +42,10 @@ it('the headline and every format say it', async () => {
   const sentence = `highest rate that held was ${rate} iterations/s; beyond that, response times kept growing`;
   expect(headlineOf(report).notes).toContain(`the ${sentence}`);
   for (const format of ['html', 'md', 'xml'] as const) expect(renderAs(format, report)).toContain(sentence);
-  expect(renderAs('csv', report).split('\n')[1]!.split(',').at(-1)).toBe(String(rate));
+  const [names, cells] = renderAs('csv', report)
+    .split('\n')
+    .map((line) => line.split(','));
+  expect(cells![names!.indexOf('held_iterations_per_second')]).toBe(String(rate));
 });
 
 it.runIf(depth !== 'quick')('a pause of the target is no limit, but a threshold of a step is', async () => {
