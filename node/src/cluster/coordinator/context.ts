@@ -8,7 +8,7 @@ import type { Log } from '../../lib/log.ts';
 import type { FormatReader } from './format-readers.ts';
 import type { Presence } from './presence.ts';
 
-/** What the controllers of a leader need, for as long as its term lasts. */
+/** The dependencies of a leader's controllers, valid for as long as its term lasts. */
 export interface LeaderContext {
   readonly self: AgentRef;
   readonly term: number;

@@ -40,7 +40,7 @@ export class LeaderControllers {
     const hooks = new HookController(context, whyNotFiring);
     this.#controllers = Object.entries({
       prepare: new PrepareController(context),
-      once: hooks,
+      hooks,
       start: new StartController(context),
       handOver: new HandOverController(context, this.collector),
       horizon: new HorizonController(context, whyNotFiring),

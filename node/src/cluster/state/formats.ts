@@ -11,7 +11,7 @@ import { formatOfPlan, hasNewerExpressions } from './plan-formats.ts';
 /** A version of what the log and snapshots may contain. */
 export interface LogFormat {
   readonly number: number;
-  /** What the format added, in words that fit after "not every member can read". */
+  /** The feature that the format added, in words that fit after "not every member can read". */
   readonly feature: string;
   /**
    * Returns whether a command needs this format for another reason than a key of a plan (plan-formats.ts) or a field

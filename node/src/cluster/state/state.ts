@@ -263,7 +263,7 @@ export interface AgentProgress {
   readonly final: boolean;
   readonly books: Readonly<IterationCounts>;
   readonly inFlight: number;
-  /** What the agent reported with its first interval. */
+  /** The quality of the agent's start, which it reported with its first interval. */
   readonly start: StartQuality | null;
   readonly usage?: UsageSoFar;
 }

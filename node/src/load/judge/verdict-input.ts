@@ -85,11 +85,11 @@ export function isCauseOfDrops(judged: VerdictInput, dropped: number): boolean {
 export const ofAll = (part: number, whole: number): string => `${formatCount(part)} of ${formatCount(whole)}`;
 
 /** Returns the number of planned iterations. A closed model plans none, so it gets the sum of its counts. */
-export function plannedOf(books: IterationReport): number {
-  return books.planned ?? books.fired + books.dropped + books.notFired + books.lost;
+export function plannedOf(counts: IterationReport): number {
+  return counts.planned ?? counts.fired + counts.dropped + counts.notFired + counts.lost;
 }
 
 /** Returns how many planned iterations may be missing from a valid run. With a fixed number of iterations, none may. */
-export function mayBeMissing({ run, books }: VerdictInput): number {
-  return run.plannedIterations === undefined ? plannedOf(books) * maxMissingShare : 0;
+export function mayBeMissing({ run, books: counts }: VerdictInput): number {
+  return run.plannedIterations === undefined ? plannedOf(counts) * maxMissingShare : 0;
 }

@@ -96,7 +96,7 @@ export interface StepMeasurements extends StepCounts, StepDetails, HasExtras, Ha
 
 export interface FailedAssertion {
   count: number;
-  /** What one of the responses had instead, shortened. */
+  /** The value that one of the responses had instead, shortened. */
   readonly example: string;
 }
 

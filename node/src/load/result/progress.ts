@@ -42,7 +42,7 @@ export interface RunProgress {
   }[];
   /** The live figures. Absent before the first second is counted, after the run, and from older nodes. */
   readonly recent?: RecentFigures;
-  /** What the run waits for in the state `draining`, besides `iterations.inFlight`. Absent from older nodes. */
+  /** The work that a draining run waits for, besides `iterations.inFlight`. Absent from older nodes. */
   readonly draining?: {
     /** The time until iterations in flight are abandoned. */
     readonly remainingMs: number;
@@ -60,7 +60,7 @@ export interface RecentFigures extends RunPeriod {
   readonly silentMs: number;
 }
 
-/** What the page and the terminal draw. */
+/** A run as the page and the terminal draw it. */
 export interface LiveRun {
   readonly progress: RunProgress;
   /**
@@ -104,7 +104,7 @@ export interface LiveView {
     readonly url: string | null;
     readonly connected: boolean;
   }[];
-  /** What needs an operator's attention, as in `GET /health/cluster`. */
+  /** The problems that need an operator's attention, as in `GET /health/cluster`. */
   readonly problems: readonly string[];
   /** The current run or the last one. Null if there has been none. */
   readonly run: LiveRun | null;

@@ -9,7 +9,7 @@ const contentPolicy =
   "default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'";
 
 export interface Page {
-  /** What the page is, such as "Load test report". */
+  /** The type of the page, such as "Load test report". */
   readonly caption: string;
   readonly title: string;
   readonly facts: readonly Fact[];

@@ -3,7 +3,7 @@ import type { Features } from '../../load/result/schema/report.ts';
 import { figure, tableOf, titleColumn } from '../tables/table.ts';
 import type { KindReport } from './kind.ts';
 
-/** What plain requests add to the reports if the plan uses retries or chooses an HTTP version. */
+/** Plain requests add these parts to the reports if the plan uses retries or chooses an HTTP version. */
 
 const retriesText = ({ requests, steps }: NonNullable<Features['retries']>): string =>
   `${formatCounted(requests, 'request')}, for ${formatCounted(steps, 'step')} that needed a retry`;

@@ -1,6 +1,6 @@
 /** The state that the page keeps when it moves to another node, and how that state is encoded. */
 
-/** What the user has entered and not yet sent. */
+/** The input that the user has not sent yet. */
 export interface Draft {
   /** The form that is open. */
   readonly form: 'plan' | 'load' | null;

@@ -1,7 +1,7 @@
 import type { Draft } from '../connection/handover.ts';
 import type { ApiRequest, Outcome } from '../connection/requests.ts';
 
-/** What the forms need from the page. */
+/** The state and the actions that the page gives to its forms. */
 export interface Controls {
   readonly draft: Draft;
   readonly edit: (change: Partial<Draft>) => void;

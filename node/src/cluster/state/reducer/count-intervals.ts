@@ -42,8 +42,8 @@ export function countIntervals(run: Run, command: CountIntervals): RunOrRefusal 
     regions: mergedRegions(run, added),
     timeline,
     ...(connections && { connections }),
-    firedPerSecond: withIntervals(run.firedPerSecond, run, command, ({ books }) => books.fired),
-    endedPerSecond: withIntervals(run.endedPerSecond, run, command, ({ books }) => books.answered + books.failed),
+    firedPerSecond: withIntervals(run.firedPerSecond, run, command, (each) => each.books.fired),
+    endedPerSecond: withIntervals(run.endedPerSecond, run, command, (each) => each.books.answered + each.books.failed),
   };
 }
 
@@ -58,16 +58,16 @@ function refusal(run: Run, known: AgentProgress | undefined, interval: CountedIn
 }
 
 function advanced(known: AgentProgress | undefined, interval: CountedInterval): AgentProgress {
-  const books = zeroCounts();
-  if (known !== undefined) addCounts(books, known.books);
-  addCounts(books, interval.books);
+  const counts = zeroCounts();
+  if (known !== undefined) addCounts(counts, known.books);
+  addCounts(counts, interval.books);
   const usage = withUsage(known?.usage, interval.usage);
   return {
     agent: known?.agent ?? interval.agent,
     lastInterval: interval.number,
     intervals: (known?.intervals ?? 0) + 1,
     final: interval.final,
-    books,
+    books: counts,
     inFlight: interval.inFlight,
     start: known?.start ?? interval.start,
     ...(usage && { usage }),

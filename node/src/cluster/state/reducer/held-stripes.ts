@@ -1,7 +1,7 @@
 import { arrivalsBefore } from '../../../load/schedule/arrivals.ts';
 import type { Run } from '../state.ts';
 
-/** What the stripe tables gave to one agent. */
+/** The share of the load that the stripe tables gave to one agent. */
 export interface HeldStripes {
   /** When its first stripe began and its last one ended. */
   readonly fromMs: number;

@@ -59,8 +59,8 @@ function lostSpan(run: Run, agent: AgentRef, held: HeldStripes | undefined, endM
   const toMs = Math.max(fromMs, held?.untilMs ?? 0);
   const isDealt = dealsIterations(run.plan.load);
   if (run.plan.load.model === 'concurrent' && !isDealt) return { agent, fromMs, toMs, arrivals: null };
-  const books = progress?.books ?? { fired: 0, dropped: 0, notFired: 0, lost: 0 };
-  const accounted = books.fired + books.dropped + books.notFired + books.lost;
+  const counts = progress?.books ?? { fired: 0, dropped: 0, notFired: 0, lost: 0 };
+  const accounted = counts.fired + counts.dropped + counts.notFired + counts.lost;
   const owned = isDealt ? byAgent(iterationsOf(run).holders).get(agentKey(agent))?.held : held?.arrivals;
   // If an agent accounts for more arrivals than it had, that is a bug, and the accounting of the report will not
   // balance.

@@ -8,7 +8,7 @@ import { attemptsOf } from '../../result/times.ts';
 import type { PlannedRun, SearchRun } from './capacity.ts';
 import { allowedFailedShare, failuresIn, growth, isSlowerThan, overloadIn } from './rule.ts';
 
-/** What the runs of a search are judged by, besides their own reports. */
+/** The criteria by which a search judges the reports of its runs. */
 export interface Criteria {
   readonly thresholds: readonly Threshold[];
   /** Growth during the warm-up is ignored, because connections are still opening and iterations have just begun. */

@@ -1,6 +1,6 @@
 import type { ComparisonBatch, RunReport } from '../../result/schema/report.ts';
 
-/** What changed from one run to another, as `tutti compare --json` prints it. Times are in milliseconds. */
+/** The changes from one run to another, as `tutti compare --json` prints them. Times are in milliseconds. */
 export interface Comparison {
   readonly schema: 'tutti.comparison/1';
   /**

@@ -8,7 +8,7 @@ import { formatRunTime } from '../../../lib/text/format-number.ts';
 export interface VerdictText {
   /** In capitals, such as "VALID" or "DEGRADED, AND STOPPED at 5.4 s of 20.0 s". */
   readonly title: string;
-  /** What the title means, such as "the load was sent as planned, and all measurements arrived". */
+  /** Explains the title, such as "the load was sent as planned, and all measurements arrived". */
   readonly meaning: string;
   /** The title and its meaning as one sentence, without a full stop. */
   readonly sentence: string;

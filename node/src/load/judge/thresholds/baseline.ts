@@ -14,7 +14,7 @@ import { statusCode } from '../../measure/statuses.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
 import { attemptsOf } from '../../result/times.ts';
 
-/** What a threshold would have measured in an earlier run, in the unit of its limit. */
+/** The value that a threshold would have measured in an earlier run, in the unit of its limit. */
 export interface BaselineValue {
   readonly value: number;
   readonly isLowerBound: boolean;

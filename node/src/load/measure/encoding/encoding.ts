@@ -202,8 +202,8 @@ function decodeUsage(encoded: unknown): Usage {
 
 /** Throws INTERNAL if a count is missing or invalid. */
 export function decodeCounts(encoded: unknown): IterationCounts {
-  const books: Unchecked<IterationCounts> = record(encoded, 'books');
+  const counts: Unchecked<IterationCounts> = record(encoded, 'books');
   const read = zeroCounts();
-  for (const name of countNames) read[name] = count(books[name], `books.${name}`);
+  for (const name of countNames) read[name] = count(counts[name], `books.${name}`);
   return read;
 }

@@ -47,7 +47,7 @@ export interface Timeline {
 
 export const emptyTimeline: Timeline = { run: [], steps: [], regions: [] };
 
-/** What some nodes of a region measured in one second. */
+/** One second of measurements from some nodes of a region. */
 export interface MeasuredSecond {
   readonly second: number;
   readonly region: string;

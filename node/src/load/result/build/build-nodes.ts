@@ -10,23 +10,23 @@ import type { ReportInput, ReportNode } from './report-input.ts';
  */
 export function iterationsOf(input: ReportInput): IterationReport {
   const { run, planned, users, settled, neverBegan, nodes, regions } = input;
-  const books = zeroCounts();
+  const counts = zeroCounts();
   // No node was ever assigned any of the arrivals.
-  if (neverBegan) books.notFired = planned ?? 0;
+  if (neverBegan) counts.notFired = planned ?? 0;
   for (const node of nodes) {
-    addCounts(books, node.books);
-    books.lost += node.lost?.arrivals ?? 0;
+    addCounts(counts, node.books);
+    counts.lost += node.lost?.arrivals ?? 0;
   }
   const unanswered = nodes.reduce((sum, node) => sum + node.inFlight, 0);
-  const accounted = books.fired + books.dropped + books.notFired + books.lost;
+  const accounted = counts.fired + counts.dropped + counts.notFired + counts.lost;
   const balanced =
     settled &&
     (planned === null || planned === accounted) &&
-    books.fired === books.answered + books.failed + unanswered;
+    counts.fired === counts.answered + counts.failed + unanswered;
   const plannedUserMs = users === null ? null : users * run.durationMs;
   const scenarios = regions.flatMap(({ measurements }) => measurements.scenarios);
   const cutShort = scenarios.reduce((sum, scenario) => sum + scenario.cutShort, 0);
-  return { ...books, planned, plannedUserMs, unanswered, ...((run.rules ?? 1) >= 3 && { cutShort }), balanced };
+  return { ...counts, planned, plannedUserMs, unanswered, ...((run.rules ?? 1) >= 3 && { cutShort }), balanced };
 }
 
 export function connectionsOf({ nodes, mostConnections = 0 }: ReportInput): Pick<RunReport['totals'], 'connections'> {

@@ -27,7 +27,7 @@ export function buildReport(input: ReportInput): RunReport {
   const totals = { ...totalsOf(scenarios, allSteps, input.run.durationMs), ...connectionsOf(input) };
   const figures = { totals, scenarios: timed.scenarios };
   const stalls = stallsUntil(seconds, input, usualMs);
-  const books = iterationsOf(input);
+  const counts = iterationsOf(input);
   const late = { requests: allSteps.latenessUs.countAbove(lateAboveMs * 1_000), of: allSteps.latenessUs.count };
   const hasThinkTime = input.plan.scenarios.some(({ steps }) => steps.some(({ thinkTime }) => thinkTime));
   const thresholds = judgeThresholds(input.plan, samples, { ...input, durationMs: input.run.durationMs }).map(
@@ -38,7 +38,7 @@ export function buildReport(input: ReportInput): RunReport {
     run: input.run,
     verdict: verdictOf({
       ...input,
-      books,
+      books: counts,
       late,
       allSteps,
       responseUs: responseTimesOf(allSteps),
@@ -57,7 +57,7 @@ export function buildReport(input: ReportInput): RunReport {
     ...tooShortFor(input, scenarios),
     ...(input.settled ? withBatches(figures, input.timeline, input.run.durationMs) : figures),
     regions: timed.regions,
-    books,
+    books: counts,
     nodes: nodesOf(input),
     missing: input.missing,
     withoutMajority: input.withoutMajority,

@@ -109,7 +109,7 @@ const held = object({
   users: optional(amount),
   /** The part of the run in which the target sustained the rate. */
   ...each(optional(runMs), 'fromMs', 'toMs'),
-  /** What went wrong under more load. Omitted if nothing did. */
+  /** The problem that appeared under more load. Omitted if there was none. */
   limit: optional(overload),
 });
 /** The highest rate that the target sustained under a growing load (docs/reference/capacity.md). */
@@ -271,7 +271,7 @@ export const resultShape = object({
   ...each(list(amount), 'firedPerSecond', 'endedPerSecond'),
   /** The run over time. Reports of older nodes lack it. */
   timeline: optional(list(runPeriod)),
-  /** What happened to the run, in chronological order. Reports of older nodes lack it. */
+  /** The events of the run, in chronological order. Reports of older nodes lack them. */
   events: optional(list(event)),
   /** In chronological order. Omitted if there are none. */
   stalls: optional(list(stall)),
