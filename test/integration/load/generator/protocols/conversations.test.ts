@@ -227,7 +227,7 @@ service Room {
     const server = new Server();
     server.addService((Room as unknown as { service: never }).service, {
       Chat(chat: Chat) {
-        chat.on('end', () => chat.end());
+        chat.on('end', () => got.includes('stay') || chat.end());
         chat.on('data', ({ text }: Line) => {
           got.push(text);
           if (text === 'deny') chat.emit('error', { code: status.PERMISSION_DENIED });
@@ -272,6 +272,13 @@ service Room {
       failure: 'client_error',
       statuses: [['PERMISSION_DENIED', 1]],
     });
+  });
+
+  it('that the server never ends fails only if it has something to check', async () => {
+    const checks = 'timeout: 1s, assertions: [{ type: statusCode, expected: OK }],';
+    const [unchecked, checked] = await Promise.all([call('Chat', say('stay')), call('Chat', say('stay'), checks)]);
+    expect(unchecked).toMatchObject({ failure: '', statuses: [] });
+    expect(checked.failure).toMatch(/^timeout_error/);
   });
 
   it('in which only the client streams has its response checked after its steps', async () => {

@@ -124,14 +124,18 @@ class OpenCall extends HttpConversation {
 /** How long a target that streams too has to end the call after the client. Some never do, which is no failure. */
 export const closingMs = 5_000;
 
-/** Compiles the last part of a call in which the client streams: it ends the request, and judges the response. */
-export function compileCallEnd(options: WaitOptions, { transcript }: ProtocolParts): StartStep {
+/**
+ * Compiles the last part of a call in which the client streams: it ends the request, and judges the response. With
+ * `needsEnd`, the step fails if the target does not end the call in time.
+ */
+export function compileCallEnd(options: WaitOptions, needsEnd: boolean, { transcript }: ProtocolParts): StartStep {
   return (context, nowMs) => {
     const call = context.scope as OpenCall;
     // A target that has responded early is timed from the last message that it got.
     const cause = call.end === null ? { plannedMs: context.plannedMs, sentAtMs: nowMs, readers: [] } : call.cause;
     const wait = new CallEnd(context, call, cause, options, nowMs);
     wait.transcript = transcript;
+    wait.needsEnd = needsEnd;
     wait.start();
     if (call.end === null) call.endRequest();
     else wait.onEnd(call.end, nowMs);
@@ -140,6 +144,7 @@ export function compileCallEnd(options: WaitOptions, { transcript }: ProtocolPar
 
 class CallEnd extends MessageWait {
   transcript: ProtocolParts['transcript'] = null;
+  needsEnd = true;
 
   override onEnd(end: ConversationEnd, nowMs: number): void {
     const { context } = this;
@@ -158,7 +163,8 @@ class CallEnd extends MessageWait {
   }
 
   override timeOut(nowMs: number): void {
-    if ((this.conversation as OpenCall).step.isStream) this.finish(null, '', nowMs);
-    else super.timeOut(nowMs);
+    if (this.needsEnd) return this.fail('timeout_error', 'the target did not end the call', nowMs);
+    this.transcript?.(this.context, { direction: 'received', title: 'no status: the target did not end the call' });
+    this.finish(null, '', nowMs);
   }
 }
