@@ -1,22 +1,12 @@
-import { cp, readFile, symlink } from 'node:fs/promises';
-import { join } from 'node:path';
 import { freePorts } from '../support/ports.ts';
 import { account, pause } from './support/application.ts';
 import { describeImport } from './support/describe-import.ts';
-import { installOnce, outputOf } from './support/install.ts';
-
-const sources = 'test/apps/sso';
+import { copyWithPackages } from './support/install.ts';
 
 // The browser makes the state, the nonce and the verifier of PKCE, and the API reports failures with status 200.
 describeImport('a page with single sign-on and GraphQL', {
   async start(sandbox) {
-    const lock = await readFile(join(sources, 'package-lock.json'), 'utf8');
-    const installed = await installOnce('sso', lock, async (folder) => {
-      for (const name of ['package.json', 'package-lock.json']) await cp(join(sources, name), join(folder, name));
-      await outputOf(['npm', 'ci', '--prefix', folder, '--ignore-scripts', '--no-audit']);
-    });
-    await cp(sources, sandbox.path('site'), { recursive: true });
-    await symlink(join(installed, 'node_modules'), sandbox.path('site/node_modules'));
+    await copyWithPackages('sso', sandbox.path('site'));
     const ports = [sandbox.port, ...(await freePorts(1))].map(String);
     sandbox.serve('site', [process.execPath, sandbox.path('site/server.mjs'), ...ports], {
       LOGIN: account.user,

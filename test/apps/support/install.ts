@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { run } from '../../e2e/support/tutti.ts';
@@ -51,6 +51,18 @@ export async function pythonFor(name: string): Promise<string> {
     await outputOf([join(folder, 'bin/pip'), 'install', '--no-deps', '--requirement', requirements]);
   });
   return join(installed, 'bin/python');
+}
+
+/** Copies test/apps/NAME to `target`, with the packages of its package-lock.json. @throws Unavailable */
+export async function copyWithPackages(name: string, target: string): Promise<void> {
+  const sources = join('test/apps', name);
+  const lock = await readFile(join(sources, 'package-lock.json'), 'utf8');
+  const installed = await installOnce(name, lock, async (folder) => {
+    for (const file of ['package.json', 'package-lock.json']) await cp(join(sources, file), join(folder, file));
+    await outputOf(['npm', 'ci', '--prefix', folder, '--ignore-scripts', '--no-audit']);
+  });
+  await cp(sources, target, { recursive: true });
+  await symlink(join(installed, 'node_modules'), join(target, 'node_modules'));
 }
 
 /** Checks that these files of Debian's packages exist. @throws Unavailable */
