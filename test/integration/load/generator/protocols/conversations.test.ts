@@ -239,7 +239,7 @@ service Room {
       },
       Follow: (feed: Chat & { request: Line }) =>
         ['1', '2'].forEach((each) => feed.write({ text: feed.request.text + each })),
-    });
+    } as never);
     onTestFinished(() => server.forceShutdown());
     const port = await new Promise((resolve) =>
       server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_, bound) => resolve(bound)),
