@@ -11,7 +11,7 @@ const open = new Set();
 const events = new EventEmitter().setMaxListeners(0);
 
 export function count(name) {
-  counts[name] = (counts[name] ?? 0) + 1;
+  counts[name] = Number(counts[name] ?? 0) + 1;
 }
 
 /** Returns a server that counts its connections, and its messages by `kindOf(text)`. */

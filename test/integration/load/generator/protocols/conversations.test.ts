@@ -125,7 +125,7 @@ describe('a message is timed', () => {
 describe.each(['1.1', '2'])('a stream over HTTP/%s', (version) => {
   async function serveEvents(onRequest: (path: string, stream: ServerResponse) => unknown = () => undefined) {
     let stream!: ServerResponse;
-    const closed = Promise.withResolvers<void>();
+    const closed = Promise.withResolvers<null>();
     const handle: OnRequest = ({ url }, response) => {
       if (url === '/events') {
         (stream = response)
@@ -165,8 +165,7 @@ describe.each(['1.1', '2'])('a stream over HTTP/%s', (version) => {
     const ended = await iterate(ending.planOf(`{ ${post} }, { receive: {} }`));
     expect([ended.failure, earlyEnds(ended.steps[0]!)]).toEqual(['reset_error: the target ended the stream', [1, 0]]);
     const breaking = await serveEvents(
-      (path, stream) =>
-        path === '/post' && once(stream.destroy(new Error('gone')) ?? stream, 'close').catch(() => undefined),
+      (path, stream) => path === '/post' && once(stream.destroy(new Error('gone')), 'close').catch(() => undefined),
     );
     const broken = await iterate(breaking.planOf(`{ ${post} }, { request: { method: GET, path: /later } }`));
     expect(broken.failure).toMatch(/^reset_error: the stream broke off/);
@@ -174,8 +173,8 @@ describe.each(['1.1', '2'])('a stream over HTTP/%s', (version) => {
   });
 
   it('is closed by the end of the run', async () => {
-    const posted = Promise.withResolvers<void>();
-    const site = await serveEvents(() => posted.resolve());
+    const posted = Promise.withResolvers<null>();
+    const site = await serveEvents(() => posted.resolve(null));
     const run = await startEngine(site.planOf(`{ ${post}, thinkTime: 1h }`));
     await posted.promise;
     expect((await run.end(30_000)).cutShort).toBe(1);
