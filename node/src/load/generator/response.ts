@@ -1,9 +1,13 @@
+import { noStatus } from '../measure/statuses.ts';
+
 /** The part of a body that extractions and assertions see, both before and after decompression. */
 export const keptBodyBytes = 10 * 1024 * 1024;
 
 /** A response of any protocol. It has only the headers and the body that its step has asked for. */
 export interface Response {
   readonly status: number;
+  /** Whether the step left before the target sent a status. `status` is then judged, but not counted or shown. */
+  readonly isStatusAssumed?: boolean;
   /** Returns all values of a header in their order. `name` must be in lower case. Each character is one byte. */
   headers(name: string): readonly string[];
   /** Returns the text of the body, decompressed and decoded, up to `keptBodyBytes`. */
@@ -17,3 +21,7 @@ export interface Response {
   /** Why `bodyText()` may not be what the target meant, such as "broken gzip". Null if there is no such problem. */
   readonly bodyProblem: string | null;
 }
+
+/** Returns whether the target has sent the status of the response. */
+export const hasStatus = (response: Response): boolean =>
+  response.status !== noStatus && response.isStatusAssumed !== true;

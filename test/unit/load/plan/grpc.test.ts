@@ -1,5 +1,5 @@
 import { parse } from 'lossless-json';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { collectFiles } from '../../../../node/src/load/plan/check/collect-files.ts';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
 import type { PlanFiles } from '../../../../node/src/load/plan/files/plan-files.ts';
@@ -152,4 +152,64 @@ it.each([
   expect(parsed.ok || parsed.problems.map(({ field, message }) => `${field} ${message}`)).toEqual([
     expect.stringContaining(problem),
   ]);
+});
+
+describe('an Any', () => {
+  const files = {
+    'jobs.proto': btoa(`syntax = "proto3"; package jobs; import "google/protobuf/any.proto";
+      service Jobs { rpc Put(Job) returns (Job); }
+      message Job { uint64 job_id = 1; string state = 2; float share = 3; bool done = 4; repeated google.protobuf.Any details = 5; }`),
+  };
+  const withDetail = (detail: string): string =>
+    changed(
+      'request: {method: GET, path: /}',
+      `grpc: {proto: jobs.proto, method: jobs.Jobs/Put, message: {details: [${detail}]}}`,
+    );
+  const typeOfJob = () => unpackDefinitions(planOf(withDetail(''), files).protos![0]!).lookupType('jobs.Job');
+  const defaults = { jobId: '0', state: '', share: 0, done: false, details: [] };
+
+  it('holds JSON by the same rules as any other field', () => {
+    const type = typeOfJob();
+    const json = `{"details":[
+      {"@type":"a/jobs.Job","job_id":18446744073709551615,"state":1.50,"share":0.1,"done":"true","details":[{"@type":"a/jobs.Job"},{}]},
+      {"@type":"a/google.protobuf.Int64Value","value":9007199254740993},
+      {"@type":"a/google.protobuf.Any","value":{"@type":"a/google.protobuf.FloatValue","value":0.1}}]}`;
+    expect(JSON.parse(messageToJson(type, type.decode(encodeMessage(type, parse(json)))))).toEqual({
+      ...defaults,
+      details: [
+        {
+          '@type': 'a/jobs.Job',
+          jobId: '18446744073709551615',
+          state: '1.50',
+          share: 0.1,
+          done: true,
+          details: [{ '@type': 'a/jobs.Job', ...defaults }, {}],
+        },
+        { '@type': 'a/google.protobuf.Int64Value', value: '9007199254740993' },
+        { '@type': 'a/google.protobuf.Any', value: { '@type': 'a/google.protobuf.FloatValue', value: 0.1 } },
+      ],
+    });
+  });
+
+  it.each(['a/billing.Invoice', 'a/Job', 'a/'])('of the unknown type %s shows its bytes, and cannot be sent', (url) => {
+    const type = typeOfJob();
+    const inner = type.encode({ details: [{ type_url: url, value: Buffer.from([8, 7]) }] }).finish();
+    const message = type.decode(type.encode({ details: [{ type_url: 'a/jobs.Job', value: inner }] }).finish());
+    expect(JSON.parse(messageToJson(type, message))).toEqual({
+      ...defaults,
+      details: [{ '@type': 'a/jobs.Job', ...defaults, details: [{ '@type': url, value: 'CAc=' }] }],
+    });
+    expect(() => encodeMessage(type, { details: [{ '@type': url, value: 'CAc=' }] })).toThrow();
+  });
+
+  it.each([
+    ['{"@type": a/jobs.Job, job_id: 18446744073709551615, state: 7}', null],
+    ['{"@type": a/google.protobuf.UInt64Value, value: 18446744073709551615}', null],
+    ['{"@type": a/jobs.Job, stat: "${user}"}', 'jobs.Job has no such field; did you mean "state"?'],
+    ['{"@type": a/google.protobuf.Duration, value: soon}', 'must be a number of seconds such as 1.5s'],
+    ['{"@type": a/jobs.Task}', expect.stringContaining('an "@type" that the .proto files define') as string],
+  ])('is checked: %s', (detail, problem) => {
+    const parsed = parsePlan(withDetail(detail), files);
+    expect(parsed.ok ? [] : parsed.problems.map(({ message }) => message)).toEqual(problem === null ? [] : [problem]);
+  });
 });

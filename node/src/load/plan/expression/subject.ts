@@ -7,7 +7,11 @@ export interface Subject {
   readonly body: string;
   /** Null if the body is not JSON. Long numbers in `exactValue` are BigInt. */
   readonly json: { readonly exactValue: unknown } | null;
-  readonly response?: { readonly status: number; headers(name: string): readonly string[] };
+  readonly response?: {
+    readonly status: number;
+    readonly bodyProblem?: string | null;
+    headers(name: string): readonly string[];
+  };
   readonly responseMs?: number;
   /** The path and URL after all redirects, and the cookies that the responses have set. */
   readonly path?: string;
@@ -16,7 +20,7 @@ export interface Subject {
   /** The type and the id of a server-sent event. */
   readonly type?: string;
   readonly id?: string;
-  /** A message as it was sent, after decompression. */
+  /** The bytes of a message, which need not be UTF-8. */
   readonly bytes?: Uint8Array;
 }
 
@@ -55,11 +59,21 @@ export function fieldReader(field: string): (subject: Subject) => unknown {
     case 'id':
       return (subject) => subject[field] ?? '';
     case 'json':
-      return ({ json }) => {
-        if (json === null) throw new ExpressionFailure('the received data is not JSON');
+      return ({ json, response }) => {
+        if (json === null) throw unreadable(response) ?? new ExpressionFailure('the received data is not JSON');
         return fromJson(json.exactValue);
       };
     default:
-      return ({ body }) => body;
+      return ({ body, response }) => {
+        // A condition such as `!response.body.contains("error")` must not hold for a body that was not read.
+        const failure = body === '' ? unreadable(response) : null;
+        if (failure !== null) throw failure;
+        return body;
+      };
   }
+}
+
+function unreadable(response: Subject['response']): ExpressionFailure | null {
+  const problem = response?.bodyProblem ?? null;
+  return problem === null ? null : new ExpressionFailure(`the body cannot be read (${problem})`);
 }

@@ -1,5 +1,5 @@
 import { LosslessNumber } from 'lossless-json';
-import type { Field, Type } from 'protobufjs';
+import type { Field, Message, Root, Type } from 'protobufjs';
 import { spendWork } from '../../../lib/work-limit.ts';
 import { protobuf, protoJson } from './protobuf.ts';
 
@@ -28,6 +28,24 @@ export function unwrapped(field: Field): Field {
   return type !== null && wrapper.test(type.fullName) ? type.fields['value']! : field;
 }
 
+export const isAny = ({ fullName }: Type): boolean => fullName === '.google.protobuf.Any';
+
+const nameInUrl = (url: string): string => url.slice(url.lastIndexOf('/') + 1);
+
+/** Returns the type that the JSON of an Any names. Returns null if it is unknown, or if `type` is not Any. */
+export function typeInAny(type: Type, json: JsonObject): Type | null {
+  const url = json['@type'];
+  if (typeof url !== 'string' || !isAny(type)) return null;
+  const name = nameInUrl(url);
+  return name === '' ? null : (type.root.lookup(name, [protobuf().Type]) as Type | null);
+}
+
+/** Returns the type with exactly this name, or null. The library's own search also finds one in another package. */
+function typeNamed(root: Root, name: string): Type | null {
+  const found = name === '' ? null : root.lookup(name, [protobuf().Type]);
+  return found?.fullName === `.${name}` ? (found as Type) : null;
+}
+
 const fieldsByName = new WeakMap<Type, ReadonlyMap<string, Field>>();
 
 /** Finds a field by its name in the .proto file or in JSON. */
@@ -49,10 +67,29 @@ export function encodeMessage(type: Type, json: unknown): Uint8Array {
 
 /**
  * Returns a decoded message as JSON text. Fields with default values are included, so that assertions can expect 0,
- * false or an empty list. Throws if JSON has no form for it, as for an Any of an unknown type.
+ * false or an empty list. An Any of an unknown type has its bytes as `value`, in base64. Throws if JSON has no form for
+ * the message, as for a Timestamp that is out of range.
  */
 export function messageToJson(type: Type, message: object): string {
-  return JSON.stringify(withDefaults(type, protoJson().toJson(type, message)));
+  const { root } = type;
+  // The library has no option for unknown types, but asks the root for the type in each Any.
+  root.lookupType = (name) => typeNamed(root, name as string) ?? unknownType();
+  try {
+    return JSON.stringify(withDefaults(type, protoJson().toJson(type, message)));
+  } finally {
+    Reflect.deleteProperty(root, 'lookupType');
+  }
+}
+
+let standIn: Type | undefined;
+
+/** Returns a BytesValue that takes a whole message as its value. */
+function unknownType(): Type {
+  if (standIn !== undefined) return standIn;
+  const { Root, common } = protobuf();
+  standIn = Root.fromJSON(common.get('google/protobuf/wrappers.proto')!).lookupType('google.protobuf.BytesValue');
+  standIn.decode = (value) => ({ value }) as unknown as Message;
+  return standIn;
 }
 
 /** Applies `convert` to the value of a field, or to each item of a list or a map. */
@@ -72,7 +109,11 @@ const mapValues = (object: JsonObject, convert: (value: unknown, key: string) =>
 function fitMessage(type: Type, json: unknown): unknown {
   spendWork(valueUnits + type.fieldsArray.length, subject);
   if (wrapper.test(type.fullName)) return fitValue(type.fields['value']!, json);
-  if (!isJsonObject(json) || !hasFieldsInJson(type)) return withPlainNumbers(json);
+  if (!isJsonObject(json)) return withPlainNumbers(json);
+  const packed = typeInAny(type, json);
+  if (packed !== null)
+    return hasFieldsInJson(packed) ? fitMessage(packed, json) : { ...json, value: fitMessage(packed, json['value']) };
+  if (!hasFieldsInJson(type)) return withPlainNumbers(json);
   return mapValues(json, (value, name) => {
     const field = fieldNamed(type, name);
     return field === undefined ? withPlainNumbers(value) : mapItems(field, value, (item) => fitValue(field, item));
@@ -97,7 +138,12 @@ function withPlainNumbers(json: unknown): unknown {
 }
 
 function withDefaults(type: Type, json: unknown): unknown {
-  if (!isJsonObject(json) || !hasFieldsInJson(type)) return json;
+  if (type.fullName === '.google.protobuf.FloatValue') return shortestFloat(json);
+  if (!isJsonObject(json)) return json;
+  const packed = isAny(type) ? typeNamed(type.root, nameInUrl((json['@type'] as string | undefined) ?? '')) : null;
+  if (packed !== null && hasFieldsInJson(packed)) return withDefaults(packed, json);
+  if (packed !== null) json['value'] = withDefaults(packed, json['value']);
+  if (!hasFieldsInJson(type)) return json;
   for (const field of type.fieldsArray) {
     const name = field.jsonName;
     const inner = messageTypeOf(field);

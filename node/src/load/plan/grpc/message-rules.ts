@@ -5,13 +5,28 @@ import { LimitExceeded, spendWork } from '../../../lib/work-limit.ts';
 import type { Finding, Path } from '../problems.ts';
 import { clip } from '../values/units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
-import { encodeMessage, fieldNamed, hasFieldsInJson, isJsonObject, messageTypeOf, unwrapped } from './json-mapping.ts';
+import {
+  encodeMessage,
+  fieldNamed,
+  hasFieldsInJson,
+  isAny,
+  isJsonObject,
+  messageTypeOf,
+  typeInAny,
+  unwrapped,
+} from './json-mapping.ts';
 import { nameOf, protobuf } from './protobuf.ts';
 
 type Spellings = Pick<PlanDocument, 'sourceOf'>;
 
 /** Checks a message in a plan against its type. Values with variables can only be checked when they are sent. */
 export function messageFindings(type: Type, value: unknown, path: Path, document: Spellings): readonly Finding[] {
+  const packed = isJsonObject(value) ? typeInAny(type, value) : null;
+  if (packed !== null) {
+    const { '@type': _, ...fields } = value as Record<string, unknown>;
+    if (hasFieldsInJson(packed)) return messageFindings(packed, fields, path, document);
+    if ('value' in fields) return messageFindings(packed, fields['value'], [...path, 'value'], document);
+  }
   if (!hasFieldsInJson(type) || !isJsonObject(value)) {
     const fits = hasVariables(value) || isEncodable(type, exact(value, path, document));
     return fits ? [] : [{ path, message: `must be ${describeType(type)}` }];
@@ -36,7 +51,7 @@ function fieldFindings(field: Field, value: unknown, path: Path, document: Spell
   const type = messageTypeOf(field);
   // `asField` puts the item into its list or map.
   const check = (item: unknown, place: Path, asField: (item: unknown) => unknown): readonly Finding[] => {
-    if (type !== null && hasFieldsInJson(type)) return messageFindings(type, item, place, document);
+    if (type !== null && (hasFieldsInJson(type) || isAny(type))) return messageFindings(type, item, place, document);
     if (hasVariables(item) || isEncodable(owner, { [field.name]: asField(exact(item, place, document)) })) return [];
     return [{ path: place, message: `must be ${describeField(field)}` }];
   };

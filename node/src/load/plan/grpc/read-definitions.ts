@@ -43,6 +43,11 @@ export function readDefinitions(entry: string, importPaths: readonly string[], f
   try {
     root.resolveAll();
     if (missing.size > 0) checkScopes(root);
+    // An Any may hold a well-known type that no file imports.
+    if (root.lookup('.google.protobuf.Any') !== null)
+      for (const name of ['duration', 'empty', 'field_mask', 'struct', 'timestamp', 'wrappers'])
+        addWellKnown(root, `google/protobuf/${name}.proto`);
+    root.resolveAll();
     return { ok: true, value: root };
   } catch (error) {
     const remedy = `; these imports were not found: ${[...missing].join(', ')}; name their folder in importPaths`;

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { createServer, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
-import { gzipSync } from 'node:zlib';
+import { deflateSync, gzipSync } from 'node:zlib';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { serveCatalog } from '../../../../../examples/shop/grpc.ts';
-import { FrameSplitter } from '../../../../../node/src/load/generator/protocols/grpc/framing.ts';
+import { frameOf, FrameSplitter } from '../../../../../node/src/load/generator/protocols/grpc/framing.ts';
 import { extraCount, extraTimes } from '../../../../../node/src/load/measure/extras.ts';
 import { example, planOf } from '../../../../unit/load/plan/a-plan.ts';
 import { closeAll, listen } from '../a-client.ts';
@@ -16,7 +16,7 @@ const files = { 'data/catalog.proto': readFileSync('examples/data/catalog.proto'
 const call = (method: string, keys = '', stepKeys = ''): string =>
   `- { grpc: { proto: data/catalog.proto, method: shop.Catalog/${method}, ${keys} }, ${stepKeys} }`;
 
-const frame = (bytes: Buffer, flag = 0): Buffer => Buffer.concat([Buffer.from([flag, 0, 0, 0, bytes.length]), bytes]);
+const frame = (bytes: Buffer, flag = 0): Buffer => frameOf(bytes).fill(flag, 0, 1);
 /** A Product with only an id. */
 const productBytes = (id: string): Buffer => Buffer.concat([Buffer.from([0x0a, id.length]), Buffer.from(id)]);
 const product = (id: string): Buffer => frame(productBytes(id));
@@ -42,6 +42,8 @@ const answer =
     stream.respond({ ...grpcHead, ...head }, { waitForTrailers: true });
     stream.on('wantTrailers', () => stream.sendTrailers(trailers)).end(Buffer.concat(body));
   };
+const compressed = (encoding: string, bytes: Buffer): Respond =>
+  answer([frame(bytes, 1)], undefined, { 'grpc-encoding': encoding });
 const only =
   (head: object): Respond =>
   (stream) =>
@@ -63,8 +65,11 @@ it('a call has its message, metadata, credentials and deadline, and reads traile
   let seen: object = {};
   const url = await serve(async (stream, headers) => {
     seen = { ...headers, body: (await buffer(stream)).toString('hex') };
-    const compressed = frame(gzipSync(productBytes('p')), 1);
-    answer([compressed], { 'grpc-status': '0', 'x-cost': '3' }, { 'grpc-encoding': 'gzip' })(stream, headers);
+    answer(
+      [frame(gzipSync(productBytes('p')), 1)],
+      { 'grpc-status': '0', 'x-cost': '3' },
+      { 'grpc-encoding': 'gzip' },
+    )(stream, headers);
   });
   const extract = 'extract: [{ type: header, name: cost, header: x-cost }, { type: regex, name: body, regex: ".+" }]';
   const step = call(
@@ -79,6 +84,7 @@ it('a call has its message, metadata, credentials and deadline, and reads traile
     'content-type': 'application/grpc',
     te: 'trailers',
     'grpc-timeout': '300000m',
+    'grpc-accept-encoding': 'identity,gzip,deflate',
     'x-tenant': 'north',
     authorization: 'Bearer abc',
     body: product('0').toString('hex'),
@@ -89,7 +95,11 @@ it.each<[string, string, Respond]>([
   ['client_error', 'PERMISSION_DENIED', only({ ...grpcHead, 'grpc-status': '7' })],
   ['timeout_error', 'DEADLINE_EXCEEDED', only({ ...grpcHead, 'grpc-status': '4' })],
   ['server_error', 'DATA_LOSS', answer([product('p')], { 'grpc-status': '15' })],
-  ['server_error', 'UNKNOWN', answer([], { 'grpc-status': '200' })],
+  [
+    'server_error: the target sent the status 200, which gRPC does not define',
+    'UNKNOWN',
+    answer([], { 'grpc-status': '200' }),
+  ],
   [
     'server_error: the target responded with HTTP status 502 and no gRPC status',
     'UNAVAILABLE',
@@ -97,19 +107,25 @@ it.each<[string, string, Respond]>([
   ],
   [
     'protocol_error: the response is not gRPC; check the URL',
-    'UNKNOWN',
+    '',
     answer([Buffer.from('<html>')], {}, { 'content-type': 'text/html' }),
   ],
-  ['protocol_error: the response has no gRPC status', 'UNKNOWN', answer([product('p')], {})],
-  ['protocol_error: the response has no message', 'INTERNAL', answer([])],
-  ['protocol_error: the response has more than one message', 'INTERNAL', answer([product('p'), product('q')])],
-  ['protocol_error: the response ends in the middle of a message', 'INTERNAL', answer([product('p').subarray(0, 6)])],
+  ['protocol_error: the response has no gRPC status', '', answer([product('p')], {})],
+  ['protocol_error: the response has no message', 'OK', answer([])],
+  ['protocol_error: the response has more than one message', '', answer([product('p'), product('q')])],
+  ['protocol_error: the response ends in the middle of a message', 'OK', answer([product('p').subarray(0, 6)])],
   [
     'protocol_error: the target sent a message that is not a shop.Product; check the .proto file',
-    'INTERNAL',
+    'OK',
     answer([frame(Buffer.from([0x0a, 9]))]),
   ],
-  ['protocol_error: the target sent a message of more than 10 MiB', 'INTERNAL', answer([Buffer.from([0, 1, 0, 0, 0])])],
+  ['protocol_error: the response ends in the middle of a message', 'OK', answer([Buffer.from([0, 1, 0, 0, 0])])],
+  [
+    'protocol_error: the target compressed a message, but not with gzip or deflate',
+    'OK',
+    compressed('snappy', productBytes('p')),
+  ],
+  ['protocol_error: the target sent a message with broken deflate', 'OK', compressed('deflate', productBytes('p'))],
   ['reset_error: the stream was reset (INTERNAL_ERROR)', '', (stream) => stream.close(2)],
 ])('a call fails with %s (%s)', async (expected, status, respond) => {
   const { steps, failure } = await iterate(planWith(await serve(respond), call('Get'), '', files));
@@ -120,7 +136,7 @@ it('until leaves an endless stream, and fails one that ends too soon', async () 
   const step = call(
     'Search',
     `until: 'message.json.id == "b"'`,
-    'extract: [{ type: jsonPath, name: id, jsonPath: $.id }]',
+    'extract: [{ type: jsonPath, name: id, jsonPath: $.id }], assertions: [{ type: statusCode, expected: OK }]',
   );
   const endless = await serve((stream) => {
     stream.respond(grpcHead);
@@ -128,8 +144,37 @@ it('until leaves an endless stream, and fails one that ends too soon', async () 
   });
   const left = await iterate(planWith(endless, step, '', files));
   expect([left.failure, left.values, extraCount(left.steps[0]!, 'events')]).toEqual(['', { id: 'b' }, 2]);
+  // The target has sent no status, but a threshold on the times with the status OK still sees the call.
+  expect([left.steps[0]!.statuses.size, left.steps[0]!.answers.lowestKind]).toEqual([0, 0]);
   const short = await iterate(planWith(await serve(answer([product('a')])), step, '', files));
   expect(short.failure).toBe('assertion_failed: the stream ended before a message met "until"');
+});
+
+it('deflate is inflated', async () => {
+  const url = await serve(compressed('deflate', deflateSync(productBytes('p'))));
+  const step = call('Get', '', 'extract: [{ type: jsonPath, name: id, jsonPath: $.id }]');
+  expect((await iterate(planWith(url, step, '', files))).values).toEqual({ id: 'p' });
+});
+
+const large = Buffer.alloc(11 * 1024 ** 2, productBytes('pp'));
+
+it.each([
+  ['plain', answer([frame(large)])],
+  ['compressed', compressed('gzip', gzipSync(large))],
+])('a large %s message fails only what looks into it', async (_, respond) => {
+  const assertions = `assertions: [{ type: expression, expect: '!response.body.contains("p")' }]`;
+  const plan = planWith(await serve(respond), `${call('Get')}\n${call('Get', '', assertions)}`, '', files);
+  const { steps } = await iterate(plan);
+  expect(steps.map(({ failed, statuses }) => `${failed} ${[...statuses].join()}`)).toEqual(['0 OK,1', '1 OK,1']);
+  expect(steps[1]!.failedAssertions.get(0)?.example).toContain('a message of more than 10 MiB');
+});
+
+it('until skips a large message, and says so if no other message meets it', async () => {
+  const url = await serve(answer([product('a'), frame(large), product('b')]));
+  const until = (condition: string) => iterate(planWith(url, call('Search', `until: '${condition}'`), '', files));
+  const met = await until('message.json.id == "b"');
+  expect([met.failure, extraCount(met.steps[0]!, 'events')]).toEqual(['', 3]);
+  expect((await until('message.text == ""')).failure).toContain('it skipped a message of more than 10 MiB');
 });
 
 it('messages may be split anywhere', () => {
@@ -138,7 +183,8 @@ it('messages may be split anywhere', () => {
     const [splitter, messages] = [new FrameSplitter(), [] as string[]];
     for (let at = 0; at < body.length; at += size) {
       splitter.push(body.subarray(at, at + size));
-      for (let next = splitter.next(); next !== null; next = splitter.next()) messages.push(next.bytes.toString('hex'));
+      for (let next = splitter.next(); next !== null; next = splitter.next())
+        messages.push(next.bytes!.toString('hex'));
     }
     expect([messages, splitter.hasRest]).toEqual([['0a0161', '', '0a026263'], false]);
   }

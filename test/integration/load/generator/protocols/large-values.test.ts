@@ -113,6 +113,15 @@ it('a small gRPC message whose JSON would have 50 million fields fails its asser
   expect(steps[0]!.failedAssertions.get(0)?.example).toMatch(/a gRPC message takes too much work/);
 });
 
+it('the content of an Any counts as work too', () => {
+  const { root } = protobuf.parse(proto);
+  root.addJSON(protobuf.common.get('google/protobuf/any.proto')!.nested!);
+  countDecoding(root.resolveAll());
+  const any = root.lookupType('google.protobuf.Any');
+  const bytes = any.encode({ type_url: 'a/M', value: emptyItems(1_000) }).finish();
+  expect(() => withWorkLimit(decodeMessage(any, bytes), 1_000_000)).toThrow('too much work');
+});
+
 it('gRPC messages of any size and depth are converted, or fail in a foreseen way', () => {
   const { root } = protobuf.parse(proto);
   countDecoding(root.resolveAll());

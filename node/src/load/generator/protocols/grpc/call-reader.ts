@@ -1,16 +1,13 @@
-import { gunzipSync } from 'node:zlib';
 import type { Type } from 'protobufjs';
-import { checkWork, LimitExceeded, whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
-import { nameOf } from '../../../plan/grpc/protobuf.ts';
-import { clip } from '../../../plan/values/units.ts';
+import { checkWork, whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
 import { countExtra, recordExtra } from '../../../measure/extras.ts';
-import { statusCode, statusName } from '../../../measure/statuses.ts';
+import { noStatus, statusCode, statusName } from '../../../measure/statuses.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
 import type { Reading, ResponseReader } from '../request/call.ts';
-import { keptBodyBytes, type Response } from '../../response.ts';
+import type { Response } from '../../response.ts';
 import { Message, type Condition } from '../../scenario/values/expressions.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
-import { decodeMessage } from './decode.ts';
+import { decodeFrame, type DecodedMessage, type MessageJson } from './decode.ts';
 import { FrameSplitter, type Frame } from './framing.ts';
 
 /** What the calls of one step have in common. */
@@ -26,7 +23,7 @@ export interface CallStep {
 /** The headers and trailers that a reader needs. */
 export const grpcHeaders = ['content-type', 'grpc-status', 'grpc-message', 'grpc-encoding'] as const;
 
-const [ok, unknown, internal] = [statusCode('OK'), statusCode('UNKNOWN'), statusCode('INTERNAL')];
+const ok = statusCode('OK');
 
 /** The gRPC status that clients derive from a response with only an HTTP status, such as a proxy sends. */
 const codesOfHttp: Readonly<Record<number, string>> = {
@@ -40,9 +37,32 @@ const codesOfHttp: Readonly<Record<number, string>> = {
   504: 'UNAVAILABLE',
 };
 
-interface MessageJson {
-  readonly text: string;
-  readonly problem: string | null;
+/** The status of a call, and an explanation unless the target has sent exactly that status. */
+interface CallStatus {
+  readonly status: number;
+  readonly reason?: string;
+}
+
+/**
+ * Returns the status that the target has sent, or `noStatus`. An HTTP error and an undefined code get the status that
+ * the gRPC specification gives them.
+ */
+function statusOf(http: Response): CallStatus {
+  const [text] = http.headers('grpc-status');
+  if (text !== undefined)
+    return /^(?:\d|1[0-6])$/.test(text)
+      ? { status: Number(text) }
+      : {
+          status: statusCode('UNKNOWN'),
+          reason: `the target sent the status ${/^\d{1,10}$/.test(text) ? text : 'as text'}, which gRPC does not define`,
+        };
+  if (http.status !== 200)
+    return {
+      status: statusCode(codesOfHttp[http.status] ?? 'UNKNOWN'),
+      reason: `the target responded with HTTP status ${http.status} and no gRPC status`,
+    };
+  const reason = isGrpc(http) ? 'the response has no gRPC status' : 'the response is not gRPC; check the URL';
+  return { status: noStatus, reason };
 }
 
 /** Reads the messages and the status of one call. */
@@ -54,9 +74,9 @@ export class CallReader implements ResponseReader {
   #latestMs = 0;
   /** The message of a unary call. It is decoded at the end, so that decoding does not delay other responses. */
   #unaryMessage: Frame | null = null;
-  /** Converts the latest message, and its JSON once that was needed. */
-  #convert: (() => string) | null = null;
-  #json: MessageJson | null = null;
+  #latest: DecodedMessage | null = null;
+  /** Describes a message that `until` could not read. */
+  #unread: string | null = null;
   /** How the response breaks the protocol. */
   #problem: string | null = null;
   #hasMetCondition = false;
@@ -74,7 +94,7 @@ export class CallReader implements ResponseReader {
     if (!isGrpc(response)) return false;
     this.#frames.push(bytes);
     try {
-      return withWorkLimit(() => this.#takeFrames(response, nowMs));
+      return this.#takeFrames(response, nowMs);
     } catch (error) {
       this.#problem = whyEvaluationFailed(error);
       return false;
@@ -93,12 +113,13 @@ export class CallReader implements ResponseReader {
   finish(http: Response): Reading {
     if (this.#unaryMessage !== null) this.#decode(this.#unaryMessage, http);
     const reading = this.#read(http);
-    const { status } = reading.response;
-    this.#step.transcript?.(this.#context, {
-      direction: 'received',
-      title: String(statusName(status)),
-      ...(status !== ok && { body: statusMessageOf(http) }),
-    });
+    const { status, isStatusAssumed } = reading.response;
+    if (status !== noStatus && isStatusAssumed !== true)
+      this.#step.transcript?.(this.#context, {
+        direction: 'received',
+        title: String(statusName(status)),
+        ...(status !== ok && { body: statusMessageOf(http) }),
+      });
     return reading;
   }
 
@@ -111,68 +132,60 @@ export class CallReader implements ResponseReader {
     if (!this.#step.isStream || this.#count === 0) return '';
     return this.#step.until === null
       ? 'the stream did not end in time; raise timeout, or leave the stream with until'
-      : 'messages arrived, but none met "until"';
+      : `messages arrived, but none met "until"${this.#unreadNote()}`;
+  }
+
+  #unreadNote(): string {
+    return this.#unread === null ? '' : `; it skipped ${this.#unread}`;
   }
 
   #read(http: Response): Reading {
-    const broken = (reason: string, status = internal): Reading => ({
-      response: this.#responseOf(http, status),
-      failure: 'protocol_error',
-      reason,
-    });
-    if (this.#problem !== null) return broken(this.#problem);
-    if (this.#hasMetCondition) return { response: this.#responseOf(http, ok) };
-    const [text] = http.headers('grpc-status');
-    if (text === undefined && http.status !== 200) {
-      const response = this.#responseOf(http, statusCode(codesOfHttp[http.status] ?? 'UNKNOWN'));
-      return { response, reason: `the target responded with HTTP status ${http.status} and no gRPC status` };
-    }
-    if (text === undefined)
-      return broken(
-        isGrpc(http) ? 'the response has no gRPC status' : 'the response is not gRPC; check the URL',
-        unknown,
-      );
-    const status = /^(?:\d|1[0-6])$/.test(text) ? Number(text) : unknown;
+    if (this.#hasMetCondition) return { response: new CallResponse(http, ok, () => this.#toJson(), true) };
+    const { status, reason } = statusOf(http);
     const response = this.#responseOf(http, status);
-    if (status !== ok) return { response };
+    const broken = (why: string): Reading => ({ response, failure: 'protocol_error', reason: why });
+    if (this.#problem !== null) return broken(this.#problem);
+    if (status === noStatus) return broken(reason!);
+    if (status !== ok) return { response, ...(reason !== undefined && { reason }) };
     if (this.#frames.hasRest) return broken('the response ends in the middle of a message');
     if (!this.#step.isStream && this.#count === 0) return broken('the response has no message');
     if (this.#step.until === null) return { response };
-    return { response, failure: 'assertion_failed', reason: 'the stream ended before a message met "until"' };
+    const unmet = `the stream ended before a message met "until"${this.#unreadNote()}`;
+    return { response, failure: 'assertion_failed', reason: unmet };
   }
 
   #take(frame: Frame, response: Response, nowMs: number): void {
     const { isStream, until } = this.#step;
     this.#count++;
     if (isStream) {
-      checkWork('reading the stream');
+      // Each message has a budget of its own, so only this ends a series of messages that blocks the generator.
+      withWorkLimit(() => checkWork('reading the stream'));
       this.#decode(frame, response);
       if (this.#problem !== null) return;
       this.#recordEvent(nowMs);
       this.#step.onMessage?.(this.#toJson().text);
-      this.#hasMetCondition = until?.test(this.#context.variables, new Message(this.#toJson().text)) === true;
+      if (until !== null) this.#hasMetCondition = this.#meets(until);
     } else if (this.#count === 1) this.#unaryMessage = frame;
     else this.#problem = 'the response has more than one message';
   }
 
-  #decode({ isCompressed, bytes }: Frame, response: Response): void {
+  #meets(until: Condition): boolean {
+    const { text, problem } = this.#toJson();
+    this.#unread ??= problem;
+    return problem === null && until.test(this.#context.variables, new Message(text)) === true;
+  }
+
+  #decode(frame: Frame, response: Response): void {
     const { responseType, transcript } = this.#step;
-    if (isCompressed && response.headers('grpc-encoding')[0] !== 'gzip') {
-      this.#problem = 'the target compressed a message, but not with gzip';
+    const message = decodeFrame(responseType, frame, response.headers('grpc-encoding')[0]);
+    if (typeof message === 'string') {
+      this.#problem = message;
       return;
     }
-    try {
-      const plain = isCompressed ? gunzipSync(bytes, { maxOutputLength: keptBodyBytes }) : bytes;
-      this.#convert = withWorkLimit(() => decodeMessage(responseType, plain));
-    } catch (error) {
-      this.#problem =
-        error instanceof LimitExceeded
-          ? error.message
-          : `the target sent a message that is not a ${nameOf(responseType)}; check the .proto file`;
-      return;
-    }
-    this.#json = null;
-    transcript?.(this.#context, { direction: 'received', title: 'message', body: this.#toJson().text });
+    this.#latest = message;
+    if (transcript === null) return;
+    const { text, problem } = message.toJson();
+    transcript(this.#context, { direction: 'received', title: problem ?? 'message', body: text });
   }
 
   #recordEvent(nowMs: number): void {
@@ -184,22 +197,12 @@ export class CallReader implements ResponseReader {
   }
 
   #toJson(): MessageJson {
-    try {
-      return (this.#json ??= {
-        text: this.#convert === null ? '' : withWorkLimit(this.#convert),
-        problem: null,
-      });
-    } catch (error) {
-      return (this.#json = {
-        text: '',
-        problem: `cannot be converted to JSON: ${clip((error as Error).message, 200)}`,
-      });
-    }
+    return this.#latest?.toJson() ?? { text: '', problem: null };
   }
 
   /** The body is the last message, or the status if the call has failed. */
   #responseOf(http: Response, status: number): Response {
-    if (status === ok) return new CallResponse(http, status, () => this.#toJson());
+    if (status === ok || status === noStatus) return new CallResponse(http, status, () => this.#toJson());
     const text = JSON.stringify({ code: statusName(status), message: statusMessageOf(http) });
     return new CallResponse(http, status, () => ({ text, problem: null }));
   }
@@ -208,11 +211,13 @@ export class CallReader implements ResponseReader {
 /** Converts its body to JSON only if an assertion, an extraction or an example asks for it. */
 class CallResponse implements Response {
   readonly status: number;
+  readonly isStatusAssumed: boolean;
   readonly isBodyCut = false;
   readonly #http: Response;
   readonly #body: () => MessageJson;
 
-  constructor(http: Response, status: number, body: () => MessageJson) {
+  constructor(http: Response, status: number, body: () => MessageJson, isStatusAssumed = false) {
+    this.isStatusAssumed = isStatusAssumed;
     this.status = status;
     this.#http = http;
     this.#body = body;

@@ -14,7 +14,8 @@ export function frameOf(message: Uint8Array): Buffer {
 
 export interface Frame {
   readonly isCompressed: boolean;
-  readonly bytes: Buffer;
+  /** Null if the message has more than `keptBodyBytes`. Such a message is read, but not kept. */
+  readonly bytes: Buffer | null;
 }
 
 /** Splits the body of a gRPC response into its messages. The input may be split anywhere. */
@@ -25,32 +26,51 @@ export class FrameSplitter {
   #length = 0;
   /** What `next` needs before it can go on. */
   #neededBytes = prefixBytes;
+  /** The message that is too large to keep, until its last byte has arrived. */
+  #skipped: Frame | null = null;
 
   /** Whether a message has begun, but is not complete. */
   get hasRest(): boolean {
-    return this.#length > 0;
+    return this.#length > 0 || this.#skipped !== null;
   }
 
   /** Copies the bytes. */
   push(bytes: Buffer): void {
-    this.#pieces.push(Buffer.from(bytes));
-    this.#length += bytes.length;
+    const skippedBytes = this.#skipped === null ? 0 : Math.min(this.#neededBytes, bytes.length);
+    this.#neededBytes -= skippedBytes;
+    if (skippedBytes === bytes.length) return;
+    this.#pieces.push(Buffer.from(bytes.subarray(skippedBytes)));
+    this.#length += bytes.length - skippedBytes;
   }
 
   /** Returns the next complete message, or null. */
   next(): Frame | null {
     if (this.#length < this.#neededBytes) return null;
+    const skipped = this.#skipped;
+    if (skipped !== null) {
+      this.#skipped = null;
+      this.#neededBytes = prefixBytes;
+      return skipped;
+    }
     if (this.#pieces.length > 1) this.#pieces = [Buffer.concat(this.#pieces)];
     const all = this.#pieces[0]!;
-    const size = all.readUInt32BE(1);
-    if (all[0]! > 1) this.problem = 'the body of the response is not a gRPC message';
-    else if (size > keptBodyBytes)
-      this.problem = `the target sent a message of more than ${keptBodyBytes / 1024 ** 2} MiB`;
+    if (all[0]! > 1) {
+      this.problem = 'the body of the response is not a gRPC message';
+      return null;
+    }
+    const [isCompressed, size] = [all[0] === 1, all.readUInt32BE(1)];
     const end = (this.#neededBytes = prefixBytes + size);
-    if (this.problem !== null || all.length < end) return null;
+    if (size > keptBodyBytes) {
+      this.#skipped = { isCompressed, bytes: null };
+      this.#pieces = [];
+      this.#length = 0;
+      this.push(all);
+      return this.next();
+    }
+    if (all.length < end) return null;
     this.#length -= end;
     this.#pieces = this.#length === 0 ? [] : [all.subarray(end)];
     this.#neededBytes = prefixBytes;
-    return { isCompressed: all[0] === 1, bytes: all.subarray(prefixBytes, end) };
+    return { isCompressed, bytes: all.subarray(prefixBytes, end) };
   }
 }

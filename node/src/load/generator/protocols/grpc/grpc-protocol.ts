@@ -13,7 +13,7 @@ import { RequestTemplate } from '../request/request-template.ts';
 import { compileCondition } from '../../scenario/values/expressions.ts';
 import type { Protocol, StartStep, StepNeeds } from '../../scenario/step-protocol.ts';
 import { CallReader, grpcHeaders } from './call-reader.ts';
-import { countDecoding } from './decode.ts';
+import { acceptedEncodings, countDecoding } from './decode.ts';
 import { frameOf } from './framing.ts';
 import type { GrpcStep } from '../../../plan/kinds/grpc/step.ts';
 import { ConversationProtocol } from '../conversation/conversation-protocol.ts';
@@ -81,6 +81,8 @@ function compileCall(
     const body = call.takesStream ? (request.body as Buffer) : call.encode(request.body as Buffer);
     if (typeof body === 'string') return body;
     const headers = [...request.headers.filter((header) => !httpOnly.test(header.name)), ...ownHeaders];
+    if (!headers.some(({ name }) => name.toLowerCase() === 'grpc-accept-encoding'))
+      headers.push({ name: 'grpc-accept-encoding', value: acceptedEncodings });
     // The path of baseUrl does not apply.
     return { ...request, path: `/${step.rpc}`, headers, body, http1: null };
   };

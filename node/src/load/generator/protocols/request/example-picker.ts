@@ -8,9 +8,8 @@ import {
 } from '../../../measure/examples.ts';
 import type { ErrorCategory } from '../../../measure/measurements.ts';
 import type { RequestExample } from '../../../result/schema/report.ts';
-import { noStatus } from '../../../measure/statuses.ts';
 import type { HttpRequest } from '../../http/request.ts';
-import type { Response } from '../../response.ts';
+import { hasStatus, type Response } from '../../response.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { traceIdOf } from './traceparent.ts';
 
@@ -103,7 +102,7 @@ export class ExamplePicker {
 }
 
 const statusOf = (response: Response | null): number | undefined =>
-  response?.status === noStatus ? undefined : response?.status;
+  response !== null && hasStatus(response) ? response.status : undefined;
 
 /** Returns the start of the body on one line. */
 function bodyOf(context: StepContext, response: Response): string {

@@ -1,11 +1,11 @@
-import { createTimes } from '../../../measure/answer-times.ts';
+import { createTimes, kindOf } from '../../../measure/answer-times.ts';
 import { tally } from '../../../measure/during-load.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import { SparseHistogram } from '../../../measure/histogram/sparse-histogram.ts';
-import { noStatus, recordAnswer } from '../../../measure/statuses.ts';
+import { recordAnswer } from '../../../measure/statuses.ts';
 import type { PhaseClock } from '../../http/phase-clock.ts';
 import type { HttpRequest } from '../../http/request.ts';
-import type { Response } from '../../response.ts';
+import { hasStatus, type Response } from '../../response.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
@@ -77,11 +77,11 @@ export abstract class TimedStep {
   }
 
   protected recordResponse(response: Response, failure: ErrorCategory | null, nowMs: number): void {
-    this.#recordAnswer(this.context.measured, response.status, failure !== null, nowMs);
-    if (response.status !== noStatus) tally(this.context.measured, this.context.segment, response.status);
+    this.#recordAnswer(this.context.measured, response, failure !== null, nowMs);
+    if (hasStatus(response)) tally(this.context.measured, this.context.segment, response.status);
     if (nowMs - this.plannedMs >= longWaitMs) {
       const stragglers = this.#countStraggler(failure, nowMs);
-      if (stragglers !== null) this.#recordAnswer(stragglers, response.status, failure !== null, nowMs);
+      if (stragglers !== null) this.#recordAnswer(stragglers, response, failure !== null, nowMs);
     }
     this.#offer(response, failure, nowMs);
   }
@@ -106,8 +106,13 @@ export abstract class TimedStep {
     return (nowMs - this.sentAtMs) * 1000;
   }
 
-  #recordAnswer(into: StepMeasurements, status: number, hasFailed: boolean, nowMs: number): void {
-    recordAnswer(into, status, hasFailed, (nowMs - this.plannedMs) * 1000, this.#serviceUs(nowMs));
+  #recordAnswer(into: StepMeasurements, response: Response, hasFailed: boolean, nowMs: number): void {
+    const responseUs = (nowMs - this.plannedMs) * 1000;
+    const serviceUs = this.#serviceUs(nowMs);
+    // Reports show no times by status, and a threshold on the times with an assumed status needs these.
+    if (response.isStatusAssumed === true)
+      into.answers.record(into, kindOf(response.status, hasFailed), responseUs, serviceUs);
+    else recordAnswer(into, response.status, hasFailed, responseUs, serviceUs);
     this.#recordPhases(hasFailed ? into.failedPhasesUs : into.phasesUs);
   }
 
