@@ -1,5 +1,5 @@
 import type { StoredPlan, StoredStep } from '../../load/plan/plan-shape.ts';
-import type { Assertion, Extraction, Part, Plan, Scenario } from '../../load/plan/plan.ts';
+import { formOf, type Assertion, type Extraction, type Part, type Plan, type Scenario } from '../../load/plan/plan.ts';
 import { toStoredPlan } from '../../load/plan/stored-plan.ts';
 import { strictOnlyFunctions } from '../../load/plan/template/expression-text.ts';
 import {
@@ -19,6 +19,7 @@ export function formatOfPlan(plan: Plan): number {
     formatOfKeys(stored, planKeys),
     formatOfKeys(load, { curve: 11, iterations: 21 }),
     newestOf([...tables, ...files], (each) => formatOfKeys(each, { large: 17 })),
+    newestOf([stored, ...sequences], ({ auth }) => (formOf(auth).length > 0 ? 23 : 0)),
     newestOf(thresholds, formatOfThreshold),
     sequencesOf(plan).some(hasNestedScopes) ? 23 : 0,
     newestOf(sequences, (each) => Math.max(formatOfKeys(each, scenarioKeys), newestOf(each.steps, formatOfStep))),

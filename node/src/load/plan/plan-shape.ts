@@ -193,6 +193,8 @@ const auth = z.discriminatedUnion('type', [
     scope: textOrNone,
     user: textOrNone,
     password: textOrNone,
+    /** Further fields of the request for a token. Their names are not templates. */
+    form: nameValues.exactOptional(),
   }),
 ]);
 

@@ -59,6 +59,10 @@ export interface RateChange {
 }
 
 export type Auth = NonNullable<Plan['auth']>;
+
+/** Lists the further fields of the request for a token. */
+export const formOf = (auth: Auth | undefined): readonly NameValue[] =>
+  auth?.type === 'oauth2' ? (auth.form ?? []) : [];
 export type Group = NonNullable<Scenario['groups']>[number];
 export type BodyFile = NonNullable<Plan['files']>[number];
 export type DataTable = NonNullable<Plan['tables']>[number];

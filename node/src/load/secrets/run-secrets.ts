@@ -1,4 +1,4 @@
-import type { Auth, Extraction, NameValue, Plan } from '../plan/plan.ts';
+import { formOf, type Auth, type Extraction, type NameValue, type Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
 import { scanTemplate, variablesOf } from '../plan/template/template.ts';
 import { harmlessName, isCredentialHeader, isCredentialName, TrafficMask } from './traffic-mask.ts';
@@ -150,7 +150,13 @@ const textOf = ({ body, content }: BodySpec): string => (content?.type === 'json
 function credentialsOf(auth: Auth | undefined): readonly string[] {
   if (auth === undefined || auth.type === 'google') return [];
   if (auth.type === 'bearer') return [auth.token];
-  return [auth.password ?? '', auth.type === 'oauth2' ? (auth.clientSecret ?? '') : ''];
+  // An assertion, such as `client_assertion`, is a signed token that stands for a secret (RFC 7521).
+  const fields = formOf(auth).filter(({ name }) => isCredentialName(name) || name.endsWith('assertion'));
+  return [
+    auth.password ?? '',
+    auth.type === 'oauth2' ? (auth.clientSecret ?? '') : '',
+    ...fields.map(({ value }) => value),
+  ];
 }
 
 /** Returns the name of the field or the header that an extraction reads, if it has one. */

@@ -112,6 +112,41 @@ describe('oauth2', () => {
     ]);
   });
 
+  it('adds the fields of form, and keeps a token for each set of their values', async () => {
+    const { url, seen } = await open((_, body) => ({
+      body: { access_token: new URLSearchParams(body).get('audience') },
+    }));
+    const auth = {
+      type: 'oauth2',
+      tokenUrl: '/token',
+      clientId: 'a',
+      form: { audience: '${api}', resource: ['a&b', 2] },
+    };
+    const steps = ['one', 'two', 'one'].flatMap((api) => [{ set: { api } }, get('/')]);
+    expect(await failureOf(planWith({ baseUrl: url, auth }, steps))).toBeNull();
+    const asked = (api: string): string =>
+      `/token grant_type=client_credentials&client_id=a&audience=${api}&resource=a%26b&resource=2`;
+    expect(seen).toEqual([asked('one'), '/ Bearer one', asked('two'), '/ Bearer two', '/ Bearer one']);
+  });
+
+  it('hides the values of form that the token server or the target repeats', async () => {
+    const auth = { ...client, form: { tenant: '${hex("north")}', client_assertion: 'open-sesame' } };
+    const refusing = await open(() => ({ status: 403, body: { error: 'not for 6e6f727468' } }));
+    expect(await failureOf(planWith({ baseUrl: refusing.url, auth }))).toContain('status 403, not for ***');
+    const { url } = await open(() => ({ body: { ...granted.body, seen: 'with open-sesame' } }));
+    const steps = [{ ...get('/'), assertions: [{ type: 'jsonPath', path: '$.seen', expected: 'nothing' }] }];
+    expect(await failureOf(planWith({ baseUrl: url, auth }, steps))).toContain('with ***');
+  });
+
+  it.each([
+    [{ grant_type: 'refresh_token' }, 'tutti sets this field itself, to password'],
+    [{ client_secret: 'a' }, 'clientSecret'],
+    [{ '${user}': 'a' }, 'not a template'],
+    [{ resource: ['${other}'] }, 'config.auth.form.resource[0]'],
+  ])('refuses the form %j', (form, problem) => {
+    expect(() => planWith({ baseUrl: 'http://shop.test', auth: { ...client, form } })).toThrow(problem);
+  });
+
   it('sends the secret in the form to a server that refuses the header', async () => {
     const { url, seen } = await open(({ headers }) =>
       headers.authorization?.startsWith('Basic') ? { status: 401 } : granted,

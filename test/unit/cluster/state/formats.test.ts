@@ -155,6 +155,14 @@ describe('the steps of a plan', () => {
 });
 
 it.each([
+  ['{ audience: a }', 23],
+  ['{}', 20],
+])('auth with the form %s needs format %d', (form, format) => {
+  const auth = `auth: { type: oauth2, tokenUrl: /token, clientId: a, form: ${form} }`;
+  expect(formatOf(submission(planText.replace('config:', `config:\n  ${auth}`)))?.number).toBe(format);
+});
+
+it.each([
   [{ files: [{ name: 'a', content: '' }] }, 14],
   [{ connections: 'perUser' }, 16],
   [{ connections: 'perUser', largeFiles: [{ path: 'a', bytes: 1, sha256: '' }] }, 17],

@@ -1,5 +1,5 @@
 import { variablesUnsetAt } from '../../plan/flow.ts';
-import type { Auth, Plan, Scenario, Step } from '../../plan/plan.ts';
+import { formOf, type Auth, type NameValue, type Plan, type Scenario, type Step } from '../../plan/plan.ts';
 import { isSecretName, parseTemplate, variablesOf, type Template } from '../../plan/template/template.ts';
 import type { Authorizer, Credentials } from '../scenario/compile.ts';
 import type { Variables } from '../scenario/values/variables.ts';
@@ -54,19 +54,29 @@ class AuthTemplate {
   readonly variables: readonly string[];
   readonly #auth: Auth;
   readonly #fields: readonly (readonly [name: string, value: Template])[];
+  readonly #form: readonly (readonly [name: string, value: Template])[];
 
   constructor(auth: Auth) {
     this.#auth = auth;
-    this.#fields = Object.entries<string | null>(auth).flatMap(([name, text]) =>
-      text?.includes('${') === true ? [[name, parseTemplate(text)] as const] : [],
+    this.#fields = Object.entries<unknown>(auth).flatMap(([name, text]) =>
+      typeof text === 'string' && text.includes('${') ? [[name, parseTemplate(text)] as const] : [],
     );
-    this.variables = this.#fields.flatMap(([, value]) => variablesOf(value));
+    this.#form = formOf(auth).map(({ name, value }) => [name, parseTemplate(value)]);
+    this.variables = [...this.#fields, ...this.#form].flatMap(([, value]) => variablesOf(value));
   }
 
   /** Fills in the variables. Returns null if a template cannot be rendered. `variables.problem` then says why. */
   render(variables: Variables): Auth | null {
     const filled: Record<string, unknown> = { ...this.#auth };
     for (const [name, value] of this.#fields) if ((filled[name] = variables.render(value)) === null) return null;
+    if (this.#form.length === 0) return filled as Auth;
+    const form: NameValue[] = [];
+    for (const [name, template] of this.#form) {
+      const value = variables.render(template);
+      if (value === null) return null;
+      form.push({ name, value });
+    }
+    filled['form'] = form;
     return filled as Auth;
   }
 }

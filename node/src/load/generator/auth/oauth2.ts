@@ -43,6 +43,8 @@ export class OAuthClient {
     if (typeof result !== 'string') return result;
     const mask = new TrafficMask();
     for (const secret of [request.clientSecret, request.password]) mask.learn(secret ?? '');
+    // Any of these values may have been computed from a secret, whatever its name.
+    for (const { value } of request.form ?? []) mask.learn(value);
     const reason = mask.excerpt(result);
     return { ok: false, reason: clip(`no token from ${url.origin}${url.pathname}: ${reason}`, 300) };
   }
@@ -54,7 +56,7 @@ export class OAuthClient {
   }
 
   #post(url: URL, request: OAuthRequest, inForm: boolean): Promise<Outcome> {
-    const { clientId, clientSecret, scope, user, password } = request;
+    const { clientId, clientSecret, scope, user, password, form = [] } = request;
     const fields = Object.entries({
       grant_type: user === null ? 'client_credentials' : 'password',
       username: user,
@@ -62,6 +64,7 @@ export class OAuthClient {
       scope,
       ...(inForm && { client_id: clientId, client_secret: clientSecret }),
     }).filter((field): field is [string, string] => field[1] !== null);
+    for (const { name, value } of form) fields.push([name, value]);
     const body = Buffer.from(new URLSearchParams(fields).toString());
     const origin = this.#client.origin(url, true);
     const headers = Object.entries({

@@ -1,3 +1,5 @@
+import type { NameValue } from '../../plan/plan.ts';
+
 /** The parameters of a token request, with the plan's variables filled in. */
 export type TokenRequest =
   | {
@@ -9,6 +11,7 @@ export type TokenRequest =
       /** Null for the grant `client_credentials`. */
       readonly user: string | null;
       readonly password: string | null;
+      readonly form?: readonly NameValue[];
     }
   | { readonly type: 'google'; readonly audience: string };
 

@@ -2,7 +2,7 @@ import { buildLoad } from './build-load.ts';
 import type { PlanData } from '../files/read-plan-data.ts';
 import { dataOf } from '../files/read-tables.ts';
 import { buildSteps } from './build-flow.ts';
-import { jsonOf, pairs, textOf } from './values.ts';
+import { formFields, jsonOf, pairs, textOf } from './values.ts';
 import { defaultGracefulStopMs } from '../graceful-stop.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import type { Path } from '../problems.ts';
@@ -94,10 +94,11 @@ function buildScenario(input: ScenarioInput, path: Path, document: PlanDocument,
 
 function buildAuth(input: AuthInput, path: Path, document: PlanDocument): Auth {
   const texts = Object.entries(input).flatMap(([key, value]) =>
-    value === undefined ? [] : [[key, textOf(value, [...path, key], document)] as const],
+    value === undefined || typeof value === 'object' ? [] : [[key, textOf(value, [...path, key], document)] as const],
   );
   const absent = input.type === 'oauth2' && { clientSecret: null, scope: null, user: null, password: null };
-  return { ...absent, ...Object.fromEntries(texts) } as Auth;
+  const form = input.type === 'oauth2' ? formFields(input.form ?? {}, [...path, 'form'], document) : [];
+  return { ...absent, ...Object.fromEntries(texts), ...(form.length > 0 && { form }) } as Auth;
 }
 
 function buildVariables(input: NonNullable<PlanInput['variables']>, document: PlanDocument): Pick<Plan, 'variables'> {

@@ -24,6 +24,18 @@ export function jsonOf(value: unknown, path: Path, document: PlanDocument): stri
   return `{${fields.join(',')}}`;
 }
 
+/** Lists the fields of a form. A list of values repeats its name. */
+export function formFields(
+  form: Readonly<Record<string, Scalar | Scalar[]>>,
+  path: Path,
+  document: PlanDocument,
+): readonly NameValue[] {
+  return Object.entries(form).flatMap(([name, value]) => {
+    if (!Array.isArray(value)) return [{ name, value: textOf(value, [...path, name], document) }];
+    return value.map((each, index) => ({ name, value: textOf(each, [...path, name, index], document) }));
+  });
+}
+
 /** Leaves out the names whose value is null. */
 export function pairs(
   mapping: Readonly<Record<string, Scalar | null>> | undefined,

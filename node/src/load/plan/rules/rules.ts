@@ -106,15 +106,36 @@ function authFindings(parent: unknown, path: Path, generalHeaders: readonly stri
         message: 'cannot be combined with Authorization in customHeaders; remove one of them',
       },
     ];
+  if (at(auth, 'type') !== 'oauth2') return [];
+  const findings = entriesAt(auth, 'form').flatMap(([name]): Finding[] => {
+    const message = tokenFieldProblem(name);
+    return message === null ? [] : [{ path: [...path, 'auth', 'form', name], at: 'key', message }];
+  });
   const lacking = ['user', 'password'].filter((key) => at(auth, key) === undefined);
-  if (at(auth, 'type') !== 'oauth2' || lacking.length !== 1) return [];
-  return [
-    {
+  if (lacking.length === 1)
+    findings.push({
       path: [...path, 'auth', lacking[0]!],
       at: 'parent',
       message: 'is missing; write both "user" and "password", or neither',
-    },
-  ];
+    });
+  return findings;
+}
+
+/** The fields of a request for a token that come from other keys of `auth`. */
+const keysOfTokenFields = new Map([
+  ['client_id', 'clientId'],
+  ['client_secret', 'clientSecret'],
+  ['scope', 'scope'],
+  ['username', 'user'],
+  ['password', 'password'],
+]);
+
+function tokenFieldProblem(name: string): string | null {
+  if (name === 'grant_type')
+    return 'tutti sets this field itself, to password with "user" and otherwise to client_credentials; for another grant, write the login as a step';
+  const key = keysOfTokenFields.get(name);
+  if (key !== undefined) return `tutti sets this field itself; write "${key}" beside "form"`;
+  return name.includes('${') ? 'the name of a field is not a template; use variables only in its value' : null;
 }
 
 function constantFindings(root: unknown): readonly Finding[] {

@@ -1,7 +1,16 @@
 import { messageFieldsIn, namesIn, responseFieldsIn } from './expression-text.ts';
 import { isRepeatedStep, nodesOf, sequencesOf } from '../flow.ts';
 import { withLiteralText } from './literal-text.ts';
-import type { Assertion, Auth, Extraction, FlowNode, Plan, RequestContent, Step } from '../plan.ts';
+import {
+  formOf,
+  type Assertion,
+  type Auth,
+  type Extraction,
+  type FlowNode,
+  type Plan,
+  type RequestContent,
+  type Step,
+} from '../plan.ts';
 import {
   isExpression,
   placeholdersOf,
@@ -89,7 +98,9 @@ function templatesIn(plan: Plan): readonly Template[] {
 const partsOf = (text: string): Template => scanTemplate(text).parts;
 
 const authTemplates = (auth: Auth | undefined): readonly Template[] =>
-  Object.values(auth ?? {}).flatMap((text) => (typeof text === 'string' ? [partsOf(text)] : []));
+  [...Object.values(auth ?? {}), ...formOf(auth).map(({ value }) => value)].flatMap((text) =>
+    typeof text === 'string' ? [partsOf(text)] : [],
+  );
 
 /** Matches a string in a JSON template, or a `${...}` that stands for a whole value, whose content it captures. */
 export const jsonTemplateToken = /"(?:[^"\\]|\\.)*"|\$\{([^}]*)\}/g;

@@ -1,6 +1,5 @@
 import type * as z from 'zod';
-import { jsonOf, pairs, textOf } from '../../build/values.ts';
-import type { NameValue } from '../../plan.ts';
+import { formFields, jsonOf, pairs, textOf } from '../../build/values.ts';
 import type { Path } from '../../problems.ts';
 import type { PlanDocument } from '../../yaml/document.ts';
 import type { BodySpec, TargetSpec } from '../kind.ts';
@@ -46,14 +45,7 @@ function buildContent(
   const { files, positions } = data.bodies;
   if (bodyFile !== undefined) return { content: { type: 'file', file: positions.get(bodyFile)! } };
   if (json !== undefined) return { content: { type: 'json', text: jsonOf(json, [...path, 'json'], document) } };
-  if (form !== undefined) {
-    const fields = Object.entries(form).flatMap(([name, value]): readonly NameValue[] => {
-      const place = [...path, 'form', name];
-      if (!Array.isArray(value)) return [{ name, value: textOf(value, place, document) }];
-      return value.map((each, index) => ({ name, value: textOf(each, [...place, index], document) }));
-    });
-    return { content: { type: 'form', fields } };
-  }
+  if (form !== undefined) return { content: { type: 'form', fields: formFields(form, [...path, 'form'], document) } };
   if (multipart === undefined) return {};
   const parts = multipart.map(({ name, value = '', file, filename, contentType }, index) => {
     const position = file === undefined ? undefined : positions.get(file)!;
