@@ -66,3 +66,8 @@ export function waitUntil(clock: Clock, atMs: number, signal: AbortSignal): Prom
     signal.addEventListener('abort', abort, { once: true });
   });
 }
+
+export const sleepUntil = (clock: Clock, atMs: number): Promise<void> =>
+  new Promise((resolve) => void clock.at(atMs, resolve));
+
+export const sleep = (clock: Clock, ms: number): Promise<void> => sleepUntil(clock, clock.nowMs() + ms);

@@ -1,9 +1,8 @@
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CloudFailure } from '../failure.ts';
 import type { ApiLocation, Tunnels, Tunnel } from './tunnel.ts';
+import { freePort } from '../../../../node/src/lib/net/loopback.ts';
 
 /** The default port of CLUSTER_HEALTH_ADDR. */
 const apiPort = 8080;
@@ -126,13 +125,4 @@ function gcloudProblem(): Promise<string | null> {
     child.once('error', () => resolve(missing));
     child.once('close', (code) => resolve(code === 0 ? null : 'gcloud is not logged in; run: gcloud auth login'));
   });
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as { readonly port: number };
-  server.close();
-  await once(server, 'close');
-  return port;
 }

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { TuttiError } from '../../lib/errors.ts';
-import { readStateFile, writeStateFile } from '../../lib/files/state-file.ts';
+import { writeStateFile, readStateJson } from '../../lib/files/state-file.ts';
 import { type DesiredChange, type DesiredState, initialState } from './desired-state.ts';
 
 const storedSchema = z.object({
@@ -24,7 +23,8 @@ export class DesiredStateStore {
   /** Reads the file, if there is one. Throws DATA_DIR_UNUSABLE if it cannot be read or understood. */
   constructor(path: string) {
     this.#path = path;
-    const stored = readStored(path);
+    const problem = 'does not contain a desired state; restore it, or delete it and run `tutti scale` again';
+    const stored = readStateJson(path, storedSchema, problem);
     this.#isNew = stored === null;
     this.#stored = stored ?? { ...initialState, fromFile: null };
   }
@@ -55,16 +55,5 @@ export class DesiredStateStore {
     writeStateFile(this.#path, `${JSON.stringify(stored, null, 2)}\n`);
     this.#stored = stored;
     this.#isNew = false;
-  }
-}
-
-function readStored(path: string): Stored | null {
-  const text = readStateFile(path);
-  if (text === null) return null;
-  try {
-    return storedSchema.parse(JSON.parse(text));
-  } catch (error) {
-    const message = `${path} does not contain a desired state; restore it, or delete it and run \`tutti scale\` again`;
-    throw new TuttiError('DATA_DIR_UNUSABLE', message, { cause: error });
   }
 }

@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
 import { tokenPatternMessage, tokenPattern } from '../../settings/token.ts';
 import { ClusterClient } from './client.ts';
+import { readSettingFile } from '../../lib/text/read-text.ts';
 
 const defaultNode = 'http://127.0.0.1:8080';
 
@@ -93,7 +93,7 @@ export function isNodeUrl(text: string): boolean {
 export function tokenOf({ tokenFile }: Pick<ClusterOptions, 'tokenFile'>): string | null {
   const file = tokenFile ?? variable('API_AUTH_TOKEN_FILE');
   const where = file === null ? 'API_AUTH_TOKEN' : `--token-file: ${file}`;
-  const token = file === null ? variable('API_AUTH_TOKEN') : read('--token-file', file).trim();
+  const token = file === null ? variable('API_AUTH_TOKEN') : readSettingFile('--token-file', file).toString().trim();
   if (token !== null && !tokenPattern.test(token)) {
     throw new TuttiError('SETTINGS_INVALID', `${where}: ${tokenPatternMessage}`);
   }
@@ -117,16 +117,7 @@ export function authoritiesOf({ ca }: Pick<ClusterOptions, 'ca'>): readonly stri
 }
 
 function readAuthorities(where: string, file: string): string {
-  const text = read(where, file);
+  const text = readSettingFile(where, file).toString();
   if (text.includes('-----BEGIN CERTIFICATE-----')) return text;
   throw new TuttiError('SETTINGS_INVALID', `${where}: ${file} contains no PEM certificate`);
-}
-
-function read(where: string, file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    const code = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new TuttiError('SETTINGS_INVALID', `${where}: cannot read ${file} (${code})`, { cause: error });
-  }
 }

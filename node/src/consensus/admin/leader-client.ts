@@ -1,4 +1,4 @@
-import type { Clock } from '../../lib/clock.ts';
+import { type Clock, sleep } from '../../lib/clock.ts';
 import type { ErrorReason } from '../../lib/error-reasons.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
 import type { Consensus } from '../member/consensus.ts';
@@ -72,7 +72,7 @@ export class LeaderClient {
       const { code, message, reason } = outcome.refused;
       const mayLeadSoon = code === 'NOT_LEADER' || code === 'PEER_UNREACHABLE';
       if (!mayLeadSoon || clock.nowMs() >= deadlineMs) throw new TuttiError(code, message, { reason });
-      await new Promise<void>((resolve) => void clock.at(clock.nowMs() + retryMs, resolve));
+      await sleep(clock, retryMs);
     }
   }
 

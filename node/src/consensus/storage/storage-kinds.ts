@@ -1,6 +1,6 @@
-import { createLevelStore } from './key-value/level.ts';
+import { LevelStore } from './key-value/level.ts';
 import type { Database } from './key-value/key-value-store.ts';
-import { createLmdbStore } from './key-value/lmdb.ts';
+import { LmdbStore } from './key-value/lmdb.ts';
 
 /**
  * Where a member keeps its log and its snapshots: in files of its own, in a database in the data directory, or on a
@@ -14,8 +14,8 @@ export type DatabaseKind = 'lmdb' | 'level';
 
 /** Creates the store of each database in an existing directory. */
 export const databases: Readonly<Record<DatabaseKind, (directory: string) => Database>> = {
-  lmdb: createLmdbStore,
-  level: createLevelStore,
+  lmdb: (directory) => new LmdbStore(directory),
+  level: (directory) => new LevelStore(directory),
 };
 
 export function isLocalStorageKind(value: unknown): value is LocalStorageKind {

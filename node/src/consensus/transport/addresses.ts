@@ -58,6 +58,13 @@ export function addressKey(host: string, port: number): string {
   return formatAddress(canonicalHost(host), port);
 }
 
+/** Returns whether two "host:port" texts are the same address, however each is spelled. */
+export function isSameAddress(one: string, other: string): boolean {
+  const [a, b] = [parseAddress(one, defaultClusterPort), parseAddress(other, defaultClusterPort)];
+  if (typeof a === 'string' || typeof b === 'string') return one === other;
+  return addressKey(a.host, a.port) === addressKey(b.host, b.port);
+}
+
 /**
  * Returns whether two "host:port" texts certainly mean different endpoints: the ports differ, or both hosts are IP
  * addresses and differ. A host name may resolve to any address, so it never counts as different. Neither does an

@@ -6,6 +6,7 @@ import type { z } from 'zod';
 import { TuttiError } from '../../lib/errors.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
 import { sharedLookup } from '../../lib/net/shared-lookup.ts';
+import { parseJson } from '../../lib/text/parse-json.ts';
 
 /** Consul limits a value to half a MiB, which base64 makes a third larger. Lists of services are smaller. */
 const maxResponseBytes = 4 * 1024 * 1024;
@@ -101,19 +102,9 @@ type Failure = NodeJS.ErrnoException & { readonly isTimeout?: true } & (
   );
 
 /** Parses the JSON of a response. Throws CONSUL_FAILED if the server is probably not Consul. */
-export function parseResponse<Schema extends z.ZodType>(
-  { url }: ConsulAddress,
-  schema: Schema,
-  text: string,
-): z.output<Schema> {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    json = null;
-  }
-  const result = schema.safeParse(json);
-  if (result.success) return result.data;
+export function parseResponse<Value>({ url }: ConsulAddress, schema: z.ZodType<Value>, text: string): Value {
+  const parsed = parseJson(schema, text);
+  if (parsed !== null) return parsed;
   throw new TuttiError('CONSUL_FAILED', `${shown(url)}: unexpected response; is this Consul's HTTP API?`);
 }
 

@@ -1,5 +1,5 @@
 import { backoffMs } from '../../lib/async/backoff.ts';
-import { deferred } from '../../lib/async/deferred.ts';
+import { unlessAborted } from '../../lib/async/deferred.ts';
 import { type Clock, systemClock, waitUntil } from '../../lib/clock.ts';
 import { readUpTo } from '../../lib/read-up-to.ts';
 import type { Credentials } from './credentials.ts';
@@ -34,8 +34,11 @@ export async function attempt<Result>(
   const { about, noResponse, timeoutMs } = request;
   const timeout = AbortSignal.timeout(timeoutMs);
   const signal = AbortSignal.any([timeout, request.signal]);
+  const tooLate = (): Error =>
+    new GoogleFailure('transient', `timed out looking for Google credentials; ${credentialsRemedy}`);
   try {
-    return await send(new Headers(await untilAborted(credentials(), signal)), signal);
+    // The library accepts no signal. If it finds the credentials too late, the next attempt uses them.
+    return await send(new Headers(await unlessAborted(credentials(), signal, tooLate)), signal);
   } catch (thrown) {
     if (thrown instanceof GoogleFailure) throw thrown;
     const why = timeout.aborted ? `no response within ${timeoutMs / 1000} s` : fetchProblem(thrown);
@@ -62,19 +65,6 @@ export function fetchBody(
     if (!response.ok) throw failureOf(response.status, received.toString('utf8'), request);
     return received.length > maxBytes ? null : received;
   });
-}
-
-/**
- * Limits the wait for credentials, because the library accepts no signal. If it finds them too late, the next attempt
- * uses them.
- */
-function untilAborted(credentials: Promise<Headers>, signal: AbortSignal): Promise<Headers> {
-  const aborted = deferred<never>();
-  const message = `timed out looking for Google credentials; ${credentialsRemedy}`;
-  const abort = (): void => aborted.reject(new GoogleFailure('transient', message));
-  if (signal.aborted) abort();
-  signal.addEventListener('abort', abort, { once: true });
-  return Promise.race([credentials, aborted.promise]).finally(() => signal.removeEventListener('abort', abort));
 }
 
 /** Returns why a fetch failed. The error itself only says "fetch failed"; its cause has the reason. */

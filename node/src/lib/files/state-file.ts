@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import type { z } from 'zod';
 import { TuttiError } from '../errors.ts';
 import { replaceFile } from './replace-file.ts';
 
@@ -9,6 +10,16 @@ export function readStateFile(path: string): string | null {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw unusable(`cannot read ${path}`, error);
+  }
+}
+
+/** Like `readStateFile`, for JSON. If the schema refuses the content, the message is the path and then `problem`. */
+export function readStateJson<Value>(path: string, schema: z.ZodType<Value>, problem: string): Value | null {
+  const text = readStateFile(path);
+  try {
+    return text === null ? null : schema.parse(JSON.parse(text));
+  } catch (cause) {
+    throw new TuttiError('DATA_DIR_UNUSABLE', `${path} ${problem}`, { cause });
   }
 }
 

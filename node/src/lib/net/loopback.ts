@@ -1,4 +1,5 @@
-import { isIPv4, isIPv6 } from 'node:net';
+import { once } from 'node:events';
+import { type AddressInfo, createServer, isIPv4, isIPv6 } from 'node:net';
 
 /**
  * Returns whether only this machine can reach the address. `localhost` is the only host name that counts, because any
@@ -17,4 +18,14 @@ function isLoopbackV6(name: string): boolean {
   if (mapped !== undefined) return mapped.startsWith('127.');
   // A URL cannot contain the interface of a link-local address.
   return new URL(`http://[${name.replace(/%.*$/, '')}]/`).hostname === '[::1]';
+}
+
+/** Returns a port of 127.0.0.1 that was free a moment ago. */
+export async function freePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  server.close();
+  await once(server, 'close');
+  return port;
 }

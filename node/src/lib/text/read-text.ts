@@ -1,10 +1,11 @@
-import { constants, createReadStream, open } from 'node:fs';
+import { constants, createReadStream, open, readFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { decodeUnicode } from './decode-unicode.ts';
 import { readUpTo } from '../read-up-to.ts';
+import { TuttiError } from '../errors.ts';
 
 /**
  * Reads a file, or what a program writes to a pipe, as `readText` does. Rejects with a readable reason if the path is
@@ -55,4 +56,14 @@ export async function readText(stream: Readable, maxBytes: number, signal: Abort
 /** Reads a stream as `readUpTo` does, until the signal aborts. */
 export function readBytes(stream: Readable, maxBytes: number, signal: AbortSignal | null): Promise<Buffer> {
   return readUpTo(signal === null ? stream : addAbortSignal(signal, stream), maxBytes);
+}
+
+/** Reads the file that a setting names. Throws SETTINGS_INVALID. */
+export function readSettingFile(setting: string, path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    const code = (error as NodeJS.ErrnoException).code ?? String(error);
+    throw new TuttiError('SETTINGS_INVALID', `${setting}: cannot read ${path} (${code})`, { cause: error });
+  }
 }

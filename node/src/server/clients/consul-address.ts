@@ -2,7 +2,7 @@ import type { ConsulAddress } from '../../integrations/consul/http.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { tokenPattern } from '../../settings/token.ts';
-import { readSettingFile } from '../keys/key-files.ts';
+import { readSettingFile } from '../../lib/text/read-text.ts';
 
 const defaultAddress = '127.0.0.1:8500';
 const defaultPort = '8500';

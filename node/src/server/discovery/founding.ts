@@ -4,6 +4,7 @@ import { nodeIdPattern } from '../../lib/text/names.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
 
 export type { Identify, LocatedNode, NodeInfo } from '../../consensus/discovery/membership/address-prober.ts';
+import { parseJson } from '../../lib/text/parse-json.ts';
 
 export interface Founder {
   readonly id: string;
@@ -43,15 +44,6 @@ export function decodeFounding(text: string): Founding | null {
   const { founders, clusterId } = read;
   const isUnique = new Set(founders.map(({ id }) => id)).size === founders.length;
   return isUnique ? { founders, clusterId } : null;
-}
-
-/** Returns null if the text is not JSON or does not match the schema. */
-export function parseJson<Value>(schema: z.ZodType<Value>, text: string): Value | null {
-  try {
-    return schema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
 }
 
 export type FoundingStep =

@@ -1,11 +1,10 @@
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import { memberIds } from '../../consensus/raft/state/membership.ts';
-import type { Clock } from '../../lib/clock.ts';
+import { type Clock, sleep } from '../../lib/clock.ts';
 import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeContext } from '../node-context.ts';
-import { sleep } from '../waiting.ts';
 
 const method = 'membership.leave';
 /** Short enough for the time that supervisors give a process to stop. */

@@ -1,10 +1,9 @@
-import { readFileSync } from 'node:fs';
 import { rejectedKeysMessage } from '../../consensus/transport/tls/keys.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Close } from '../close-all.ts';
 import { watchFiles } from './watch-files.ts';
+import { readSettingFile } from '../../lib/text/read-text.ts';
 
 /** A file and the setting that names it. */
 export interface KeyFile {
@@ -90,16 +89,6 @@ export class KeyFiles<Keys extends ParsedKeys> {
       stopWatching();
       stopWarning();
     };
-  }
-}
-
-/** Reads the file that a setting names. Throws SETTINGS_INVALID. */
-export function readSettingFile(setting: string, path: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    const code = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new TuttiError('SETTINGS_INVALID', `${setting}: cannot read ${path} (${code})`, { cause: error });
   }
 }
 

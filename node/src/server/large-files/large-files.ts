@@ -12,7 +12,7 @@ import {
 } from '../../load/plan/files/plan-files.ts';
 import type { DataFormat, LargeFile } from '../../load/plan/plan.ts';
 import { type FilePlace, type FoundFile, type LocalFile, unreadable } from './places.ts';
-import { unlessAborted } from '../waiting.ts';
+import { unlessAborted } from '../../lib/async/deferred.ts';
 
 /** Reads the large files of plans. Looks for each file in this node's places (folders or buckets), in order. */
 export class LargeFiles {

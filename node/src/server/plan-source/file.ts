@@ -5,7 +5,7 @@ import { readBinaryFile, readTextFile } from '../../lib/text/read-text.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';
 import type { FilesOptions } from './with-files.ts';
-import { unlessAborted } from '../waiting.ts';
+import { unlessAborted } from '../../lib/async/deferred.ts';
 
 type Read = typeof readTextFile;
 

@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { TuttiError } from '../../../lib/errors.ts';
-import { readStateFile, writeStateFile } from '../../../lib/files/state-file.ts';
+import { writeStateFile, readStateJson } from '../../../lib/files/state-file.ts';
 
 const processSchema = z.object({
   pid: z.int().min(1),
@@ -41,13 +40,8 @@ export type StoredHosts = Readonly<z.infer<typeof hostsSchema>>;
 
 /** Returns the hosts in the file, or none if there is no file. Throws DATA_DIR_UNUSABLE. */
 export function readHosts(path: string): StoredHosts {
-  const text = readStateFile(path);
-  try {
-    return text === null ? { count: 0, next: 1, hosts: [] } : hostsSchema.parse(JSON.parse(text));
-  } catch (error) {
-    const message = `${path} does not contain a list of hosts; restore it from a backup`;
-    throw new TuttiError('DATA_DIR_UNUSABLE', message, { cause: error });
-  }
+  const problem = 'does not contain a list of hosts; restore it from a backup';
+  return readStateJson(path, hostsSchema, problem) ?? { count: 0, next: 1, hosts: [] };
 }
 
 /** The file is durable when this returns. Throws DATA_DIR_UNUSABLE. */

@@ -1,5 +1,4 @@
-import { parseAddress } from '../../../lib/net/parse-address.ts';
-import { addressKey, defaultClusterPort } from '../../transport/addresses.ts';
+import { isSameAddress } from '../../transport/addresses.ts';
 import { type Identify, type LocatedNode, locateNodes } from './address-prober.ts';
 
 /** What a node without a log learns from the addresses that discovery lists. */
@@ -29,10 +28,5 @@ export async function survey(
 
 /** Returns the addresses without `own`, however it is spelled. */
 export function otherAddresses(own: string, addresses: readonly string[]): readonly string[] {
-  return addresses.filter((address) => keyOf(address) !== keyOf(own));
-}
-
-function keyOf(address: string): string {
-  const parsed = parseAddress(address, defaultClusterPort);
-  return typeof parsed === 'string' ? address : addressKey(parsed.host, parsed.port);
+  return addresses.filter((address) => !isSameAddress(address, own));
 }

@@ -1,10 +1,9 @@
-import type { Clock } from '../../../lib/clock.ts';
+import { type Clock, waitUntil } from '../../../lib/clock.ts';
 import { type ErrorCode, TuttiError } from '../../../lib/errors.ts';
-import { parseAddress } from '../../../lib/net/parse-address.ts';
 import { boundIncarnation, mayBeMember, memberIds } from '../../raft/state/membership.ts';
 import type { MemberChange } from '../../raft/core.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { addressKey, defaultClusterPort } from '../../transport/addresses.ts';
+import { isSameAddress } from '../../transport/addresses.ts';
 import type { Consensus } from '../consensus.ts';
 import { notLeader } from '../operations/proposals.ts';
 
@@ -71,7 +70,7 @@ async function change(
       const isTemporary = error instanceof TuttiError && temporary.includes(error.code);
       if (!isTemporary || signal.aborted) throw error;
     }
-    await pause(clock, signal);
+    await waitUntil(clock, clock.nowMs() + retryMs, signal);
   }
 }
 
@@ -97,26 +96,9 @@ function requireSameAddress(cluster: ChangeableCluster, id: NodeId, address: str
   const { nodeId, membership } = cluster.status();
   const peer = cluster.peers().find(({ identity, expectedId }) => (identity?.nodeId ?? expectedId) === id);
   const known = membership?.addresses[id] ?? peer?.address;
-  if (id === nodeId || known === undefined || keyOf(known) === keyOf(address)) return;
+  if (id === nodeId || known === undefined || isSameAddress(known, address)) return;
   throw new TuttiError(
     'CHANGE_IMPOSSIBLE',
     `${id} is already a member, at ${known}: remove it before you add it at ${address}`,
   );
-}
-
-function keyOf(address: string): string {
-  const parsed = parseAddress(address, defaultClusterPort);
-  return typeof parsed === 'string' ? address : addressKey(parsed.host, parsed.port);
-}
-
-function pause(clock: Clock, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      cancel();
-      signal.removeEventListener('abort', done);
-      resolve();
-    };
-    const cancel = clock.at(clock.nowMs() + retryMs, done);
-    signal.addEventListener('abort', done);
-  });
 }

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../lib/clock.ts';
+import { type Clock, sleepUntil } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { SnapshotStore, StoredSnapshot } from '../../storage/snapshot-store.ts';
@@ -159,8 +159,7 @@ export class SnapshotSender {
     const nowMs = clock.nowMs();
     const atMs = Math.max(nowMs, this.#nextChunkMs);
     this.#nextChunkMs = atMs + (chunkBytes / maxBytesPerSecond) * 1000;
-    if (atMs <= nowMs) return Promise.resolve();
-    return new Promise((resolve) => clock.at(atMs, resolve));
+    return atMs <= nowMs ? Promise.resolve() : sleepUntil(clock, atMs);
   }
 
   #armRetry(transfer: SnapshotTransfer): void {

@@ -1,11 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { systemClock } from '../../../lib/clock.ts';
 import { silentLog } from '../../../lib/log.ts';
 import type { createTcpTransport } from '../../transport/create-transport.ts';
 import type { ListedPeer, PeerIdentity, Transport } from '../../transport/transport.ts';
+import { freePort } from '../../../lib/net/loopback.ts';
 
 export type CreateTransport = typeof createTcpTransport;
 
@@ -77,13 +76,4 @@ class WarmUpPeer {
 function identityOf(nodeId: string): PeerIdentity {
   const names = { nodeId, incarnation: nodeId, session: nodeId, clusterId: 'warm-up', region: '', apiAddress: '' };
   return { ...names, listedSize: ids.length, electionPriority: 0, isLearner: false };
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
 }

@@ -11,7 +11,6 @@ import {
   statfs,
   unlink,
   write,
-  type NoParamCallback,
   type StatsFs,
 } from 'node:fs';
 import type { Disk, DiskFile } from './disk.ts';
@@ -41,20 +40,20 @@ export const nodeDisk: Disk = {
     const descriptor = await resolved<number>((done) => open(path, flags, 0o600, done));
     return fileOf(descriptor, isThrough && !isThroughByFlag);
   },
-  rename: (from, to) => finished((done) => rename(from, to, done)),
-  unlink: (path) => finished((done) => unlink(path, done)),
+  rename: (from, to) => resolved((done) => rename(from, to, done)),
+  unlink: (path) => resolved((done) => unlink(path, done)),
   async syncDirectory(directory) {
     const descriptor = await resolved<number>((done) => open(directory, constants.O_RDONLY, done));
     try {
-      await finished((done) => fsync(descriptor, done));
+      await resolved((done) => fsync(descriptor, done));
     } finally {
-      await finished((done) => close(descriptor, done));
+      await resolved((done) => close(descriptor, done));
     }
   },
 };
 
 function fileOf(descriptor: number, syncsEachWrite: boolean): DiskFile {
-  const datasync = (): Promise<void> => finished((done) => fdatasync(descriptor, done));
+  const datasync = (): Promise<void> => resolved((done) => fdatasync(descriptor, done));
   return {
     async size() {
       const stats = await resolved<{ size: number }>((done) => fstat(descriptor, done));
@@ -82,24 +81,17 @@ function fileOf(descriptor: number, syncsEachWrite: boolean): DiskFile {
       if (syncsEachWrite) await datasync();
     },
     datasync,
-    close: () => finished((done) => close(descriptor, done)),
+    close: () => resolved((done) => close(descriptor, done)),
   };
 }
 
-function resolved<T>(start: (done: (error: NodeJS.ErrnoException | null, value: T) => void) => void): Promise<T> {
+function resolved<T = void>(
+  start: (done: (error: NodeJS.ErrnoException | null, value: T) => void) => void,
+): Promise<T> {
   return new Promise((resolve, reject) => {
     start((error, value) => {
       if (error) reject(error);
       else resolve(value);
-    });
-  });
-}
-
-function finished(start: (done: NoParamCallback) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    start((error) => {
-      if (error) reject(error);
-      else resolve();
     });
   });
 }

@@ -41,6 +41,19 @@ export interface Database extends KeyValueStore {
   close(): Promise<void>;
 }
 
+/** Provides `set` and `delete` for a database that makes every write through `batch`. */
+export abstract class BatchWrites {
+  abstract batch(changes: readonly KeyValueChange[]): Promise<void>;
+
+  set(key: string, value: Uint8Array): Promise<void> {
+    return this.batch([[key, value]]);
+  }
+
+  delete(key: string): Promise<void> {
+    return this.batch([[key, null]]);
+  }
+}
+
 export type KeyValuePair = readonly [key: string, value: Uint8Array];
 
 /** The value that a key gets, or null to delete the key. */

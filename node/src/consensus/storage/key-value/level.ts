@@ -2,22 +2,19 @@ import { join } from 'node:path';
 import type { ClassicLevel } from 'classic-level';
 import { diskFullError, logDamaged } from '../disk/disk-errors.ts';
 import { nodeDisk } from '../disk/node-disk.ts';
-import type { Database, KeyValueChange, KeyValuePair } from './key-value-store.ts';
+import { type Database, type KeyValueChange, type KeyValuePair, BatchWrites } from './key-value-store.ts';
 import { checkLevelFiles } from './level-files.ts';
 import { loadClient } from './load-client.ts';
 
-/** Creates a store in LevelDB, an LSM tree, in an existing directory that belongs to this process alone. */
-export function createLevelStore(directory: string): Database {
-  return new LevelStore(directory);
-}
-
-class LevelStore implements Database {
+/** A store in LevelDB, an LSM tree, in an existing directory that belongs to this process alone. */
+export class LevelStore extends BatchWrites implements Database {
   readonly location: string;
   readonly writeCountFile: string;
   #database!: ClassicLevel<string, Uint8Array>;
   #failure: Error | null = null;
 
   constructor(directory: string) {
+    super();
     this.location = directory;
     this.writeCountFile = join(directory, 'write-count');
   }
@@ -32,14 +29,6 @@ class LevelStore implements Database {
 
   async get(key: string): Promise<Uint8Array | null> {
     return (await this.#database.get(key).catch(this.#rejectWithCause)) ?? null;
-  }
-
-  set(key: string, value: Uint8Array): Promise<void> {
-    return this.batch([[key, value]]);
-  }
-
-  delete(key: string): Promise<void> {
-    return this.batch([[key, null]]);
   }
 
   async batch(changes: readonly KeyValueChange[]): Promise<void> {

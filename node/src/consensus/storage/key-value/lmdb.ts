@@ -3,23 +3,20 @@ import { getSystemErrorName } from 'node:util';
 import type { RootDatabase } from 'lmdb';
 import { diskFullError } from '../disk/disk-errors.ts';
 import { nodeDisk } from '../disk/node-disk.ts';
-import type { Database, KeyValueChange, KeyValuePair } from './key-value-store.ts';
+import { type Database, type KeyValueChange, type KeyValuePair, BatchWrites } from './key-value-store.ts';
 import { loadClient } from './load-client.ts';
-
-/** Creates a store in LMDB, a B+ tree, in an existing directory that belongs to this process alone. */
-export function createLmdbStore(directory: string): Database {
-  return new LmdbStore(directory);
-}
 
 /** A transaction also writes the pages above those that it changes. */
 const spareBytes = 64 * 1024;
 
-class LmdbStore implements Database {
+/** A store in LMDB, a B+ tree, in an existing directory that belongs to this process alone. */
+export class LmdbStore extends BatchWrites implements Database {
   readonly location: string;
   readonly writeCountFile: string;
   #database!: RootDatabase<Buffer, string>;
 
   constructor(directory: string) {
+    super();
     this.location = directory;
     this.writeCountFile = join(directory, 'write-count');
   }
@@ -38,14 +35,6 @@ class LmdbStore implements Database {
 
   get(key: string): Promise<Uint8Array | null> {
     return Promise.resolve(this.#database.get(key) ?? null);
-  }
-
-  set(key: string, value: Uint8Array): Promise<void> {
-    return this.batch([[key, value]]);
-  }
-
-  delete(key: string): Promise<void> {
-    return this.batch([[key, null]]);
   }
 
   async batch(changes: readonly KeyValueChange[]): Promise<void> {

@@ -2,7 +2,7 @@ import type { Client, QueryConfig } from 'pg';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { diskFullError } from '../disk/disk-errors.ts';
-import type { Database, KeyValueChange, KeyValuePair } from './key-value-store.ts';
+import { type Database, type KeyValueChange, type KeyValuePair, BatchWrites } from './key-value-store.ts';
 import { openSession } from './postgres-connection.ts';
 
 /**
@@ -65,7 +65,7 @@ export function howToDeleteRows(nodeId: NodeId): string {
   return `delete its rows in PostgreSQL (DELETE FROM tutti_storage WHERE node = '${nodeId.replaceAll("'", "''")}')`;
 }
 
-class PostgresStore implements Database {
+class PostgresStore extends BatchWrites implements Database {
   readonly location: string;
   readonly #options: PostgresOptions;
   #client!: Client;
@@ -79,6 +79,7 @@ class PostgresStore implements Database {
   #onFailed: (error: Error) => void = () => undefined;
 
   constructor(options: PostgresOptions) {
+    super();
     this.#options = options;
     const { host, pathname } = new URL(options.url);
     this.location = `postgres://${host}${pathname}/${options.nodeId}`;
@@ -106,14 +107,6 @@ class PostgresStore implements Database {
   async get(key: string): Promise<Uint8Array | null> {
     const rows = await this.#query<{ readonly value: Buffer }>(readSql, [this.#options.nodeId, key]);
     return rows[0]?.value ?? null;
-  }
-
-  set(key: string, value: Uint8Array): Promise<void> {
-    return this.batch([[key, value]]);
-  }
-
-  delete(key: string): Promise<void> {
-    return this.batch([[key, null]]);
   }
 
   async batch(changes: readonly KeyValueChange[]): Promise<void> {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdir, open, readdir, readFile, readlink, rename, rm, symlink } from 'node:fs/promises';
+import { mkdir, open, readdir, readFile, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
 /** The link to the current set. */
@@ -15,14 +15,10 @@ export async function readSet(
   folder: string,
   names: readonly string[],
 ): Promise<Readonly<Record<string, string | null>>> {
-  const read = async (name: string): Promise<readonly [string, string | null]> => {
-    try {
-      return [name, await readFile(join(folder, currentLink, name), 'utf8')];
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [name, null];
-      throw error;
-    }
-  };
+  const read = async (name: string): Promise<readonly [string, string | null]> => [
+    name,
+    await readFile(join(folder, currentLink, name), 'utf8').catch(nullIfMissing),
+  ];
   return Object.fromEntries(await Promise.all(names.map(read)));
 }
 
@@ -33,11 +29,12 @@ export async function readSet(
  */
 export async function writeSet(folder: string, files: FileSet): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  const before = await readlink(join(folder, currentLink)).catch(noSuchLink);
+  const before = await readlink(join(folder, currentLink)).catch(nullIfMissing);
   const name = `set-${randomBytes(8).toString('hex')}`;
   const folders = new Set(['.', ...Object.keys(files).map(dirname)].map((inner) => join(folder, name, inner)));
   for (const path of folders) await mkdir(path, { mode: 0o700 });
-  for (const [file, text] of Object.entries(files)) await writeDurably(join(folder, name, file), text);
+  for (const [file, text] of Object.entries(files))
+    await writeFile(join(folder, name, file), text, { flag: 'wx', mode: 0o600, flush: true });
   for (const path of folders) await syncFolder(path);
   const link = join(folder, `.current-${name}`);
   await symlink(name, link);
@@ -46,16 +43,6 @@ export async function writeSet(folder: string, files: FileSet): Promise<void> {
   const isOld = (entry: string): boolean =>
     (setPrefix.test(entry) && entry !== name && entry !== before) || leftoverLink.test(entry);
   for (const entry of (await readdir(folder)).filter(isOld)) await rm(join(folder, entry), { recursive: true });
-}
-
-async function writeDurably(path: string, text: string): Promise<void> {
-  const file = await open(path, 'wx', 0o600);
-  try {
-    await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
 }
 
 /** New names in a folder are durable only after the folder is synced. */
@@ -68,7 +55,7 @@ async function syncFolder(path: string): Promise<void> {
   }
 }
 
-function noSuchLink(error: NodeJS.ErrnoException): null {
+function nullIfMissing(error: NodeJS.ErrnoException): null {
   if (error.code === 'ENOENT') return null;
   throw error;
 }

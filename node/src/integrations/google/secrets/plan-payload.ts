@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { parseJson } from '../../../lib/text/parse-json.ts';
 
 /** Each name becomes the name of a file. */
 const planValueName = /^[A-Za-z0-9_-]{1,255}$/;
@@ -10,11 +11,4 @@ const planPayload = z.strictObject({ secrets: values, env: values });
 export type PlanPayload = z.output<typeof planPayload>;
 
 /** Returns null if the text is not such a payload. */
-export function parsePlanPayload(text: string): PlanPayload | null {
-  try {
-    return planPayload.parse(JSON.parse(text));
-  } catch {
-    // The messages of both parsers would quote the secrets.
-    return null;
-  }
-}
+export const parsePlanPayload = (text: string): PlanPayload | null => parseJson(planPayload, text);

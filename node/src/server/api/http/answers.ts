@@ -1,6 +1,5 @@
 import type { FastifyInstance } from 'fastify';
-import type { Clock } from '../../../lib/clock.ts';
-import { sleepUntil } from '../../waiting.ts';
+import { type Clock, sleepUntil } from '../../../lib/clock.ts';
 
 /** Far larger than the result of the largest plan, even after a run of weeks on nodes in dozens of regions. */
 export const maxAnswerBytes = 64 * 1024 * 1024;

@@ -1,8 +1,7 @@
 import { LogThrottle } from '../../../consensus/member/observation/log-throttle.ts';
-import type { Clock } from '../../../lib/clock.ts';
+import { type Clock, sleepUntil } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import { checkToken, type RequestRefusal } from './access.ts';
-import { sleepUntil } from '../../waiting.ts';
 
 /** People mistype, and scripts start with an old token, so the first refusals for an address are sent without delay. */
 const promptRefusals = 5;

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { TuttiError } from '../../../lib/errors.ts';
-import { type Identify, type LocatedNode, parseJson } from '../founding.ts';
+import type { Identify, LocatedNode } from '../founding.ts';
+import { parseJson } from '../../../lib/text/parse-json.ts';
 import type { KeyStore } from './registry.ts';
 
 const timeoutMs = 5_000;
