@@ -102,7 +102,7 @@ function promoteReturningVoters(consensus: Consensus<unknown>, ownAddress: strin
     // The members of a static list find each other without a search.
     addresses: () => [],
     identify: () => Promise.resolve(null),
-    createPolicy: () => ({ decide, onLocated: () => undefined, close: () => undefined }),
+    createPolicy: () => ({ decide }),
   });
   return () => reconciler.close();
 }

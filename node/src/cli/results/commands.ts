@@ -1,7 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { addConnectionOptions } from '../cluster/connect.ts';
 import { addOutOption } from '../output.ts';
-import type { CompareOptions } from './compare.ts';
 import type { ReportOptions } from './report.ts';
 import type { RunsOptions } from './runs.ts';
 
@@ -46,7 +45,7 @@ export function addResultCommands(program: Command): void {
       'after',
       `\n${whatResultsAre}\n\nExample:\n  tutti compare main.json result.json --out comparison.html --out comment.md\n`,
     )
-    .action(async (before: string, after: string, options: CompareOptions) =>
+    .action(async (before: string, after: string, options: ReportOptions) =>
       (await import('./compare.ts')).compare(before, after, options),
     );
   addOutOption(compareCommand, '', 'write the comparison to this file or gs:// object: .html or .md; may be repeated');

@@ -5,18 +5,13 @@ import { renderComparisonHtml } from '../../report/compare/render-html.ts';
 import { renderComparisonMarkdown } from '../../report/compare/render-markdown.ts';
 import { renderComparisonText } from '../../report/compare/render-text.ts';
 import { formatOfName } from '../../report/formats.ts';
-import type { ConnectionOptions } from '../cluster/connect.ts';
 import { checkTargets, forEachTarget } from './out/write-reports.ts';
 import { printJson, printNote, textOptionsFor } from '../output.ts';
 import { openResult } from './open-result.ts';
-
-export interface CompareOptions extends ConnectionOptions {
-  readonly json?: true;
-  readonly out?: readonly string[];
-}
+import type { ReportOptions } from './report.ts';
 
 /** Runs `tutti compare`. A regression does not change the exit code; use thresholds on a baseline for that. */
-export async function compare(before: string, after: string, options: CompareOptions): Promise<void> {
+export async function compare(before: string, after: string, options: ReportOptions): Promise<void> {
   const { json, out = [] } = options;
   // `--out` refuses JSON, because the file could overwrite one of the compared results.
   const unknown = out.find((name) => !['html', 'md'].includes(formatOfName(name)));

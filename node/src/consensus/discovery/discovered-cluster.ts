@@ -77,7 +77,7 @@ export class DiscoveredCluster {
       log,
       createPolicy: ({ onAddresses }) => {
         this.#onChange = onAddresses;
-        return { decide: wantedAdmissions, onLocated: () => undefined, close: () => undefined };
+        return { decide: wantedAdmissions };
       },
     });
   }

@@ -1,9 +1,9 @@
 import { EntriesLost } from '../raft/state/log.ts';
-import type { RaftCore, RaftEvent } from '../raft/core.ts';
+import type { RaftEvent } from '../raft/core.ts';
 import { mayBeVoter } from '../raft/state/membership.ts';
 import type { Entry, NodeId, Timings } from '../raft/types.ts';
 import { logLostEntries } from '../storage/disk/disk-errors.ts';
-import type { PeerFrame, PeerIdentity, PeerProblem, Transport } from '../transport/transport.ts';
+import type { PeerFrame, PeerIdentity, PeerProblem } from '../transport/transport.ts';
 import { refusalOf } from './peers/unconnected-peer.ts';
 import { PeerReconciler } from './peers/peer-reconciler.ts';
 import { AppendGate } from './driver/append-gate.ts';
@@ -15,7 +15,6 @@ import { RaftDriver, type RaftDriverHooks } from './driver/raft-driver.ts';
 import { TransferTracker } from './leadership/transfer-tracker.ts';
 import { LeadershipTracker } from './leadership/leadership-tracker.ts';
 import { MembershipChanges, removedError } from './membership/membership-changes.ts';
-import type { ConsensusOptions } from './options.ts';
 import { PeerMonitor } from './peers/peer-monitor.ts';
 import { Proposals } from './operations/proposals.ts';
 import { readIndexMethod } from './operations/read-index.ts';
@@ -23,18 +22,14 @@ import { ReadQueue } from './operations/read-queue.ts';
 import { RequestClient } from './requests/request-client.ts';
 import { RequestServer } from './requests/request-server.ts';
 import type { Snapshots } from './snapshots/snapshots.ts';
-import { openSnapshots, refuseSnapshot } from './snapshots/open-snapshots.ts';
+import { openSnapshots, refuseSnapshot, type SnapshotContext } from './snapshots/open-snapshots.ts';
 import { reportPeerMethod, UnknownPeers } from './peers/unknown-peers.ts';
 import { MemberMonitor } from './observation/member-monitor.ts';
 
-export interface MemberContext<Result> {
-  readonly options: ConsensusOptions<Result>;
-  readonly core: RaftCore;
+export interface MemberContext<Result> extends SnapshotContext<Result> {
   /** The initial timings. */
   readonly timings: Timings;
   readonly clusterId: ClaimedClusterId;
-  readonly transport: Transport;
-  readonly defer: (callback: () => void) => void;
   /** The index of the snapshot that the state machine was restored from. */
   readonly restoredIndex: number;
 }
@@ -86,15 +81,13 @@ export class MemberComponents<Result> {
     this.#timings = context.timings;
     const feed: RaftDriver['feed'] = (input, settle) => this.driver.feed(input, settle);
     this.monitor = new MemberMonitor({
+      ...callbacks,
       self: options.self.nodeId,
       core,
       membership: core.status().membership,
       log,
       clock,
-      onFailed,
-      status: callbacks.status,
       peers: () => transport.peers(),
-      missingMajority: callbacks.missingMajority,
     });
     this.applier = new Applier({
       stateMachine,

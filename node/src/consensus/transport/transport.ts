@@ -7,6 +7,7 @@ export interface PeerIdentity {
   readonly incarnation: Incarnation;
   /** New at each start of the process. */
   readonly session: string;
+  /** The founded cluster that the node's log belongs to, or null. */
   readonly clusterId: string | null;
   /** The number of members in the node's own list. */
   readonly listedSize: number;

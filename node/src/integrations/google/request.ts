@@ -74,6 +74,13 @@ export function fetchProblem(thrown: unknown): string {
   return typeof code === 'string' ? code : message;
 }
 
+export interface RetryContext {
+  readonly clock: Clock;
+  /** In [0, 1). */
+  readonly random: () => number;
+  readonly signal: AbortSignal;
+}
+
 /** Returns the pause before the next attempt in milliseconds, or null to give up. `failures` counts from 1. */
 export type RetryPolicy = (thrown: unknown, failures: number) => number | null;
 

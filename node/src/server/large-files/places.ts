@@ -3,7 +3,7 @@ import { mkdir, open, realpath, rm, stat, statfs } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { downloadObject, statObject } from '../../integrations/google/storage/download.ts';
 import type { ObjectAddress } from '../../integrations/google/storage/read-object.ts';
-import type { RetryContext } from '../../integrations/google/storage/read-text.ts';
+import type { RetryContext } from '../../integrations/google/request.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { normalized } from '../../load/plan/files/plan-files.ts';
 

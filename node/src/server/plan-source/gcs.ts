@@ -1,6 +1,7 @@
 import type { ObjectAddress, StoredText } from '../../integrations/google/storage/read-object.ts';
 import { pollObject } from '../../integrations/google/storage/poll.ts';
-import { type RetryContext, readFile, readText } from '../../integrations/google/storage/read-text.ts';
+import { readFile, readText } from '../../integrations/google/storage/read-text.ts';
+import type { RetryContext } from '../../integrations/google/request.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { normalized } from '../../load/plan/files/plan-files.ts';
 import { planLimits } from '../../load/plan/limits.ts';

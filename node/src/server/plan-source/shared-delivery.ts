@@ -8,24 +8,23 @@ import type { Reloaded } from '../../cluster/coordinator/run-service.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import type { Log } from '../../lib/log.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
-import type { PlanDelivery, DeliveryProblem, PlanSource, StartedPlans } from './source.ts';
-import { PlanSourceController } from './plan-source-controller.ts';
+import type { PlanDelivery, DeliveryProblem } from './source.ts';
+import { PlanSourceController, type PlanSourceControllerOptions } from './plan-source-controller.ts';
 
 /** Long enough to read the source and for a new leader to wait for missing members. */
 const reloadTimeoutMs = 10_000;
 /** How long a leader waits for PLAN_MIN_NODES. Machines that were created together have booted by then. */
 const enoughNodesWithinMs = 300_000;
 
-export interface SharedDeliveryOptions {
-  readonly source: PlanSource;
+export interface SharedDeliveryOptions extends Omit<
+  PlanSourceControllerOptions,
+  'context' | 'clusterId' | 'untilComplete'
+> {
   readonly consensus: Pick<Consensus<CommandResult>, 'subscribe' | 'peers' | 'status'>;
   readonly runtime: Pick<NodeRuntime, 'leading' | 'calls'>;
   readonly state: () => ClusterState;
-  readonly newRunId: () => string;
   readonly clock: Clock;
-  readonly random: () => number;
   /**
    * CLUSTER_CONFIG_TIMEOUT_SECS: how long a leader waits for missing members before it starts without them, and how
    * long a node without a plan waits before it logs a warning.
@@ -33,12 +32,6 @@ export interface SharedDeliveryOptions {
   readonly patienceMs: number;
   /** PLAN_MIN_NODES. */
   readonly minNodes: number;
-  readonly started: StartedPlans | null;
-  /** CLUSTER_ON_RELOAD. */
-  readonly onReload: 'refuse' | 'next';
-  /** Ends the process, with CLUSTER_ON_CONFIG_ERROR=exit. If null, the source is read again. */
-  readonly onConfigError: ((error: TuttiError) => void) | null;
-  readonly log: Log;
 }
 
 /**

@@ -61,8 +61,7 @@ export class GcePlatform implements Platform {
     const items = this.#metadata(before ?? [], id, isFounding(instance));
     const settingsIn = (all: typeof before): unknown => all?.find(({ key }) => key === settingsAttribute)?.value;
     if (settingsIn(before) !== settingsIn(items)) await this.#instances.setMetadata(id, { fingerprint, items });
-    if (instance.status === 'SUSPENDED') await this.#instances.resume(id);
-    else await this.#instances.start(id);
+    await this.#instances.command(instance.status === 'SUSPENDED' ? 'resume' : 'start', id);
   }
 
   async whyEnded(id: string): Promise<string> {
@@ -84,7 +83,7 @@ export class GcePlatform implements Platform {
   /** The nodes leave the cluster when they stop, except for the last one, which keeps its state. */
   async stop(id: string): Promise<void> {
     const instance = await this.#find(id);
-    if (instance !== null && !ended.has(instance.status)) await this.#instances.stop(id);
+    if (instance !== null && !ended.has(instance.status)) await this.#instances.command('stop', id);
   }
 
   #machine(instance: Instance): Machine {

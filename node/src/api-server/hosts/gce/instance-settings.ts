@@ -1,4 +1,4 @@
-import { joiningSettings } from '../joining.ts';
+import { joiningSettings, type JoiningNode } from '../joining.ts';
 
 export const clusterPort = 7000;
 export const apiPort = 8080;
@@ -10,10 +10,7 @@ export interface InstanceSettings {
   readonly environment: Readonly<Record<string, string>>;
 }
 
-export interface InstanceNode {
-  readonly id: string;
-  readonly founds: boolean;
-}
+export type InstanceNode = Pick<JoiningNode, 'id' | 'founds'>;
 
 /** Returns the settings of one node, without those that are empty. */
 export function instanceEnvironment(

@@ -1,6 +1,6 @@
 import { GoogleFailure } from '../../../integrations/google/failure.ts';
-import { allowOn, type StorageClient } from '../../../integrations/google/storage/client.ts';
-import { readObjectBytes } from '../../../integrations/google/storage/read-object.ts';
+import { allowOn } from '../../../integrations/google/storage/client.ts';
+import { readObjectBytes, type ObjectAddress } from '../../../integrations/google/storage/read-object.ts';
 import { writeNewObject } from '../../../integrations/google/storage/write-object.ts';
 import { contentTypes, formatOfName } from '../../../report/formats.ts';
 import { maxResultBytes } from '../../../load/result/saved/result-json.ts';
@@ -10,11 +10,8 @@ import { readSettings } from '../../../settings/read.ts';
 import { objectOf, readTimeoutMs, retrying, signal } from './bucket-objects.ts';
 import { type Target, TargetProblem } from './target.ts';
 
-interface Place {
+interface Place extends Omit<ObjectAddress, 'maxBytes'> {
   readonly name: string;
-  readonly client: StorageClient;
-  readonly bucket: string;
-  readonly object: string;
 }
 
 /** Returns the target for `gs://bucket/object`. Rejects with SETTINGS_INVALID if a Cloud Storage setting is invalid. */

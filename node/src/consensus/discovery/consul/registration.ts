@@ -10,17 +10,12 @@ export function clusterTag(cluster: string): string {
 /** A node's current role, as a tag of its service. */
 export type RoleTag = Registration['role'];
 
-export interface Registrant {
+export interface Registrant extends Omit<Registration, 'address' | 'role'> {
   readonly serviceName: string;
   readonly cluster: string;
-  readonly nodeId: string;
-  readonly incarnation: string;
-  readonly region: string;
   readonly host: string;
   /** The cluster's port, not that of the API. */
   readonly port: number;
-  /** host:port of the HTTP API, or empty. */
-  readonly apiAddress: string;
   /** The URL that Consul checks. Null: it connects to the cluster's port. */
   readonly healthUrl: string | null;
 }

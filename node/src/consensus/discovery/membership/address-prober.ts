@@ -1,19 +1,11 @@
 import type { Clock } from '../../../lib/clock.ts';
+import type { PeerIdentity } from '../../transport/transport.ts';
 
 /** Nodes that did not answer do not announce when they are ready, so they are asked again this often. */
 const probeEveryMs = 1_000;
 
 /** What a node says about itself when another one asks at its address. */
-export interface NodeInfo {
-  readonly nodeId: string;
-  readonly incarnation: string;
-  /** New with each start of its process. */
-  readonly session: string;
-  /** The founded cluster that the node's log belongs to, or null. */
-  readonly clusterId: string | null;
-  /** A learner has no vote and founds no cluster. */
-  readonly isLearner: boolean;
-}
+export type NodeInfo = Pick<PeerIdentity, 'nodeId' | 'incarnation' | 'session' | 'clusterId' | 'isLearner'>;
 
 /** A node that answered at this host:port. */
 export interface LocatedNode extends NodeInfo {

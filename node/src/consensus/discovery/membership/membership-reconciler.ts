@@ -16,8 +16,8 @@ export interface MembershipPolicy {
   /** Returns the membership changes that the leader should make, in the order in which to try them. */
   decide(situation: Situation): readonly MemberChange[];
   /** Called about once a second with the nodes that answer but are not connected to this one. */
-  onLocated(nodes: readonly LocatedNode[]): void;
-  close(): void;
+  onLocated?(nodes: readonly LocatedNode[]): void;
+  close?(): void;
 }
 
 export interface MembershipReconcilerOptions {
@@ -45,22 +45,14 @@ export class MembershipReconciler {
 
   constructor(options: MembershipReconcilerOptions) {
     this.#options = options;
-    const { addresses, clock, consensus, createPolicy, identify, isLearner, log } = options;
+    const { consensus, createPolicy } = options;
     this.#policy = createPolicy({
       onAddresses: () => this.#prober.probe(),
       onDecision: () => this.#admissions.act(),
     });
-    this.#admissions = new Admissions({
-      consensus,
-      isLearner,
-      clock,
-      log,
-      decide: (situation) => this.#policy.decide(situation),
-    });
+    this.#admissions = new Admissions({ ...options, decide: (situation) => this.#policy.decide(situation) });
     this.#prober = new AddressProber({
-      addresses,
-      clock,
-      identify,
+      ...options,
       explained: () => this.#explained(),
       onLocated: (nodes) => this.#located(nodes),
     });
@@ -72,7 +64,7 @@ export class MembershipReconciler {
 
   close(): void {
     this.#unsubscribe();
-    this.#policy.close();
+    this.#policy.close?.();
     this.#prober.close();
   }
 
@@ -84,7 +76,7 @@ export class MembershipReconciler {
 
   #located(nodes: readonly LocatedNode[]): void {
     for (const { nodeId, address } of nodes) this.#options.consensus.movePeer(nodeId, address);
-    this.#policy.onLocated(nodes);
+    this.#policy.onLocated?.(nodes);
     this.#admissions.found(nodes);
   }
 }

@@ -1,25 +1,21 @@
 import type { Clock } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
-import type { Effects, RaftCore, RaftEvent } from '../../raft/core.ts';
+import type { Effects, RaftEvent } from '../../raft/core.ts';
 import type { Membership, NodeId } from '../../raft/types.ts';
-import type { PeerProblem, PeerStatus } from '../../transport/transport.ts';
-import type { ConsensusStatus } from '../consensus.ts';
+import type { PeerProblem } from '../../transport/transport.ts';
 import type { ConsensusEvent } from './events.ts';
-import { HealthMonitor } from './health-monitor.ts';
+import { HealthMonitor, type HealthMonitorOptions } from './health-monitor.ts';
 import { MajorityMonitor } from './majority-monitor.ts';
 import { EventLogger } from './event-logger.ts';
 import { Observers } from './observers.ts';
 import { Stats } from './stats.ts';
 
-export interface MemberMonitorOptions {
+export interface MemberMonitorOptions extends Omit<HealthMonitorOptions, 'emit'> {
   readonly self: NodeId;
   /** The membership in the log at the start. */
   readonly membership: Membership | null;
   readonly log: Log;
   readonly clock: Clock;
-  readonly status: () => ConsensusStatus;
-  readonly core: Pick<RaftCore, 'status'>;
-  readonly peers: () => readonly PeerStatus[];
   /** Returns which missing members prevent the election of a leader, or null. */
   readonly missingMajority: () => PeerProblem | null;
   /** Called when an observer has thrown an error. */
@@ -47,7 +43,7 @@ export class MemberMonitor {
       log.error({ address: problem.address }, problem.reason);
       this.observers.emit({ kind: 'problem', problem });
     };
-    this.#majority = new MajorityMonitor({ clock, missingMajority: missingMajority, report });
+    this.#majority = new MajorityMonitor({ clock, missingMajority, report });
   }
 
   started(): void {

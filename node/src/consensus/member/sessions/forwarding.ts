@@ -213,11 +213,25 @@ class CommitAttempts {
     }
   }
 
-  #unlessReplaced(leaderId: NodeId, asked: Promise<unknown>): Promise<unknown> {
+  /**
+   * Awaits a leader's answer, and checks every `attemptMs` whether another leader can be asked instead. If so, rejects
+   * with TIMEOUT and ignores any later answer.
+   */
+  async #unlessReplaced(leaderId: NodeId, asked: Promise<unknown>): Promise<unknown> {
     const { consensus, clock } = this.#options;
     const isReplaced = (): boolean => this.#isOver || ![null, leaderId].includes(reachableLeader(consensus));
     const left = (): TuttiError => new TuttiError('TIMEOUT', `"${leaderId}" did not answer, and no longer leads`);
-    return unlessReplaced(asked, isReplaced, { clock, everyMs: attemptMs, left });
+    let cancel: () => void = () => undefined;
+    const replaced = new Promise<never>((_, reject) => {
+      const wait = (): void => void (cancel = clock.at(clock.nowMs() + attemptMs, look));
+      const look = (): void => (isReplaced() ? reject(left()) : wait());
+      wait();
+    });
+    try {
+      return await Promise.race([asked, replaced]);
+    } finally {
+      cancel();
+    }
   }
 
   #pause(untilMs: number): Promise<void> {
@@ -229,28 +243,6 @@ class CommitAttempts {
         resolve();
       };
     });
-  }
-}
-
-/**
- * Awaits a leader's answer, and checks every `everyMs` with `isReplaced` whether another leader can be asked instead.
- * If so, rejects with the error from `left` and ignores any later answer.
- */
-async function unlessReplaced<Answer>(
-  asked: Promise<Answer>,
-  isReplaced: () => boolean,
-  { clock, everyMs, left }: { readonly clock: Clock; readonly everyMs: number; readonly left: () => Error },
-): Promise<Answer> {
-  let cancel: () => void = () => undefined;
-  const replaced = new Promise<never>((_, reject) => {
-    const wait = (): void => void (cancel = clock.at(clock.nowMs() + everyMs, look));
-    const look = (): void => (isReplaced() ? reject(left()) : wait());
-    wait();
-  });
-  try {
-    return await Promise.race([asked, replaced]);
-  } finally {
-    cancel();
   }
 }
 

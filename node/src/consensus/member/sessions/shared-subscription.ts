@@ -23,22 +23,16 @@ export class SharedSubscription {
   }
 }
 
-/** Knows whether the member has ended, and reports its end. */
-export class MemberEnd {
+/** Knows whether the member has ended, and calls its listeners when it ends. */
+export class MemberEnd extends SharedSubscription {
   #isOver = false;
-  readonly #subscription: SharedSubscription;
 
   constructor(consensus: Consensus<unknown>) {
     const isStopped = ({ kind }: { readonly kind: string }): boolean => kind === 'stopped';
-    this.#subscription = new SharedSubscription(consensus, isStopped, () => (this.#isOver = true));
+    super(consensus, isStopped, () => (this.#isOver = true));
   }
 
   get isOver(): boolean {
     return this.#isOver;
-  }
-
-  /** Calls `onEnd` when the member ends. Returns a function that ends the subscription. */
-  subscribe(onEnd: () => void): () => void {
-    return this.#subscription.subscribe(onEnd);
   }
 }

@@ -44,7 +44,7 @@ export function snapshotOptions(
   return { snapshots: { store, policy } };
 }
 
-interface SnapshotContext<Result> {
+export interface SnapshotContext<Result> {
   readonly options: ConsensusOptions<Result>;
   readonly core: RaftCore;
   readonly transport: Transport;

@@ -1,34 +1,19 @@
-import type { Clock } from '../../../lib/clock.ts';
-import type { Log } from '../../../lib/log.ts';
-import type { RaftCore, RaftInput } from '../../raft/core.ts';
+import type { RaftInput } from '../../raft/core.ts';
 import { entryBytes } from '../../raft/state/log.ts';
 import type { Entry, NodeId } from '../../raft/types.ts';
-import type { LoadedSnapshot, SnapshotStore } from '../../storage/snapshot-store.ts';
-import type { SnapshotAck, SnapshotChunk, Transport } from '../../transport/transport.ts';
-import type { ConsensusEvent } from '../observation/events.ts';
+import type { SnapshotAck, SnapshotChunk } from '../../transport/transport.ts';
 import { shuttingDown } from '../requests/request-client.ts';
-import { maxSnapshotBytes, type SnapshotPolicy } from './policy.ts';
+import { maxSnapshotBytes } from './policy.ts';
 import { SnapshotRecipients } from './recipients.ts';
-import { SnapshotReceiver } from './receiver.ts';
+import { SnapshotReceiver, type SnapshotReceiverOptions } from './receiver.ts';
 import { SnapshotSender } from './sender.ts';
-import { SnapshotTaker } from './taker.ts';
+import { SnapshotTaker, type SnapshotTakerOptions } from './taker.ts';
 
-export interface SnapshotsOptions {
-  readonly core: RaftCore;
-  readonly store: SnapshotStore;
-  readonly policy: SnapshotPolicy;
-  readonly transport: Transport;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly defer: (callback: () => void) => void;
-  readonly appliedIndex: () => number;
-  readonly snapshotOf: () => Uint8Array | Iterable<Uint8Array>;
-  readonly restore: (snapshot: LoadedSnapshot) => Promise<void>;
+export interface SnapshotsOptions
+  extends Omit<SnapshotTakerOptions, 'maxBytes' | 'onSaved'>, Pick<SnapshotReceiverOptions, 'transport' | 'restore'> {
   readonly feed: (input: RaftInput) => void;
-  readonly emit: (event: ConsensusEvent & { readonly kind: 'snapshot' }) => void;
   /** Called when part of the snapshot at this entry has arrived, possibly before the leader is known. */
   readonly onArriving: (index: number) => void;
-  readonly onFailed: (error: unknown) => void;
 }
 
 /** The snapshots of one member: those it takes, sends and receives. */
@@ -40,43 +25,24 @@ export class Snapshots {
   #isStopped = false;
 
   constructor(options: SnapshotsOptions) {
-    const { core, store, policy, transport, clock, log, defer, feed, onFailed } = options;
-    const { appliedIndex, snapshotOf, restore, emit } = options;
+    const { core, store, policy, clock, feed, onFailed } = options;
     const recipients = new SnapshotRecipients(core, store, clock);
     this.#taker = new SnapshotTaker({
-      core,
-      store,
-      policy,
-      clock,
-      log,
-      defer,
-      appliedIndex,
-      snapshotOf,
-      emit,
-      onFailed,
+      ...options,
       maxBytes: maxSnapshotBytes,
       onSaved: (snapshot, maxTrailingBytes) =>
         feed({ kind: 'snapshotSaved', snapshot, sent: recipients.needed(snapshot.index), maxTrailingBytes }),
     });
     this.#sender = new SnapshotSender({
-      store,
+      ...options,
       recipients,
-      transport,
-      clock,
-      log,
       maxBytesPerSecond: policy.maxBytesPerSecond,
-      onFailed,
       onDoubted: (snapshot) => void this.#taker.examine(snapshot).catch(onFailed),
       onEnded: (id) => feed({ kind: 'snapshotEnded', id }),
     });
     this.#onArriving = options.onArriving;
     this.#receiver = new SnapshotReceiver({
-      core,
-      store,
-      transport,
-      log,
-      restore,
-      onFailed,
+      ...options,
       onInstalled: (snapshot) => feed({ kind: 'snapshotInstalled', snapshot }),
     });
   }

@@ -1,5 +1,5 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import type { Entry, HardState, Incarnation, LogPosition, NodeId } from '../../raft/types.ts';
+import type { Incarnation, NodeId } from '../../raft/types.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
 import { diskFailed, logDamaged, otherFormat, dataDirUnusable } from '../disk/disk-errors.ts';
 import { blankSuffix } from './segment-preallocator.ts';
@@ -11,11 +11,9 @@ import type { RetainedSegment } from './retained-segments.ts';
 import { scanSegment, type ScanResult } from './scan.ts';
 import { decodeSegmentHeader, noSegment, segmentFileName, type SegmentHeader } from './segment-header.ts';
 import { ActiveSegment, writeZeros } from './segment.ts';
+import type { RecoveredLog } from '../log-store.ts';
 
-export interface Recovery {
-  readonly hardState: HardState;
-  readonly base: LogPosition;
-  readonly entries: readonly Entry[];
+export interface Recovery extends RecoveredLog {
   /** All segments, oldest first, ending with the active one. */
   readonly segments: readonly RetainedSegment[];
   /** One value per segment (see `Replay.begins` and `Replay.beginsAtBase`). */

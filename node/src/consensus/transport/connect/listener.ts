@@ -7,7 +7,7 @@ import type { TlsSource } from '../options.ts';
 import { remoteAddress, remoteHost } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';
 import { type CertificateNames, unknownCertificate } from '../tls/certificate-names.ts';
-import { TlsAcceptor } from './tls-acceptor.ts';
+import { TlsAcceptor, type TlsAcceptorHandlers } from './tls-acceptor.ts';
 
 /** The first byte of a TLS record that opens a handshake (RFC 8446 section 5.1). */
 const tlsHandshake = 0x16;
@@ -20,12 +20,9 @@ export interface DetectedProtocol {
   readonly isSecure: boolean;
 }
 
-export interface ListenerHandlers {
+export interface ListenerHandlers extends Omit<TlsAcceptorHandlers, 'onConnection'> {
   /** Called for each connection with a known wire protocol. `remote` is its remote address, as address:port. */
   onConnection(socket: net.Socket, remote: string, protocol: DetectedProtocol): void;
-  onProblem(remote: string, reason: string): void;
-  /** Returns the host of a remote address for messages, with the id that the list has for it. */
-  describeHost(remote: string): string;
   /** Returns how many peers may dial this node at once. */
   expectedPeers(): number;
 }

@@ -1,30 +1,24 @@
 import { randomBytes } from 'node:crypto';
-import type { Clock } from '../../../lib/clock.ts';
-import type { Log } from '../../../lib/log.ts';
 import { Acceptor } from '../connect/acceptor.ts';
 import { identify } from '../connect/identify.ts';
 import { wires } from '../create-transport.ts';
-import type { AddServices } from '../grpc/services.ts';
 import type { HandshakeSettings } from '../handshake/handshake.ts';
 import { nonceBytes } from '../handshake/proof.ts';
-import type { TlsSource } from '../options.ts';
+import type { PeerTransportOptions } from '../options.ts';
 import { remoteHost } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';
 import type { PeerIdentity } from '../transport.ts';
 import { ProblemReporter } from './problem-reporter.ts';
 
-export interface PreJoinListenerOptions {
+export interface PreJoinListenerOptions extends Pick<
+  PeerTransportOptions,
+  'bind' | 'security' | 'services' | 'clock' | 'log'
+> {
   readonly protocol: 'grpc' | 'tcp';
   /** The identity of this node, which belongs to no cluster yet. Called for each handshake. */
   readonly self: () => PeerIdentity;
-  readonly bind: { readonly host: string; readonly port: number };
   /** host:port at which other nodes reach this one. */
   readonly address: string;
-  readonly security: { readonly secret: string | null; readonly tls: TlsSource | null };
-  /** Services for programs outside the cluster, on the same port. Default: none. */
-  readonly services?: AddServices;
-  readonly clock: Clock;
-  readonly log: Log;
   /**
    * Called when a member of a founded cluster dials this node and proves that it knows the secret. That cluster has
    * then admitted this node.

@@ -89,24 +89,21 @@ export class ZoneInstances {
     );
   }
 
-  /** Resolves once the instance runs. */
-  start(name: string): Promise<void> {
-    return this.#command('start', name);
-  }
-
-  /** Wakes a suspended instance. */
-  resume(name: string): Promise<void> {
-    return this.#command('resume', name);
-  }
-
-  /** Shuts the instance down gracefully. Resolves once it has stopped. */
-  stop(name: string): Promise<void> {
-    return this.#command('stop', name);
+  /**
+   * Resolves once the command has taken effect. `resume` wakes a suspended instance; `stop` and `delete` shut the
+   * instance down gracefully.
+   */
+  command(verb: 'start' | 'resume' | 'stop' | 'delete', instance: string): Promise<void> {
+    return this.#change(
+      verb,
+      instance,
+      (request) => (client, options) => client[verb]({ ...request, instance }, options),
+    );
   }
 
   /** Shuts the instance down gracefully and deletes it. Succeeds if there is no such instance. */
   async delete(name: string): Promise<void> {
-    await unlessMissing(this.#command('delete', name));
+    await unlessMissing(this.command('delete', name));
   }
 
   /** Replaces the metadata. The new metadata must carry the fingerprint of the old. */
@@ -124,14 +121,6 @@ export class ZoneInstances {
     const timeOf = ({ insertTime }: Operation): number => Date.parse(insertTime ?? '');
     const own = all.filter(({ targetId }) => String(targetId) === String(id));
     return own.toSorted((a, b) => timeOf(b) - timeOf(a))[0]?.operationType ?? null;
-  }
-
-  #command(verb: 'start' | 'resume' | 'stop' | 'delete', instance: string): Promise<void> {
-    return this.#change(
-      verb,
-      instance,
-      (request) => (client, options) => client[verb]({ ...request, instance }, options),
-    );
   }
 
   /** Starts an operation and waits until it is done. Google recognizes a retry by its request id. */

@@ -1,10 +1,10 @@
 import { type Backoff, backoffMs } from '../../../lib/async/backoff.ts';
-import { type Clock, waitUntil } from '../../../lib/clock.ts';
+import { waitUntil } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import { GoogleFailure, isTransient } from '../failure.ts';
 import type { Synced } from './sync.ts';
-import { type RetryPolicy, withRetries } from '../request.ts';
+import { type RetryPolicy, withRetries, type RetryContext } from '../request.ts';
 
 /** A transient failure is usually over after the first pause. */
 const pauses: Backoff = { firstMs: 500, maxMs: 2_000 };
@@ -12,13 +12,9 @@ const retryForMs = 8_000;
 /** The pauses of `keepSynced` are longer, because a person has to fix the cause or Google is unavailable. */
 const longPauses: Backoff = { firstMs: 5_000, maxMs: 60_000 };
 
-export interface SyncLoop {
+export interface SyncLoop extends RetryContext {
   /** Makes one attempt. */
   readonly sync: (signal: AbortSignal) => Promise<Synced>;
-  readonly clock: Clock;
-  /** In [0, 1). */
-  readonly random: () => number;
-  readonly signal: AbortSignal;
 }
 
 /** Syncs once, and retries for a few seconds after transient failures. Rejects with CREDENTIALS_FAILED. */

@@ -2,7 +2,8 @@ import { addAbortSignal } from 'node:stream';
 import { GoogleFailure, unlessMissing } from '../failure.ts';
 import { allowOn, type StorageRequest } from './client.ts';
 import type { ObjectAddress } from './read-object.ts';
-import { type RetryContext, retryBriefly } from './read-text.ts';
+import { retryBriefly } from './read-text.ts';
+import type { RetryContext } from '../request.ts';
 
 type Address = Omit<ObjectAddress, 'maxBytes'>;
 

@@ -2,7 +2,8 @@ import { sharedServiceBackoff } from '../../../lib/async/backoff.ts';
 import type { TuttiError } from '../../../lib/errors.ts';
 import { startPolling } from '../../../lib/async/polling.ts';
 import type { ObjectAddress, StoredText } from './read-object.ts';
-import { type RetryContext, readText } from './read-text.ts';
+import { readText } from './read-text.ts';
+import type { RetryContext } from '../request.ts';
 
 export interface PollOptions extends Omit<RetryContext, 'signal'> {
   readonly address: ObjectAddress;

@@ -1,5 +1,4 @@
 import { type Backoff, backoffMs } from '../../../lib/async/backoff.ts';
-import type { Clock } from '../../../lib/clock.ts';
 import { GoogleFailure } from '../failure.ts';
 import {
   type ObjectAddress,
@@ -9,7 +8,7 @@ import {
   type StoredText,
   tooLarge,
 } from './read-object.ts';
-import { type RetryPolicy, withRetries } from '../request.ts';
+import { type RetryPolicy, withRetries, type RetryContext } from '../request.ts';
 
 /** The last attempt ends within this time, because `tutti reload` waits six seconds for a response. */
 const totalTimeoutMs = 5_000;
@@ -21,13 +20,6 @@ const missingRetryMs = 3_000;
 const retryForMs = { missing: missingRetryMs, transient: totalTimeoutMs - minAttemptMs, permanent: 0 } as const;
 /** The pauses are short, because a user may be waiting. */
 const pauses: Backoff = { firstMs: 200, maxMs: 2_000 };
-
-export interface RetryContext {
-  readonly clock: Clock;
-  /** In [0, 1). */
-  readonly random: () => number;
-  readonly signal: AbortSignal;
-}
 
 /**
  * Reads the object's text and generation, and retries for a few seconds if that may help. Resolves with null if the

@@ -93,8 +93,6 @@ export class ApiServerDiscovery implements DiscoveryMethod {
     return {
       decide: (situation: Situation) =>
         changesByHosts(situation, { hosts: this.#hosts.fresh(freshMs), restarting: this.#restarting() }),
-      onLocated: () => undefined,
-      close: () => undefined,
     };
   }
 

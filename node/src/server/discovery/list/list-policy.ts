@@ -44,8 +44,6 @@ export class ListPolicy implements MembershipPolicy {
     if (!leading || membership === null || listed === null) return;
     if (memberIds(membership).some((id) => !listed.some((entry) => entry.id === id))) this.#poll.ask();
   }
-
-  readonly close = (): void => undefined;
 }
 
 const method = 'membership.list';
