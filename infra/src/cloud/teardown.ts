@@ -5,7 +5,7 @@ import { outputsIfReadable } from './deployed.ts';
 import type { BilledResource } from './google/compute.ts';
 import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 
-/** What is known about a stack before it is deleted. */
+/** The details of a stack that the teardown needs, read before the stack is deleted. */
 export interface StackToDelete {
   readonly project: string;
   readonly stack: string;

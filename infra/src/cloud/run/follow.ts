@@ -13,8 +13,8 @@ const patienceMs = 10_000;
 const reopenAfterMs = 2_000;
 
 /**
- * Draws the current run until its result is in the bucket, and returns the result. Only the drawing depends on the
- * tunnel, which closes if its node or the user's network fails. Rejects as `awaitResult` does.
+ * Shows the progress of the current run until its result is in the bucket, and returns the result. The progress comes
+ * through a tunnel to a node; if the tunnel fails, the result still arrives. Rejects as `awaitResult` does.
  */
 export async function followRun(
   context: CloudContext,

@@ -16,7 +16,7 @@ export const defaultPatience: Patience = {
   pauses: { firstMs: 200, maxMs: 30_000 },
 };
 
-/** What is known about a host that should be running. Times are on the clock of this machine. */
+/** The state of a host that should be running. Times are on the clock of this machine. */
 export interface HostHealth {
   readonly id: string;
   readonly isRunning: boolean;

@@ -8,7 +8,7 @@ import type { CapacityOptions } from './capacity.ts';
 export function addCapacityCommand(program: Command): void {
   const command = program
     .command('capacity <plan>')
-    .description('Find the highest rate that the target holds, from this machine or from a cluster.')
+    .description('Find the highest rate that the target can sustain, from this machine or from a cluster.')
     .requiredOption('--max <rate>', 'iterations per second that the search never exceeds', parseRate)
     .option('--min <rate>', 'the rate to begin with (default: a tenth of --max, and at most 10)', parseRate)
     .option(

@@ -197,8 +197,8 @@ export class LocalMember<Result> implements Consensus<Result> {
     const { snapshots } = this.#components;
     const saved = snapshots?.close() ?? Promise.resolve();
     if (snapshots !== null) await closeInTime('the snapshots', saved, clock, log);
-    // The log must close last: it releases the directory, and a snapshot committed after that could delete the next
-    // owner's.
+    // The log must close last, because it releases the directory. A snapshot committed after that could delete the
+    // snapshots of the next process that opens the directory.
     const closing = saved.catch(() => undefined).then(() => store.close());
     await closeInTime('the log store', closing, clock, log);
     if (left !== null) await left;

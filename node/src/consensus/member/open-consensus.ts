@@ -13,7 +13,7 @@ import { limitsProblem, policyProblem } from './limits.ts';
 import type { ConsensusOptions } from './options.ts';
 import { restoreNewest } from './snapshots/open-snapshots.ts';
 
-/** 10 %: a clock that drifts more is useless, and so would the remaining lease be. */
+/** 10 %. With a clock that drifts more, too little of a lease would remain to be useful. */
 const maxDriftPpm = 100_000;
 /** The same limit as for CLUSTER_ELECTION_PRIORITY and on the wire. */
 const maxPriority = 100;

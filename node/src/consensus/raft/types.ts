@@ -52,8 +52,8 @@ export interface VoterSet {
 }
 
 /**
- * Who belongs to the cluster. Entries of kind `membership` hold it. It takes effect when its entry is appended, and is
- * rolled back if that entry is truncated.
+ * The members of the cluster, as stored in a log entry of kind `membership`. A membership takes effect when its entry
+ * is appended, and is rolled back if that entry is truncated.
  */
 export interface Membership extends VoterSet {
   readonly clusterId: string;

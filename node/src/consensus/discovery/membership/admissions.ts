@@ -21,8 +21,8 @@ export const learnerGoneAfterMs = 60_000;
  */
 export const certainAfterMs = 10_000;
 /**
- * While a learner is about to become a voter, the others keep their votes, but only for this long: the learner may
- * never get its vote, for example because its disk is full.
+ * How long a learner that is about to be promoted can delay the demotion or removal of voters. The delay has a limit
+ * because the learner may never be promoted, for example if its disk is full.
  */
 export const voteDueAfterMs = 60_000;
 

@@ -127,7 +127,10 @@ export class MembershipChanges {
     }
   }
 
-  /** What is already committed will be applied here; the rest depends on the next leader. */
+  /**
+   * Rejects the changes that the next leader may or may not complete, with OUTCOME_UNKNOWN. A change whose last entry is
+   * already committed stays pending, and resolves when this node applies that entry.
+   */
   leadershipLost(committedIndex: number, reason: string, code: ErrorReason): void {
     const lost = this.#pending.filter(({ index, isJoint }) => isJoint || index > committedIndex);
     this.#pending = this.#pending.filter((one) => !lost.includes(one));

@@ -118,7 +118,7 @@ export class EventLogger {
         const line = `replaced uncommitted entries from index ${fromIndex} on with the leader's`;
         return log.warn({ fromIndex, term }, line);
       }
-      // RefusalLog logs these, because they repeat.
+      // RefusalLog logs refused peers, and throttles the repetitions.
       case 'peerRefused':
         return;
     }

@@ -44,7 +44,7 @@ export interface ProposalsOptions {
   readonly onEnd: (end: ProposalEnd, sinceMs: number) => void;
 }
 
-/** `refused`: nothing happened. */
+/** How a proposal ended. A `refused` proposal was never appended to the log. */
 export type ProposalEnd = 'committed' | 'refused' | 'unknown';
 
 /** An entry of the log, and the caller that awaits its result. */
@@ -77,7 +77,7 @@ export class Proposals<Result> {
     this.#options = options;
   }
 
-  /** Copies the command: the log is written and sent from memory, even long after the caller has its answer. */
+  /** Copies the command, because the log may still send these bytes to a peer long after the proposal has resolved. */
   propose(command: Uint8Array): Promise<Proposed<Result>> {
     const sinceMs = this.#options.clock.nowMs();
     const refusal = this.#refusal(command);
@@ -120,7 +120,10 @@ export class Proposals<Result> {
     }
   }
 
-  /** What is already committed will be applied here and resolve; the rest depends on the next leader. */
+  /**
+   * Rejects the uncommitted proposals with OUTCOME_UNKNOWN, because the next leader may keep or discard them. Committed
+   * proposals stay pending, and resolve when this node applies them.
+   */
   leadershipLost(committedIndex: number, reason: string, code: ErrorReason): void {
     this.#lastIndex = 0;
     const lost = this.#appended.filter(({ index }) => index > committedIndex);

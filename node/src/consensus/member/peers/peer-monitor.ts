@@ -48,9 +48,8 @@ export class PeerMonitor {
   }
 
   /**
-   * The current problems, one per address, the most recently seen last. They are those seen lately and those that open
-   * connections report. A problem that a connection reports is listed even if an unproven peer claims another one at
-   * that address.
+   * The current problems: first the problems that open connections report, then the recently seen problems, newest
+   * last. A recent problem replaces the connection's problem at the same address, unless an unproven peer claimed it.
    */
   get problems(): readonly PeerProblem[] {
     const met = [...this.#problems].filter(([, seen]) => this.#lasts(seen));

@@ -46,10 +46,10 @@ export function isOfCluster(claimed: string | null, { told, logged, joins }: Own
 }
 
 /**
- * Handles peers that belong to this cluster but are in neither the list nor the log of this node. One may have been
- * added since this node last received the log, and may be the only node that can lead. Another may have been removed
- * while it was away, and learns of that from the log, which a leader sends. This node cannot tell them apart, so it
- * connects to both; the core decides whose messages count.
+ * Handles peers that belong to this cluster but are in neither the list nor the log of this node. Such a peer may have
+ * been added since this node last received the log, and may be the only node that can lead. Or it may have been removed
+ * while it was away, and needs a leader's log to learn that. This node cannot tell the two cases apart, so it always
+ * connects to the peer; the core decides whose messages count.
  */
 export class UnknownPeers {
   readonly #options: UnknownPeersOptions;

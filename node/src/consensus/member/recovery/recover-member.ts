@@ -19,7 +19,7 @@ import type { StateMachine } from '../consensus.ts';
 import { type MemberFiles, readFiles } from './read-files.ts';
 import { recoverAlone } from './recover-alone.ts';
 
-/** What is left of a cluster on the disk of one member. */
+/** The state of a cluster that has survived on the disk of one member. */
 export interface Survivor<WrittenAt extends Date | null = Date> {
   readonly nodeId: NodeId;
   /** The newest membership in its log. */

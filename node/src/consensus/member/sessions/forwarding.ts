@@ -247,8 +247,8 @@ class CommitAttempts {
 }
 
 /**
- * Describes the whole wait. The caller decides whether nothing happened, since an earlier attempt may have been
- * committed.
+ * Returns the error for a wait that found no leader. The message does not say that nothing happened, because an earlier
+ * attempt may have been committed.
  */
 function noLeader(timeoutMs: number): TuttiError {
   return new TuttiError('NO_LEADER', `no leader could be reached within ${Math.round(timeoutMs)} ms`);

@@ -147,7 +147,8 @@ export class SnapshotReceiver {
     announced: Pick<IncomingSnapshot, 'index' | 'term' | 'checksum'>,
   ): string | null {
     const { membership, commitIndex } = this.#options.core.status();
-    // A founding that is not committed may have lost to another founder's, and this snapshot then replaces it (ADR 40).
+    // Until this node's first entry is committed, another founder's cluster id may have won. The snapshot then replaces
+    // this node's cluster id (ADR 40).
     const own = commitIndex > 0 ? (membership?.clusterId ?? null) : null;
     const { clusterId } = metadata.membership;
     if (own !== null && own !== clusterId) return `it belongs to cluster ${clusterId}, and this node to ${own}`;

@@ -99,7 +99,8 @@ export class SnapshotSender {
       this.#options.recipients.arrived(from);
       return this.end(from);
     }
-    // Late chunks on a slow link are acknowledged too, so only a peer whose position has not moved lacks what was sent.
+    // Send again only if the peer's offset went back, or did not move since the last offer. If the offset advanced, the
+    // remaining chunks may just be late on a slow link.
     const isMissing = ack.offset < transfer.acknowledged || (!transfer.isOpen && ack.offset === transfer.acknowledged);
     transfer.sent = isMissing ? ack.offset : Math.max(transfer.sent, ack.offset);
     transfer.isOpen = true;

@@ -21,7 +21,7 @@ export interface SnapshotTakerOptions {
   readonly core: RaftCore;
   readonly store: SnapshotStore;
   readonly policy: SnapshotPolicy;
-  /** Limit on the file. No member would accept a larger one, so the log is then kept. */
+  /** The largest snapshot file that members accept. If the state needs more, no snapshot is taken and the log stays. */
   readonly maxBytes: number;
   readonly clock: Clock;
   readonly log: Log;
@@ -41,8 +41,8 @@ export class SnapshotTaker {
   /** The last entry found on disk at the start; null once it is applied. */
   #replayTo: number | null;
   /**
-   * Whether the log has run out of room since the last snapshot. The next one is then worthwhile, however little log it
-   * frees.
+   * Whether the log has run out of disk space since the last snapshot. If so, another snapshot is worth taking even if
+   * it frees only one entry.
    */
   #needsRoom = false;
   #failedMs = -Infinity;
@@ -115,8 +115,8 @@ export class SnapshotTaker {
     this.#needsRoom = true;
     const { clock, core, appliedIndex } = this.#options;
     if (clock.nowMs() < this.#failedMs + pauseAfterFailureMs) return;
-    // The last entries found at the start may never be committed, or only once there is room, so only the committed
-    // ones count.
+    // Wait only until the committed part of the recovered log is applied. The entries after it may never be committed,
+    // or only once the disk has room again.
     const hasReplayed = this.#replayTo === null || appliedIndex() >= core.status().commitIndex;
     if (!hasReplayed) return;
     if (this.#isWorthwhile()) this.#takeByPolicy();

@@ -10,7 +10,7 @@ const writeBytes = 1024 * 1024;
 
 export interface SnapshotWriting {
   readonly store: SnapshotStore;
-  /** Limit on the file. */
+  /** The largest size that the snapshot file may have. */
   readonly maxBytes: number;
   /** Resolves after a turn of the event loop. If it rejects, no snapshot is written. */
   readonly turn: () => Promise<void>;

@@ -124,7 +124,7 @@ export interface FastElection {
   dueMs: number;
 }
 
-/** What is known about one peer's fitness as a preferred leader. */
+/** A peer's election priority, and how stable its connection has been. */
 export interface PeerPriority {
   readonly priority: number;
   isUp: boolean;
@@ -179,8 +179,8 @@ export interface LeaderState {
 }
 
 /**
- * Returns the voters that elect leaders and commit entries: those of the log's membership, in one set or two, or,
- * before the founding, those that completed a handshake.
+ * Returns the voters that elect leaders and commit entries. They come from the membership in the log, which has two
+ * sets of voters during a joint change. Before the cluster is founded, they are this node and the peers it has met.
  */
 export function electorate(state: RaftState): Electorate {
   const membership = state.memberships.current;

@@ -9,7 +9,7 @@ const pieceBytes = 256 * 1024;
 const filesPrefix = 'snapshot/';
 const filesEnd = 'snapshot0';
 
-/** What is stored under the name of a file. */
+/** The record that the store holds under a file's name. The file's content has keys of its own. */
 interface StoredFile {
   /** The file's original name. The keys of its pieces contain it, so it survives a rename. */
   readonly id: string;

@@ -73,7 +73,7 @@ class KeyValueLog implements LogStore {
   readonly #options: Omit<KeyValueLogOptions, 'store'> & { readonly store: Database };
   readonly #queue = new WriteQueue();
   readonly #writeCount: WriteCount | null;
-  /** What is in the store; null unless the log is open. */
+  /** The state of the log as the store holds it; null unless the log is open. */
   #state: LogState | null = null;
   #writing: Promise<void> | null = null;
   #failure: TuttiError | null = null;

@@ -14,7 +14,7 @@ const entryHeaderBytes = 9;
 /** The position in this list is what is stored. */
 const entryKinds: readonly EntryKind[] = ['noop', 'membership', 'command'];
 
-/** What is known about a log apart from its entries. It is written with each write batch. */
+/** The metadata of a log: everything except its entries. Each write batch includes this record. */
 export interface LogState {
   readonly nodeId: NodeId;
   readonly incarnation: Incarnation;

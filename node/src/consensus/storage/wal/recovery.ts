@@ -32,7 +32,7 @@ export interface RecoverySource {
   readonly incarnation: Incarnation;
 }
 
-/** What is known about a segment once its batches are replayed. */
+/** The part of a segment's scan that recovery still needs after it has replayed the write batches. */
 type SegmentEnd = Omit<ScanResult, 'batches'>;
 
 interface Scanned {

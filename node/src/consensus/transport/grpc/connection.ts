@@ -20,7 +20,7 @@ export class GrpcConnection implements FrameConnection {
   readonly #options: GrpcConnectionOptions;
   #handlers: ConnectionHandlers | null = null;
   #socket: Socket | null = null;
-  /** How many bytes the socket had received when something was last reported. */
+  /** How many bytes the socket had received at the last call of `onFrame` or `onProgress`. */
   #reportedBytes = 0;
   #isDestroyed = false;
   #cancelCheck: () => void = () => undefined;

@@ -22,8 +22,8 @@ interface LoggedRefusal {
 
 /**
  * Logs when peers connect and disconnect. A peer that is refused as soon as it connects comes back every two seconds
- * until an operator acts. After its first refusal, `connected` is logged only if the connection lasts, and `lost` only
- * after that, for a new reason, or once a minute.
+ * until an operator acts. So after a peer's first refusal, `connected` is logged only if the connection lasts, and a
+ * repeated refusal is logged only if its reason is new or a minute has passed.
  */
 export class ConnectionLog {
   readonly #log: Log;

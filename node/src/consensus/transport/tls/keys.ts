@@ -11,7 +11,7 @@ import { mutualTls } from './mutual-tls.ts';
  */
 export type KeySources = Readonly<Record<'cert' | 'key' | 'ca', { readonly setting: string; readonly holder: string }>>;
 
-/** Keys that belong together, and what their certificate says. */
+/** A node's checked keys, with the expiry and the names from its certificate. */
 export interface NodeKeys {
   readonly identity: TlsIdentity;
   /** When the certificate expires, in Unix milliseconds. */
