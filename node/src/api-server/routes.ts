@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { FastifyInstance } from 'fastify';
 import { monotonicMs } from '../lib/clock.ts';
 import type { Log } from '../lib/log.ts';
-import { badRequest, sendRefusal } from '../server/api/http/errors.ts';
-import type { TokenGuard } from '../server/api/http/token-guard.ts';
+import { badRequest } from '../server/api/http/errors.ts';
+import { type TokenGuard, authorizing } from '../server/api/http/token-guard.ts';
 import { readChange } from './desired-state/desired-state.ts';
 import type { DesiredStateStore } from './desired-state/store.ts';
 import type { HostProvider } from './hosts/host-provider.ts';
@@ -24,11 +24,9 @@ export function apiServerRoutes(
   server: FastifyInstance,
   { desired, provider, guard, unixMs, log }: ApiServerParts,
 ): void {
+  const authorize = authorizing(guard);
   server.addHook('onRequest', async (request, reply) => {
-    if (open.has(request.routeOptions.url)) return;
-    const asked = `${request.method} ${request.routeOptions.url ?? ''}`;
-    const { authorization } = request.headers;
-    await sendRefusal(reply, await guard.check({ authorization, from: request.ip, asked }));
+    if (!open.has(request.routeOptions.url)) await authorize(request, reply);
   });
   server.get('/health', () => ({ status: 'ok' }));
   server.get('/ready', () => ({ ready: true }));

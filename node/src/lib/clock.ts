@@ -9,6 +9,13 @@ export interface Clock {
   at(atMs: number, callback: () => void): () => void;
 }
 
+/** What a loop needs to time its retries: a clock, and randomness, so that clients do not all retry at once. */
+export interface RetryTiming {
+  readonly clock: Clock;
+  /** Returns a number in [0, 1). */
+  readonly random: () => number;
+}
+
 // performance.now() takes 30 ns and hrtime.bigint() 100 ns. Both read CLOCK_MONOTONIC, so a constant offset converts
 // one to the other.
 const originMs = readOrigin();

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleJson } from '../../lib/escape/json.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
@@ -20,6 +19,7 @@ import { type BaselineOptions, withBaseline } from '../results/baseline-option.t
 import { runSearch } from './run-search.ts';
 import { clusterRunner, localRunner } from './runners.ts';
 import { notesOn, thinkTimeMs } from './search-plan.ts';
+import { systemClock, waitUntil } from '../../lib/clock.ts';
 
 export interface CapacityOptions extends ClusterOptions, BaselineOptions, Omit<PlanOverrides, 'rate' | 'users'> {
   readonly max: number;
@@ -77,10 +77,7 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
       process.exit(exitCodes.stopped);
     },
   });
-  const pause = (ms: number): Promise<void> =>
-    delay(ms, undefined, { signal }).catch((error: unknown) => {
-      if (!signal.aborted) throw error;
-    });
+  const pause = (ms: number): Promise<boolean> => waitUntil(systemClock, systemClock.nowMs() + ms, signal);
   const result = await runSearch(loaded, limits, { run, pause, signal, newLine: () => (line = progressLine(options)) });
 
   if (json) printJson(result, true);

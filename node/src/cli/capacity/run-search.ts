@@ -19,7 +19,7 @@ export interface SearchEffects {
   /** Returns the display for one run. */
   readonly newLine: () => ProgressLine;
   /** Resolves early if `signal` is aborted. */
-  readonly pause: (ms: number) => Promise<void>;
+  readonly pause: (ms: number) => Promise<unknown>;
   /** Stops the current run, and with it the search. */
   readonly signal: AbortSignal;
 }

@@ -1,15 +1,12 @@
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
-import type { Clock } from '../../lib/clock.ts';
+import type { RetryTiming } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Discovery, Registration } from './discovery.ts';
 
-export interface AnnouncerOptions {
+export interface AnnouncerOptions extends RetryTiming {
   readonly discovery: Pick<Discovery, 'register' | 'unregister'>;
   readonly node: Omit<Registration, 'role'>;
-  readonly clock: Clock;
-  /** Returns a number in [0, 1). */
-  readonly random: () => number;
   readonly log: Log;
 }
 

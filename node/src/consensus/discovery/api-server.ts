@@ -3,11 +3,12 @@ import type { Log } from '../../lib/log.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
 import { defaultClusterPort, formatAddress } from '../transport/addresses.ts';
 import type { Discovery } from './discovery.ts';
-import { polledDiscovery, type PollTiming } from './polled-discovery.ts';
+import { polledDiscovery } from './polled-discovery.ts';
+import type { RetryTiming } from '../../lib/clock.ts';
 
 const intervalMs = 1_000;
 
-export interface ApiServerSource extends PollTiming {
+export interface ApiServerSource extends RetryTiming {
   readonly client: Pick<ApiServerClient, 'currentHosts'>;
   readonly log: Log;
 }

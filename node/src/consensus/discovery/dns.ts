@@ -4,7 +4,8 @@ import { parseAddress } from '../../lib/net/parse-address.ts';
 import { formatAddress } from '../transport/addresses.ts';
 import type { Discovery } from './discovery.ts';
 import type { DnsDiscoveryOptions } from './options.ts';
-import { polledDiscovery, type PollTiming } from './polled-discovery.ts';
+import { polledDiscovery } from './polled-discovery.ts';
+import type { RetryTiming } from '../../lib/clock.ts';
 
 const defaultIntervalMs = 5_000;
 const resolverLimits = { timeout: 2_000, tries: 2 };
@@ -13,7 +14,7 @@ const resolverLimits = { timeout: 2_000, tries: 2 };
  * Lists the records of a DNS name. A name without records is an empty list, and a name server that does not answer is
  * DNS_FAILED. Throws SETTINGS_INVALID.
  */
-export function dnsDiscovery(options: DnsDiscoveryOptions & PollTiming): Discovery {
+export function dnsDiscovery(options: DnsDiscoveryOptions & RetryTiming): Discovery {
   const { name, intervalMs = defaultIntervalMs, clock, random } = options;
   const problem = problemOf(options);
   if (problem !== null) throw new TuttiError('SETTINGS_INVALID', `discovery: ${problem}`);

@@ -1,4 +1,4 @@
-import type { Clock } from '../../lib/clock.ts';
+import type { RetryTiming } from '../../lib/clock.ts';
 import { sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import type { TuttiError } from '../../lib/errors.ts';
 import { startPolling } from '../../lib/async/polling.ts';
@@ -26,7 +26,7 @@ export interface Blocking {
   readonly wait: string;
 }
 
-export interface WatchOptions<Value> {
+export interface WatchOptions<Value> extends RetryTiming {
   readonly ask: (asked: {
     readonly blocking: Blocking;
     readonly timeoutMs: number;
@@ -38,9 +38,6 @@ export interface WatchOptions<Value> {
   readonly onValue: (value: Value) => void;
   /** Called after each failure. A retry follows after a pause and reads the value from the beginning. */
   readonly onFailure: (error: TuttiError) => void;
-  readonly clock: Clock;
-  /** In [0, 1). */
-  readonly random: () => number;
 }
 
 /**

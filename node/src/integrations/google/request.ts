@@ -1,6 +1,6 @@
 import { backoffMs } from '../../lib/async/backoff.ts';
 import { unlessAborted } from '../../lib/async/deferred.ts';
-import { type Clock, systemClock, waitUntil } from '../../lib/clock.ts';
+import { type Clock, systemClock, waitUntil, type RetryTiming } from '../../lib/clock.ts';
 import { readUpTo } from '../../lib/read-up-to.ts';
 import type { Credentials } from './credentials.ts';
 import { type FailureTexts, credentialsRemedy, failureOf, GoogleFailure, withRemedy } from './failure.ts';
@@ -74,10 +74,7 @@ export function fetchProblem(thrown: unknown): string {
   return typeof code === 'string' ? code : message;
 }
 
-export interface RetryContext {
-  readonly clock: Clock;
-  /** In [0, 1). */
-  readonly random: () => number;
+export interface RetryContext extends RetryTiming {
   readonly signal: AbortSignal;
 }
 

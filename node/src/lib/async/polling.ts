@@ -1,8 +1,8 @@
 import { type Backoff, backoffMs } from './backoff.ts';
-import type { Clock } from '../clock.ts';
+import type { RetryTiming } from '../clock.ts';
 import { TuttiError } from '../errors.ts';
 
-export interface PollingOptions<Result> {
+export interface PollingOptions<Result> extends RetryTiming {
   readonly request: (signal: AbortSignal) => Promise<Result>;
   /** Returns how many milliseconds after the start of this request the next one is due. */
   readonly onAnswer: (result: Result) => number;
@@ -11,9 +11,6 @@ export interface PollingOptions<Result> {
   readonly backoff: Backoff;
   /** The shortest pause after a failure, even if `backoff` gives a shorter one. */
   readonly minPauseMs?: number;
-  readonly clock: Clock;
-  /** Returns a number in [0, 1). */
-  readonly random: () => number;
 }
 
 /**

@@ -8,6 +8,7 @@ import { findRun, type KeptRun } from '../../load/result/kept-run.ts';
 import type { History } from '../../load/result/saved/history.ts';
 import { shared } from './http/answers.ts';
 import { sendDownload } from './report-routes.ts';
+import { taskQueue } from '../../lib/async/task-queue.ts';
 
 const withoutPlan = { missing: 'the history does not keep plans' };
 
@@ -32,12 +33,7 @@ export function historyRoutes(server: FastifyInstance, history: History): void {
     );
   };
   // Results may be large, so the node unpacks one at a time, however many clients ask.
-  let free: Promise<unknown> = Promise.resolve();
-  const inTurn = (read: () => Promise<Uint8Array>): Promise<Uint8Array> => {
-    const answer = free.then(read);
-    free = answer.catch(() => undefined);
-    return answer;
-  };
+  const inTurn = taskQueue();
 
   server.get('/runs', () => list());
   server.get('/runs/:id', async (request, reply) => {

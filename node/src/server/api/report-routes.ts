@@ -6,8 +6,8 @@ import { contentTypes, type DerivedFormat, derivedFormats, type ShownPlan } from
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { shared } from './http/answers.ts';
 import { requireRun, taking } from './http/parameters.ts';
-import { authorizing } from './routes.ts';
-import type { TokenGuard } from './http/token-guard.ts';
+import { authorizing, type TokenGuard } from './http/token-guard.ts';
+import { taskQueue } from '../../lib/async/task-queue.ts';
 
 /** Supplies the current or last run to the report routes. */
 export interface ReportSource {
@@ -97,16 +97,11 @@ const withoutToken: ShownPlan = { missing: 'this report was requested without th
  * second, and they would queue up for the rendering thread.
  */
 function oneAtATime<Answer>(compute: () => Promise<Answer>): () => Promise<Answer> {
-  let free: Promise<unknown> = Promise.resolve();
+  const inTurn = taskQueue();
   let next: Promise<Answer> | null = null;
-  return () => {
-    if (next === null) {
-      next = free.then(() => {
-        next = null;
-        return compute();
-      });
-      free = next.catch(() => undefined);
-    }
-    return next;
-  };
+  return () =>
+    (next ??= inTurn(() => {
+      next = null;
+      return compute();
+    }));
 }

@@ -17,7 +17,7 @@ import { badRequest, sendRefusal } from './http/errors.ts';
 import { clusterHealth, nodeState, readiness } from './health.ts';
 import { ignoringQuery, parameter, queryOf, type QueryRule, requireRun, taking } from './http/parameters.ts';
 import { acceptPlans, submittedPlan } from './submitted-plan.ts';
-import type { TokenGuard } from './http/token-guard.ts';
+import { type TokenGuard, authorizing } from './http/token-guard.ts';
 import { formatAddress } from '../../consensus/transport/addresses.ts';
 import { isWildcard } from '../../consensus/transport/find-self.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
@@ -94,17 +94,6 @@ function answerTogether(
     requireRun(request, runId);
     return reply.type(contentType).send(bytes);
   });
-}
-
-/** Returns a hook that refuses requests without the token, if one is set. */
-export function authorizing(guard: TokenGuard): (request: FastifyRequest, reply: FastifyReply) => Promise<void> {
-  return async (request, reply) => {
-    const asked = `${request.method} ${request.routeOptions.url ?? ''}`;
-    await sendRefusal(
-      reply,
-      await guard.check({ authorization: request.headers.authorization, from: request.ip, asked }),
-    );
-  };
 }
 
 /** Adds the routes that show and control runs. The POST routes need the token, if one is set. */

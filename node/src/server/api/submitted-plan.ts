@@ -71,12 +71,7 @@ function summariesOf(json: string): PlanFiles {
   try {
     return z.record(z.string(), summary).parse(JSON.parse(json));
   } catch (cause) {
-    throw Object.assign(
-      badRequest('the part "largeFiles" is invalid: only `tutti submit` should send it; leave it out'),
-      {
-        cause,
-      },
-    );
+    throw badRequest('the part "largeFiles" is invalid: only `tutti submit` should send it; leave it out', { cause });
   }
 }
 
@@ -99,7 +94,7 @@ interface FormParts {
 function partsOf(body: Buffer, contentType: string): Promise<FormParts> {
   return new Promise((resolve, reject) => {
     const refuse = (cause: unknown): void =>
-      reject(Object.assign(badRequest('the body is not a complete form in multipart/form-data'), { cause }));
+      reject(badRequest('the body is not a complete form in multipart/form-data', { cause }));
     const sent = new Map<string, Buffer>();
     let plan: Buffer | null = null;
     let largeFiles: string | null = null;

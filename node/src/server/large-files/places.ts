@@ -3,9 +3,9 @@ import { mkdir, open, realpath, rm, stat, statfs } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { downloadObject, statObject } from '../../integrations/google/storage/download.ts';
 import type { ObjectAddress } from '../../integrations/google/storage/read-object.ts';
-import type { RetryContext } from '../../integrations/google/request.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { normalized } from '../../load/plan/files/plan-files.ts';
+import type { RetryTiming } from '../../lib/clock.ts';
 
 /** A folder or a bucket in which a node looks for large files. */
 export interface FilePlace {
@@ -66,7 +66,7 @@ const reserveBytes = 256 * 1024 * 1024;
 const syncEveryBytes = 16 * 1024 * 1024;
 
 /** Finds objects beside the object with the plan, and downloads them into the folder `downloads`. */
-export function bucketPlace(plan: ObjectAddress, downloads: string, timing: Omit<RetryContext, 'signal'>): FilePlace {
+export function bucketPlace(plan: ObjectAddress, downloads: string, timing: RetryTiming): FilePlace {
   return {
     name: `gs://${normalized(`${plan.bucket}/${plan.object}/..`)}/`,
     async find(path, signal) {

@@ -7,7 +7,7 @@ import { reportInput } from '../../cluster/state/views.ts';
 import type { CommandResult } from '../../cluster/state/commands.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
-import type { Clock } from '../../lib/clock.ts';
+import type { RetryTiming } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
@@ -36,14 +36,11 @@ export async function openResults(settings: Settings): Promise<WriteResult | nul
   });
 }
 
-export interface UploadResultsOptions {
+export interface UploadResultsOptions extends RetryTiming {
   readonly write: WriteResult;
   readonly consensus: Pick<Consensus<CommandResult>, 'subscribe'>;
   readonly runtime: Pick<NodeRuntime, 'leading'>;
   readonly state: () => ClusterState;
-  readonly clock: Clock;
-  /** In [0, 1). */
-  readonly random: () => number;
   readonly log: Log;
 }
 

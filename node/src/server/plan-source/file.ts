@@ -6,21 +6,20 @@ import { planLimits } from '../../load/plan/limits.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';
 import type { FilesOptions } from './with-files.ts';
 import { unlessAborted } from '../../lib/async/deferred.ts';
+import { taskQueue } from '../../lib/async/task-queue.ts';
 
 type Read = typeof readTextFile;
 
 /** Reads the plan from a file or a pipe on this machine. */
 export function fileSource(path: string, read: Read = readTextFile): PlanSource {
-  /** Settles when the last read has ended, which may be never. */
-  let free: Promise<unknown> = Promise.resolve();
+  const inTurn = taskQueue();
   const fetch = (signal: AbortSignal): Promise<SourcedPlan> => {
     // Reads run one at a time. Concurrent readers of a pipe would each get a part of the plan, and each read from a
     // hanging file system occupies one of the few threads that also write the log.
-    const reading = free.then(() => {
+    const reading = inTurn(() => {
       signal.throwIfAborted();
       return read(path, planLimits.textBytes, signal);
     });
-    free = reading.catch(() => undefined);
     return unlessAborted(reading, signal, () => tooLate).then(sourcedPlan, (error: unknown) => {
       throw unreadable(path, signal.aborted ? tooLate : error);
     });

@@ -1,20 +1,16 @@
 import type { ObjectAddress, StoredText } from '../../integrations/google/storage/read-object.ts';
 import { pollObject } from '../../integrations/google/storage/poll.ts';
 import { readFile, readText } from '../../integrations/google/storage/read-text.ts';
-import type { RetryContext } from '../../integrations/google/request.ts';
-import type { Clock } from '../../lib/clock.ts';
+import type { RetryTiming } from '../../lib/clock.ts';
 import { normalized } from '../../load/plan/files/plan-files.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';
 import type { FilesOptions } from './with-files.ts';
 
-export interface GcsOptions {
+export interface GcsOptions extends RetryTiming {
   readonly address: ObjectAddress;
   /** GCS_POLL_SECS. Null: the object is read only on request. */
   readonly pollMs: number | null;
-  readonly clock: Clock;
-  /** In [0, 1). */
-  readonly random: () => number;
 }
 
 /**
@@ -56,7 +52,7 @@ function generationOf(submissionId: string | null, name: string): string | null 
 }
 
 /** Returns a function that reads objects by their paths relative to the object with the plan. */
-export function objectsBeside(address: ObjectAddress, timing: Omit<RetryContext, 'signal'>): FilesOptions['readFile'] {
+export function objectsBeside(address: ObjectAddress, timing: RetryTiming): FilesOptions['readFile'] {
   return (path, signal) => {
     const object = normalized(`${address.object}/../${path}`);
     return readFile({ ...address, object, maxBytes: planLimits.filesBytes }, { ...timing, signal });

@@ -5,6 +5,7 @@ import { deferred } from '../../lib/async/deferred.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
 import type { SourcedPlan } from './source.ts';
 import { PlanSubmitter, type PlanSubmitterOptions } from './plan-submitter.ts';
+import { taskQueue } from '../../lib/async/task-queue.ts';
 
 /** The pause after a failure that has nothing to do with the plan, such as the loss of the leader. */
 const retryAfterMs = 1_000;
@@ -37,7 +38,7 @@ export class PlanSourceController {
   readonly #submitter: PlanSubmitter;
   readonly #closed = new AbortController();
   /** Attempts run one at a time, whether started by a timer, a change of the source or a person. */
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #queue = taskQueue();
   /** Resolves when a person asks for the plan, which ends the wait for missing members. */
   #asked = deferred<undefined>();
   /** Aborts an automatic read, so that a reload need not wait for it. */
@@ -139,12 +140,10 @@ export class PlanSourceController {
   }
 
   #inTurn<Result>(step: () => Promise<Result>): Promise<Result> {
-    const turn = this.#turn.then(() => {
+    return this.#queue(() => {
       this.#cancelRetry();
       return step();
     });
-    this.#turn = turn.catch(() => undefined);
-    return turn;
   }
 
   async #failed(error: TuttiError, again: () => void): Promise<void> {

@@ -10,8 +10,8 @@ import { startHttpServer, type HttpServer } from '../api/http/http-server.ts';
 import { requireRun, taking } from '../api/http/parameters.ts';
 import { protectReading } from '../api/http/protect-reading.ts';
 import { reportRoutes } from '../api/report-routes.ts';
-import { authorizing, runRoutes } from '../api/routes.ts';
-import { TokenGuard } from '../api/http/token-guard.ts';
+import { runRoutes } from '../api/routes.ts';
+import { authorizing, TokenGuard } from '../api/http/token-guard.ts';
 import { pageRoutes } from '../page/routes.ts';
 import type { LocalRuns } from './local-runs.ts';
 

@@ -6,7 +6,7 @@ import {
   type RegisteredService,
 } from '../../../integrations/consul/services.ts';
 import { type Backoff, backoffMs, sharedServiceBackoff } from '../../../lib/async/backoff.ts';
-import type { Clock } from '../../../lib/clock.ts';
+import type { RetryTiming } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import { formatAddress } from '../../transport/addresses.ts';
@@ -22,12 +22,9 @@ const pauses: Backoff = { ...sharedServiceBackoff, maxMs: 5_000 };
 /** A stopping node waits no longer than this for Consul, whose health check then finds that the node is gone. */
 const deregisterTimeoutMs = 2_000;
 
-export interface RegistrarOptions {
+export interface RegistrarOptions extends RetryTiming {
   readonly consul: ConsulAddress;
   readonly node: Registrant;
-  readonly clock: Clock;
-  /** In [0, 1). */
-  readonly random: () => number;
   readonly log: Log;
 }
 

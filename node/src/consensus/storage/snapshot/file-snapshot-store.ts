@@ -22,6 +22,7 @@ import type {
 import { FileDraft, retryWithRoom } from './file-draft.ts';
 import type { FormatProblem } from './format.ts';
 import { checkSnapshotFile, loadSnapshotFile } from './read-back.ts';
+import { taskQueue } from '../../../lib/async/task-queue.ts';
 
 /** How many of the newest snapshots are kept, as long as there is space for the next one. */
 const newestKept = 2;
@@ -53,8 +54,11 @@ class FileSnapshotStore implements SnapshotStore {
   #sound: StoredSnapshot[] = [];
   /** Snapshots to keep in addition to the newest. */
   #kept: readonly StoredSnapshot[] = [];
-  /** Settles when the latest operation on file names has finished or failed. */
-  #naming: Promise<unknown> = Promise.resolve();
+  /**
+   * Runs operations on file names one at a time. Otherwise, a member that saves its own snapshot could take one that
+   * has just been received for a leftover, and delete it.
+   */
+  readonly #inTurn = taskQueue();
 
   constructor({ directory, disk = nodeDisk, random = randomBytes }: FileSnapshotOptions) {
     this.#random = random;
@@ -162,16 +166,6 @@ class FileSnapshotStore implements SnapshotStore {
 
   #give(draftPath: string, stored: StoredSnapshot): Promise<StoredSnapshot> {
     return this.#inTurn(() => this.#name(draftPath, stored));
-  }
-
-  /**
-   * Runs operations on file names one at a time. Otherwise, a member that saves its own snapshot could take one that
-   * has just been received for a leftover, and delete it.
-   */
-  #inTurn<T>(action: () => Promise<T>): Promise<T> {
-    const done = this.#naming.then(action);
-    this.#naming = Promise.allSettled([done]);
-    return done;
   }
 
   /** Gives a checked draft its final name, and deletes the snapshots that are no longer kept. */

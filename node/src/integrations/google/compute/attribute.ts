@@ -1,7 +1,7 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import { fetchProblem } from '../request.ts';
 import type { Backoff } from '../../../lib/async/backoff.ts';
-import type { Clock } from '../../../lib/clock.ts';
+import type { RetryTiming } from '../../../lib/clock.ts';
 import { startPolling } from '../../../lib/async/polling.ts';
 
 /** Google limits a value to 256 KiB. */
@@ -71,16 +71,13 @@ const backoff: Backoff = { firstMs: 500, maxMs: 5_000 };
 /** A value is fresh for this long. After that two responses are overdue, and the value may have changed. */
 export const attributeLastsMs = 2 * (waitSecs * 1000 + slackMs);
 
-export interface WatchAttributeOptions {
+export interface WatchAttributeOptions extends RetryTiming {
   readonly host: string;
   readonly name: string;
   /** Called after every response, even with an unchanged value. Null: there is no such attribute. */
   readonly onValue: (text: string | null) => void;
   /** Called after each failure, before the retry. The last known value may still be right. */
   readonly onFailure: (error: TuttiError) => void;
-  readonly clock: Clock;
-  /** In [0, 1). */
-  readonly random: () => number;
 }
 
 /** Reads the attribute, and then keeps waiting for changes. Returns a function that stops the watch. */

@@ -3,9 +3,9 @@ import type { TuttiError } from '../../../lib/errors.ts';
 import { startPolling } from '../../../lib/async/polling.ts';
 import type { ObjectAddress, StoredText } from './read-object.ts';
 import { readText } from './read-text.ts';
-import type { RetryContext } from '../request.ts';
+import type { RetryTiming } from '../../../lib/clock.ts';
 
-export interface PollOptions extends Omit<RetryContext, 'signal'> {
+export interface PollOptions extends RetryTiming {
   readonly address: ObjectAddress;
   /** The time between the starts of two requests. */
   readonly everyMs: number;

@@ -79,8 +79,8 @@ function codeOf(status: number): string {
 }
 
 /** Returns an error for a handler to throw, which becomes 400 with this message. */
-export function badRequest(message: string): Error {
-  return Object.assign(new Error(message), { statusCode: 400 });
+export function badRequest(message: string, options?: ErrorOptions): Error {
+  return Object.assign(new Error(message, options), { statusCode: 400 });
 }
 
 export async function sendRefusal(reply: FastifyReply, refusal: RequestRefusal): Promise<void> {

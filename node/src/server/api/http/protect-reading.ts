@@ -1,6 +1,5 @@
 import type { FastifyInstance } from 'fastify';
-import { authorizing } from '../routes.ts';
-import type { TokenGuard } from './token-guard.ts';
+import { authorizing, type TokenGuard } from './token-guard.ts';
 
 /** These routes reveal nothing about the cluster or its runs, and the page must load to ask for the token. */
 const open: ReadonlySet<string> = new Set(['/ready', '/', '/page/*']);

@@ -1,7 +1,9 @@
+import type { FastifyReply, FastifyRequest } from 'fastify';
 import { LogThrottle } from '../../../consensus/member/observation/log-throttle.ts';
 import { type Clock, sleepUntil } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import { checkToken, type RequestRefusal } from './access.ts';
+import { sendRefusal } from './errors.ts';
 
 /** People mistype, and scripts start with an old token, so the first refusals for an address are sent without delay. */
 const promptRefusals = 5;
@@ -87,3 +89,14 @@ const tooMany: RequestRefusal = {
   status: 429,
   message: 'too many requests without the right token from this address; correct the token, and try again in a second',
 };
+
+/** Returns a hook that refuses requests without the token, if one is set. */
+export function authorizing(guard: TokenGuard): (request: FastifyRequest, reply: FastifyReply) => Promise<void> {
+  return async (request, reply) => {
+    const asked = `${request.method} ${request.routeOptions.url ?? ''}`;
+    await sendRefusal(
+      reply,
+      await guard.check({ authorization: request.headers.authorization, from: request.ip, asked }),
+    );
+  };
+}
