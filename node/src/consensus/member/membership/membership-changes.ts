@@ -128,8 +128,8 @@ export class MembershipChanges {
   }
 
   /**
-   * Rejects the changes that the next leader may or may not complete, with OUTCOME_UNKNOWN. A change whose last entry is
-   * already committed stays pending, and resolves when this node applies that entry.
+   * Rejects the changes that the next leader may or may not complete, with OUTCOME_UNKNOWN. A change whose last entry
+   * is already committed stays pending, and resolves when this node applies that entry.
    */
   leadershipLost(committedIndex: number, reason: string, code: ErrorReason): void {
     const lost = this.#pending.filter(({ index, isJoint }) => isJoint || index > committedIndex);
