@@ -325,7 +325,7 @@ it(
     await page.getByRole('textbox', { name: 'Plan' }).fill(clusterPlan('http://127.0.0.1:1', '1'));
     await page.locator('#findings').getByText('choose it with "Open files"').waitFor();
     await dropFiles(page, { 'large.csv': 'x'.repeat(4_200_000) });
-    await page.getByText('The files would have 4.20 MB in all').waitFor();
+    await page.getByText('The files total 4.20 MB').waitFor();
     await press(button(page, 'Last result'));
 
     await page.route('**/live', (route) => route.abort());

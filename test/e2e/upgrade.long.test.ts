@@ -198,11 +198,16 @@ it('a cluster of the third release keeps its result and its history, is upgraded
     if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
     return response.json();
   };
+  // A node words the verdict of its last run anew, and on a busy machine that verdict has reasons.
+  const withoutWording = (report: RunReport): object => ({
+    ...report,
+    verdict: { ...report.verdict, reasons: report.verdict.reasons.map((reason) => reason.match(/\d+/g)) },
+  });
   const storedBy = (runId: string): Promise<readonly unknown[]> =>
     cluster.until('a to have kept the run', async () => [
       await get(`/runs/${runId}`),
       await get('/runs'),
-      await get('/result'),
+      withoutWording((await get('/result')) as RunReport),
     ]);
   const withCookies = (text: string): string => text.replace('duration:', 'cookies: perIteration, duration:');
   const withPath = (text: string): string =>
