@@ -39,7 +39,7 @@ it.each(['--ca', 'SSL_CERT_FILE', 'NODE_EXTRA_CA_CERTS'])(
 it('the node warns of a key that other users can read, and of a setting of another mode', () => {
   const warnings = cluster.log('a').flatMap(({ level, msg }) => (level === 'warn' ? [msg] : []));
   expect(warnings).toContainEqual(expect.stringMatching(/^API_TLS_KEY_FILE: .*chmod 600/));
-  expect(warnings).toContainEqual(expect.stringMatching(/^CLUSTER_MIN_PEERS: .*unset (this|it)$/));
+  expect(warnings).toContainEqual(expect.stringMatching(/^CLUSTER_MIN_PEERS: .*unset this one$/));
 });
 
 it('a run is submitted, stopped and reported over HTTPS, and the log says from where', async () => {
