@@ -1,6 +1,6 @@
 import { backoffMs } from '../../lib/async/backoff.ts';
-import { deferred } from '../../lib/async/deferred.ts';
-import { type Clock, systemClock, waitUntil } from '../../lib/clock.ts';
+import { unlessAborted } from '../../lib/async/deferred.ts';
+import { type Clock, systemClock, waitUntil, type RetryTiming } from '../../lib/clock.ts';
 import { readUpTo } from '../../lib/read-up-to.ts';
 import type { Credentials } from './credentials.ts';
 import { type FailureTexts, credentialsRemedy, failureOf, GoogleFailure, withRemedy } from './failure.ts';
@@ -34,8 +34,11 @@ export async function attempt<Result>(
   const { about, noResponse, timeoutMs } = request;
   const timeout = AbortSignal.timeout(timeoutMs);
   const signal = AbortSignal.any([timeout, request.signal]);
+  const tooLate = (): Error =>
+    new GoogleFailure('transient', `timed out looking for Google credentials; ${credentialsRemedy}`);
   try {
-    return await send(new Headers(await untilAborted(credentials(), signal)), signal);
+    // The library accepts no signal. If it finds the credentials too late, the next attempt uses them.
+    return await send(new Headers(await unlessAborted(credentials(), signal, tooLate)), signal);
   } catch (thrown) {
     if (thrown instanceof GoogleFailure) throw thrown;
     const why = timeout.aborted ? `no response within ${timeoutMs / 1000} s` : fetchProblem(thrown);
@@ -64,24 +67,15 @@ export function fetchBody(
   });
 }
 
-/**
- * Limits the wait for credentials, because the library accepts no signal. If it finds them too late, the next attempt
- * uses them.
- */
-function untilAborted(credentials: Promise<Headers>, signal: AbortSignal): Promise<Headers> {
-  const aborted = deferred<never>();
-  const message = `timed out looking for Google credentials; ${credentialsRemedy}`;
-  const abort = (): void => aborted.reject(new GoogleFailure('transient', message));
-  if (signal.aborted) abort();
-  signal.addEventListener('abort', abort, { once: true });
-  return Promise.race([credentials, aborted.promise]).finally(() => signal.removeEventListener('abort', abort));
-}
-
 /** Returns why a fetch failed. The error itself only says "fetch failed"; its cause has the reason. */
 export function fetchProblem(thrown: unknown): string {
   const { cause = thrown } = thrown as Error;
   const { code, message } = (cause instanceof Error ? cause : thrown) as NodeJS.ErrnoException;
   return typeof code === 'string' ? code : message;
+}
+
+export interface RetryContext extends RetryTiming {
+  readonly signal: AbortSignal;
 }
 
 /** Returns the pause before the next attempt in milliseconds, or null to give up. `failures` counts from 1. */

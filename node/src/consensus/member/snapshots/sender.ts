@@ -1,4 +1,4 @@
-import type { Clock } from '../../../lib/clock.ts';
+import { type Clock, sleepUntil } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { SnapshotStore, StoredSnapshot } from '../../storage/snapshot-store.ts';
@@ -99,7 +99,8 @@ export class SnapshotSender {
       this.#options.recipients.arrived(from);
       return this.end(from);
     }
-    // Late chunks on a slow link are acknowledged too, so only a peer whose position has not moved lacks what was sent.
+    // Send again only if the peer's offset went back, or did not move since the last offer. If the offset advanced, the
+    // remaining chunks may just be late on a slow link.
     const isMissing = ack.offset < transfer.acknowledged || (!transfer.isOpen && ack.offset === transfer.acknowledged);
     transfer.sent = isMissing ? ack.offset : Math.max(transfer.sent, ack.offset);
     transfer.isOpen = true;
@@ -159,8 +160,7 @@ export class SnapshotSender {
     const nowMs = clock.nowMs();
     const atMs = Math.max(nowMs, this.#nextChunkMs);
     this.#nextChunkMs = atMs + (chunkBytes / maxBytesPerSecond) * 1000;
-    if (atMs <= nowMs) return Promise.resolve();
-    return new Promise((resolve) => clock.at(atMs, resolve));
+    return atMs <= nowMs ? Promise.resolve() : sleepUntil(clock, atMs);
   }
 
   #armRetry(transfer: SnapshotTransfer): void {

@@ -2,9 +2,10 @@ import { sharedServiceBackoff } from '../../../lib/async/backoff.ts';
 import type { TuttiError } from '../../../lib/errors.ts';
 import { startPolling } from '../../../lib/async/polling.ts';
 import type { ObjectAddress, StoredText } from './read-object.ts';
-import { type RetryContext, readText } from './read-text.ts';
+import { readText } from './read-text.ts';
+import type { RetryTiming } from '../../../lib/clock.ts';
 
-export interface PollOptions extends Omit<RetryContext, 'signal'> {
+export interface PollOptions extends RetryTiming {
   readonly address: ObjectAddress;
   /** The time between the starts of two requests. */
   readonly everyMs: number;

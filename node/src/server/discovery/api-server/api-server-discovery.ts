@@ -5,7 +5,7 @@ import { NodeList } from '../../../consensus/discovery/node-list.ts';
 import type { MembershipPolicy, PolicyEvents } from '../../../consensus/discovery/membership/membership-reconciler.ts';
 import type { Consensus } from '../../../consensus/member/consensus.ts';
 import { ApiServerClient } from '../../../integrations/api-server/client.ts';
-import { systemClock } from '../../../lib/clock.ts';
+import { systemClock, sleep } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { Settings } from '../../../settings/schema.ts';
@@ -16,7 +16,7 @@ import { DepartedMember } from '../departed-member.ts';
 import type { ClusterSearch, Departure, DiscoveredMember, DiscoveryMethod, FoundCluster } from '../discovery-method.ts';
 import type { Founding, LocatedNode } from '../founding.ts';
 import { type HostAndPort, reachableAddress } from '../own-address.ts';
-import { unlessStopped, sleep } from '../../waiting.ts';
+import { unlessStopped } from '../../waiting.ts';
 import { HostsController } from './hosts-controller.ts';
 import { changesByHosts } from './hosts-policy.ts';
 import { askToJoin, canAskToJoin } from './join-request.ts';
@@ -93,8 +93,6 @@ export class ApiServerDiscovery implements DiscoveryMethod {
     return {
       decide: (situation: Situation) =>
         changesByHosts(situation, { hosts: this.#hosts.fresh(freshMs), restarting: this.#restarting() }),
-      onLocated: () => undefined,
-      close: () => undefined,
     };
   }
 
