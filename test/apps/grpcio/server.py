@@ -1,4 +1,4 @@
-"""Serves notes.proto with TLS and gzip, and serves what it has counted as JSON on a second port."""
+"""Serves notes.proto with TLS and deflate, and serves what it has counted as JSON on a second port."""
 
 import asyncio
 import json
@@ -70,7 +70,7 @@ async def serve_counts(reader, writer):
 async def main():
     heartbeat_ms = os.environ.get("HEARTBEAT_MS")
     options = [("grpc.keepalive_time_ms", int(heartbeat_ms))] if heartbeat_ms else []
-    server = grpc.aio.server(options=options, compression=grpc.Compression.Gzip)
+    server = grpc.aio.server(options=options, compression=grpc.Compression.Deflate)
     services.add_NotesServicer_to_server(Notes(), server)
     identity = (os.environ["TLS_KEY"].encode(), os.environ["TLS_CERT"].encode())
     server.add_secure_port(f"127.0.0.1:{os.environ['PORT']}", grpc.ssl_server_credentials([identity]))

@@ -111,7 +111,7 @@ export function describeConversations(size: Size): void {
       });
     });
 
-    it('hold three kinds of streaming calls of grpcio, with TLS and gzip', async (context) => {
+    it('hold three kinds of streaming calls of grpcio, with TLS and deflate', async (context) => {
       const site = await start(context, 'grpcio', size);
       const report = completed(await runHere(site));
       // The client cancels Watch, so the server completes none of these calls.
