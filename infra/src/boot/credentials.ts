@@ -4,7 +4,10 @@ import { bundleLink, imageUser } from './scripts.ts';
 export const credentialsFolder = '/run/tutti/credentials';
 export const credentialsMount = '/credentials';
 const environmentFile = '/run/tutti/credentials.env';
-/** How often a node checks its secrets. It is short, since a plan that reads new values waits for that. */
+/**
+ * How often a node checks its secrets. The interval is short, since a plan that reads new values has to wait for the
+ * next check.
+ */
 export const watchSecs = 15;
 const stopSecs = 5;
 
@@ -68,7 +71,7 @@ chown ${imageUser} ${credentialsFolder}
 printf '%s\\n' "$settings" >${environmentFile}
 `;
 
-/** systemd stops it at the start timeout of the node and tries again. */
+/** This script has no time limit of its own: systemd stops it at the node's start timeout and tries again. */
 const awaitScript = `#!/bin/sh
 set -eu
 test -e ${credentialsFolder}/current || echo 'waiting for the keys of this node; to see why they are missing: journalctl -u tutti-credentials'
@@ -115,7 +118,7 @@ TimeoutStopSec=${stopSecs + 10}
 `;
 }
 
-/** Without `After=`, since each unit waits for something that the other one fetches. */
+/** The drop-in has no `After=`, since each of the two units waits for something that the other unit fetches. */
 const nodeDropIn = `[Unit]
 Wants=tutti-credentials.service
 

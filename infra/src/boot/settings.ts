@@ -18,7 +18,9 @@ export interface NodeSetup {
   readonly secrets: SecretNames | null;
 }
 
-/** How often the leader checks for a new plan. It is short, since a user who uploads one is waiting. */
+/**
+ * How often the leader checks for a new plan. The interval is short, since the user who uploaded the plan is waiting.
+ */
 const pollSecs = 10;
 
 /**
@@ -82,7 +84,7 @@ function commonSettings({ node, nodes, configBucket, planObject, resultsBucket }
     GCS_CONFIG_BUCKET: configBucket,
     GCS_CONFIG_OBJECT: planObject,
     GCS_POLL_SECS: String(pollSecs),
-    // The founders would start the first plan before they have admitted the nodes that only generate load.
+    // Without this minimum, the founders would start the first plan before they have admitted the load-only nodes.
     ...(nodes.some(({ role }) => role === 'learner') && { PLAN_MIN_NODES: String(nodes.length) }),
     // A plan that is uploaded during a run starts after it, so that users need not wait before they upload.
     CLUSTER_ON_RELOAD: 'next',

@@ -1,7 +1,10 @@
 import { type ExitCode, exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { StackConfigError } from '../config/parse.ts';
 
-/** A failure to show to the user: the message names the problem and the remedy, and the exit code its kind. */
+/**
+ * A failure to show to the user. The message names the problem and the remedy, and the exit code gives the kind of
+ * failure.
+ */
 export class CloudFailure extends Error {
   readonly exitCode: ExitCode;
 

@@ -75,7 +75,7 @@ export class ConfigBucket extends ComponentResource {
           { parent: this },
         ),
     );
-    // The leader watches only the plan, so a changed file must change it too.
+    // The leader watches only the plan, so the plan's text must change whenever one of its files changes.
     const digest = createHash('sha256').update(files.map(({ sha256 }) => sha256).join());
     const marked = files.length > 0 && { metadata: { files: digest.digest('hex') } };
     return new BucketObject(

@@ -18,7 +18,9 @@ export interface NodeKeysArgs {
   readonly node: PlannedNode;
   /** The service account of the node, as "serviceAccount:EMAIL". */
   readonly member: Input<string>;
-  /** Null leaves the secret empty until `tutti cloud keys` fills it. */
+  /**
+   * The authority that signs the node's certificate. If null, the secret stays empty until `tutti cloud keys` fills it.
+   */
   readonly authority: Authority | null;
   /** The addresses in the certificate. None if the address of the node changes. */
   readonly ipAddresses: readonly string[];

@@ -24,7 +24,7 @@ export interface RawConfig {
 }
 
 /**
- * With fewer voters, the cluster does not survive the loss of one. More of them slow down every write and add no
+ * With fewer voters, the cluster does not survive the loss of a voter. More voters slow down every write and add no
  * capacity.
  */
 const minVoters = 3;
@@ -138,7 +138,7 @@ function describeIssue({ path, message, code, keys }: Issue): readonly string[] 
   });
 }
 
-/** "tutti:regions[1]", in the syntax of `pulumi config --path`. */
+/** Returns a key such as "tutti:regions[1]", in the syntax of `pulumi config --path`. */
 function keyOf(path: readonly PropertyKey[]): string {
   const [first, ...rest] = path;
   if (first === 'project') return 'gcp:project';

@@ -89,7 +89,10 @@ export const stackSchema = z.strictObject({
   plan: z.string().min(1, 'must be the path of a plan file, relative to the folder infra').optional(),
   nodesPerRegion: wholeNumber(1, 7).default(1),
   loadNodesPerRegion: wholeNumber(0, 50).default(0),
-  /** How many of the regions, from the first one on, have voters. All nodes of the others only generate load. */
+  /**
+   * How many regions have voters, counted from the start of `regions`. In the remaining regions, all nodes only
+   * generate load.
+   */
   votingRegions: wholeNumber(1, 7).optional(),
   runtime: z.discriminatedUnion('kind', [gce, cloudRun], { error: kinds('gce', 'cloudrun') }).prefault({ kind: 'gce' }),
   /** Maps the NAME of each ${secret.NAME} to the file with its value, so that the configuration holds no secret. */
@@ -108,8 +111,9 @@ export const stackSchema = z.strictObject({
     )
     .default({ kind: 'bundle' }),
   /**
-   * What creates the keys for mutual TLS and the API token. `state`: this program, which keeps them encrypted in its
-   * state. `external`: `tutti cloud keys`. `none`: nothing, so that only the firewall protects the nodes.
+   * What creates the keys for mutual TLS and the API token. With `state`, this program creates them and keeps them
+   * encrypted in its state. With `external`, `tutti cloud keys` creates them. With `none` there are no keys, and only
+   * the firewall protects the nodes.
    */
   keys: z.enum(['state', 'external', 'none'], { error: 'must be state, external or none' }).default('state'),
   /** The location of the buckets. It does not follow `regions`, since regions may change and a bucket cannot move. */

@@ -5,8 +5,8 @@ export const clusterRange = '10.64.0.0/10';
 /** The source addresses of tunnels through Identity-Aware Proxy (cloud.google.com/iap/docs/using-tcp-forwarding). */
 export const iapRange = '35.235.240.0/20';
 /**
- * Nodes start at address 10 of a subnet. Google reserves the first two and the last two, and the others are free for
- * manual use.
+ * Nodes start at address 10 of a subnet. Google reserves the first two and the last two addresses, and the remaining
+ * addresses below 10 are free for manual use.
  */
 const firstHost = 9;
 

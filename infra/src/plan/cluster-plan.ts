@@ -28,7 +28,7 @@ export interface PlannedRegion {
 }
 
 export interface PlannedNode {
-  /** `CLUSTER_NODE_ID`: "us-east1-1". */
+  /** `CLUSTER_NODE_ID`, such as "us-east1-1". */
   readonly id: string;
   /** The name of the machine, disk and addresses; Google allows 63 characters. */
   readonly name: string;
@@ -39,7 +39,10 @@ export interface PlannedNode {
   /** `CLUSTER_ROLE`. */
   readonly role: 'voter' | 'learner';
   readonly internalIp: string;
-  /** `CLUSTER_ELECTION_PRIORITY`, higher near a majority, where a leader commits sooner. 0 for learners. */
+  /**
+   * `CLUSTER_ELECTION_PRIORITY`. It is higher for nodes that are close to a majority of the voters, because a leader
+   * there commits sooner. It is 0 for learners.
+   */
   readonly electionPriority: number;
   readonly labels: Readonly<Record<string, string>>;
 }
@@ -57,7 +60,9 @@ export interface ClusterPlan {
   readonly timings: Timings;
 }
 
-/** Returns the regions that have voters. The others have as many nodes, but these only generate load. */
+/**
+ * Returns the regions that have voters. The other regions have just as many nodes, but those nodes only generate load.
+ */
 export function votingRegionsOf({ regions, votingRegions = maxVotingRegions }: ClusterPlanInput): readonly string[] {
   return regions.slice(0, votingRegions);
 }
@@ -122,7 +127,8 @@ function locateVoter(prefix: string, region: string, ordinal: number): NodeLocat
 }
 
 function locateLearner(prefix: string, region: string, ordinal: number): NodeLocation {
-  // Only two of the 30 characters are left here. Voters have a hyphen and a digit there, so two letters are unique.
+  // Only two of the 30 characters are left for the node's number. A voter's id ends with a hyphen and a digit, so two
+  // letters cannot collide with it.
   const accountId = `${prefix}-${codeOf(region)}${lettersOf(ordinal)}`;
   const internalIp = addressOf(region, firstLearner + ordinal);
   return { ...locateNode(prefix, region, `load-${ordinal}`, ordinal), accountId, role: 'learner', internalIp };

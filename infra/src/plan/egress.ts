@@ -58,7 +58,10 @@ export function egressOf(plan: Plan): Egress {
   };
 }
 
-/** "the plan sends about 1.2 GB (about 0.14 USD, about 0.86 USD an hour): 300 requests/s of about 412 bytes" */
+/**
+ * Returns a line such as "the plan sends about 1.2 GB (about 0.14 USD, about 0.86 USD an hour): 300 requests/s of about
+ * 412 bytes".
+ */
 export function describeEgress({ bytesPerRequest, gb, requestsPerSecond, usd, usdPerHour }: Egress): string {
   if (gb === null || usd === null || usdPerHour === null || requestsPerSecond === null)
     return `the plan sets no rate, so its traffic cannot be estimated; each request has about ${bytesPerRequest} bytes`;

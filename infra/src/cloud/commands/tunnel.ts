@@ -47,7 +47,10 @@ export const tunnel: CloudCommand = {
   },
 };
 
-/** "API_AUTH_TOKEN=$(gcloud secrets versions access latest --secret=... --project=...)" */
+/**
+ * Returns a shell assignment such as "API_AUTH_TOKEN=$(gcloud secrets versions access latest --secret=...
+ * --project=...)".
+ */
 function tokenCommand(secret: string): string {
   const [, project = '', name = ''] = /^projects\/([^/]+)\/secrets\/(.+)$/.exec(secret) ?? [];
   return `API_AUTH_TOKEN=$(gcloud secrets versions access latest --secret=${name} --project=${project})`;

@@ -122,7 +122,7 @@ async function preparePools(
 
 /**
  * Throws CloudFailure if the new configuration removes half or more of the voters. Once their machines are deleted, the
- * others have no majority and cannot even agree on removing them (ADR 114).
+ * remaining voters have no majority and cannot even agree to remove the deleted voters (ADR 114).
  */
 function requireMajority(nodes: readonly NodeOutputs[], config: StackConfig): void {
   const wanted = new Set(planCluster(config).nodes.map(({ id }) => id));

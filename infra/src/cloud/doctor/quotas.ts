@@ -24,7 +24,10 @@ export function quotaNeedsOf({ runtime }: Pick<StackConfig, 'runtime'>, nodes: n
   };
 }
 
-/** Returns the command that requests a larger quota. Cloud Quotas calls the metric "CPUS" "CPUS-per-project-region". */
+/**
+ * Returns the command that requests a larger quota. In the Cloud Quotas API, a metric such as "CPUS" is named
+ * "CPUS-per-project-region".
+ */
 function command(project: string, metric: string, region: string | null, value: number): string {
   const id = `${metric.replaceAll('_', '-')}-per-project${region === null ? '' : '-region'}`;
   const place = region === null ? '' : ` --dimensions=region=${region}`;

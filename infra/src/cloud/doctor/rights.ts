@@ -7,7 +7,7 @@ export interface Role {
   /** A user who has these permissions counts as having the role. */
   readonly permissions: readonly string[];
   readonly why: string;
-  /** Absent if every stack needs it. */
+  /** Whether a stack with this configuration needs the role. Absent if every stack needs it. */
   readonly isNeeded?: (config: StackConfig) => boolean;
 }
 

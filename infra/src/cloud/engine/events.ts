@@ -80,12 +80,12 @@ export const withoutColors = (text: string): string => text.replace(/<\{%[^%]*%\
 /** Whether a resource of this type exists in the cloud, unlike the components of this program and the stack itself. */
 const isProviderResource = (type: string): boolean => !type.startsWith('tutti:') && !type.startsWith('pulumi:');
 
-/** "Instance tutti-dev-us-east1-1" */
+/** Returns a name such as "Instance tutti-dev-us-east1-1". */
 function nameOf(urn: string, type: string): string {
   return `${type.split(':').at(-1) ?? type} ${urn.split('::').at(-1) ?? urn}`;
 }
 
-/** "12 to create, 1 to update; 40 unchanged" */
+/** Returns a summary such as "12 to create, 1 to update; 40 unchanged". */
 export function describeChanges(changes: Readonly<Record<string, number>>): string {
   const { same = 0 } = changes;
   const some = Object.entries(changes).filter(([op, count]) => op !== 'same' && op !== 'read' && count > 0);

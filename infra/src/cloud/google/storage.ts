@@ -64,7 +64,7 @@ export function storageOf(options: ApiOptions): Storage {
     write: (bucket, object, text, type) =>
       request(`${bucket}/${object}`, 'once', async (library) => {
         const file = library.bucket(bucket).file(object);
-        // With validation, the library would delete the object after a checksum mismatch.
+        // Validation is off, because the library would delete the object after a checksum mismatch.
         await file.save(text, { contentType: type, resumable: false, validation: false });
         return storedOf(file.metadata);
       }),

@@ -44,7 +44,7 @@ export async function prepareRun(
     );
   const deployed = await loadCloudPlan(file, planValueNames(config), options);
   await orInputFailure(() => readPlanValues(config));
-  // A plan that ends after a number of iterations has the maximum duration.
+  // A plan that ends only after a number of iterations is given the largest possible duration.
   if (deployed.plan.durationMs >= planLimits.durationMs)
     throw CloudFailure.input(
       'the plan has no duration, but the nodes need a time at which they stop by themselves; give the longest that it may take: --duration 30m',

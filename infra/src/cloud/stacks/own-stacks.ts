@@ -21,8 +21,8 @@ export interface StackDefinition {
 export interface StackRecord {
   readonly project: string;
   /**
-   * temporary: the command that created it deletes it too. kept: it stays until `destroy`. empty: it has no
-   * resources, except perhaps a network that Cloud Run still holds.
+   * A `temporary` stack is deleted by the command that created it. A `kept` stack stays until `destroy`. An `empty`
+   * stack has no resources, except perhaps a network that Cloud Run still holds.
    */
   readonly state: 'temporary' | 'kept' | 'empty';
 }

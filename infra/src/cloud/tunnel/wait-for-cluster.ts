@@ -74,7 +74,7 @@ export async function waitUntilFormed(context: CloudContext, outputs: StackOutpu
   context.printer.progress(`formed; the leader is ${health.leader_id ?? 'unknown'}`);
 }
 
-/** "2 of 3 members connected, no leader yet" */
+/** Returns a summary such as "2 of 3 members connected, no leader yet". */
 function describeReport({ health: { leader_id: leader, members } }: ClusterReport): string {
   const connected = members.filter((member) => member.connected).length;
   return `${connected} of ${members.length} members connected, ${leader === null ? 'no leader yet' : `leader ${leader}`}`;

@@ -10,7 +10,7 @@ export interface Container {
 /** Returns a container that runs a program, given as text, with the Node.js of its image. */
 export function containerOf(image: string, program: string, variables: NodeSettings): Container {
   return {
-    // Cloud Run documents images with a tag or a digest, but not with both.
+    // Remove the tag from an image that also has a digest. Cloud Run's documentation allows either, but not both.
     image: image.replace(/:[^/:@]+@/, '@'),
     commands: ['node'],
     args: ['--eval', program],

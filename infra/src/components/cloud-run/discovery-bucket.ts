@@ -14,14 +14,16 @@ export interface DiscoveryBucketArgs extends BucketComponentArgs {
 /** The bucket for node discovery. It is separate, so that nodes cannot overwrite the plan or the bundle. */
 export class DiscoveryBucket extends ComponentResource {
   /**
-   * CLUSTER_ID. A change of the pools discards all disks at once, so their new instances must found a new cluster. The
-   * id is the generation of an object with the digest, which does not repeat even if an earlier configuration returns.
+   * The value of CLUSTER_ID. A change of the pools discards all disks at once, so their new instances must found a new
+   * cluster. The id is the generation that Cloud Storage gives to an object that holds the digest. Unlike the digest, a
+   * generation never repeats, even if the user returns to an earlier configuration.
    */
   readonly clusterId: Output<string>;
 
   constructor(name: string, args: DiscoveryBucketArgs, options?: ComponentResourceOptions) {
     super('tutti:infra:DiscoveryBucket', name, {}, options);
-    // The leader overwrites its health every few seconds, and Google would keep and bill every version for a week.
+    // Turn soft delete off. The leader overwrites its health report every few seconds, and Google would keep and bill
+    // every version for a week.
     const softDeletePolicy = { retentionDurationSeconds: 0 };
     const { name: bucket } = new Bucket(
       name,

@@ -90,7 +90,9 @@ export class PoolNetwork extends ComponentResource {
     return new Subnetwork(name, args, this.#retained(name)).id;
   }
 
-  /** Rules for Cloud Run can name only ranges. Google blocks all incoming traffic that no rule admits. */
+  /**
+   * Firewall rules for Cloud Run can name only address ranges. Google blocks all incoming traffic that no rule admits.
+   */
   #admit(name: string, from: readonly PlannedSubnet[], port: number): void {
     const allows = [{ protocol: 'tcp', ports: [String(port)] }];
     const sourceRanges = from.map(({ cidr }) => cidr);
