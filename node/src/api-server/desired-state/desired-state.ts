@@ -49,7 +49,10 @@ function changeSchema(nowMs: number, most: number): z.ZodType<DesiredChange> {
     .refine((change) => Object.keys(change).length > 0, `must contain numberReplicas or runningSince: ${example}`);
 }
 
-/** Turns a time into UTC. A time in the future would restart every node over and over until then. */
+/**
+ * Returns a function that converts a time to UTC. It refuses a time in the future, which would restart every node over
+ * and over until then.
+ */
 function timeBefore(nowMs: number): (text: string, context: z.RefinementCtx) => string {
   return (text, context) => {
     const fail = (message: string): never => {

@@ -43,8 +43,9 @@ export interface Decision {
 export function decide(hosts: readonly HostHealth[], count: number, nowMs: number, patience: Patience): Decision {
   const recoversMs = ({ startedMs }: HostHealth): number => startedMs + patience.recoveredAfterMs;
   const healthy = hosts.filter((host) => host.isRunning && recoversMs(host) <= nowMs);
-  // Without a majority, the cluster could not admit the new host, and the old disks may hold its only copy of the log.
-  // Besides, when most hosts fail, the cause is probably not a disk, and a new host would fail too.
+  // Replace hosts only while a majority is healthy. Without a majority, the cluster could not admit the new host, and
+  // the old disks may hold its only copy of the log. Besides, when most hosts fail, the cause is probably not a disk,
+  // and a new host would fail too.
   const canReplace = healthy.length > hosts.length / 2;
   const ended = hosts.filter(({ isRunning }) => !isRunning);
   const hopeless = ended.filter(({ failures }) => failures >= patience.failures);

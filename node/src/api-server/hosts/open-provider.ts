@@ -60,7 +60,7 @@ export function checkProcesses({ settings, environment }: Pick<ProviderOptions, 
   checkNodes(nodeEnvironment(environment, { id: 'node-1', clusterPort, apiPort }, place));
 }
 
-// An async function, so that what the disk refuses becomes a rejection.
+// This function is async so that a disk error becomes a rejection.
 // oxlint-disable-next-line typescript/require-await
 async function openProcesses(options: ProviderOptions): Promise<OpenedProvider> {
   const { command, directory, environment, localUrl: baseUrl, log, patience, settings } = options;

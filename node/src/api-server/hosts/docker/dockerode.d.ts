@@ -1,4 +1,4 @@
-/** The part of Docker's client that is used here. The types from DefinitelyTyped lack that labels can be null. */
+/** The part of Docker's client that is used here. The types from DefinitelyTyped do not say that labels can be null. */
 declare module 'dockerode' {
   type Labels = Readonly<Record<string, string>>;
   interface Filters {

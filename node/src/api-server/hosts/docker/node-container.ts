@@ -59,7 +59,7 @@ export function nodeContainer(
   const environment = containerEnvironment(template, node);
   const options: ContainerOptions = {
     name: node.id,
-    // The API refuses requests to names that are not its host's.
+    // The node's API refuses requests that are addressed to any name but that of its host.
     Hostname: node.id,
     Image: image,
     Cmd: ['node'],

@@ -42,7 +42,7 @@ async function templateOf(
   { apiScheme, environment, settings }: PlatformOptions,
 ): Promise<ContainerTemplate> {
   const found = await unlessGone(docker.getContainer(hostname()).inspect());
-  // A container may have the name of this machine by accident.
+  // An unrelated container may happen to be named like this machine, so compare the host name too.
   const own = found?.Config.Hostname === hostname() ? ownContainer(found) : null;
   const { apiServerAddress, apiServerBaseUrl, dockerImage, dockerLabels, dockerNetworks, firstApiPort } = settings;
   return {
@@ -113,7 +113,7 @@ function ownContainer({ Name, Image, Config, Mounts, NetworkSettings }: Containe
     networks: Object.keys(NetworkSettings.Networks),
     project: Config.Labels['com.docker.compose.project'] ?? null,
     mounts: Mounts.flatMap((mount) => {
-      // The socket of the Docker engine would make a node root on this machine.
+      // Never pass on a socket: access to the Docker engine would make a node root on this machine.
       if (mount.RW || mount.Source.endsWith('.sock') || !['bind', 'volume'].includes(mount.Type)) return [];
       const source = mount.Type === 'volume' ? mount.Name! : mount.Source;
       return [{ Type: mount.Type as 'bind' | 'volume', Source: source, Target: mount.Destination, ReadOnly: true }];

@@ -80,7 +80,7 @@ export class GcePlatform implements Platform {
     if ((await this.#find(id)) !== null) await this.#instances.delete(id);
   }
 
-  /** The nodes leave the cluster when they stop, except for the last one, which keeps its state. */
+  /** When instances stop, their nodes leave the cluster. Only the last node stays a member and keeps its state. */
   async stop(id: string): Promise<void> {
     const instance = await this.#find(id);
     if (instance !== null && !ended.has(instance.status)) await this.#instances.command('stop', id);

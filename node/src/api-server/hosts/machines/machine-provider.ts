@@ -179,7 +179,7 @@ export class MachineProvider implements HostProvider {
 
   async #deleteMachine(id: string): Promise<void> {
     const { clock, log, platform } = this.#options;
-    // The machine may be starting.
+    // Wait for the current turn, which may be starting this machine.
     await this.#supervisor.turns;
     for (;;) {
       try {

@@ -54,7 +54,7 @@ export async function startProcess({ command, environment, logFile }: Program): 
   };
 }
 
-/** Returns the process if it still runs. Its pid may belong to another one by now, so its start time must match. */
+/** Returns the process if it still runs. Another process may have its pid by now, so the start time must match too. */
 export function findProcess(
   id: ProcessId,
   clock: Clock,

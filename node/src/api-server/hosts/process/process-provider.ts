@@ -77,7 +77,7 @@ export class ProcessProvider implements HostProvider {
     );
   }
 
-  // An async function, so that what the disk refuses becomes a rejection.
+  // This function is async so that a disk error becomes a rejection.
   // oxlint-disable-next-line typescript/require-await
   async ensure(count: number): Promise<void> {
     if (count !== this.#stored.count) this.#store({ ...this.#stored, count });
@@ -200,7 +200,7 @@ export class ProcessProvider implements HostProvider {
   /** Ends the process of a host, then deletes its disk and forgets it. */
   #delete({ id }: StoredHost): void {
     const removal = (async () => {
-      // The host may be starting.
+      // Wait for the current turn, which may be starting this host.
       await this.#supervisor.turns;
       const process = this.#processes.get(id);
       if (process !== undefined) await this.#end(process, 'SIGTERM');

@@ -16,8 +16,8 @@ const hostSchema = z.object({
   /** Whether this node founds the cluster. */
   isFounder: z.boolean(),
   /**
-   * `replaced`: it kept failing, and another host has taken its place; its disk stays until the cluster has removed the
-   * node. `removed`: the cluster has removed the node, and its disk is about to be deleted.
+   * A `replaced` host kept failing, and another host has taken its place; its disk stays until the cluster has removed
+   * the node. For a `removed` host, the cluster has removed the node, and the disk is about to be deleted.
    */
   state: z.enum(['active', 'replaced', 'removed']),
   /** The host's process, with the api-server URL that it was given. */
