@@ -21,7 +21,10 @@ export function thinkTimeMs({ scenarios }: Plan): number {
 export const warmUpMs = (plan: Plan, durationMs: number): number =>
   Math.floor(Math.min(durationMs / 2, Math.max(durationMs / 5, thinkTimeMs(plan))) / 1_000) * 1_000;
 
-/** A threshold such as `perSecond >= 100` judges the amount of load, which the search chooses itself. */
+/**
+ * Returns whether a threshold judges the amount of load, as `perSecond >= 100` does. The search chooses that amount
+ * itself.
+ */
 function judgesLoad(threshold: Threshold): boolean {
   const { metric, statistic, status, outcome, error } = threshold;
   if (statistic !== 'count' && statistic !== 'perSecond') return false;

@@ -34,7 +34,7 @@ export class ApiServerClient {
     return this.#request<DesiredState>('GET', '/desired_state');
   }
 
-  /** Returns the new state. `now` is the time of the api-server. */
+  /** Changes the desired state and returns the new state. The api-server resolves `now` by its own clock. */
   change(change: DesiredChange | { readonly runningSince: 'now' }): Promise<DesiredState> {
     return this.#request<DesiredState>('PUT', '/desired_state', change);
   }

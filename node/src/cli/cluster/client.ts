@@ -31,7 +31,7 @@ export class ClusterClient {
     readonly nodes: readonly string[];
     readonly token: string | null;
     readonly patienceMs: number;
-    /** PEM certificates of the only authorities to trust for https. Null: those that Node.js trusts. */
+    /** PEM certificates of the only authorities to trust for https. If null, the defaults of Node.js apply. */
     readonly ca?: readonly string[] | null;
   }) {
     this.#nodes = [...new Set(options.nodes)];
@@ -45,8 +45,8 @@ export class ClusterClient {
   }
 
   /**
-   * `timeoutMs` is the most that one node may take. `neededMs` is what a healthy node may need; each node gets that
-   * long, even if less time remains for the other nodes.
+   * `timeoutMs` is the longest time that one node may take. `neededMs` is the time that a healthy node may need; each
+   * node gets at least that long, even if this leaves less time for the other nodes.
    */
   post<Body extends object>(
     path: string,
@@ -167,7 +167,7 @@ async function whyNoAnswer(
       readonly problems?: readonly { readonly address: string; readonly reason: string }[];
     };
     if (leader === null) return '; the node has no leader';
-    // A plan source that hangs, for instance.
+    // The node has a leader, so report its other problems, such as a plan source that hangs.
     return problems.map(({ address, reason }) => `; ${address}: ${reason}`).join('');
   } catch (thrown) {
     return TuttiError.from(thrown).code === 'TIMEOUT' ? '; the node hangs' : '';

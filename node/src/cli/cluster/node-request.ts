@@ -11,7 +11,10 @@ export interface NodeRequest {
   readonly body: string | Buffer | null;
 }
 
-/** By path, a field that every tutti node's response has. Another server may also respond 200 with JSON. */
+/**
+ * For each path, a field that every tutti node's response has. It tells a node from another server that also responds
+ * with 200 and JSON.
+ */
 const expectedField: Readonly<Record<string, string>> = {
   '/health/cluster': 'node_id',
   '/run': 'runId',
@@ -34,7 +37,7 @@ export const authorizationOf = (token: string | null): Record<string, string> =>
   token === null ? {} : { authorization: `Bearer ${token}` };
 
 export interface NodeConnection {
-  /** PEM certificates of the only authorities to trust for https. Null: those that Node.js trusts. */
+  /** PEM certificates of the only authorities to trust for https. If null, the defaults of Node.js apply. */
   readonly ca?: readonly string[] | null;
   /** Aborts the request. */
   readonly cancelled?: AbortSignal | undefined;
@@ -68,7 +71,7 @@ export async function sendRequest(
 
 /**
  * Uses node:https instead of fetch, which cannot trust a given authority. It follows no redirects: a tutti node never
- * sends one, and another server's would lead the plan and the token elsewhere.
+ * redirects, and following another server's redirect would send the plan and the token elsewhere.
  */
 async function exchange(
   node: string,

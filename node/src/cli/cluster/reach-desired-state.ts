@@ -18,7 +18,7 @@ export interface ClusterView {
 /** Says what the cluster still lacks, or returns null if it is as desired. */
 export function whatIsMissing({ desired, hosts, health }: ClusterView): string | null {
   const { numberReplicas: wanted, runningSince } = desired;
-  // On a virtual machine, a node restarts without its host.
+  // On a virtual machine, a node can restart while its host keeps running, so take the later of the two start times.
   const startOf = ({ runningSince: host }: Host, node: ClusterHealth | null | undefined): string =>
     [host ?? '', node?.running_since ?? ''].sort().at(-1)!;
   // If all nodes run and still cannot elect a leader, waiting may not help.

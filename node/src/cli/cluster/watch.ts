@@ -64,7 +64,7 @@ async function runInProgress(
   for (;;) {
     await delay(pollIntervalMs);
     const next = await currentRun(client);
-    // A plan may name its run, so the next one can have the same id.
+    // A plan may set the id of its run, so the next run can have the same id as the last one.
     if (next !== null && (next.runId !== current?.runId || !hasEnded(next))) return next;
   }
 }
@@ -83,7 +83,8 @@ export async function followRun(
   // Ctrl-C ends only this command, which may surprise a user who wanted to end the load.
   const stop = (): never => {
     line.end();
-    // The terminal shows ^C where the note would start, unless it was erased with the view.
+    // The terminal has echoed ^C where the note would start. Begin a new line, unless the ^C was erased with the
+    // charts.
     if (!line.drawsCharts) console.error();
     printNote(`${runId} continues on the cluster; to stop it: tutti stop --node ${nodesOf(options)}`);
     process.exit(exitCodes.interrupted);

@@ -65,7 +65,10 @@ export async function replayImport(
   return { imported, works: false, verdict: ['', headline, ...details, `Likely cause: ${difference.cause}.`] };
 }
 
-/** Reads the values that the file lacks. OpenAPI has only examples, and curl and Postman may have stale secrets. */
+/**
+ * Reads from this machine the values that the imported file cannot supply. An OpenAPI file has only examples, and the
+ * secrets in curl commands and Postman collections may be stale.
+ */
 async function machineValues(imported: Imported, settings: Settings): Promise<SecretValues> {
   const { format, needs, secrets } = imported;
   const usesFile = format === 'HAR' || (format !== 'OpenAPI' && settings.planSecretsDir === null);

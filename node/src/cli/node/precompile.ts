@@ -5,7 +5,8 @@ import type { Command } from 'commander';
 /**
  * Adds `tutti precompile`, for building images. It loads the code that the other commands load later, so that Node.js
  * caches the compiled form (NODE_COMPILE_CACHE). Only processes with the same V8 options can use that cache, so run
- * this through node/bin/tutti, which sets the options of a node. Generators have none, so the command also starts one.
+ * this through node/bin/tutti, which sets the options of a node. Generators run without these options, so the command
+ * also starts a generator.
  */
 export function addPrecompileCommand(program: Command): void {
   program.command('precompile', { hidden: true }).action(async () => {

@@ -2,7 +2,9 @@ import { type Command, Option } from 'commander';
 import type { Flags } from '../../settings/read.ts';
 import { type Setting, settings, type SettingName } from '../../settings/schema.ts';
 
-/** The flag of a setting. Its schema checks the value later, together with those from the environment. */
+/**
+ * The flag of a setting. The setting's schema checks the value later, together with the values from the environment.
+ */
 export class SettingOption extends Option {
   readonly #schema: Setting['schema'];
 

@@ -114,7 +114,8 @@ function changesOf(root: unknown, { rate, users, duration, baseUrl, var: variabl
     change(option, 'load', 'model', rate === undefined ? 'concurrent' : 'rps');
     for (const key of loadKeys)
       if (key !== 'model' && key !== 'iterations') change(option, 'load', key, key === 'target' ? rate : undefined);
-    // With a rate, the plan's number of users would become a limit on the iterations in flight.
+    // `--users` sets `workers`. `--rate` alone removes the plan's number of users, which would otherwise become a limit
+    // on the iterations in flight.
     if (users !== undefined || at(at(root, 'load'), 'model') === 'concurrent')
       change(option, 'config', 'workers', users);
   }

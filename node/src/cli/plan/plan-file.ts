@@ -36,7 +36,7 @@ export interface LoadedPlan {
  */
 export async function loadPlan(file: string, overrides: PlanOverrides = {}): Promise<LoadedPlan> {
   const loaded = await loadPlanSilently(file, overrides);
-  // A misspelled variable would be sent as text, so this cannot wait until somebody runs `tutti validate`.
+  // A misspelled variable would be sent as plain text, so warn now and not only in `tutti validate`.
   for (const warning of loaded.plan.warnings ?? []) console.error(`warning: ${visibleText(warning)}`);
   return loaded;
 }
@@ -70,7 +70,7 @@ const isUrlWithoutScheme = (plan: string): boolean =>
 
 /** Returns a plan that requests one URL, as text. Throws PLAN_INVALID if no client could request it. */
 export function planForUrl(url: string, { rate, users, duration = urlDefaults.duration }: PlanOverrides): string {
-  // Browsers show the fragment, but no client sends it.
+  // Drop the fragment. Browsers show it, but no client sends it.
   const [whole = ''] = url.split('#', 1);
   const problem = pathProblem(whole);
   if (problem !== null) throw new TuttiError('PLAN_INVALID', `URL: ${problem}`);

@@ -69,7 +69,8 @@ function withConditions(text: string, conditions: ReadonlyMap<number, string | n
   const edits = new Map<Node, string>();
   for (const [position, condition] of conditions) {
     const node = (resolved(isSeq(list) && list.items[position]) as YAMLMap).get('expect', true) as Node;
-    // A skipped alias is written out, because its anchor may get the limit of another step.
+    // If the threshold is skipped and its condition is a YAML alias, write the condition out: the anchored condition
+    // may be replaced by the limit of another step.
     edits.set(node, JSON.stringify(condition ?? String(resolved(node))));
   }
   return [...edits]

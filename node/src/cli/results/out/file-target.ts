@@ -57,7 +57,7 @@ function statOrNull(file: string): Promise<Stats | null> {
 
 async function check(name: string, isDevice: boolean): Promise<void> {
   const found = await statOrNull(name);
-  // Opening and closing a pipe would end its reader.
+  // Only check the permission of a named pipe, because opening and closing it would end its reader.
   if (found?.isFIFO() === true) return access(name, constants.W_OK);
   if (found?.isFile() === true && found.size > 0 && !isDevice) {
     if (found.size > maxResultBytes || !isReport(await readFile(name, 'utf8'))) throw TargetProblem.notAResult(name);
