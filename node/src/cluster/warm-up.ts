@@ -22,7 +22,7 @@ import { createReplicatedState } from './replicated-state.ts';
 
 const name = 'warm-up';
 const agent: AgentRef = { node: name, session: name, region: '' };
-/** The first interval has the largest effect, because it compiles the codecs. */
+/** How many intervals the warm-up sends. The first has the largest effect, because it compiles the codecs. */
 const intervals = 10;
 /** Enough for a typical plan, even on a busy machine. */
 const maxMs = 300;

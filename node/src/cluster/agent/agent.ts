@@ -116,8 +116,8 @@ export class Agent {
   }
 
   /**
-   * Returns whether this agent should take part in the run: it is expected, or it may join late. To join late, its
-   * replica must be up to date with a known leader.
+   * Returns whether this agent should take part in the run, either because the run expects it or by joining late. An
+   * agent may join late only if it knows a leader and its replica is up to date.
    */
   #shouldTakePart(run: Run): boolean {
     const key = agentKey(this.#context.self);

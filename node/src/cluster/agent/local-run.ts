@@ -94,7 +94,7 @@ export class LocalRun {
    * start without this agent, so there is nothing to hand over.
    */
   end(): boolean {
-    // Once all are ready, the leader may have given out stripes that this node does not know about yet.
+    // Once all agents are ready, the leader may have given out stripes that this node does not know about yet.
     const { run } = this.#context.state();
     const isAboutToStart = this.#preparation.isReady && run?.phase.name !== 'preparing';
     const runsHook = run !== null && this.#hooks.pendingHook(run) !== undefined;
@@ -124,7 +124,8 @@ export class LocalRun {
       onStarted: (lateMs) => (this.#startedLateMs = Math.max(this.#startedLateMs ?? 0, lateMs)),
       onInterval: (interval) => {
         const final = interval.final && !this.#unsentSaver.hasStoppedGenerators;
-        // Under earlier counting rules, a node of an earlier release may lead now or at any later time.
+        // If the run is counted by earlier rules, a node of an earlier release may lead now or later, so leave out the
+        // measurements that it would refuse.
         const measurements = this.#rules === 3 ? interval.measurements : withoutExtrasOfFormat23(interval.measurements);
         this.#sender.add({ ...interval, final, measurements });
         scheduleReconcile();

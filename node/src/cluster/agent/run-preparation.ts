@@ -62,7 +62,8 @@ export class RunPreparation {
   prepare(run: Run): void {
     const { clock, prepareAttemptMs, prepareTimeoutMs } = this.#context;
     if (this.#isUnderWay) {
-      // If this takes so long that the leader begins another attempt, the outcome also counts for that attempt.
+      // If the preparation takes so long that the leader begins another attempt, its outcome also counts for that
+      // attempt.
       if (clock.nowMs() - this.#sinceMs >= prepareAttemptMs) this.#attempt = run.attempt;
       return;
     }

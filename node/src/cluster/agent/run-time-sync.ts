@@ -51,7 +51,8 @@ export class RunTimeSync {
   /** Converts the start to this node's clock. Returns null if the leader or the term has changed since it was set. */
   #convert(start: StartInstant): StartMeasurement | null {
     const { leaderId, nodeId, term } = this.#context.consensus.status();
-    // If the leader was deposed before its command was committed, only that node can still tell the others the start.
+    // If this node scheduled the start, it uses the time even after it has been deposed. If that happened before its
+    // command was committed, no other node can tell the others when the run starts.
     if (start.leader === nodeId && this.#context.hasLed(start.term)) return { startMs: start.leaderMs, errorMs: 0 };
     if (leaderId !== start.leader || term !== start.term) return null;
     const offset = this.#context.consensus.clockOffset(start.leader);

@@ -26,9 +26,9 @@ export interface LeaderContext {
    */
   readonly propose: (body: CommandBody) => Promise<CommandResult>;
   /**
-   * Runs one step at a time. Use this to schedule the start or to change the horizon, the stripes or the end: such a
-   * command takes effect at the current horizon, so no other one may come between reading the state and proposing the
-   * command.
+   * Runs one step at a time. Use this to schedule the start or to change the horizon, the stripes or the end. Such a
+   * command takes effect at the current horizon, so no other such command may come between reading the state and
+   * proposing it.
    */
   readonly exclusively: <Result>(step: () => Promise<Result>) => Promise<Result>;
   /** Returns the current run time, or null while this node does not know it. */

@@ -26,8 +26,8 @@ export const goneAfterMs = 100;
  */
 export const stableBeforeJoinMs = 1_000;
 /**
- * A new leader gives no stripe to agents without one for this long. Until then, it may not have heard yet which of them
- * are shutting down.
+ * For this long after its election, a leader gives no stripe to an agent that has none. The leader may not have heard
+ * yet which of these agents are shutting down.
  */
 export const firstJoinAfterMs = 500;
 /** Closer to the end, a new node would contribute too little to be worth a change of stripes. */

@@ -28,10 +28,10 @@ function tableEvents({ agents, changes, tables }: Run): readonly RunEvent[] {
     const before = tables[index]!;
     const gone = before.slots.filter((key) => !staying.has(key));
     const text = `${reason}; the load was redistributed`;
-    // After a hand-over, the same nodes only even out their stripes.
+    // If no node has left or joined, the table only evens out the stripes after a hand-over, which is not an event.
     if (gone.length === 0 && staying.size === new Set(before.slots).size) return [];
     if (gone.length === 0) return { atMs, kind: 'nodeJoined', text };
-    // The others take over only at the horizon, but the load drops where the node's measurements end.
+    // The other nodes take over only at the horizon, but the load drops earlier, when the lost node's measurements end.
     const endsMs = gone.map((key) => ((byAgent(agents).get(key)?.lastInterval ?? Infinity) + 1) * 1_000);
     return { atMs: Math.max(before.fromMs, Math.min(atMs, ...endsMs)), kind: 'nodeLost', text };
   });

@@ -114,7 +114,7 @@ export const laterFormats: readonly LogFormat[] = [
   },
 ];
 
-/** With more, older nodes would give several iterations the same number. */
+/** With more than 10,000 workers, older nodes would give several iterations the same number. */
 const hasManyWorkers = ({ workers }: { readonly workers: number | null }): boolean => (workers ?? 0) > 10_000;
 
 /** The newest format that this version can read. */

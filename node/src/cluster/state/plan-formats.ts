@@ -107,7 +107,8 @@ function formatOfAssertion(assertion: Assertion): number {
 function formatOfThreshold({ metric, status, outcome, error }: Threshold): number {
   if (streamMetrics.some((each) => each === metric)) return 22;
   if (error === 'auth_error') return 20;
-  // Older nodes know both `status` and the metrics of times, but would judge the times of all requests.
+  // Older nodes know `status` and the timing metrics, but not their combination: they would ignore the status and judge
+  // the times of all requests.
   const hasTimesByStatus = status !== undefined && metric !== 'requests';
   return hasTimesByStatus || outcome !== undefined || phaseMetrics.some((each) => each === metric) ? 18 : 15;
 }

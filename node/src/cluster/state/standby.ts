@@ -17,6 +17,6 @@ export function standbyOf(run: Run | null): StandbyOrder | null {
     return null;
   const { standby } = run.plan;
   if (standby === undefined) return null;
-  // Each agent needs at least one request in flight.
+  // Use no more agents than `workers`, because each agent needs at least one request in flight.
   return { ...standby, slots: run.tables.at(-1)!.slots.slice(0, standby.workers) };
 }

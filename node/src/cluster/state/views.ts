@@ -78,7 +78,7 @@ function reportedSeconds(run: Run, isConnected: IsConnected): number {
   const agents = byAgent(run.agents);
   const awaited = firingAgents(run, isConnected).flatMap((key) => {
     const progress = agents.get(key);
-    // An agent that joins begins with the second in which it gets its stripe.
+    // An agent that has just joined begins to report with the second in which it gets its stripe.
     if (progress === undefined) return Math.floor(run.tables.find(({ slots }) => slots.includes(key))!.fromMs / 1_000);
     return progress.final ? [] : progress.lastInterval + 1;
   });

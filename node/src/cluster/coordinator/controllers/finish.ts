@@ -48,7 +48,10 @@ export class FinishController implements Controller {
     if (run.phase.name === 'draining') await this.#finish(run, run.phase.stop, runMs);
   }
 
-  /** Ends the load of a run with a fixed number of iterations once all have ended, except on lost agents. */
+  /**
+   * Ends the load of a run with a fixed number of iterations once all iterations have ended, apart from those that lost
+   * agents held.
+   */
   async #endWithIterations(run: Run, runMs: number): Promise<void> {
     const { undealt, holders } = iterationsOf(run);
     if (undealt.length > 0) return;

@@ -19,7 +19,8 @@ export class HandOverController implements Controller {
 
   async reconcile(run: Run): Promise<void> {
     for (const { key, untilMs } of this.#collector.promises(run.id)) {
-      // Arrivals that are already past count as lost by the node that leaves, not by its heir.
+      // Start the hand-over no earlier than now, so that past arrivals count as lost by the node that leaves, not by
+      // its heir.
       const fromMs = Math.max(untilMs, Math.ceil(this.#context.runMs(run.id) ?? Infinity));
       if (this.#givenUp.has(key) || !canHandOver(run, key, fromMs)) continue;
       await this.#context.exclusively(() => this.#handOver(run.id, key, fromMs));

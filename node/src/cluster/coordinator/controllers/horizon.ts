@@ -140,10 +140,10 @@ export class HorizonController implements Controller {
 }
 
 /**
- * Returns how often the node has lost its stripes, in any of its processes. Each time after the first doubles how long
- * it must stay connected before it gets new ones: a node that keeps failing would otherwise disturb the others each
- * time, and add two stripe tables, which are kept for the whole run. Every leader gets the same number, because the
- * number is derived from these tables.
+ * Returns how often the node has lost its stripes, in any of its processes. Each loss after the first doubles how long
+ * the node must stay connected before it gets new stripes. Otherwise a node that keeps failing would disturb the others
+ * each time, and add two stripe tables, which are kept for the whole run. Every leader gets the same number, because
+ * the number is derived from these tables.
  */
 function timesLost(run: Run, key: string): number {
   const node = nodeOf(run, key);

@@ -100,7 +100,7 @@ export class StepController implements Controller {
     } catch (thrown) {
       const { code, message } = TuttiError.from(thrown);
       if (code !== 'UPGRADE_NEEDED') throw thrown;
-      // It does no harm if the series keep growing for a while.
+      // Try again later. It does no harm if the series keep growing for a while.
       this.#notBeforeMs = clock.nowMs() + widenAgainAfterMs;
       log.info({ run: run.id, why: message }, 'cannot widen the steps of the time series yet');
     }

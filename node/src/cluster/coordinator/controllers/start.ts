@@ -25,8 +25,8 @@ export class StartController implements Controller {
     const { run } = this.#context.state();
     if (run?.id !== runId || run.phase.name !== 'ready' || !mayStart(run)) return;
     const leadMs = startLeadMs(slowestRoundTripMs());
-    // Without this check, the stripe of an agent that died after its acknowledgement would be lost up to the first
-    // horizon.
+    // Leave out agents that are gone. Otherwise the stripe of an agent that died after its acknowledgement would be
+    // lost up to the first horizon.
     const present = readyAgents(run).filter((key) => presence.downForMs(key) <= goneAfterMs);
     const slots = present.slice(0, maxAgents(run));
     if (slots.length === 0) {

@@ -33,7 +33,7 @@ export function countIntervals(run: Run, command: CountIntervals): RunOrRefusal 
   }
   const added = decodeRegions(run, command.regions);
   if (typeof added === 'string') return added;
-  // This comes first, because merging changes the decoded measurements.
+  // Update the timeline first, because merging changes the decoded measurements.
   const timeline = countSeconds(run.timeline, command.intervals, added);
   const connections = countConnections(run.connections, command.intervals);
   return {

@@ -11,7 +11,9 @@ const maxSubmissions = 100;
 /** Each node with a plan file is one source. This is far more than a cluster has members. */
 const maxSources = 100;
 
-/** Returns the result for a repeated submission id: the run of the same plan, or a refusal of another plan. */
+/**
+ * Returns the result for a repeated submission id: the earlier run if the plan is the same, and a refusal otherwise.
+ */
 export function resultOfRepeat({ submissionId, runId, planHash }: Submission, again: string): CommandResult {
   if (again === planHash) return { ok: true, runId };
   const message = `${submissionId} was already used for another plan (run ${runId}): use a new key for a new plan`;
@@ -32,7 +34,10 @@ export function submitRun(state: ClusterState, command: CommandOf<'submitRun'>):
   return { state: withSourceDecision(applied.state, source, { submissionId, planHash, ...answer }), result };
 }
 
-/** Records the decision on the plan from a source. A null source is a client, for which no decision is kept. */
+/**
+ * Records the decision on the plan from a source. If `source` is null, a client submitted the plan, and nothing is
+ * recorded.
+ */
 export function withSourceDecision(
   state: ClusterState,
   source: string | null,
@@ -45,7 +50,7 @@ export function withSourceDecision(
   return { ...state, sources, sourceProblem };
 }
 
-/** Updates the decisions on refused plans that now run after all. */
+/** Records, for each source whose plan was refused earlier, that this plan now runs after all. */
 export function clearRefusals(
   sources: readonly SourceDecision[],
   planHash: string,

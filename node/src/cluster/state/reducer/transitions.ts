@@ -42,8 +42,8 @@ export function transition(phase: RunPhase, event: PhaseEvent): RunPhase | null 
 }
 
 /**
- * Returns whether the order gives a draining run an earlier deadline. Older nodes refuse a second order, so it is
- * allowed only for plans with a key that those nodes cannot read.
+ * Returns whether the order gives a draining run an earlier deadline. Older nodes refuse a second drain order, so it is
+ * allowed only if the plan sets `gracefulStop`, which no such node can read.
  */
 export function shortensDrain({ phase, plan }: Run, { deadlineMs }: DrainOrder): boolean {
   return phase.name === 'draining' && plan.gracefulStopMs !== undefined && deadlineMs < phase.stop.deadlineMs;
