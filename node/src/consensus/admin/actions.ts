@@ -33,7 +33,7 @@ export async function carryOut(member: Consensus<unknown>, action: AdminAction, 
   if (role !== 'leader') throw notLeader(leaderId);
   switch (action.kind) {
     case 'transfer':
-      // A leader that has only just been elected would refuse this.
+      // Skip a transfer to this node itself, which a leader that has only just been elected would refuse.
       if (action.to !== nodeId) await member.transferLeadership(action.to);
       return { message: `"${action.to}" leads`, target: action.to };
     case 'stepDown':

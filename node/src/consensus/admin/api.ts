@@ -86,7 +86,7 @@ export function createAdminApi(service: ConsensusService<unknown>, options: Admi
         app.route({
           method,
           url: prefix + path,
-          // Before fastify reads the body, and after the hooks of the program, which may check access.
+          // This hook runs after the program's own hooks, which may check access, and before fastify reads the body.
           onRequest(request, reply) {
             reply.hijack();
             respond(request.raw, reply.raw, path);

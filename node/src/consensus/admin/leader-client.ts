@@ -46,7 +46,7 @@ export class LeaderClient {
     return removesSelf ? this.#removeSelf(action) : this.#askUntilAnswered(action);
   }
 
-  /** The removal may end this member before the leader responds. That also shows that the removal succeeded. */
+  /** Removes this member. The removal may end the member before the leader responds, which counts as success too. */
   async #removeSelf(action: AdminAction & { readonly kind: 'remove' }): Promise<Done> {
     const errors: Error[] = [];
     const unsubscribe = this.#member.subscribe((event) => {

@@ -59,7 +59,8 @@ async function addressesOf(resolver: Resolver, { name, port, servers }: DnsDisco
   if (port !== undefined) return (await ipsOf(resolver, name)).map((ip) => formatAddress(ip, port));
   const records = await orNone(resolver.resolveSrv(name));
   const targets = records.map(async (record) => {
-    // Connections resolve names through the system, which may not know those of other name servers.
+    // Connections resolve host names through the system, which may not know the names that custom name servers return.
+    // So with custom servers, resolve the names here.
     const hosts = servers === undefined ? [record.name] : await ipsOf(resolver, record.name);
     return hosts.map((host) => formatAddress(host, record.port));
   });

@@ -49,8 +49,8 @@ export interface MemberOptions<Result> {
   /**
    * Where the log and the snapshots are kept: in files of tutti's own (`wal`, the default), in a database in the data
    * directory (`lmdb` or `level`), or on a server (`postgres`). You install the package of the database: `lmdb`,
-   * `classic-level` or `pg`. It may also be a store of your own, which only this member uses. Each member may have
-   * another.
+   * `classic-level` or `pg`. It may also be a store of your own, which only this member uses. The members of a cluster
+   * may use different kinds of storage.
    */
   readonly storage?: StorageKind | KeyValueStore;
   /** For `storage: 'postgres'`: postgres://user:password@host:port/database. */
@@ -66,8 +66,8 @@ export interface MemberOptions<Result> {
   /** Mutual TLS between the members. A function is called for each new connection, so that keys can be renewed. */
   readonly tls?: TlsIdentity | TlsSource;
   /**
-   * Reports renewed `tls` keys to observers: called with a function that takes a name for what was reloaded. Returns a
-   * function that ends the reports.
+   * Lets observers learn of renewed `tls` keys. The member calls this with a callback; call the callback with the name
+   * of what was reloaded. Return a function that ends the reports.
    */
   readonly reloads?: ConsensusOptions<Result>['reloads'];
   /**
@@ -176,7 +176,8 @@ type SharedOptions = Omit<MemberOptions<unknown>, 'stateMachine' | 'nodes' | 'jo
 interface Network {
   readonly founders: readonly ListedPeer[];
   /**
-   * The founders to dial, and this node unless it joins: by then, its address in the list may belong to another node.
+   * The founders to dial, and this node itself. A joining node is left out, because its address in the list may belong
+   * to another node by now.
    */
   readonly listed: readonly ListedPeer[];
   readonly selfIndex: number | ListedPeer;

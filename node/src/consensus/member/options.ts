@@ -27,7 +27,7 @@ export interface SelfDescription {
 
 export interface Formats {
   readonly readable: number;
-  /** Null if every build can read the state. */
+  /** The format that a peer needs in order to read the current state. Null if every build can read it. */
   readonly needed: number | null;
 }
 
@@ -80,8 +80,8 @@ export interface ConsensusOptions<Result> {
    */
   readonly lease?: LeaseOptions | null;
   /**
-   * Reports settings that were reloaded while this member runs, such as its keys, to observers: called with a function
-   * that takes a name for them. Returns a function that ends the reports.
+   * Lets observers learn of settings that were reloaded while this member runs, such as its keys. The member calls this
+   * with a callback; call the callback with the name of what was reloaded. Return a function that ends the reports.
    */
   readonly reloads?: (onReloaded: (what: string) => void) => () => void;
   /** Called once when the member ends, also after a fatal error. `close` waits for it. */

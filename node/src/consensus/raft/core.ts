@@ -86,8 +86,8 @@ export interface RaftLimits {
 export interface SentSnapshot {
   readonly index: number;
   /**
-   * The log kept for this snapshot may grow to this size, or to four times the usual trail if that is more. A peer that
-   * receives more slowly than the log grows never catches up.
+   * The log kept for this snapshot may grow to this size, or to four times the usual trail if that is more. The limit
+   * is needed because a peer that receives more slowly than the log grows never catches up.
    */
   readonly fileBytes: number;
 }
@@ -218,7 +218,7 @@ export type ProposalOutcome =
   | { readonly accepted: true; readonly term: number; readonly firstIndex: number }
   | {
       readonly accepted: false;
-      /** `notReady`: this leader does not know of any committed entry yet. */
+      /** `notReady` means that this leader does not know of any committed entry yet. */
       readonly reason: 'notLeader' | 'notReady' | 'transferring' | 'busy' | 'tooLarge';
       readonly leaderId: NodeId | null;
     };
@@ -269,7 +269,7 @@ export type RaftEvent =
   /** The log now begins after `baseIndex`, because the snapshot at `snapshotIndex` is durable. */
   | { readonly kind: 'compacted'; readonly baseIndex: number; readonly snapshotIndex: number }
   | { readonly kind: 'snapshotNeeded'; readonly to: NodeId; readonly term: number; readonly snapshotIndex: number }
-  /** `isStale`: this node already had everything that the snapshot covers. */
+  /** `isStale` means that this node already had everything that the snapshot covers. */
   | { readonly kind: 'snapshotInstalled'; readonly index: number; readonly term: number; readonly isStale: boolean }
   /** Emitted by a leader when a peer has not answered for the shortest election timeout, and when it answers again. */
   | {

@@ -19,7 +19,7 @@ export interface VoteRequest extends MessageBase {
 /** Tells the receiver to campaign now, because the leader is handing over to it. */
 export interface TimeoutNow extends MessageBase {
   readonly kind: 'timeoutNow';
-  /** Where the leader's log, and so the receiver's, ended when this was sent. */
+  /** Where the leader's log ended when this message was sent. The receiver's log ended there too. */
   readonly lastLogIndex: number;
   readonly lastLogTerm: number;
 }
@@ -72,7 +72,7 @@ export interface Heartbeat extends MessageBase {
 
 export interface HeartbeatResponse extends MessageBase {
   readonly kind: 'heartbeatResponse';
-  /** The round that this answers. 0 answers none and only shows that the sender is alive. */
+  /** The round that this message answers. With 0, it answers no round and only shows that the sender is alive. */
   readonly round: number;
   /** How long the sender stays out of elections, counted from before it sent this. 0 promises nothing. */
   readonly leaseMs: number;

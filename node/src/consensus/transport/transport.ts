@@ -141,8 +141,8 @@ export interface PeerStatus {
 }
 
 /**
- * How the peer's monotonic clock relates to ours: peer = ours + offsetMs, with an error of at most errorMs (half the
- * round trip).
+ * How the peer's monotonic clock relates to ours: peer = ours + offsetMs. The error is at most errorMs, which is half
+ * the round trip.
  */
 export interface ClockOffset {
   readonly offsetMs: number;

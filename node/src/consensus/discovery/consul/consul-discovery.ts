@@ -29,7 +29,7 @@ export interface ConsulSource {
   readonly dns: DnsServer | null;
   readonly serviceName: string;
   readonly cluster: string;
-  /** The URL that Consul checks. Null: it connects to the cluster's port. */
+  /** The URL that Consul checks. If null, Consul connects to the cluster's port instead. */
   readonly healthUrl: string | null;
   readonly log: Log;
   /** How the system resolves host names. */

@@ -79,7 +79,7 @@ export class Registrar {
     this.#isClosed = true;
     this.#cancel();
     this.#release();
-    // A registration that is still in progress could arrive after the deregistration.
+    // Wait for a registration that is still in progress. It could otherwise arrive after the deregistration.
     await this.#turn;
     // If this process never registered, the id may belong to a process on a copy of the data directory.
     if (!this.#wasRegistered) return;

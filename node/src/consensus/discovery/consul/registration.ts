@@ -16,7 +16,7 @@ export interface Registrant extends Omit<Registration, 'address' | 'role'> {
   readonly host: string;
   /** The cluster's port, not that of the API. */
   readonly port: number;
-  /** The URL that Consul checks. Null: it connects to the cluster's port. */
+  /** The URL that Consul checks. If null, Consul connects to the cluster's port instead. */
   readonly healthUrl: string | null;
 }
 
@@ -27,7 +27,10 @@ export interface Registrant extends Omit<Registration, 'address' | 'role'> {
 const deregisterAfter = '1m';
 const timeout = '2s';
 
-/** Contains the incarnation, so that the entry of a node whose disk was wiped is not mistaken for its successor's. */
+/**
+ * Returns the node's id in Consul. It contains the incarnation, so that the entry from before a disk was wiped is not
+ * mistaken for the entry of the new member.
+ */
 export function serviceId({ serviceName, cluster, nodeId, incarnation }: Registrant): string {
   return `${serviceName}-${cluster}-${nodeId}-${incarnation.slice(0, 8)}`;
 }

@@ -53,7 +53,7 @@ export function wantedAdmissions(situation: Situation): readonly MemberChange[] 
   if (membership === null) return [];
   const connected = connectedMembers(peers, membership);
   const newcomers = located.filter(({ clusterId, nodeId, session }) => {
-    // The Raft core gives a founder its vote once it connects.
+    // Skip founders that have not connected yet, because the Raft core gives them their vote once they connect.
     if (nodeId === status.nodeId || membership.awaited.includes(nodeId)) return false;
     const isFormer = clusterId === membership.clusterId && (answeringMs.get(session) ?? 0) >= certainAfterMs;
     return clusterId === null || isFormer;

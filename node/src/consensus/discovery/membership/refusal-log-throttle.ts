@@ -10,7 +10,7 @@ const transientCodes: readonly ErrorCode[] = [
 ];
 const transientForMs = 30_000;
 const logAgainAfterMs = 600_000;
-/** Longer than any change that is tried before this one can take. */
+/** A change that has not been tried for this long is forgotten. This is longer than any change ahead of it can take. */
 const forgottenAfterMs = 60_000;
 
 interface RefusedChange {

@@ -29,8 +29,8 @@ export class AppendGate {
   readonly #options: AppendGateOptions;
   #isClosed = false;
   /**
-   * The current limit on unapplied bytes. It exceeds the usual one after the cluster has needed more of this member,
-   * which then accepts as much as it applies.
+   * The current limit on unapplied bytes. It stays above the usual limit after the cluster has needed this member to
+   * accept more. The member then accepts new bytes as fast as it applies old ones.
    */
   #limitBytes = maxUnappliedBytes;
   /** The leader's commit index, and since when it has had that value. */
@@ -52,7 +52,8 @@ export class AppendGate {
     const { unappliedBytes } = applier;
     const isAwaited = commitIndex <= lastIndex();
     if (!isAwaited && nowMs - this.#committed.sinceMs >= patienceMs()) {
-      // Another member may have failed. The majority then needs this one, with all the entries that it lacks.
+      // Nothing has been committed for a while, so another member may have failed. The majority then needs this member,
+      // which must accept all the entries that it lacks.
       this.#limitBytes = maxNeededBytes;
       return unappliedBytes >= maxNeededBytes;
     }

@@ -94,8 +94,8 @@ export class Applier<Result> {
   }
 
   /**
-   * Whether more of the log found at the start can be applied now: until a leader says that it is committed, there is
-   * nothing to apply.
+   * Whether more of the log found at the start can be applied now. Its entries have to wait until a leader says that
+   * they are committed.
    */
   get isReplayingCommitted(): boolean {
     return this.isReplaying && this.#appliedIndex < this.#committedIndex;

@@ -5,8 +5,9 @@ import type { Timings } from '../../raft/types.ts';
 import { LogThrottle } from '../observation/log-throttle.ts';
 
 /**
- * How often to check, during a write, whether timers still fire on time. Even a late check counts this much time
- * against the disk: a write needs the process to run only a few times, so a write that outlasts many checks is stuck.
+ * How often to check, during a write, whether timers still fire on time. Even if a check is late, this much of its time
+ * counts against the disk. A write needs the process to run only a few times, so a write that outlasts many checks is
+ * stuck.
  */
 const probeMs = 20;
 /** Timers are late by up to this much on any machine. */
@@ -62,7 +63,8 @@ export class DiskWatch {
     const { core, log, onStalled, timings } = this.#options;
     const sinceMs = this.#waitsSinceMs();
     const waitedMs = sinceMs === null ? 0 : nowMs - sinceMs;
-    // Checked first because it usually settles the question; a disk known to be slow is given longer.
+    // This cheap check comes first because it usually settles the question. Below, a disk that is known to be slow gets
+    // more time.
     if (waitedMs <= timings().electionTimeoutMaxMs && !this.#isStalled) return;
     const { diskTimeoutMs, role, term } = core.status();
     const timersLateMs = this.#lateMs + this.#overdueMs(nowMs);

@@ -18,8 +18,8 @@ export interface DurabilityHooks {
 }
 
 /**
- * Adds a message. The furthest acknowledgement to a leader covers the earlier ones, so a leader that keeps asking while
- * the disk hangs gets one answer, not one per question.
+ * Adds a message. The acknowledgement with the highest index replaces earlier ones to the same leader, so a leader that
+ * keeps asking while the disk hangs gets a single answer.
  */
 function addMessage(messages: Message[], message: Message): void {
   const last = messages.at(-1);

@@ -122,7 +122,8 @@ export class EventNamer {
         if (event.isStale) return [];
         this.#isRestored = true;
         return ['snapshot.restored'];
-      // A later event names their outcome: a membership change, `fatal`, or the end of the transfer.
+      // These events have no name. A later event reports their outcome: a membership change, `fatal`, or the end of the
+      // transfer.
       case 'deadRemoved':
       case 'removed':
       case 'snapshotNeeded':

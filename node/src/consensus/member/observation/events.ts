@@ -3,8 +3,8 @@ import type { NodeId, Timings } from '../../raft/types.ts';
 import type { PeerIdentity, PeerProblem } from '../../transport/transport.ts';
 
 /**
- * The health of this member. `recovering`: it knows a leader again and is applying what was committed in the meantime.
- * `degraded`: everything works, but one more loss may be too many.
+ * The health of this member. It is `recovering` if it knows a leader again and is applying what was committed in the
+ * meantime. It is `degraded` if everything works, but the loss of one more voter may stop the cluster.
  */
 export type Health = 'healthy' | 'degraded' | 'recovering' | 'unhealthy';
 
@@ -36,7 +36,7 @@ export type ConsensusEvent =
       readonly tookMs: number;
     }
   | { readonly kind: 'snapshot'; readonly stage: 'failed'; readonly index: number; readonly reason: string }
-  /** With `auto` only: the slowest round trip has changed. */
+  /** The slowest round trip has changed. This event occurs only with `auto` timings. */
   | { readonly kind: 'timingsChanged'; readonly timings: Timings; readonly roundTripMs: number }
   /** Settings that can change while this member runs, such as its keys, were reloaded and are now in force. */
   | { readonly kind: 'reloaded'; readonly what: string }

@@ -28,7 +28,7 @@ export class Observers {
   #isEmitting = false;
   #hasStopped = false;
   #sequence = 0;
-  /** `stopped`, and the `fatal` that followed it. */
+  /** The `stopped` event and the `fatal` event that followed it, kept for listeners that subscribe later. */
   readonly #ending: ObservedEvent[] = [];
 
   /** `membership` is the one in the log at the start. */

@@ -12,7 +12,10 @@ export interface Durations {
 /** What a member has done since it was opened. All numbers only grow, except `meanMs`. */
 export interface ConsensusStats {
   readonly uptimeMs: number;
-  /** Proposals to this member. `unknown` ended with OUTCOME_UNKNOWN; `latency` covers committed ones only. */
+  /**
+   * Proposals made on this member. `unknown` counts those that ended with OUTCOME_UNKNOWN, and `latency` covers only
+   * committed proposals.
+   */
   readonly proposals: {
     readonly committed: number;
     readonly refused: number;
@@ -33,7 +36,7 @@ export interface ConsensusStats {
    * batch before it.
    */
   readonly disk: { readonly batches: number; readonly syncs: Durations };
-  /** Raft messages. `dropped`: the peer was not connected, or too much was queued. */
+  /** Raft messages. A message is `dropped` if the peer was not connected or too much was queued. */
   readonly messages: { readonly sent: number; readonly dropped: number; readonly received: number };
 }
 

@@ -87,8 +87,8 @@ export class Proposals<Result> {
       const proposal = { data, sinceMs, resolve, reject };
       this.#waiting.push(proposal);
       this.#waitingBytes += data.byteLength;
-      // Not `process.nextTick`: of many proposals that arrive in one turn on different connections, the first would be
-      // written alone, and the others would wait for that write.
+      // Do not use `process.nextTick` here. If many proposals arrived in one turn on different connections, the first
+      // would be written alone, and the others would wait for that write.
       if (this.#waiting.length === 1) this.#options.defer(() => this.#flushOrHold());
     });
   }

@@ -17,9 +17,9 @@ interface QueryState {
 }
 
 /**
- * Asks leaders for the index that a read must have applied. Reads that arrive while a query is under way share the next
- * one, because the answer to the current query may be older than they are. If the shared query fails they all fail:
- * they would ask the same leader, and have waited for it as long.
+ * Asks leaders for the index that must be applied before a read. Reads that arrive while a query is under way share the
+ * next query, because the answer to the current query may be older than they are. If the shared query fails, all its
+ * reads fail: separate queries would have gone to the same leader and waited just as long.
  */
 export class ReadIndexClient {
   readonly #ask: Ask;

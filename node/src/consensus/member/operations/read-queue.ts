@@ -24,7 +24,9 @@ export interface ReadQueueOptions {
   readonly clock: Clock;
   readonly hasLease: boolean;
   readonly core: RaftCore;
-  /** How long to wait for the leader; one that does not answer within its check-quorum interval no longer leads. */
+  /**
+   * How long to wait for the leader. A leader that does not answer within its check-quorum interval no longer leads.
+   */
   readonly timeoutMs: () => number;
   readonly request: Consensus<unknown>['request'];
   readonly feed: (input: RaftInput) => void;

@@ -7,7 +7,7 @@ import type { ConsensusEvent } from '../observation/events.ts';
 import { LogThrottle } from '../observation/log-throttle.ts';
 
 /**
- * How many problems to keep. Operators look at the newest, and a cluster of nine has at most half as many, even if
+ * How many problems to keep. Operators look at the newest, and a cluster of nine has at most half this many, even if
  * every peer has a problem.
  */
 const maxProblems = 20;

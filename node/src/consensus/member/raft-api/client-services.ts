@@ -90,7 +90,7 @@ export class ClientServices {
     this.#setServing(raftApiName, leading);
   }
 
-  /** The library also tells its watchers about a status that has not changed. */
+  /** Sets the status only if it has changed, because the gRPC health library would notify its watchers either way. */
   #setServing(service: string, isServing: boolean): void {
     if (this.#serving.has(service) === isServing) return;
     if (isServing) this.#serving.add(service);
@@ -137,12 +137,14 @@ export class ClientServices {
 type HealthHandler = (call: { readonly request: { service: string } }, answer: unknown) => void;
 type HealthHandlers = Readonly<Record<string, HealthHandler>>;
 
-/** Lets clients that only ask for the health stay connected, although they prove nothing. */
+/**
+ * Wraps the health handlers so that a client that only asks for the health may stay connected without authenticating.
+ */
 function forHealthClient(handlers: HealthHandlers, client: ConnectedClient): UntypedServiceImplementation {
   const served = Object.entries(handlers).map(([name, handle]) => {
     const serve: HealthHandler = (call, answer) => {
       client.onServed();
-      // The library never forgets the name of a service that somebody has watched.
+      // The library keeps every watched service name forever, so map all unknown names to a single one.
       if (name === 'watch' && !['', raftApiName].includes(call.request.service)) call.request.service = 'unknown';
       handle(call, answer);
     };

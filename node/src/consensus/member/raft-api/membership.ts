@@ -91,7 +91,10 @@ function isVoter(cluster: ChangeableCluster, id: NodeId): boolean {
   return membership !== null && boundIncarnation(membership, id) !== null;
 }
 
-/** A member that has moved is removed and added again, because its new address may belong to another disk. */
+/**
+ * Throws if the member is known under another address. A member that has moved must be removed and added again, because
+ * its new address may belong to another disk.
+ */
 function requireSameAddress(cluster: ChangeableCluster, id: NodeId, address: string): void {
   const { nodeId, membership } = cluster.status();
   const peer = cluster.peers().find(({ identity, expectedId }) => (identity?.nodeId ?? expectedId) === id);

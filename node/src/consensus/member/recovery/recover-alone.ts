@@ -13,7 +13,7 @@ import { writeSnapshot } from '../snapshots/write-snapshot.ts';
 import { type MemberFiles, readFiles } from './read-files.ts';
 
 export interface RecoveryOptions {
-  /** New, with `snapshot` and `restore`. Afterwards it has the recovered state. */
+  /** A fresh state machine with `snapshot` and `restore`. Afterwards it holds the recovered state. */
   readonly stateMachine: StateMachine<unknown>;
   readonly clusterId: string;
   readonly log: Log;

@@ -27,8 +27,8 @@ export interface Survivor<WrittenAt extends Date | null = Date> {
   /** The last log entry. The most complete survivor has the highest term, and then the highest index. */
   readonly last: LogPosition;
   /**
-   * Every entry up to this one was committed. The disk does not tell how many of the later ones were: up to `last`,
-   * they are recovered, and beyond it they are lost.
+   * Every entry up to this index was committed. The disk does not say how many later entries were committed. Later
+   * entries up to `last` are recovered, and any beyond `last` are lost.
    */
   readonly committedIndex: number;
   /** When this member last wrote to its log or its snapshots. PostgreSQL does not record this. */
@@ -45,8 +45,8 @@ export interface RecoverMemberOptions {
   /** The data directory of a member that is not running. */
   readonly dataDirectory: string;
   /**
-   * The cluster's state machine, new and with `snapshot` and `restore`. Afterwards it has the recovered state. It is
-   * called without pauses, so a large log keeps this process busy.
+   * A fresh instance of the cluster's state machine, with `snapshot` and `restore`. Afterwards it holds the recovered
+   * state. It is called without pauses, so a large log keeps this process busy.
    */
   readonly stateMachine: StateMachine<unknown>;
   readonly log?: Log;

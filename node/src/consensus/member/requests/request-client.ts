@@ -80,8 +80,7 @@ export class RequestClient {
   }
 
   /**
-   * Returns why the request cannot be sent, or null. Null also means that a place has been reserved, which `#take`
-   * frees.
+   * Returns why the request cannot be sent. If it can be sent, returns null and reserves a place, which `#take` frees.
    */
   #refusal(method: string, body: Uint8Array): TuttiError | null {
     if (this.#stopped) return shuttingDown();

@@ -2,8 +2,8 @@ import { afterSessionMagic, sessionMagic } from './magic-bytes.ts';
 import type { SessionLimits } from './table.ts';
 
 /**
- * What a session adds to a command in the log, after the magic bytes. Kind 1 opens a session: a nonce and the limits.
- * Kind 2 is a command: session, sequence, first pending, then the command itself.
+ * The header that a session adds to a command in the log, after the magic bytes. Kind 1 opens a session, and holds a
+ * nonce and the limits. Kind 2 holds `session`, `sequence` and `firstPending`, followed by the command itself.
  */
 export type SessionEnvelope =
   | { readonly kind: 'open'; readonly nonce: string; readonly limits: SessionLimits }
@@ -67,7 +67,10 @@ export function decodeEnvelope(data: Uint8Array): SessionEnvelope | null {
   };
 }
 
-/** Identifies a command, or the opening of a session: the same for all its copies in the log, and for nothing else. */
+/**
+ * Returns a key for a command, or for the opening of a session. All its copies in the log have this key, and nothing
+ * else does.
+ */
 export function keyOf(envelope: SessionEnvelope): string {
   return envelope.kind === 'open' ? envelope.nonce : `${envelope.session}/${envelope.sequence}`;
 }

@@ -206,7 +206,7 @@ class CommitAttempts {
       const transferMs = Math.round((1_000 * semaphore.bytesInFlight) / slowestBytesPerSecond);
       const timeoutMs = Math.max(1, Math.min(attemptMs + transferMs, this.#untilMs - clock.nowMs()));
       const asked = consensus.request(leaderId, sessionMethod, bytes, timeoutMs);
-      // Small commands, of which there may be thousands, do without this check and its timer.
+      // There may be thousands of small commands, so they skip the check for a new leader and its timer.
       await (transferMs < attemptMs / 4 ? asked : this.#unlessReplaced(leaderId, asked));
     } finally {
       semaphore.bytesInFlight -= bytes.byteLength;

@@ -46,8 +46,8 @@ export class Session<Result> {
   async #apply(command: Uint8Array): Promise<Result> {
     assertBytes('the command', command);
     const [oldest = Infinity] = this.#pending;
-    // Checked here because members keep only the answers since the oldest pending command. If they refused a command
-    // because of its number, a later copy of it could still run.
+    // Members keep only `maxPending` answers, counted from the oldest pending command. The client must enforce that
+    // limit: if the members refused a command because of its number, a later copy of it could still run.
     if (this.#lastSequence + 1 - oldest >= this.#maxPending) {
       throw new TuttiError(
         'BUSY',
@@ -100,8 +100,8 @@ function resultOf<Result>(outcome: SessionOutcome<Result>): Result {
     case 'done':
       return outcome.result;
     case 'expired':
-      // This is the answer to the first copy in the log. If an earlier copy had been applied, its answer or `forgotten`
-      // would have arrived before.
+      // The error may say that the command was not applied, because this is the answer to its first copy in the log. If
+      // an earlier copy had been applied, its answer or `forgotten` would have arrived first.
       throw new TuttiError(
         'SESSION_EXPIRED',
         'this session has expired, because too many others have been used since; the command was not applied: open another session',

@@ -80,7 +80,8 @@ export class Sessions<Result> implements StateMachine<SessionOutcome<Result>> {
       return this.#settle(keyOf(envelope), { kind: 'opened', session: at.index });
     }
     const { session, sequence, firstPending, command } = envelope;
-    // The envelope shifts the command in memory; a copy is aligned, as it would be without a session.
+    // The envelope shifts the command in memory. Copy the command, so that it is aligned as it would be without a
+    // session.
     const apply = (): Result => this.#machine.apply(copyBytes(command), at);
     const reply = this.#table.run(session, sequence, firstPending, apply);
     return this.#settle(keyOf(envelope), reply);
@@ -170,7 +171,7 @@ export class Sessions<Result> implements StateMachine<SessionOutcome<Result>> {
     const sessions = await inTurns(kept);
     await this.#machine.restore!(state);
     this.#table.replace(sessions);
-    // These commands were applied elsewhere and reach this member with the state instead of the log.
+    // Pending commands that the snapshot covers are never applied here, so take their answers from its session table.
     for (const key of this.#waiting.keys()) {
       const [session, sequence] = key.split('/').map(Number);
       const reply = sequence === undefined ? null : this.#table.replyTo(session!, sequence);

@@ -16,28 +16,25 @@ export const defaultSessionLimits: SessionLimits = { maxSessions: 10_000, maxPen
 
 export type SessionReply<Result> =
   | { readonly kind: 'done'; readonly result: Result }
-  /** Not applied: the session has expired or never existed. */
+  /** The command was not applied, because the session has expired or never existed. */
   | { readonly kind: 'expired' }
-  /** Not applied again: the client has said that it no longer waits for the answer. */
+  /** The command was not applied again, because the client has said that it no longer waits for the answer. */
   | { readonly kind: 'abandoned' }
-  /** Not applied: the session has more commands pending than answers are kept. */
+  /** The command was not applied, because the session has more commands pending than answers are kept. */
   | { readonly kind: 'tooMany' };
 
 export type SessionOutcome<Result> =
   | { readonly kind: 'opened'; readonly session: number }
   | SessionReply<Result>
-  /**
-   * Unknown: the state came in a snapshot in which the session is already forgotten, so the command may or may not have
-   * been applied.
-   */
+  /** The command may or may not have been applied: this member received a snapshot that no longer has the session. */
   | { readonly kind: 'forgotten' };
 
 interface SessionState<Result> extends KeptSession<Result> {
   firstPending: number;
   readonly replies: Map<number, Result>;
   /**
-   * `all` increments the generation. A session of an earlier generation may be in use by a snapshot and must not
-   * change.
+   * The table's generation when this state was created or copied. `all` increments the table's generation. A session of
+   * an earlier generation may be in use by a snapshot and must not change.
    */
   readonly generation: number;
 }
@@ -87,8 +84,8 @@ export class SessionTable<Result> {
   }
 
   /**
-   * Returns what is known about a command that this member skipped in the log. Null means that it was not applied,
-   * since its answer would have been kept.
+   * Returns what is known about a command whose entry this member skipped by restoring a snapshot. Null means that the
+   * command was not applied, since its answer would have been kept.
    */
   replyTo(session: number, sequence: number): SessionOutcome<Result> | null {
     const known = this.#sessions.get(session);

@@ -65,7 +65,7 @@ export class SnapshotReceiver {
   onChunk(from: NodeId, chunk: SnapshotChunk): void {
     this.#work = this.#work
       .then(async () => {
-        // Chunks from a deposed leader would restart the file again and again.
+        // Ignore chunks from a deposed leader, which would restart the file again and again.
         if (this.#stopped || this.#options.core.status().leaderId !== from) return;
         this.#answer(from, chunk, await this.#takeOrRefuse(chunk));
       })
@@ -128,7 +128,7 @@ export class SnapshotReceiver {
     if (flaw !== null || typeof checked === 'string') {
       await this.#forget();
       log.warn({ index, flaw }, `rejected the snapshot at entry ${index} after its transfer: ${String(flaw)}`);
-      // The file may have been damaged before it was sent, so the sender checks its own.
+      // The file may have been damaged before it was sent, so this refusal makes the sender check its own copy.
       return { offset: 0, isDone: false, refusal: `it was rejected after its transfer: ${String(flaw)}` };
     }
     if (this.#isKnown(index) || this.#stopped) await this.#forget();

@@ -126,7 +126,7 @@ export class SnapshotSender {
         const at = transfer.sent;
         const chunk = await this.#options.store.read(transfer.snapshot, at, chunkBytes);
         if (this.#transfers.get(transfer.to) !== transfer) break;
-        // A newer snapshot has replaced this one; the core will request that.
+        // A newer snapshot has replaced this one, and the core will request a transfer of the newer one.
         if (chunk === null) return this.#giveUp(transfer.to);
         if (chunk.length === 0) return this.#pause(transfer, true);
         if (transfer.sent !== at) continue;

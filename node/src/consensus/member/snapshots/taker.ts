@@ -137,7 +137,9 @@ export class SnapshotTaker {
     return this.#options.appliedIndex() - this.#options.core.status().snapshotIndex;
   }
 
-  /** A snapshot received from a peer is in the state machine a moment before it is in the log. */
+  /**
+   * Whether the state machine is ahead of the log. That is briefly the case after it has restored a peer's snapshot.
+   */
   #isAhead(): boolean {
     return this.#options.appliedIndex() > this.#options.core.status().commitIndex;
   }
@@ -146,7 +148,10 @@ export class SnapshotTaker {
     return this.#outstanding() >= (this.#needsRoom ? 1 : this.#options.policy.entries);
   }
 
-  /** The newest snapshot covers everything applied, but dropping the log before it did not free enough. */
+  /**
+   * Drops the entries that the log still keeps before the newest snapshot. This is needed if that snapshot covers
+   * everything applied, but the usual compaction did not free enough space.
+   */
   #dropTrail(): void {
     const { core, store, onSaved } = this.#options;
     const newest = store.newest()?.metadata;

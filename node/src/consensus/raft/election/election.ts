@@ -118,7 +118,7 @@ export function handleTimeoutNow(state: RaftState, message: TimeoutNow): void {
   const { index, term } = state.log.last;
   const isOfNow = message.lastLogIndex === index && message.lastLogTerm === term;
   const { lastLeader, leaderId, role } = state;
-  // Starting a pre-vote made this node forget its leader.
+  // A pre-candidate has forgotten its leader, so compare the sender with the last known leader.
   const isLeader =
     role === 'preCandidate'
       ? lastLeader?.id === message.from && lastLeader.term === state.term
@@ -135,8 +135,8 @@ function startElection(state: RaftState, reason: string, isTransfer: boolean): v
   state.term += 1;
   state.votedFor = state.options.self.id;
   saveHardState(state);
-  // Allow as long for saving this vote as a leader would allow its own disk: a node that is fit to lead must also be
-  // able to win.
+  // Allow as much time for saving this vote as a leader allows its own disk. Otherwise a node whose disk is fast enough
+  // to lead might never win.
   state.electionDeadlineMs = state.nowMs + diskTimeoutMs(state);
   const ownVoteTicket = state.effects.ticket;
   state.election = { preVote: false, isRepeated: false, term: state.term, answers: new Map(), ownVoteTicket };

@@ -47,7 +47,7 @@ export function holdsLease(state: RaftState, leadership: LeaderState): boolean {
     id === self.id ? Infinity : (leadership.progress.get(id)?.leaseFromMs ?? -Infinity),
   );
   const drift = lease.maxClockDriftPpm / 1e6;
-  // The voters' clocks may run fast by that much, and this node's slow.
+  // In the worst case, the voters' clocks run fast by `drift` while this node's clock runs slow by as much.
   const lengthMs = (Math.floor(timings.electionTimeoutMinMs) * (1 - drift)) / (1 + drift);
   return fromMs !== null && state.nowMs < fromMs + lengthMs;
 }
@@ -63,9 +63,10 @@ export function endLeases(leadership: LeaderState): void {
 /** Promises the leader the lease it asks for, and returns its length; 0 if none is promised. */
 export function promiseLease(state: RaftState, to: NodeId, askedMs: number): number {
   const { hardState, lease, timings } = state.options;
-  // A restart makes this node forget the promise, so the lease must not outlast the silence that follows a restart.
+  // A restart makes this node forget the promise, so the lease must not be longer than the time for which a restarted
+  // node stays out of elections.
   if (lease == null || askedMs === 0 || askedMs > timings.electionTimeoutMaxMs) return 0;
-  // A node with nothing on disk would not keep that silence, so it promises nothing.
+  // A node with nothing on disk would not stay out of elections after a restart, so it promises nothing.
   if (hardState.term === 0 && state.log.durableIndex === 0) return 0;
   state.leasePromise = { to, untilMs: state.nowMs + askedMs };
   return askedMs;
@@ -77,8 +78,8 @@ export function promisedUntilMs(state: RaftState): number {
 }
 
 /**
- * Starts the silence after a restart: this node may have promised a lease before the restart, and no longer knows to
- * whom.
+ * Keeps this node out of elections for a while after a restart. It may have promised a lease before the restart, and no
+ * longer knows to whom.
  */
 export function waitOutEarlierLeases(state: RaftState): void {
   const { hardState, lease, timings } = state.options;

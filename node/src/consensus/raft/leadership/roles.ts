@@ -64,8 +64,8 @@ export function noteFounding(state: RaftState): void {
 }
 
 /**
- * Records that the term has a leader, or that it has ended without one. In that case, every voter waits longer, by
- * `unledWaitMs`.
+ * Records that the term has a leader, or that it has ended without one. If it had no leader, this node waits
+ * `unledWaitMs` longer in the next election.
  */
 export function settleTerm(state: RaftState, unledWaitMs: number): void {
   state.settledTerm = state.term;

@@ -53,8 +53,8 @@ function isConnected(state: RaftState, id: NodeId): boolean {
 }
 
 /**
- * Returns the voter best placed to take over. Voters that answer come first; among them, those that have every entry
- * committed a heartbeat ago and have finished applying old entries; among those, the ones with the most entries.
+ * Returns the voter best placed to take over. It prefers, in this order: voters that answer; voters that have every
+ * entry committed a heartbeat ago and have finished applying old entries; and voters with the most entries.
  */
 function mostUpToDatePeer(state: RaftState): NodeId | null {
   const { leadership } = state;
@@ -77,7 +77,8 @@ function mostUpToDatePeer(state: RaftState): NodeId | null {
  */
 export function requestElectionIfCaughtUp(state: RaftState, leadership: LeaderState): void {
   const { progress, round, transfer } = leadership;
-  // After a pause of this process, an answer from the target may be handled before the tick that ends the transfer.
+  // Check the deadline here too: after a pause of this process, the target's answer may be handled before the tick that
+  // ends the transfer.
   if (transfer === null || state.nowMs >= transfer.deadlineMs) return;
   const { index: lastLogIndex, term: lastLogTerm } = state.log.last;
   const target = progress.get(transfer.to);

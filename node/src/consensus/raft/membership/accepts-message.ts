@@ -16,7 +16,8 @@ const kindsFromReadmitted: readonly Message['kind'][] = ['appendRequest', 'heart
  */
 export function acceptsMessage(state: RaftState, message: Message, incarnation: Incarnation): boolean {
   const { from: id, kind } = message;
-  // This node may refuse a connection before it has processed the last messages from it (scenario M13).
+  // Messages from a refused peer can still arrive, because this node may refuse a connection before it has processed
+  // that connection's last messages (scenario M13).
   if (state.refusedPeers.has(id)) return false;
   const membership = state.memberships.current;
   const known = state.knownPeers.get(id);

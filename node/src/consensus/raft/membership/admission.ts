@@ -107,7 +107,7 @@ export function peerDown(state: RaftState, id: NodeId): void {
   if (state.lastLeader?.id === id) state.lastLeader = null;
   const { leadership } = state;
   leadership?.progress.get(id)?.restart(state.log.base.index);
-  // A removed peer has learned of its removal, or will learn of it when it connects again.
+  // Stop tracking a removed peer. It has learned of its removal, or will learn of it when it connects again.
   if (!mayBeMember(state.memberships.current, id)) leadership?.progress.delete(id);
   if (leadership?.transfer?.to === id) failTransfer(state, leadership, `the connection to ${id} was lost`);
 }

@@ -145,7 +145,7 @@ export function detectRemoval(state: RaftState, hasLed: boolean): void {
 function hasForgottenRemoval({ options, leaderCommitIndex }: RaftState, membership: Membership): boolean {
   const { self, snapshot } = options;
   if (leaderCommitIndex === 0) return false;
-  // A new node of the same name has no snapshot when it starts.
+  // Match by name only if this node started with a snapshot, because a new node with the same name has none.
   return wasRemoved(membership, self) || (snapshot !== null && wasRemovedWhileAway(membership, self.id));
 }
 

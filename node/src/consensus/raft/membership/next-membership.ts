@@ -14,7 +14,7 @@ export function nextMembership(
   changes: readonly MemberChange[],
   diskOf: (id: NodeId) => Incarnation | null,
 ): Membership | string {
-  // Any node could take one of the unmet places, even one that was just removed.
+  // If the unmet places have no names, any node could take one of them, even a node that was just removed.
   if (membership.unmet > membership.awaited.length)
     return `${membership.unmet} listed members have never connected, and the list gives no names: start them first`;
   const ids = changes.map(({ id }) => id);

@@ -110,9 +110,9 @@ export function propose(state: RaftState, data: readonly Uint8Array[]): void {
   const refuse = (reason: (ProposalOutcome & { readonly accepted: false })['reason']): void =>
     effects.answer({ accepted: false, reason, leaderId: state.leaderId });
   if (leadership === null) return refuse('notLeader');
-  // This ensures that no log ever has a command after an uncommitted founding, so a restarted node can tell which
-  // cluster it belongs to (ADR 40). Once the founding is known to be committed, commands may follow this leader's first
-  // entry and commit with it.
+  // Refuse commands until the founding is committed. Then no log ever has a command after an uncommitted founding, so a
+  // restarted node can tell which cluster it belongs to (ADR 40). Once the founding is known to be committed, commands
+  // may follow this leader's first entry and commit with it.
   if (state.commitIndex === 0) return refuse('notReady');
   if (leadership.transfer !== null) return refuse('transferring');
   const { maxProposalBytes, maxUncommittedBytes } = options.limits;

@@ -36,7 +36,8 @@ function sendEntries(state: RaftState, progress: Progress, asks = false): void {
     if (!progress.probing) sendAppend(state, progress, entries);
     return;
   }
-  // If the assumption is wrong, the repair of that peer's log waits behind all the entries that it has to refuse.
+  // In mode `assumed`, send at most one append's worth. If the assumption is wrong, the peer must refuse everything in
+  // flight before its log can be repaired.
   const roomBytes = progress.mode === 'assumed' ? Math.min(maxAppendBytes, maxInflightBytes) : maxInflightBytes;
   let sent = false;
   while (progress.nextIndex <= state.log.lastIndex && progress.hasRoom(roomBytes)) {

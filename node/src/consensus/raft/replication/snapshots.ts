@@ -132,7 +132,7 @@ function adoptSnapshot(state: RaftState, snapshot: SnapshotMetadata): void {
   if (state.memberships.reset(snapshot)) announceMembership(state, 'taken from a snapshot');
 }
 
-/** Tells the leader where to continue: it has everything that is committed here. */
+/** Acknowledges everything that is committed here, which tells the leader where to continue. */
 function acknowledgeCommit(state: RaftState): void {
   const { leaderId, commitIndex } = state;
   if (leaderId === null || state.leadership !== null) return;

@@ -137,8 +137,8 @@ function isObject(value: unknown): value is object {
 }
 
 /**
- * Returns no fields at all if the value has an unknown one: a newer program may use that field to count votes, and this
- * one would count them wrongly.
+ * Returns the fields of an object, or no fields at all if any of them is unknown. A newer program may use the unknown
+ * field to count votes, and this program would then count them wrongly.
  */
 function fieldsOf(value: unknown, known: readonly string[]): Record<string, unknown> {
   if (!isObject(value)) return {};

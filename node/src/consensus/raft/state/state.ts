@@ -75,7 +75,10 @@ export interface RaftState {
   refusedPreVote: VoteRequest | null;
   leadership: LeaderState | null;
   commitIndex: number;
-  /** When an entry was last committed, no entry was waiting, or a leader was new (see `isLeaderStalled`). */
+  /**
+   * The last time that an entry was committed, no entry was waiting, or a new leader appeared. `isLeaderStalled`
+   * measures from this time.
+   */
   committedMs: number;
   /** The highest commit index reported by a leader. It lies beyond the end of this log while the node catches up. */
   leaderCommitIndex: number;
@@ -96,7 +99,10 @@ export interface LastLeader {
   readonly id: NodeId;
   readonly term: number;
   readonly heardMs: number;
-  /** When its messages resumed after a long silence (liveness.ts); -Infinity if there was none in this term. */
+  /**
+   * When the leader's messages resumed after a long silence (liveness.ts); -Infinity if there was no such silence in
+   * this term.
+   */
   readonly resumedMs: number;
 }
 
@@ -129,7 +135,10 @@ export interface PeerPriority {
   readonly priority: number;
   isUp: boolean;
   upSinceMs: number;
-  /** How often the connection was lost, or a handover failed, since the peer was last steady for the longest wait. */
+  /**
+   * How often the connection was lost or a handover failed. The count restarts once the peer has stayed connected for
+   * the longest possible wait (priority.ts).
+   */
   backoffDoublings: number;
 }
 

@@ -177,7 +177,7 @@ function resolveStorage(
   directory: string,
   kept: Identity | null,
 ): LocalStorageKind {
-  // Nothing was promised before the first log was complete.
+  // The storage may still change until the first log is complete, because the node has promised nothing before then.
   const storage = (kept?.logCreated === true ? kept.storage : (wanted ?? kept?.storage)) ?? 'wal';
   if (wanted === undefined || wanted === storage) return storage;
   throw storageMismatch(wanted, directory, storage);
@@ -238,7 +238,10 @@ async function createFirstLog(directory: string, identity: Identity, makeLog: Ma
   return complete;
 }
 
-/** With a new identity, the old log's votes would belong to another member. */
+/**
+ * Reports a log that has no identity file. The node must not create a new identity, because the votes in the old log
+ * would then count for another member.
+ */
 function logWithoutIdentity(directory: string, segment: string): TuttiError {
   return new TuttiError(
     'DATA_DIR_UNUSABLE',

@@ -50,7 +50,7 @@ export async function openExternalStorage(
     walDirectory: database.location,
     snapshotDirectory: database.location,
     async forget() {
-      // The marker goes first, because with it an empty database is refused.
+      // Remove the marker first, because a start refuses an empty database while the marker exists.
       if (directory !== null) removeMarker(directory, nodeId);
       await removeEverything(database);
     },

@@ -81,8 +81,8 @@ export async function acquireLock(path: string, processes: ProcessTable = system
 
 /**
  * Creates the lock and returns null, or returns the content of the existing one. The file is written and synced under a
- * temporary name and then linked, so a lock always names its owner, even after a power cut. Nobody could take over an
- * empty one.
+ * temporary name and then linked, so a lock always names its owner, even after a power cut. An empty lock file would
+ * name no owner, so no process could ever take it over.
  */
 function createOrRead(path: string, content: string): string | null {
   const aside = temporaryPath(path);

@@ -82,7 +82,7 @@ class KeyValueFile implements DiskFile {
   readonly #key: string;
   readonly #id: string;
   #bytes: number;
-  /** What follows the last whole piece. */
+  /** The bytes after the last whole piece. */
   #rest: Buffer = Buffer.alloc(0);
 
   constructor(store: Database, key: string, { id, bytes }: StoredFile) {
@@ -129,7 +129,7 @@ class KeyValueFile implements DiskFile {
     return Promise.resolve();
   }
 
-  /** Also saves the length, which determines the pieces to delete with the file. */
+  /** Saves a piece together with the file's length, which determines the pieces to delete with the file. */
   async #save(start: number, piece: Uint8Array): Promise<void> {
     await this.#store.batch([
       [pieceKey(this.#id, start / pieceBytes), piece],

@@ -6,7 +6,9 @@ import { nodeDisk } from '../disk/node-disk.ts';
 import { type Database, type KeyValueChange, type KeyValuePair, BatchWrites } from './key-value-store.ts';
 import { loadClient } from './load-client.ts';
 
-/** A transaction also writes the pages above those that it changes. */
+/**
+ * Extra disk space that a transaction needs, because it also rewrites the parent pages of the pages that it changes.
+ */
 const spareBytes = 64 * 1024;
 
 /** A store in LMDB, a B+ tree, in an existing directory that belongs to this process alone. */

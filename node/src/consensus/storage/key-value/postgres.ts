@@ -22,7 +22,7 @@ const pageRows = 256;
 const sessionChanged =
   'the session that held the lock is gone; does the connection go through PgBouncer in transaction mode?';
 
-/** The members that create the table at the same time wait for each other. */
+/** Makes members that create the table at the same time wait for each other. */
 const lockCreation = "SELECT pg_advisory_xact_lock(hashtextextended('tutti_storage', 0))";
 const createTable =
   'CREATE TABLE IF NOT EXISTS tutti_storage ' +

@@ -189,9 +189,9 @@ class FileSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * Deletes all snapshots but the newest and those being sent. The log seldom reaches back to an older one, and would
-   * grow forever without the next one. As the newest is then the only one left, it is first read and checked. Resolves
-   * with false if nothing was deleted.
+   * Deletes all snapshots except the newest and those being sent. The log seldom reaches back to an older snapshot, and
+   * it would grow forever if there were no room for the next snapshot. The newest snapshot is read and checked first,
+   * because there will be no other to fall back on. Resolves with false if nothing was deleted.
    */
   async #makeRoom(): Promise<boolean> {
     const [newest] = this.#sound;

@@ -101,8 +101,8 @@ export interface Replay {
    */
   nextBaseIndex: number;
   /**
-   * For each segment read so far, the index before which all entries of earlier segments lie, apart from those that a
-   * later record has removed.
+   * One index for each segment read so far. All entries of the earlier segments have a lower index than that, apart
+   * from entries that a later record has removed.
    */
   begins: readonly number[];
   /** The value of `begins` when the base was last recorded. Truncations after that record do not change it. */

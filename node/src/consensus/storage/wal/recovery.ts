@@ -235,7 +235,7 @@ async function makeDurable(
 async function writeAgain(file: DiskFile, seed: number, lastFrame: number, end: number): Promise<void> {
   const frame = Buffer.alloc(end - lastFrame);
   await file.read(frame, lastFrame);
-  // In this case, the frame was never acknowledged, and the next start finds the log without it.
+  // If the frame now reads differently, it was never acknowledged, and the next start finds the log without it.
   if (!isSoundFrame(frame, seed))
     throw new Error('the disk no longer returns what it returned a moment ago; start this node again');
   await file.write(frame, lastFrame);

@@ -26,7 +26,7 @@ export interface ScanResult {
   /** Where the valid part ends, and the next frame is to be written. */
   readonly end: number;
   readonly nextSequence: number;
-  /** `torn`: the bytes after `end` are left over from a write that was never acknowledged. */
+  /** `torn` means that the bytes after `end` are left over from a write that was never acknowledged. */
   readonly tail: 'clean' | 'torn' | Damage;
 }
 

@@ -64,7 +64,7 @@ export class SegmentPreallocator {
     this.#next = new Preallocation({ path, clock, log, attempt, onShort: () => this.#onShort(), onFailure });
   }
 
-  /** Reports the shortage again, when a snapshot would free more than it did the first time. */
+  /** Reports the lack of space again. Call it when a snapshot would free more than it did at the first report. */
   remind(): void {
     if (this.#lacksSpace) this.#onShort();
   }

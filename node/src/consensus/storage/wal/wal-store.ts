@@ -192,6 +192,7 @@ class WalStore implements LogStore {
       resolve();
     }
     // A snapshot leaves the last entries in the log, so right after a rotation it cannot free the previous segment.
+    // Report a lack of space again once this segment is half full.
     if (isHalf() && !wasHalf) this.#preallocator.remind();
   }
 

@@ -78,9 +78,9 @@ export class WriteQueue {
   }
 
   /**
-   * Returns the length of a segment that fits all waiting batches up to the first one that lets older segments be
-   * deleted, or null if there is no such batch. In that case, one short segment per start is still allowed: until it
-   * has saved a vote, a single member does not know that anything is committed, and cannot take a snapshot.
+   * Returns the length of a segment that fits all waiting batches up to the first batch that lets older segments be
+   * deleted. If there is no such batch, returns null, except that one short segment is allowed per start: the only
+   * member of a cluster must save a vote before it knows that anything is committed and can take a snapshot.
    */
   emergencySegmentBytes(hasRotated: boolean): number | null {
     this.#moveReleaseFirst();
@@ -120,8 +120,9 @@ export class WriteQueue {
 const noCallers = { resolve: (): void => undefined, reject: (): void => undefined };
 
 /**
- * Drops entries that a later batch removes again. Callers that wait for such an entry, or for anything after it, get
- * their answer when that later batch is on disk, as if they shared its frame, because it also carries their term.
+ * Drops waiting entries that a later batch removes again. Callers that wait for such an entry, or for anything after
+ * it, get their answer once that later batch is on disk, as if all these batches shared one frame. They have to wait
+ * for that batch because it also carries their term.
  */
 function withoutReplaced(all: readonly Waiting[]): Waiting[] {
   const rest = [...all];

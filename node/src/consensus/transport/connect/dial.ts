@@ -39,7 +39,7 @@ class PendingConnection implements FrameConnection {
   open(handlers: ConnectionHandlers): void {
     const socket = this.#socket;
     const ended = (reason: string, cause: EndCause): void => {
-      // From then on the connection itself reports how it ends.
+      // Once the wire protocol has started, its connection reports the end itself.
       if (this.#connection === null) handlers.onEnd(reason, cause);
     };
     socket.on('error', (error) => {
@@ -75,7 +75,9 @@ class PendingConnection implements FrameConnection {
   }
 }
 
-/** A limit is needed because a proxy in front of a dead process accepts and resets connections forever. */
+/**
+ * The probe's attempts are limited, because a proxy in front of a dead process accepts and resets connections forever.
+ */
 const maxAttempts = 5;
 
 /**

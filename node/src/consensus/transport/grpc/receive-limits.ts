@@ -64,7 +64,7 @@ export class ReceiveLimits {
     if (this.#isTrusted) return maxFrameBytes;
     if (this.#messages === 0) queueMicrotask(() => (this.#messages = 0));
     this.#messages += 1;
-    // Even an empty message is longer than -1.
+    // A limit of -1 rejects every message, even an empty one.
     return this.#messages > maxUnprovenMessages ? -1 : unprovenBytes;
   }
 }

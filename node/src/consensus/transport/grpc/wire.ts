@@ -39,9 +39,9 @@ const channelOptions: ChannelOptions = {
 };
 
 /**
- * Opens a gRPC stream to the peer that `found` is connected to. That connection only shows which of the peer's
- * addresses answers: an absent peer is dialled again and again, even during an election, and a failed attempt of the
- * library costs milliseconds instead of microseconds.
+ * Opens a gRPC stream to the peer that the socket `found` is connected to. That socket serves only to show which of the
+ * peer's addresses answers. A plain socket is tried first because an absent peer is dialled again and again, even
+ * during an election, and a failed attempt costs milliseconds with the library instead of microseconds.
  */
 function dialGrpc(found: Socket, target: DialTarget): FrameConnection {
   const { remoteAddress = '', remotePort = 0 } = found;

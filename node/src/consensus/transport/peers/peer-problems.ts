@@ -6,7 +6,7 @@ import type { PeerProblem } from '../transport.ts';
 import type { PeerEntries, PeerEntry } from './peer-entry.ts';
 import { ProblemReporter } from './problem-reporter.ts';
 
-/** Where problems go: `log` to the log, `report` and `repeat` to the handlers of the transport. */
+/** Receives problems. `log` writes to the log, and `report` and `repeat` call the handlers of the transport. */
 export interface ProblemSinks {
   log(problem: PeerProblem): void;
   report(problem: PeerProblem): void;

@@ -304,9 +304,9 @@ export class PeerTransport implements Transport {
 
   /**
    * Reports a connected peer that matches no entry. If the list contains no ids, an added member looks like a listed
-   * peer that has not been reached yet, and would never be dialled. But if its own address is not in the list, it is a
-   * different node. Once the owner of the transport has added the node by its id, the node is disconnected, and
-   * connects again under that id.
+   * peer that has not been reached yet, and would never be dialled. The peer's own address tells them apart: if that
+   * address is not in the list, the peer is not a listed one. Once the owner of the transport has added the peer by its
+   * id, the peer is disconnected, and connects again under that id.
    */
   #reportUnlisted({ identity, address }: InboundLink): void {
     if (this.#upAt.has(identity.nodeId)) return;

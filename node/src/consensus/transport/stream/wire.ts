@@ -33,9 +33,10 @@ export class FramingError extends Error {
 }
 
 /**
- * Why a connection ended. `absent`: the address refuses connections, so no process is listening there. `tls` and
- * `version` last until an operator changes a certificate or the program; they are therefore reported as problems and
- * retried slowly. For `version`, the reason is a predicate, to be completed with the peer as its subject.
+ * Why a connection ended. `absent` means that the address refuses connections, so no process is listening there. `tls`
+ * and `version` last until an operator changes a certificate or the program, so they are reported as problems and
+ * retried slowly. For `version`, the reason is a sentence without a subject, and the caller puts the peer's name in
+ * front.
  */
 export type EndCause = 'lost' | 'absent' | 'tls' | 'version';
 
