@@ -77,7 +77,7 @@ export async function openImport(text: string, options: ImportOptions = {}): Pro
     const parts = { options, lessons, omissions, secrets, uniqueTexts: new UniqueTexts() };
     const draft = finished(read(content, parts), parts);
     const valid = validPlan(draft, options, omissions);
-    // The reader of OpenAPI knows which of its values are guesses, and has listed them.
+    // The OpenAPI reader knows which of its values are guesses, and has already listed them.
     if (format !== 'OpenAPI') noteFixedIds(stepsOf(valid.scenarios), omissions);
     return { format, omissions, secrets: secrets.values, ...valid };
   };
@@ -174,7 +174,7 @@ function validPlan(
       };
     }
     const refusals = stepsWithProblems(parsed.problems, written);
-    // Problems that belong to no step are about the size of the whole plan.
+    // If no problem belongs to a step, the whole plan is too large, so drop its last tenth.
     draft = without(draft, refusals.length > 0 ? refusals : stepsAfter(draft, Math.floor(steps.length * 0.9)));
   }
 }

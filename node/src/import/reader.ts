@@ -19,14 +19,14 @@ export interface ReaderParts {
 export interface ImportOptions {
   /** Replaces the base URL that most requests have. */
   readonly baseUrl?: string;
-  /** HAR: also import requests to these hosts, and requests for images, scripts, styles and fonts. */
+  /** For HAR files, also imports requests to these hosts, and requests for images, scripts, styles and fonts. */
   readonly host?: readonly string[];
   readonly static?: boolean;
-  /** OpenAPI: import only operations with one of these tags or paths. `deletes` includes DELETE operations. */
+  /** For OpenAPI, imports only operations with one of these tags or paths. `deletes` includes DELETE operations. */
   readonly tag?: readonly string[];
   readonly path?: readonly string[];
   readonly deletes?: boolean;
-  /** Postman: the parsed file of an environment. */
+  /** For Postman, the parsed file of an environment. */
   readonly environment?: unknown;
 }
 

@@ -14,7 +14,7 @@ export function cmdCommands(text: string, variables: ShellVariables): readonly (
     .replace(/\^[^\S\n]+\n/g, '^\n')
     .split(/(?<!\^|\^\n)\n/)
     .flatMap((line) => {
-      // A caret keeps the percent sign after it from starting a variable.
+      // After a caret, a percent sign does not start a variable.
       const expanded = line.replace(variable, (all, name: string, at: number) =>
         line[at - 1] === '^' ? all : variables.valueOf(name.toUpperCase()),
       );

@@ -16,7 +16,8 @@ export function readTypographic(
 ): { content: string; isSingle: boolean; end: number } | null {
   const isSingle = singleQuotes.includes(text[start]!);
   const closing = String.raw`(?<!\\)[${isSingle ? `${singleQuotes}'` : '“”„″«»"'}]`;
-  // An apostrophe is the same character as a closing quote, so the text after it decides.
+  // An apostrophe looks like a closing single quote, so the text after a quote decides whether it closes the string.
+  // `ends` has two candidates: the first quote before `afterWord`, and the first quote before any white space.
   const ends = [afterWord, String.raw`(?=\s)`].map((after) =>
     text.slice(start + 1).search(new RegExp(closing + after)),
   );

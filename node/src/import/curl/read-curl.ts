@@ -48,7 +48,7 @@ export const readCurl: Reader = (content, given) => {
     return [];
   });
   const [first] = steps;
-  // A plan needs a base URL even if variables hold its whole addresses.
+  // A plan needs a base URL even if every step takes its whole URL from a variable.
   const isWholeVariable = ({ request }: DraftStep): boolean => request.base === '' && request.path.startsWith('${env.');
   if (first !== undefined && options.baseUrl === undefined && steps.every(isWholeVariable))
     parts.config.baseUrl = first.request.path;
@@ -138,7 +138,7 @@ function targetOf(url: string, variables: ShellVariables): Address {
   const hasScheme = scheme === '' && variables.startsAddress(host);
   const base = variables.template(hasScheme ? host : `${scheme || 'http://'}${host}`);
   const isWhole = hasScheme && !rest.startsWith('/');
-  // Appended to a base URL, even an empty path would add a slash.
+  // If a variable holds the whole URL, use no base URL: appending even an empty path to it would add a slash.
   if (isWhole) return { target: { base: '', path: host, query }, host: '', login };
   return { target: { base, path, query }, host, login };
 }

@@ -18,7 +18,7 @@ interface Unknown {
  * the parsing of URLs, forms and JSON, and then becomes a variable of the plan.
  */
 export class ShellVariables {
-  /** By a name such as `env.ID`, what the user has to supply. */
+  /** Describes what the user has to supply for each variable. The keys are names such as `env.ID`. */
   readonly hints = new Map<string, string>();
   readonly marker: RegExp;
   readonly #prefix: string;

@@ -38,7 +38,7 @@ class BashReader {
   #words: string[] = [];
   #word: string | null = null;
   #input: string | undefined;
-  /** The part of the text that a here-document of this line takes. */
+  /** The range of the text that belongs to a here-document opened on this line. */
   #skipped: readonly [start: number, end: number] | undefined;
 
   constructor(text: string, variables: ShellVariables) {

@@ -31,7 +31,8 @@ export function addAssertions(step: DraftStep, evidence: Evidence): void {
   if (all.some(({ status }) => status >= 400) || step.keys.stream !== undefined) return;
   const ofJson = jsonChecks(step, all, evidence);
   const isRedirect = locationOf(evidence.recorded) !== '';
-  // A redirect to a login page fails any check of JSON, and the step after a redirect checks where it led.
+  // The path needs no check if JSON is checked, because a redirect to a login page fails any such check. Nor does a
+  // redirect need one, because the next step checks where it led.
   const ofPath = ofJson.length > 0 || isRedirect ? [] : [expression(pathCheck(all, evidence))];
   step.assertions = [
     ...ofPath,

@@ -174,7 +174,7 @@ function bodyOf(postData: Readonly<Record<string, unknown>>, headers: readonly F
   const params = listOf(postData.params).map(recordOf);
   if (textOf(postData.text) !== '' || params.length === 0) {
     const bytes = Number(headerOf(headers, 'content-length'));
-    // Browsers do not save the body of an upload.
+    // Browsers do not save the body of an upload, so keep only its size.
     return parseBody(textOf(postData.text), contentType) ?? (bytes > 0 ? { kind: 'size', bytes } : null);
   }
   const fields = params.map(({ name, value, fileName }): Field => {

@@ -8,7 +8,7 @@ import { type Entry, isStream } from './entries.ts';
 import { type Hop, leavesSite, stepsOfChain } from './redirects.ts';
 import type { Item } from './timeline.ts';
 
-/** A request is a long poll if a whole other request starts this much later and still ends first. */
+/** A request counts as a long poll if another request starts at least this much later and still ends first. */
 const minPollMs = 5_000;
 
 /** What all steps of a recording share. */
@@ -16,7 +16,7 @@ export interface Recording extends ReaderParts {
   readonly entries: readonly Entry[];
   readonly base: string | undefined;
   readonly correlator: Correlator;
-  /** By the first step of each chain of redirects. */
+  /** The findings for each chain of redirects, keyed by the chain's first step. */
   readonly findings: ReadonlyMap<DraftStep, Findings>;
 }
 

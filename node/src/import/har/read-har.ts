@@ -15,7 +15,7 @@ import { chainsOf, type Hop } from './redirects.ts';
 import { namesOf } from './step-names.ts';
 import { arrange } from './timeline.ts';
 
-/** Twice the steps of a plan, because redirects do not become steps. */
+/** Twice the number of steps that a plan may have, because redirects do not become steps. */
 const maxEntries = 2 * planLimits.stepsInAll;
 
 /** Turns a recording into one scenario, with its actions, pauses, assertions and the values passed between steps. */
@@ -57,7 +57,8 @@ export const readHar: Reader = (content, parts) => {
     .map(({ startedMs, endedMs }) => [startedMs, endedMs] as const);
   return {
     name: URL.parse(base ?? '')?.host ?? 'recording',
-    // The recording began without cookies, and a user who is still logged in would get no login form.
+    // Clear the cookies for each iteration. The recording began without cookies, and a user who is still logged in
+    // would get no login form.
     config: { cookies: 'perIteration', ...(entries.some(({ isHttp2 }) => isHttp2) && { httpVersion: 'auto' }) },
     base,
     redirectOrigins: entries.map(({ request }) => request.base),

@@ -79,7 +79,7 @@ function redirected(request: Request, from: Entry, to: Entry, variable: string, 
   // A browser does not send the fragment.
   const location = written.includes('#') ? `${variable}.split('#')[0]` : variable;
   const hasHost = /^(?:https?:|\/\/)/i.test(written);
-  // A variable directly after a host would be taken for a part of it.
+  // A variable directly after a host would be taken for a part of the host.
   const followsHost = !hasHost && written.startsWith('/') && to.request.base !== base;
   const names = new Set(to.request.headers.map(({ name }) => name.toLowerCase()));
   return {

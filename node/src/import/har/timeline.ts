@@ -12,7 +12,7 @@ export interface Item {
   readonly page: string | null;
   readonly startedMs: number;
   readonly endedMs: number;
-  /** A connection, a stream or a long poll stays open until then, while the user goes on. */
+  /** When a connection, a stream or a long poll was closed. The user goes on while it is open. */
   readonly closedMs?: number;
   readonly connection?: Connection;
 }
@@ -46,7 +46,7 @@ export function arrange(
   omissions: Omissions,
 ): readonly DraftNode[] {
   const requests = items.flatMap(({ steps }) => steps).length;
-  // Groups count as steps of a plan, and the requests matter more.
+  // Groups count towards a plan's limit of steps. If the plan gets too large, drop structure rather than requests.
   for (const detail of ['groups', 'parallel'] as const) {
     const nodes = new Timeline(items, busy, detail).arrange(items, 0);
     if (requests + groupsIn(nodes) <= planLimits.stepsInAll) return nodes;
@@ -76,12 +76,12 @@ class Timeline {
       endedMs = Math.max(endedMs, item.closedMs === undefined ? item.endedMs : item.startedMs);
       const next = items[at + 1];
       if (next === undefined) {
-        // The user stays for as long as a connection was open, even if nothing but heartbeats passed.
+        // After the last item, the user stays until the last connection closes, even if it carried only heartbeats.
         const stayMs = Math.max(...items.map(({ connection }) => connection?.closedMs ?? -Infinity)) - endedMs;
         if (stayMs >= minPauseMs) this.#pausesMs.set(item, stayMs);
         return;
       }
-      // While images and scripts load, the page is still at work on the same action.
+      // Time in which images and scripts load belongs to the same action, and is not a pause of the user.
       const loading = busy.filter(([startedMs, ownEndMs]) => startedMs < next.startedMs && ownEndMs <= next.startedMs);
       const idleMs = next.startedMs - loading.reduce((latest, [, ownEndMs]) => Math.max(latest, ownEndMs), endedMs);
       const isScripted = item.changesSomething && next.startedMs - endedMs < maxScriptedMs;

@@ -17,9 +17,9 @@ export interface Request {
 export interface Field {
   readonly name: string;
   readonly value: string;
-  /** In a query: the name has no `=` after it. */
+  /** Present for a query parameter that has no `=` after its name. */
   readonly isFlag?: true;
-  /** In a multipart form. */
+  /** The name of an uploaded file in a multipart form. */
   readonly filename?: string;
   readonly contentType?: string;
 }
@@ -30,7 +30,9 @@ export type Body =
   | { readonly kind: 'text'; readonly text: string }
   /** Replaces a body that a plan cannot hold. */
   | { readonly kind: 'size'; readonly bytes: number }
-  /** A binary message of a WebSocket: its bytes as Latin-1, and between them the UUIDs, which can be replaced. */
+  /**
+   * A binary message of a WebSocket. The parts are its bytes as Latin-1 text, and a replaceable field for each UUID.
+   */
   | { readonly kind: 'binary'; readonly parts: readonly (string | Field)[] }
   /** Opens a WebSocket. */
   | { readonly kind: 'socket'; readonly subprotocols: readonly string[] };
@@ -39,9 +41,12 @@ export type Body =
 export interface Place {
   readonly in: 'path' | 'query' | 'header' | 'field' | 'json' | 'number' | 'text';
   readonly name: string;
-  /** In JSON, the keys of the objects around it, from the outside in. */
+  /** For a value in JSON, the keys of the objects around it, from the outside in. */
   readonly parents?: readonly string[];
-  /** In JSON, the keys that lead to the value. Unlike in `name`, no label replaces the key `value`. */
+  /**
+   * For a value in JSON, the keys that lead to it. For `{"name": "password", "value": "..."}`, the last key here is
+   * `value`, whereas the place's `name` is `password`.
+   */
   readonly keys?: readonly string[];
 }
 
@@ -62,7 +67,7 @@ export function mapValues(
 ): Request {
   const fields = (list: readonly Field[], where: Place['in']): Field[] =>
     list.map((field) =>
-      // A flag may be a value, such as the time in `?1700000000000`.
+      // A parameter without `=` may itself be a value, such as the time in `?1700000000000`.
       field.isFlag
         ? { ...field, name: change(field.name, { in: where, name: '' }) }
         : {
@@ -127,7 +132,7 @@ export function graphqlOperations({ body, query }: Request): readonly { kind: st
     const [start, kind = 'query', name] = graphqlStart.exec(textOf(text)) ?? [];
     const [, field = ''] = /\{\s*(?:\w+\s*:\s*)?(\w+)/.exec(textOf(text)) ?? [];
     if (start !== undefined) return [{ kind, name: textOf(operationName) || (name ?? field) }];
-    // Only the server knows what a persisted query does.
+    // A persisted query gets an empty kind, because only the server knows whether it changes anything.
     return operationName !== undefined && extensions !== undefined ? [{ kind: '', name: textOf(operationName) }] : [];
   });
 }

@@ -24,7 +24,7 @@ export class ApiDocument {
 
   /** Throws PLAN_INVALID for another version. */
   constructor(content: Fields) {
-    // YAML reads 2.0 and 3.1 as numbers.
+    // Convert the version to text, because YAML reads 2.0 and 3.1 as numbers.
     const [major] = /^\d+/.exec(textOf(content.openapi ?? content.swagger)) ?? [];
     if (major !== '2' && major !== '3') throw refuse('it is not OpenAPI 2.0, 3.0 or 3.1');
     this.root = content;

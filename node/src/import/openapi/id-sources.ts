@@ -20,14 +20,14 @@ interface Wanted {
   readonly noun: string;
   readonly isNumeric: boolean;
   readonly description: string;
-  /** False for the first of two parameters that name a thing together, as in `/repos/{owner}/{repo}`. */
+  /** False for the first of two parameters that name a thing together, such as `owner` in `/repos/{owner}/{repo}`. */
   readonly isLast: boolean;
 }
 
 const shapeOf = (path: string): string => path.replace(/\{[^{}]*\}/g, '{}').replace(/(?:\.json)?\/?$/, '');
 /** Returns the path up to its last parameter, which names the owner of a collection. */
 const scopeOf = (shape: string): string => shape.slice(0, shape.lastIndexOf('}') + 1);
-/** `POST /orders/new` creates in `/orders`. */
+/** Returns the collection in which an operation creates its item: `/orders` for `POST /orders/new`. */
 const collectionOf = ({ path }: Operation): string => shapeOf(path).replace(/\/(?:new|create|add)$/, '');
 /** Makes `addresses`, `address`, `boxes` and `box` comparable. */
 const stem = (words: string): string => singular(words).replace(/(?<=s|x|ch|sh)e$/, '');
@@ -105,7 +105,8 @@ export class IdSources {
     const isOwnId = withoutId(name) === '' && operation.method !== 'POST';
     const noun = isOwnId ? nounOf(collection) : withoutId(name);
     const wanted = { name: isIdName(written) ? singular(name) : 'id', noun, isNumeric, description: '', isLast: true };
-    // A number that is called `milestone` is an id, but one that is called `rating` in `POST /ratings` is not.
+    // A numeric field named after another kind of thing, such as `milestone`, is an id. The field `rating` in `POST
+    // /ratings` is not.
     const creators =
       isIdName(written) || (isNumeric && noun !== nounOf(collection)) ? this.#creators(noun, collection) : [];
     return [linked, ...creators.map((producer) => this.#sourceIn(producer, wanted))].filter(
@@ -209,7 +210,7 @@ function linkedSource(producer: Operation, expression: string): IdSource | null 
 const find = (names: readonly string[], members: readonly Member[]): Member | undefined =>
   names.map((name) => members.find((each) => each.name.replaceAll(' ', '') === name.replaceAll(' ', ''))).find(Boolean);
 
-/** Returns the names that a response may use for the value: the certain names, then the possible names. */
+/** Returns the names that a response may use for the value: first those that certainly mean it, then those that may. */
 function namesFor(
   { name, noun, isNumeric, description, isLast }: Wanted,
   members: readonly Member[],

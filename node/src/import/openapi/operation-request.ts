@@ -97,7 +97,7 @@ function bodyOf(contentType: string, value: unknown): Body | null {
       ? { kind: 'text', text: value }
       : { kind: 'size', bytes: 1024 };
   const kind = contentType.startsWith('multipart') ? 'multipart' : 'form';
-  // Servers refuse an upload whose name has no extension that they know.
+  // Give each upload the extension `.txt`, because servers refuse files without an extension that they know.
   const fields = Object.entries(recordOf(value))
     .flatMap(([name, each]) => fieldsOf(name, each))
     .map((field) =>

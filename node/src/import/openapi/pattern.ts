@@ -7,7 +7,7 @@ import { type AST, RegExpParser } from '@eslint-community/regexpp';
 const alphabet = Array.from(
   'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ1234567890-_.!@#$%&*+=:/?,;~^|()[]{}<>\'"`\\ éÉαжЖאبあア中한\t\n',
 );
-/** Ends the work on a pattern such as `(a{1000}){1000}`. */
+/** Limits the work on a pattern such as `(a{1000}){1000}`. */
 const maxSteps = 20_000;
 /** A pattern from a file may backtrack for hours, so it runs in a `vm` script, which has a timeout. */
 const matching = { script: new Script('regex.test(text)'), context: createContext({}), timeout: 1000 };

@@ -82,7 +82,10 @@ function reasonAgainst({ method, path, fields }: Operation, { options }: ReaderP
   return method === 'DELETE' && options.deletes !== true ? 'that delete (--deletes includes them)' : null;
 }
 
-/** Gives public operations the most common `auth` too. They ignore it, and the plan can then state it once. */
+/**
+ * Gives the most common `auth` to operations that need none. The server ignores it there, and the plan can then state
+ * it once for all steps.
+ */
 function shareAuth(steps: readonly DraftStep[]): void {
   const usual = mostFrequent(steps.flatMap(({ auth }) => (auth === undefined ? [] : [JSON.stringify(auth)])));
   const { auth, request } = steps.find((step) => JSON.stringify(step.auth) === usual) ?? {};

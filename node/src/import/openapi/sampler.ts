@@ -86,7 +86,7 @@ export class Sampler {
     const given = [...schema.examples, ...schema.all('default').filter((each) => each !== null && each !== '')];
     const fits = (value: unknown): boolean => this.#scalars.violation(schema, value) === null;
     const fitting = given.filter(fits);
-    // The first example created the item, so an update takes the second, or else a generated value.
+    // The first example is used to create the item, so an update takes the second example, or else a generated value.
     const wanted = fitting[place.nth];
     if (wanted !== undefined) return { value: wanted, problems: [] };
     const isInBody = place.depth > 0 && place.nth === Number(place.work.purpose.isChange);

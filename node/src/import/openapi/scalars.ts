@@ -94,7 +94,9 @@ function impliedFormat(words: string): string {
 export class Scalars {
   readonly #patterns = new Map<string, Pattern>();
 
-  /** Yields values for a field, the most natural first. Some may violate the schema. Each `nth` gives others. */
+  /**
+   * Yields values for a field, the most natural first. Some may violate the schema. Each `nth` gives different values.
+   */
   *candidates(schema: Schema, name: string, nth: number): Generator {
     const { choices } = schema;
     if (choices !== null) {
@@ -134,7 +136,8 @@ export class Scalars {
       yield text.includes('/') ? text + padding : padding + text;
       yield text.replace(/^(?:user|host)/, '').replace('example.com', 'a.test');
     }
-    // A plain word would satisfy the bounds, but not the format.
+    // Try a plain word only if the schema states no format: the word would satisfy the length bounds, but not the
+    // format.
     if (stated === undefined) {
       const suffix = nth === 0 ? '' : String(nth + 1);
       yield sampleWord.padEnd(min - suffix.length, 'x').slice(0, Math.max(0, max - suffix.length)) + suffix;

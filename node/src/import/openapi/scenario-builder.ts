@@ -30,9 +30,12 @@ export interface BuilderParts extends ReaderParts {
 export class ScenarioBuilder {
   readonly #own: readonly Operation[];
   readonly #parts: BuilderParts;
-  /** In the order in which they run. Null for an operation that cannot be read. */
+  /** The step of each operation, in the order in which they run. The step is null if the operation cannot be read. */
   readonly #steps = new Map<Operation, DraftStep | null>();
-  /** The operations whose steps are being built. This prevents cycles: they cannot provide ids yet. */
+  /**
+   * The operations whose steps are still being built. Such an operation cannot provide an id to another step yet, which
+   * prevents cycles.
+   */
   readonly #open = new Set<Operation>();
 
   constructor(operations: readonly Operation[], parts: BuilderParts) {
@@ -40,7 +43,7 @@ export class ScenarioBuilder {
     this.#parts = parts;
   }
 
-  /** Operations that delete come last, the innermost first. */
+  /** Builds the scenario. DELETE operations come last, and among them the longest paths come first. */
   build(name: string): DraftScenario {
     const depth = ({ method, path }: Operation): number => (method === 'DELETE' ? 1000 - path.split('/').length : 0);
     for (const operation of this.#own.toSorted((a, b) => depth(a) - depth(b))) this.#stepOf(operation);
@@ -89,7 +92,7 @@ export class ScenarioBuilder {
     if (statuses.length > 0) step.documentedStatuses = statuses.map(Number);
     if (madeUp.length > 0 && login === undefined)
       step.comments.push(`Generated from the schema: ${madeUp.join(', ')}.`);
-    // One recursive schema causes the same problem in many fields.
+    // Report only the first few problems, because one recursive schema causes the same problem in many fields.
     for (const problem of problems.slice(0, 5)) {
       step.comments.push(`Fix this value: ${problem}.`);
       omissions.note('values that do not satisfy their schema', `${source}: ${problem}`);
@@ -156,7 +159,7 @@ export class ScenarioBuilder {
       const comment = `Assumed to be the ${name} of ${operation.path}.`;
       const variable = this.#parts.variables.take(source, step, hint, comment);
       if (variable === null) continue;
-      // The steps that need the id cannot go on without it.
+      // If this step fails, the iteration must end, because later steps need its id.
       delete step.keys.onFailure;
       return variable;
     }
@@ -164,6 +167,9 @@ export class ScenarioBuilder {
   }
 }
 
-/** Returns a field's name. In `{"category": {"id": 7}}` it is `category.id`, as the id is not the request's own. */
+/**
+ * Returns a field's name. In `{"category": {"id": 7}}` the name is `category.id`, because this id belongs to the
+ * category and not to the item that the request is about.
+ */
 const fieldNameOf = ({ name, keys = [name] }: Place): string =>
   keys.at(-1) === 'id' && keys.at(-2) ? keys.slice(-2).join('.') : (keys.at(-1) ?? '');

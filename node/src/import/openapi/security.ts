@@ -69,7 +69,7 @@ export class Security {
       if (kind === 'basic') step.auth = { type: 'basic', ...this.#account() };
       else if (flowOf(scheme).tokenUrl !== undefined) step.auth = this.#oauth(scheme, operation);
       else if (this.#loginFor(key) !== undefined) {
-        // The cookie jar handles a session cookie.
+        // A session cookie needs nothing here, because the cookie jar sends it.
         if (scheme.in !== 'cookie')
           addKey(step, kind === 'apiKey' ? scheme : authorization, prefixOf(scheme) + placeholder(tokenVariable));
       } else if (kind === 'bearer')
@@ -81,7 +81,10 @@ export class Security {
     }
   }
 
-  /** Returns the secret for a password or token field. Old and new passwords share one, so it never changes. */
+  /**
+   * Returns the secret for a password or token field. The old and the new password use the same secret, so a step that
+   * changes the password leaves it as it is.
+   */
   secretFor(field: string, { source }: Operation): string {
     if (isAccountPasswordName(field)) return this.secret('password', passwordHint);
     return this.secret(field, `the value of ${field} in ${source}`);
@@ -149,7 +152,10 @@ export class Security {
     return [...(required ?? [])].some((name) => spaced(name) === field);
   }
 
-  /** A plan appends a path to its base URL, so the token comes from the server that `--base-url` names. */
+  /**
+   * Returns the token URL, as a path if possible. A plan appends a path to its base URL, so the token then comes from
+   * the server that `--base-url` names.
+   */
   #tokenUrl(written: string, producer: Operation | undefined, server: string): string {
     if (producer !== undefined && this.#document.serverOf(producer) === server) return literal(producer.path);
     if (/^https?:\/\//i.test(written)) return literal(written);

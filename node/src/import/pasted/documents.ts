@@ -30,7 +30,7 @@ export function parseLenientJson(text: string): unknown {
       return JSON.parse(repaired);
     } catch (error) {
       const [, position] = / at position (\d+)/.exec((error as Error).message) ?? [];
-      // If V8's message has no position, it has the character.
+      // If V8's message has no position, it names the unexpected character instead.
       const [, token] = /^Unexpected token '(.)'/u.exec((error as Error).message) ?? [];
       const at = position === undefined ? (token && suspectIn(token) ? repaired.indexOf(token) : -1) : Number(position);
       throw notValid('JSON', repaired, at);
@@ -82,7 +82,7 @@ function notValid(format: 'JSON' | 'YAML', text: string, at: number): TuttiError
   const lines = text.slice(0, at).split('\n');
   const [start] = lines.slice(-1) as [string];
   const near = start.slice(-40) + text.slice(at, at + 40).replace(/\n.*/s, '');
-  // JSON allows tabs.
+  // JSON allows tabs, so do not suspect its indentation.
   const suspect = suspectIn(format === 'JSON' ? near.trimStart() : near);
   const place = `it is not valid ${format} at line ${lines.length} column ${start.length + 1}`;
   return refuse(suspect === undefined ? `${place}; is it complete?` : `${place}: the line ${suspect}`);

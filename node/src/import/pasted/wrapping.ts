@@ -15,7 +15,7 @@ const leadingComment = /\s*(?:(?:#|\/\/|::|rem\s).*|\/\*[^]*?\*\/|<!--[^]*?-->)/
 export function withoutWrapping(file: string): string {
   const text = file.replace(/^[\ufeff\u200b]+/, '');
   const lines = withoutLeadingComments(text.includes('\n') ? text : text.replaceAll('\r', '\n'));
-  // A recording can be too large to search, and no line within JSON begins with a fence.
+  // Do not search JSON for fences: a recording can be too large for that, and no line within JSON begins with a fence.
   if (/^\s*\{/.test(lines)) return lines.replace(/\n```\s*$/, '');
   return withoutLeadingComments(codeIn(lines)).replace(/^[^\S\n]*`(curl [^`\n]+)`[^\S\n]*$/gm, '$1');
 }
@@ -30,7 +30,8 @@ function withoutLeadingComments(text: string): string {
 function codeIn(text: string): string {
   const blocks = [...text.matchAll(fenced)];
   const outside = text.replace(fenced, '');
-  // The description in a document and the body of a command can have fences of their own.
+  // Leave the text alone if the code is outside the fences. The description in a document and the body of a command can
+  // contain fences of their own.
   if (blocks.length === 0 || isDocument(outside) || /^[^\S\n]*(?:\$ )?curl\s.*['"\\]/m.test(outside)) return text;
   const codeOf = (block: RegExpExecArray): string => withoutLeadingComments(block[2]!);
   const commands = new Set(blocks.filter((block) => isCurl(codeOf(block)) && !isDocument(codeOf(block))));

@@ -7,7 +7,10 @@ import type { Auth, DraftStep } from './draft-plan.ts';
 const hasName = (one: Field, other: Field): boolean => one.name.toLowerCase() === other.name.toLowerCase();
 const isSame = (one: Field, other: Field): boolean => hasName(one, other) && one.value === other.value;
 
-/** Returns the headers that make the plan shorter in `customHeaders`, even if some steps must then remove them. */
+/**
+ * Returns the headers that are worth moving to `customHeaders`, because that makes the plan shorter even if some steps
+ * must then remove them.
+ */
 export function sharedHeaders(steps: readonly DraftStep[], base: string): readonly Field[] {
   const auth = sharedAuth(steps, base);
   const all = steps.flatMap((step) => (auth === undefined ? step.request.headers : headersOf(step, auth, base)));
@@ -33,7 +36,10 @@ export function ownHeaders(
   return headers.size > 0 ? headers : undefined;
 }
 
-/** Returns the `auth` that all steps share. If they differ, returns an OAuth `auth`, which no header can replace. */
+/**
+ * Returns the `auth` that all steps share. If their `auth` differs, returns the first one that uses OAuth, if any,
+ * because no header can replace it.
+ */
 export function sharedAuth(steps: readonly DraftStep[], base: string): Auth | undefined {
   const own = steps.filter(({ request }) => request.base === base).map(({ auth }) => auth);
   const isShared = own.every((auth) => JSON.stringify(auth) === JSON.stringify(own[0]));

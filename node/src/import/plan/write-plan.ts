@@ -84,7 +84,8 @@ export function writePlan(draft: Draft, baseUrl: string | undefined): WrittenPla
   const otherBases = [...bases].flatMap((each) => (each && each !== base && each !== baseUrl ? [each] : []));
   visit(document, {
     Scalar(_, node) {
-      // As a block, a text of only line breaks is invisible, and takes in the empty line after it.
+      // In YAML's block style, a text of only line breaks is invisible and absorbs the empty line after it, so quote
+      // it.
       if (typeof node.value === 'string' && /^\s*\n$/.test(node.value)) node.type = 'QUOTE_DOUBLE';
     },
   });
@@ -202,7 +203,7 @@ const hasSets = ({ setBefore, setAfter }: DraftStep): boolean => setBefore.size 
 
 const unlessEmpty = <Item>(list: readonly Item[]): readonly Item[] | undefined => (list.length > 0 ? list : undefined);
 
-/** Without quotes, a variable whose text is `5` would be sent as a number. */
+/** Puts quotes around texts that begin with a variable. Without them, the text `5` would be sent as a number. */
 function withQuotes<Item>(node: Item): Item {
   if (isMap(node)) for (const { value } of node.items) withQuotes(value);
   if (isSeq(node)) node.items.forEach(withQuotes);

@@ -39,7 +39,7 @@ const dynamic: Readonly<Record<string, string>> = {
 const reference = /\{\{([^{}]+)\}\}/g;
 /** The end of a text such as `<password>` or `password: "`. */
 const nameBeforeValue = /([\w.-]+)\\?["']? ?[:=>] ?\\?["']?$/;
-/** Variables may refer to each other in a circle. */
+/** Limits the depth of the expansion, because variables may refer to each other in a circle. */
 const maxDepth = 5;
 /** Limits the expansion of one text, which grows exponentially if values refer to many other variables. */
 const maxExpanded = { length: 1024 * 1024, references: 2_000 };

@@ -45,7 +45,8 @@ export function differenceOf(
     recorded !== undefined && played !== undefined
       ? fromRecording(step, summarize(recorded), played, others)
       : fromDocumentation(step, played, failure?.reason);
-  // Only its assertions show that a change was accepted, so a replay never drops an assertion on a change.
+  // If the step changes something, only its assertions show that the site accepted the change. So a failed assertion
+  // counts as a difference here, and is never dropped.
   const details =
     compared.length === 0 && failsOnContent === true && step.recorded?.isChange === true ? [failure!.reason] : compared;
   if (details.length === 0) return null;

@@ -44,7 +44,8 @@ interface Correction {
 
 /**
  * Runs a plan, compares each response with the recorded one, corrects the plan and runs it again. Stops when the plan
- * has worked twice or nothing is left to try. Calls `onPlayed` after each attempt, with what the next changes.
+ * has worked twice or nothing is left to try. Calls `onPlayed` after each attempt, with a description of what the next
+ * attempt will change.
  */
 export async function replay(
   importer: Importer,
@@ -70,7 +71,7 @@ export async function replay(
     const isChanged = requestsOf(rebuilt, step) !== requestsOf(result.imported, step);
     if (played.differing?.difference.isRefusedLogin === true) refusedLogins++;
     if (played.differing === null && failedCheck === null) successes++;
-    // A duplicate stays a duplicate, so correct it now, even if other requests have changed too.
+    // Sending a duplicate again would fail again, so correct it now, even if other requests have changed too.
     const needsCorrection =
       result.differing !== null && (!isChanged || result.differing.difference.isDuplicate === true);
     const correction = needsCorrection

@@ -49,7 +49,7 @@ export function meaningOf(name: string, owner: string, isInAddress = false): Mea
   const last = singular(words.at(-1) ?? '');
   if (stateWords.has(last)) return { role: 'state', subject: last };
   if (idWords.has(last)) return { role: 'id', subject: lastNoun(words.slice(0, -1)) || owner };
-  // Such as `postid` and `nid`.
+  // Names that end in `id` without a separator, such as `postid` and `nid`.
   const [, stem] = /^(?!.*(?:val|gr|andro|av|sol|rap|hybr|pa|m)id$)([a-z]+)id$/.exec(last) ?? [];
   if (stem !== undefined) return { role: 'id', subject: stem };
   const isCount = countWords.has(words.at(-1) ?? '');

@@ -3,21 +3,24 @@ import type { Message } from './read-socket.ts';
 
 /** A later message is probably not an answer, but a broadcast, which a plan cannot wait for. */
 const maxAnswerMs = 2_000;
-/** A message that has the id of a request and one of these types ends the work, which may take longer. */
+/**
+ * A message that has the id of a request and one of these types completes the request, and may arrive later than
+ * `maxAnswerMs`.
+ */
 const finalType = /reply|result|response|complete|done/i;
 const maxWorkMs = 20_000;
 
 export interface Answers {
   /** The messages of the server that a plan waits for. */
   readonly awaited: ReadonlySet<Message>;
-  /** For a message of the server, the id that it repeats from a message of the client. */
+  /** For each message from the server that repeats the id of a client's message, that id. */
   readonly ids: ReadonlyMap<Message, RequestId>;
 }
 
 /**
  * Finds the answers among the messages of a WebSocket. If the server repeats the id of a client's message, the answer
- * is the message that ends the work. Otherwise it is the first message after the opening at `url`, after a message of
- * the client, or after one of the requests that began at `causesMs`.
+ * is the message that completes that request. Otherwise an answer is the first message after one of these causes: the
+ * opening of the socket at `url`, a message from the client, or one of the requests that began at `causesMs`.
  */
 export function answersIn(
   messages: readonly Message[],
@@ -26,7 +29,7 @@ export function answersIn(
   causesMs: readonly number[],
 ): Answers {
   const ids = new Map<Message, RequestId>();
-  /** Each answer, with the position of its request, or its own if it has no id. */
+  /** Maps each answer to the position of its request, or to its own position if it has no id. */
   const answers = new Map<Message, number>();
   /** The messages that have been paired by their id. */
   const paired = new Set<Message>();
@@ -41,7 +44,7 @@ export function answersIn(
     const echoes = reusedAt === -1 ? later : later.slice(0, reusedAt);
     for (const echo of echoes) ids.set(echo, id);
     const prompt = echoes.filter(({ atMs }) => !(atMs - request.atMs > maxAnswerMs));
-    // A `receive` ends at the first message of a type, so it cannot wait for a later one.
+    // A `receive` ends at the first message of a type, so only the first message of each type can be the answer.
     const types = echoes.map((echo) => kindOf(echo).type);
     const firsts = echoes.filter((_, index) => types.indexOf(types[index]!) === index);
     const isFinal = (echo: Message): boolean =>
@@ -64,7 +67,8 @@ export function answersIn(
     }
   });
 
-  // Answers to overlapping requests may come in another order, and a `receive` would then skip the one that comes next.
+  // Answers to overlapping requests may come in another order in a run, and one `receive` would then discard the answer
+  // that the next `receive` waits for. So wait only for the last of them.
   const awaited = new Set<Message>();
   let overlapsFrom = Infinity;
   for (const [at, message] of [...messages.entries()].reverse()) {

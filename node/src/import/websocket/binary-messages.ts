@@ -34,7 +34,7 @@ export function base64Of({ parts }: BinaryBody): string {
     const hex = Buffer.from(content.slice(from, to), 'latin1').toString('hex');
     return hex === '' ? [] : [`b"${hex.replace(/../g, '\\x$&')}"`];
   };
-  // Base64 encodes three bytes at a time, so each expression takes in its neighbors up to such a boundary.
+  // Base64 encodes three bytes at a time, so each expression also encodes the neighbouring bytes up to such a boundary.
   let [template, done] = ['', 0];
   let terms: string[] = [];
   variables.forEach(({ at, expression }, index) => {

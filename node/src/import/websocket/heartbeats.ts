@@ -22,14 +22,18 @@ type Series = readonly [Message, ...Message[]];
 
 const maxLength = 200;
 const maxLagMs = 1_000;
-/** A message needs this period, or this silence if it occurs only once, to be taken for the work of a timer. */
+/**
+ * A message counts as sent by a timer only if it repeats at intervals of at least this long. If it occurs only once, it
+ * must follow a silence this long.
+ */
 const minTimerMs = 4_500;
-/** A counter or a time in a message. The number that says what a message is, as in `{"type":6}`, is neither. */
+/** Matches a counter or a time in a message, but not the number that gives the message's type, as in `{"type":6}`. */
 const counter = /(?<=[:,[] ?"?)(?<!"(?:type|op)": ?"?)\d+(?:\.\d+)?(?=$|["\]},])/g;
 
 /**
  * Finds the heartbeats of a WebSocket that was open from `openedMs` to `closedMs`. Any short message counts if it
- * repeats regularly all that time. A recording is often too short for that, so a message that says it is one counts too.
+ * repeats regularly all that time. A recording is often too short to show that, so a message also counts if its content
+ * marks it as a heartbeat.
  */
 export function heartbeatsOf(messages: readonly Message[], openedMs: number, closedMs: number): Heartbeats {
   const all = seriesOf(messages);
@@ -130,7 +134,7 @@ function periodOf(series: Series, messages: readonly Message[], openedMs: number
   }
   const regular = [gapsOf(series), gapsMs, silencesMs].find((each) => isRegular(each) && each[0]! >= 900);
   if (regular !== undefined) return regular.at(-1)!;
-  // People choose round periods.
+  // Programmers choose round periods, such as multiples of five seconds.
   const isRound = (ms: number): boolean => ms >= minTimerMs && Math.abs(ms - Math.round(ms / 5_000) * 5_000) < 200;
   const periodMs = silencesMs.find(isRound) ?? gapsMs.at(-1) ?? 0;
   return periodMs >= minTimerMs ? periodMs : null;

@@ -39,7 +39,10 @@ export function messagesOf(
   const messages: Message[] = [];
   const counts = { sent: 0, received: 0 };
   let atMs = entry.startedMs;
-  /** The messages that follow one that the plan does not send. They may answer it, so the plan does not wait. */
+  /**
+   * The messages that follow a client message that the plan leaves out. They may be its answers, so the plan does not
+   * wait for them.
+   */
   const orphans = new Set<Message>();
   let isAfterOmitted = false;
   for (const recorded of entry.messages) {

@@ -10,7 +10,10 @@ import { opensSocket } from './read-socket.ts';
 
 /** A server that ends a session, as after a logout, closes its WebSocket within this time. */
 const maxCloseMs = 2_000;
-/** Engine.IO's server pings only every 25 s, which a short recording misses and a plan with longer pauses does not. */
+/**
+ * Answers the pings of an Engine.IO server. They come only every 25 s, so a short recording has none, but a plan with
+ * longer pauses gets them.
+ */
 const engineIoReply = { reply: [{ when: "message.text == '2'", text: '3' }] };
 
 /** Returns the hop with a `websocket` step and its messages if its request opens a WebSocket, or else unchanged. */

@@ -13,7 +13,10 @@ export interface Producer {
   readonly position: number;
   readonly step: DraftStep;
   readonly response: Response;
-  /** The responses to the same request during a replay. `isStillThere` says whether all of them have a mention. */
+  /**
+   * The responses to the same request during a replay. `isStillThere` says whether all of them still have a given
+   * mention.
+   */
   readonly played: readonly Response[];
   readonly isStillThere: (mention: Mention) => boolean;
   /** The latest request up to this response that changed something, not counting logins. */
@@ -42,7 +45,7 @@ export interface Use extends Meaning {
 
 export type Choice = { readonly source: Source } & (
   | { readonly locator: Locator; readonly isFromSharedList?: true }
-  /** The plan finds its own row of a list by a text, which must therefore be unique. */
+  /** The plan finds the list row that it has created by searching for this text, so the text must be unique. */
   | { readonly text: TypedText; readonly locatorFor: (template: string) => Locator }
 );
 
@@ -51,7 +54,7 @@ const sameName = (one: string, other: string): boolean => one !== '' && wordsOf(
 /** Returns whether a source and a use name the same thing. A short value such as 7 may match by chance. */
 export function agrees(source: Pick<Mention, 'name' | keyof Meaning>, { role, subject, place, value }: Use): boolean {
   if (role === 'state' || source.role === 'state') return role === source.role && subject === source.subject;
-  // `comments=1` is a switch, unlike `comments/1`.
+  // `comments=1` turns an option on, whereas `comments/1` has an id.
   const isSwitch = (name: string): boolean => value === '1' && /(?<!id)s$/i.test(name);
   if (source.role === 'id' && isSameSubject(source.subject, subject))
     return place.in === 'path' || !isSwitch(place.name);

@@ -106,7 +106,8 @@ export class Correlator {
 
   #template(value: string, place: Place, context: Context): string {
     if (value === '' || (place.in === 'header' && browserHeader.test(place.name))) return literal(value);
-    // A field whose name marks it as a password is hidden later, by the code that all file formats share.
+    // If the field's name marks it as a password, leave the value here: code that all file formats share hides it
+    // later.
     if (this.#logins.isPassword(place))
       return isPasswordName(place.name) ? literal(value) : this.#parts.secrets.named('password', value);
     if (/^(?:https?:|\/)/.test(value) && !isToken(value)) {

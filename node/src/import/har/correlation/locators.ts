@@ -65,10 +65,10 @@ export function narrowed(
 ): Locator {
   const before = text.slice(0, index);
   const from = /^[A-Za-z_][A-Za-z_.-]*$/.test(name) ? before.lastIndexOf(name) : -1;
-  // With its separator, `id=` is not found in `uid=`.
+  // Include the separator before the name, so that the search for `id=` does not match `uid=`.
   const start = before.slice(from === -1 ? -1 : Math.max(0, from - (/[/?&#]/.test(before[from - 1] ?? '') ? 1 : 0)));
   const isParameter = /^[?&#].*=$/.test(start);
-  // Parameters may come in another order.
+  // Leave out the separator if the name is unique without it, because parameters may come in another order.
   const mark = isParameter && text.split(start.slice(1)).length === 2 ? start.slice(1) : start;
   const ends = new Set([text[index + value.length] ?? '', isParameter ? '&' : '']);
   const cuts = [[mark, before.split(mark).length - 1] as const, ...[...ends].map((end) => [end, 0] as const)].filter(

@@ -41,7 +41,7 @@ type Found = Omit<Mention, 'value' | 'name' | keyof Meaning>;
 
 const unlisted = (kind: Mention['kind'], locators: Found['locators']): Found => ({ kind, isListed: false, locators });
 
-/** Limits equal mentions. A list may have thousands of items with the same `1`. */
+/** The most mentions of the same kind to keep for a value. A list may have thousands of items with the same `1`. */
 const maxAlike = 4;
 const ownHeader = /^x-|token|^(?:etag|authorization)$|-id$/;
 const addressHeader = /location$|redirect$|^(?:link|refresh|hx-push-url)$/;
@@ -182,7 +182,7 @@ class Scan {
     const byText: Mention['byText'] = (text) => {
       const nodeAt = (keys: JsonPath): unknown =>
         keys.reduce((node, key) => (node as Record<string, unknown>)[key], bodyOf(response).json);
-      // The text is in the same object as the value, or in an outer object within the same list element.
+      // Look for the text in the object that holds the value, then in the outer objects within the same list element.
       for (let end = path.length - 1; end > at; end--) {
         const key = Object.entries(recordOf(nodeAt(path.slice(0, end)))).find(([, each]) => each === text)?.[0];
         if (key === undefined) continue;

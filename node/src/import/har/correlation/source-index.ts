@@ -72,7 +72,7 @@ export class SourceIndex {
   search({ value, place, role, subject }: Use, sources: readonly Source[]): Choice | null {
     // Dates and file names appear in many pages by chance.
     if (/^\d{4}-\d\d-\d\d|\.[a-z]{2,4}$|^[a-z_-]+\d{1,2}$/i.test(value)) return null;
-    // The value's place in a list has been tried already, and a regular expression would do no better.
+    // If the value is in a list, its place there has been tried already, and a regular expression would do no better.
     if (sources.some(({ isListed }) => isListed)) return null;
     for (const producer of this.#producers.slice(-searchedResponses).reverse()) {
       if (isOverfull(producer)) continue;
