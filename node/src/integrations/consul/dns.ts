@@ -36,7 +36,7 @@ export async function instancesByDns(
 /** Sends a query for SRV records on a connection of its own. */
 async function ask({ host, port }: DnsServer, name: string, signal: AbortSignal): Promise<Packet> {
   const socket = connect({ host, port, signal, lookup: sharedLookup });
-  // There is one query for each connection, so the id distinguishes nothing.
+  // Each connection carries only one query, so any id will do.
   const query: Packet = { type: 'query', id: 1, flags: RECURSION_DESIRED, questions: [{ type: 'SRV', name }] };
   socket.write(streamEncode(query));
   let received = Buffer.alloc(0);

@@ -18,18 +18,21 @@ export interface ConsulAddress {
   /** http or https, with a path if a proxy needs one. */
   readonly url: URL;
   readonly token: string | null;
-  /** PEM. Null: the system's authorities, and no client certificate. */
+  /**
+   * The certificates and the key are PEM texts. If they are null, the client trusts the system's authorities and
+   * presents no certificate.
+   */
   readonly ca: string | null;
   readonly cert: string | null;
   readonly key: string | null;
   /** The name to expect in Consul's certificate, if it differs from the one in the URL. */
   readonly serverName: string | null;
-  /** False: the certificate is not verified. */
+  /** Whether to verify Consul's certificate. */
   readonly verify: boolean;
 }
 
 export interface ConsulLimits {
-  /** From the call to the last byte of the response. */
+  /** The time limit, from the call to the last byte of the response. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   /** Statuses other than 200 and 404 that are normal for this request. */

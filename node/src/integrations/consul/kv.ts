@@ -59,7 +59,7 @@ export async function readKeyBytes(
 }
 
 interface Condition {
-  /** The modify index that the key must still have. 0: the key must not exist. */
+  /** The modify index that the key must still have. With 0, the key must not exist. */
   readonly cas: number;
   readonly timeoutMs: number;
 }

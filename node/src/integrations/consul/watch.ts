@@ -32,7 +32,7 @@ export interface WatchOptions<Value> extends RetryTiming {
     readonly timeoutMs: number;
     readonly signal: AbortSignal;
   }) => Promise<{ readonly index: number; readonly value: Value }>;
-  /** The index of a known value. 0: none is known. */
+  /** The index of a value that the caller already knows, or 0 if it knows none. */
   readonly fromIndex: number;
   /** May be called with the same value again, because a response does not always mean a change. */
   readonly onValue: (value: Value) => void;

@@ -15,8 +15,8 @@ export const noCredentials: Credentials = () => Promise.resolve(new Headers());
  */
 export async function defaultCredentials(scope: string): Promise<Credentials> {
   const { GoogleAuth } = await import('google-auth-library');
-  // No request needs a project, and to find one the library would run `gcloud` in a shell, which takes most of a
-  // second.
+  // Pass a dummy project. No request needs one, and to find it the library would run `gcloud` in a shell, which takes
+  // most of a second.
   const projectId = 'not-asked-for';
   const open = (): InstanceType<typeof GoogleAuth> => new GoogleAuth({ scopes: [scope], projectId });
   let auth = open();

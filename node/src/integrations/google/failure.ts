@@ -11,11 +11,11 @@ const quotaRemedy = 'to raise it: https://console.cloud.google.com/iam-admin/quo
 /** A failed request to Google. */
 export class GoogleFailure extends Error {
   /**
-   * `missing`: status 404. `transient`: a rate limit, a server error or no response, so a retry may succeed.
-   * `permanent`: someone has to fix the cause first.
+   * `missing` is status 404. A `transient` failure is a rate limit, a server error or no response, so a retry may
+   * succeed. After a `permanent` failure, someone has to fix the cause first.
    */
   readonly kind: 'missing' | 'transient' | 'permanent';
-  /** The error code to report. Null: the caller chooses the code. */
+  /** The error code to report, or null if the caller chooses the code. */
   readonly code: ErrorCode | null;
   /** The HTTP status of the error response, or null if there was no error response. */
   readonly status: number | null;

@@ -7,13 +7,13 @@ import { type FailureTexts, credentialsRemedy, failureOf, GoogleFailure, withRem
 
 /** Where one of Google's APIs is, and the credentials for it. */
 export interface GoogleAccess {
-  /** An emulator or a private endpoint. Null: Google's public endpoint. */
+  /** The URL of an emulator or a private endpoint, or null for Google's public endpoint. */
   readonly endpoint: URL | null;
   readonly credentials: Credentials;
 }
 
 export interface GoogleRequest extends FailureTexts {
-  /** From the call to the last byte of the response. */
+  /** The time limit, from the call to the last byte of the response. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }

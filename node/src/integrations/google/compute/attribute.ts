@@ -10,17 +10,21 @@ const flavor = 'Google';
 
 /** The value of an attribute of this machine at one moment. */
 interface Attribute {
-  /** Null: the machine has no such attribute. */
+  /** The value, or null if the machine has no such attribute. */
   readonly text: string | null;
-  /** Identifies this value in a request that waits for a different one. Null: waiting is not possible. */
+  /**
+   * Identifies this value in a request that waits for a different value. Null if the server cannot wait for a change.
+   */
   readonly etag: string | null;
 }
 
 interface AttributeRequest {
   readonly name: string;
-  /** Waits until the value has changed or `seconds` have passed. Null: the server responds at once. */
+  /**
+   * Makes the server wait until the value has changed or `seconds` have passed. If null, the server responds at once.
+   */
   readonly wait: { readonly etag: string; readonly seconds: number } | null;
-  /** From the call to the last byte of the response. */
+  /** The time limit, from the call to the last byte of the response. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
@@ -74,7 +78,7 @@ export const attributeLastsMs = 2 * (waitSecs * 1000 + slackMs);
 export interface WatchAttributeOptions extends RetryTiming {
   readonly host: string;
   readonly name: string;
-  /** Called after every response, even with an unchanged value. Null: there is no such attribute. */
+  /** Called after every response, even with an unchanged value. `text` is null if there is no such attribute. */
   readonly onValue: (text: string | null) => void;
   /** Called after each failure, before the retry. The last known value may still be right. */
   readonly onFailure: (error: TuttiError) => void;

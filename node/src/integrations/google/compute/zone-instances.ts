@@ -18,7 +18,7 @@ const maxPages = 100;
 
 export interface TemplateName {
   readonly project: string;
-  /** Null: the template is global. */
+  /** The region of the template, or null if the template is global. */
   readonly region: string | null;
   readonly name: string;
 }

@@ -63,7 +63,7 @@ export async function loadStorageClient(
           authClient,
           // The library's own retries never end while the server responds with errors.
           retryOptions: { autoRetry: false },
-          // No request needs a project, and the library would look for one.
+          // Pass a dummy project. No request needs one, and the library would otherwise look for it.
           projectId: 'not-asked-for',
         });
         try {
