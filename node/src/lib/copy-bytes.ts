@@ -22,7 +22,7 @@ export function copyBytes(bytes: Uint8Array): Buffer {
   }
   if (pooledBytes + length > pool.length) {
     pool = Buffer.alloc(poolBytes);
-    // If a state machine could transfer its command to a worker, the other copies in the pool would go with it.
+    // If a state machine transferred its command to a worker, all other copies in the pool would become unusable.
     markAsUntransferable(pool.buffer);
     pooledBytes = 0;
   }

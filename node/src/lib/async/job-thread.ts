@@ -64,7 +64,8 @@ export class JobThread<Job, Answer> {
     // A thread that has ended between two jobs would never answer, nor report its end again.
     if (this.#worker !== null && this.#worker.threadId !== -1) return this.#worker;
     this.#worker = new Worker(this.#options.entry, { resourceLimits: { maxOldGenerationSizeMb: maxMemoryMb } });
-    // Each job reports a failure itself, and an idle thread must not keep a process alive that has failed to start.
+    // Ignore the `error` event here, because each job reports its own failure. `unref` keeps an idle thread from
+    // holding up the exit of a process that has failed to start.
     this.#worker.on('error', () => undefined).unref();
     return this.#worker;
   }

@@ -54,7 +54,7 @@ export function watchNpmShell(
     if (nowMs - checkedAtMs > suspendedAfterMs) settledSleeps = null;
     checkedAtMs = nowMs;
     if (settledSleeps !== null && status.sleeps !== settledSleeps) return 'SIGINT';
-    // The first sleep of a shell may come after this process has started.
+    // The shell may first go to sleep after this process has started, so trust the count only once two checks agree.
     if (status.sleeps === previous?.sleeps) settledSleeps = status.sleeps;
     previous = status;
     return undefined;

@@ -41,7 +41,8 @@ export function findMatches(regex: RE2JS, text: string, max: number): readonly s
 
 function search<Result>(text: string, run: () => Result): Result {
   return withWorkLimit(() => {
-    // The fast paths, such as the search for a literal prefix, take no steps.
+    // The library's fast paths, such as the search for a literal prefix, are not counted as steps, so charge for them
+    // here.
     spendWork(text.length >> 3, subject);
     return run();
   });
@@ -61,7 +62,7 @@ const engineOf = (regex: RE2JS): Engine => regex.re2();
 const { prog, onepass } = engineOf(RE2JS.compile('^a$'));
 for (const program of [prog, onepass]) {
   Object.defineProperty(Object.getPrototypeOf(program), 'inst', {
-    // A process may load this file twice, but the library only once.
+    // A process may load this file twice but the library only once, so the property may be defined a second time.
     configurable: true,
     get(this: { instructions: unknown }): unknown {
       spendWork(stepUnits, subject);
