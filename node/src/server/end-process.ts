@@ -18,8 +18,8 @@ export async function endProcess(exitCode: number, log: Log): Promise<never> {
 }
 
 /**
- * The first process of a container cannot send itself SIGKILL (kill(2)), but it cannot survive the fault that `abort`
- * raises.
+ * Ends this process with SIGKILL, or else with `abort`. The first process of a container cannot send itself SIGKILL
+ * (kill(2)), but the fault that `abort` raises ends it all the same.
  */
 async function endByForce(log: Log): Promise<never> {
   log.error({ waitedMs: graceMs }, 'a disk does not respond; ending this process with SIGKILL');

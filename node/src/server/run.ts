@@ -10,8 +10,8 @@ import { exposureWarnings } from './security.ts';
 import { startNode } from './start.ts';
 
 /**
- * A restart does not help, so the exit code (104) tells supervisors not to try. PLAN_INVALID is fatal only with
- * CLUSTER_ON_CONFIG_ERROR=exit.
+ * A restart does not help after these errors, so their exit code (104) tells supervisors not to try. PLAN_INVALID is
+ * fatal only with CLUSTER_ON_CONFIG_ERROR=exit.
  */
 const permanentErrors: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['PLAN_INVALID', 'DATA_TOO_NEW']);
 

@@ -42,7 +42,8 @@ export function checkBindAddresses(settings: Settings): void {
 export function peerSecurity(settings: Settings): PeerSecurity {
   const { secret, tlsCertFile, tlsKeyFile, tlsCaFile } = settings;
   if (tlsCertFile === null || tlsKeyFile === null || tlsCaFile === null) return { secret, tls: null, keys: null };
-  // Nodes that meet in a bucket may get a new address at every start.
+  // Nodes that find each other through a bucket may get a new address at every start, so do not check addresses in
+  // their certificates.
   const keys = new OwnKeys({ cert: tlsCertFile, key: tlsKeyFile, ca: tlsCaFile }, settings.discoveryMode === 'gcs');
   return { secret, tls: keys.source, keys };
 }
@@ -86,7 +87,8 @@ function isExposed(file: string, userId: number): boolean {
   // A missing file is reported where it is read.
   const found = statSync(file, { throwIfNoEntry: false });
   if (found === undefined) return false;
-  // Kubernetes and systemd keep secrets as files of root that the node can read only through its group.
+  // Allow group access if another user owns the file: Kubernetes and systemd keep secrets in files of root, which the
+  // node can read only through its group.
   const isOwn = found.uid === userId;
   return (found.mode & (isOwn ? readableByGroup | readableByAll : readableByAll)) !== 0;
 }

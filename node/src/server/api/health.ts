@@ -86,7 +86,7 @@ export function clusterHealth(backend: ApiBackend): ClusterHealth {
       status.leaderId !== null &&
       status.membership?.unmet === 0 &&
       others.every((other, index) => other.connected && isSettled(peers[index]!, other.role)),
-    // Without a leader this node may have missed the end of the run.
+    // Without a leader, the cluster does not count as ready, because this node may have missed the end of the run.
     cluster_ready: status.leaderId !== null && (backend.localRun()?.acknowledged ?? false),
     cluster_id: status.membership?.clusterId ?? null,
     commit_index: status.commitIndex,

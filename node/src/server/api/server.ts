@@ -89,7 +89,10 @@ function adminRoutes(
   }
 }
 
-/** Refuses the content types that a web page can send with a form. A request without a body needs none. */
+/**
+ * Requires JSON, and so refuses the content types that a web page can send with a form. A request without a body needs
+ * no content type.
+ */
 async function requireJson({ headers }: FastifyRequest, reply: FastifyReply): Promise<void> {
   const type = (headers['content-type'] ?? '').split(';')[0]!.trim().toLowerCase();
   const hasBody = headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;

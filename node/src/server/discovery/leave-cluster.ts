@@ -32,8 +32,8 @@ export function serveLeaving(consensus: Pick<Consensus<unknown>, 'handle' | 'rem
 type LeavingMember = Pick<Consensus<unknown>, 'status' | 'request' | 'subscribe'>;
 
 /**
- * `last`: this node is the only member, so there is no cluster to leave. `stayed`: the node could not be removed,
- * because there is no majority, or because it is the only voter and others are about to become voters.
+ * With `last`, this node is the only member, so there is no cluster to leave. With `stayed`, the node could not be
+ * removed, because there is no majority, or because it is the only voter and others are about to become voters.
  */
 export type LeaveResult = 'left' | 'last' | 'stayed';
 

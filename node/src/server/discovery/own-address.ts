@@ -31,7 +31,7 @@ export async function reachableAddress(settings: Settings, server: URL): Promise
   if (advertised !== null) return advertised;
   if (!isWildcard(bindAddress.host)) return bindAddress;
   const local = await localAddressTowards(server);
-  // A server on this machine does not show how other machines reach it.
+  // If the server is on this machine, the route to it does not show how other machines reach this one.
   const host = local !== null && !isLoopback(local) ? local : (externalAddress() ?? local ?? '127.0.0.1');
   return { host, port: bindAddress.port };
 }

@@ -24,7 +24,8 @@ export class OwnToken {
     if (file === null) return () => undefined;
     return watchFiles({
       files: [file],
-      // Empty, so that the first check takes the token in the file even if it changed after the settings were read.
+      // Start from empty content, so that the first check loads the file's token even if it changed after the settings
+      // were read.
       initially: [Buffer.alloc(0)],
       clock,
       take: ([content]) => {

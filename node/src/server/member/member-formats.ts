@@ -71,7 +71,7 @@ export class MemberFormats {
 
   #record({ nodeId: id, incarnation, readableFormat }: PeerIdentity, consensus: Observed): void {
     const { membership } = consensus.status();
-    // A node connects before it becomes a member.
+    // Also keep the records of connected nodes, because a node connects before it becomes a member.
     const connected = consensus
       .peers()
       .flatMap(({ identity, state }) => (state === 'connected' ? identity?.nodeId : []));
@@ -99,7 +99,8 @@ export class MemberFormats {
       this.#savedText = text;
     } catch (error) {
       this.#savedText = null;
-      // Delete the old file, because it may give too new a format for a member that has been downgraded.
+      // Delete the old file. If a member has been downgraded, that file would claim a newer format than the member can
+      // read.
       await Promise.allSettled([rm(this.#path), rm(draft)]);
       const { code = String(error) } = error as NodeJS.ErrnoException;
       const effect = 'after a restart, the version of a member is unknown until it connects';

@@ -80,7 +80,10 @@ function file(type: string, text: string, allowed: readonly string[] = []): Page
   };
 }
 
-/** The page finds another node by loading its icon, and members may join at any address after the page was loaded. */
+/**
+ * Allows the icon from any host. The page finds another node by loading that node's icon, and members may join at any
+ * address after the page was loaded.
+ */
 const policy = (importMap: string): readonly string[] => [
   `script-src 'self' 'sha256-${sha256(importMap)}'`,
   "style-src 'self'",

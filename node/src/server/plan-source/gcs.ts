@@ -9,7 +9,7 @@ import type { FilesOptions } from './with-files.ts';
 
 export interface GcsOptions extends RetryTiming {
   readonly address: ObjectAddress;
-  /** GCS_POLL_SECS. Null: the object is read only on request. */
+  /** The polling interval (GCS_POLL_SECS), or null if the object is read only on request. */
   readonly pollMs: number | null;
 }
 

@@ -83,7 +83,8 @@ export class PlanSourceController {
    */
   reload(): Promise<Reloaded> {
     this.#asked.resolve(undefined);
-    // If the source hangs, the client would stop waiting before a second read fails.
+    // Abort any automatic read. If the source hangs, the client would give up before that read and its own have both
+    // failed.
     this.#unasked.abort();
     this.#unasked = new AbortController();
     return this.#inTurn(async () => {

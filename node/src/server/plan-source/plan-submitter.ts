@@ -12,7 +12,7 @@ export interface PlanSubmitterOptions {
   readonly source: PlanSource;
   readonly context: LeaderContext;
   readonly newRunId: () => string;
-  /** CLUSTER_ON_RELOAD: what to do with a plan that arrives during a run and changes more than its load. */
+  /** What to do with a plan that arrives during a run and changes more than its load (CLUSTER_ON_RELOAD). */
   readonly onReload: 'refuse' | 'next';
   /** Null if only the log remembers which plans were started. */
   readonly started: StartedPlans | null;

@@ -26,8 +26,8 @@ export interface SharedDeliveryOptions extends Omit<
   readonly state: () => ClusterState;
   readonly clock: Clock;
   /**
-   * CLUSTER_CONFIG_TIMEOUT_SECS: how long a leader waits for missing members before it starts without them, and how
-   * long a node without a plan waits before it logs a warning.
+   * How long a leader waits for missing members before it starts without them, and how long a node without a plan waits
+   * before it logs a warning (CLUSTER_CONFIG_TIMEOUT_SECS).
    */
   readonly patienceMs: number;
   /** PLAN_MIN_NODES. */

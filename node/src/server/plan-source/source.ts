@@ -23,8 +23,8 @@ export interface PlanSource {
   /** The value of CLUSTER_CONFIG_SOURCE. */
   readonly kind: 'file' | 'consul-kv' | 'gcs';
   /**
-   * node: each node has a source of its own and submits its plan when it starts (ADR 83). cluster: all nodes share the
-   * source, and the leader reads it (ADR 90).
+   * With `node`, each node has a source of its own and submits its plan when it starts (ADR 83). With `cluster`, all
+   * nodes share the source, and the leader reads it (ADR 90).
    */
   readonly sharedBy: 'node' | 'cluster';
   /** The name in messages; problems of the plan begin with it. */

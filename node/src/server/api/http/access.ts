@@ -6,7 +6,8 @@ import { isLoopback } from '../../../lib/net/loopback.ts';
  * Why a request is refused, or null. A load tester can do harm, and any web page can send requests to loopback. So the
  * API checks not only the token, but also that the Host is a name of this node (against DNS rebinding), that an Origin
  * is the node's own (against cross-site requests), and that a plan has a content type that a page cannot send without a
- * preflight request. A plan with files is a form, which pages can send, but browsers always name their Origin then.
+ * preflight request. A plan with files is sent as a form. Pages can send forms, but browsers then always add an Origin
+ * header.
  */
 export type RequestRefusal = { readonly status: 401 | 403 | 415 | 429; readonly message: string } | null;
 

@@ -26,7 +26,7 @@ const httpStatus: Partial<Record<ErrorCode, number>> = {
   // As draft-ietf-httpapi-idempotency-key-header requires (section 2.7).
   KEY_REUSED: 422,
   SOURCE_FAILED: 502,
-  // Once the API is up, the only setting that is still read is the plan file.
+  // This is 502 because the only setting that is still read once the API is up is the plan file.
   SETTINGS_INVALID: 502,
   CONSUL_FAILED: 502,
   GCS_FAILED: 502,

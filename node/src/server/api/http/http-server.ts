@@ -176,7 +176,7 @@ export async function listen(server: FastifyInstance, addresses: readonly string
   for (const host of others) {
     const other = createServer({ allowHalfOpen: true, noDelay: true }, pass).listen(actualPort, host);
     server.server.once('close', () => other.close());
-    // Clients that try every address of a name reach the first one in any case.
+    // Ignore a failure, because clients that try every address of a name still reach the first address.
     await once(other, 'listening').catch(() => undefined);
   }
 }

@@ -59,7 +59,8 @@ export class TokenGuard {
     const { token, clock, log } = this.#options;
     const nowMs = clock.nowMs();
     const before = this.#refused.get(from);
-    // The token is not even compared, because otherwise many connections could try many tokens at once.
+    // If too many refusals are waiting, do not even compare the token. Otherwise many connections could try many tokens
+    // at once.
     if (before !== undefined && before.answeredMs - nowMs >= maxWaiting * pauseMs) return tooMany;
     const refusal = checkToken(authorization, token());
     if (refusal === null) return null;

@@ -76,7 +76,8 @@ export class ApiServerDiscovery implements DiscoveryMethod {
   async findCluster(search: ClusterSearch): Promise<FoundCluster> {
     const { admitted, known, onWaiting, signal } = search;
     const founding = known ?? (await this.#decide(search));
-    // A founding on disk has a cluster id only if this node left the cluster or was removed.
+    // If the founding has a cluster id, the cluster exists already and must admit this node. A founding on disk has a
+    // cluster id only if this node left the cluster or was removed.
     if (founding.clusterId !== null) {
       onWaiting('found a cluster; waiting for its leader to admit this node');
       const ended = new AbortController();

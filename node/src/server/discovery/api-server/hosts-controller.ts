@@ -143,7 +143,7 @@ export class HostsController {
         await client.requestHosts(step.count);
         return;
       case 'removeHost':
-        // Otherwise the api-server would start another host in its place.
+        // Lower the number of hosts first, or the api-server would start another host in place of the removed one.
         await client.requestHosts(wanted);
         await client.removeHost(step.host);
         return;

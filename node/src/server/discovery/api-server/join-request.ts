@@ -52,7 +52,7 @@ function call(
 ): Promise<unknown> {
   const { host } = parseAddress(address, defaultClusterPort) as { readonly host: string };
   const credentials = new PeerCredentials({ tls: tls === null ? null : new TlsClient(tls(), host) });
-  // A proxy would see the token.
+  // Never use a proxy, because it would see the token.
   const client = new RaftApi(address, credentials, { 'grpc.enable_http_proxy': 0 });
   const metadata = new Metadata();
   const bearer = token();

@@ -34,7 +34,7 @@ export class BucketStore implements KeyStore {
   async read(object: string, timeoutMs: number): Promise<StoredKey | null> {
     const address = { client: this.#client, bucket: this.#bucket, object, maxBytes };
     const reading = readObject(address, null, AbortSignal.timeout(timeoutMs), timeoutMs);
-    // A missing bucket also gives null. The write that follows reports it.
+    // A missing bucket also gives null here. The write that follows reports the missing bucket.
     const stored = await unlessMissing(reading).catch(rethrow);
     return stored === null ? null : { version: stored.generation, text: stored.text };
   }

@@ -99,7 +99,7 @@ class ListPoll {
       if (ids === null) this.#answers.delete(id);
       else this.#answers.set(id, { ids: new Set(ids), askedMs });
     } catch {
-      // An older answer must not count in place of the missing one.
+      // The member did not answer, and its older answer must not count instead.
       this.#answers.delete(id);
       return;
     } finally {

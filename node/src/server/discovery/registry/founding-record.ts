@@ -11,8 +11,8 @@ export interface FoundedCluster extends Founding {
 }
 
 /**
- * What the key holds, compared with what a member knows. `unmarked`: the same founders, but not yet the id of the
- * cluster that they have founded. `foreign`: the founding of another cluster, or some other text.
+ * What the key holds, compared with what a member knows. An `unmarked` record has the same founders, but not yet the id
+ * of the cluster that they have founded. A `foreign` record is the founding of another cluster, or some other text.
  */
 type RecordState = 'missing' | 'unmarked' | 'marked' | 'foreign';
 

@@ -48,8 +48,8 @@ export class LeaveOnStop implements Departure {
     const { membership } = consensus.status();
     if (membership === null) return true;
     const founded = { ...founding, clusterId: membership.clusterId };
-    // This comes first, because enough founders with empty disks could otherwise found a second cluster beside this
-    // one.
+    // Mark the cluster as founded before leaving it. Otherwise, enough founders with empty disks could found a second
+    // cluster beside this one.
     if (!(await markFounded(store, foundingKey, founded))) {
       log.warn({}, couldNotLeave(`the key ${foundingKey} in ${store.name} describes another cluster`));
       return false;
