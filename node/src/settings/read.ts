@@ -93,7 +93,7 @@ export function checkNodeSettings(read: Settings, environment: Environment): rea
   problems.push(...timingProblems(read), ...consulProblems(read, environment), ...gcsProblems(read, environment));
   if (read.storage === 'postgres' && read.postgresUrl === null)
     problems.push('CLUSTER_POSTGRES_URL: required when CLUSTER_STORAGE is postgres');
-  // With the default storage, a node whose state is on that server would start as a new one.
+  // If the default storage were used, a node whose state is in PostgreSQL would start as a new node.
   if (read.postgresUrl !== null && read.storage === 'wal' && (environment.CLUSTER_STORAGE ?? '') === '')
     problems.push(
       'CLUSTER_POSTGRES_URL: needs CLUSTER_STORAGE=postgres; set CLUSTER_STORAGE, or unset CLUSTER_POSTGRES_URL',

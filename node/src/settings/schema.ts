@@ -43,7 +43,7 @@ const hostNames = z.string().transform((value, context) => {
  * `--help`, the check for unknown names, and docs/reference/settings.md, which a test keeps current.
  */
 export const settings = {
-  // There is no flag, because `tutti run` and `tutti node` already say which one is meant.
+  // This setting has no flag, because the choice of `tutti run` or `tutti node` already says the same.
   clusterEnabled: setting(
     'CLUSTER_ENABLED',
     boolean.default(false),
