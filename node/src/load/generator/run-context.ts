@@ -19,7 +19,7 @@ export interface RunInputs {
   readonly values?: SharedValues | undefined;
   /** Only needed for `auth` of the types `oauth2` and `google`. */
   readonly tokens?: GetToken | undefined;
-  /** For trials: a mask that learns the secrets of all iterations, or `noMask`. */
+  /** Only trials set this, to a mask that learns the secrets of all iterations, or to `noMask`. */
   readonly mask?: TrafficMask | undefined;
 }
 

@@ -84,7 +84,8 @@ export async function iterateOnce(parts: SingleIteration): Promise<EndedIteratio
       isClosedModel: false,
       onFinished(failure, iteration) {
         const { variables } = iteration;
-        // Mark values that contain a secret of this node, because other nodes could not recognize and mask it.
+        // Mark the values that contain a secret of this node, because other nodes could not recognize the secret and
+        // mask it.
         const ofNode = new TrafficMask();
         for (const secret of variables.secrets()) ofNode.learn(secret);
         settle({

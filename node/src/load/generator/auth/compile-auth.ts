@@ -12,7 +12,7 @@ export function compileAuth(plan: Plan, scenario: Scenario, step: Step, tokens: 
   const auth = scenario.auth ?? plan.auth;
   if (auth === undefined || requestOf(step) === null || headerNamesOf(step).has('authorization')) return null;
   const template = new AuthTemplate(auth);
-  // Before the login there is no token to send.
+  // Leave `auth` out if it uses variables that are not set yet: before the login there is no token to send.
   const unset = variablesUnsetAt(plan, step);
   if (template.variables.some((name) => unset.has(name))) return null;
   return {
@@ -91,7 +91,7 @@ function basic(user: string, password: string, variables: Variables): Credential
 }
 
 function bearer(token: string, variables: Variables): Credentials {
-  // A line break could add headers.
+  // A line break in the token would inject further headers.
   if (!/^[ -~]+$/.test(token))
     return {
       category: 'template_error',

@@ -41,7 +41,10 @@ const resolutionMs = 1;
  * to sleep.
  */
 const maxSleepMs = 20;
-/** Rates count a start at its planned time unless it is later than this, so that brief delays change no rate. */
+/**
+ * Rates count an iteration or a request at its planned time unless it began more than this late, so that brief delays
+ * change no rate.
+ */
 const maxPlannedLateMs = 500;
 /** Converting a planned time to the monotonic clock and back must not move it into the previous segment. */
 const roundingMs = 0.001;
@@ -104,8 +107,8 @@ export class LoadEngine implements RunnerHost {
 
   /** The horizon never moves back, even if an older message arrives late. */
   extendHorizon(horizonMs: number): void {
-    // Apply the old horizon first. Arrivals that came due beyond it must not be fired, even if this process was paused
-    // at that moment.
+    // Catch up under the old horizon first. Arrivals that came due beyond it must not be fired, even if this process
+    // was paused at that moment.
     this.#tick();
     this.#horizonMs = Math.max(this.#horizonMs, horizonMs);
     this.#tick();
@@ -153,7 +156,7 @@ export class LoadEngine implements RunnerHost {
     }
     const isDue = pauseMs === 0 && this.#loadModel!.iterationEnded(user, this.#runClock!.runMs(nowMs));
     if (this.#isPumping) return;
-    // The iteration may have ended a while ago, and the horizon may have passed since.
+    // Read the clock again: the iteration may have ended a while ago, and the horizon may have passed since.
     if (isDue) this.#pump(this.#options.clock.nowMs());
     if ((this.#drain !== null && this.#recorder.inFlight === 0) || (isDue && this.#stock?.isEmpty === true))
       this.wakeSooner(nowMs);
@@ -174,8 +177,8 @@ export class LoadEngine implements RunnerHost {
   }
 
   /**
-   * The end of the load on all nodes. A stopped run ends at its horizon. A node that shuts down drains earlier, but the
-   * load goes on, and so does the horizon.
+   * When the load ends on all nodes. A stopped run ends at its horizon. A node that shuts down drains earlier, but the
+   * other nodes continue, so the horizon keeps moving.
    */
   get #loadEndMs(): number {
     return this.#drain === null ? this.#durationMs : Math.min(this.#durationMs, this.#horizonMs);

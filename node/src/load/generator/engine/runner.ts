@@ -31,8 +31,8 @@ export interface Runner {
   /** Records how long the open requests have waited at `atMs`, the end of an interval. */
   noteLongWaits?(atMs: number): void;
   /**
-   * Cancels all iterations without reporting their end. Requests that have waited since `loadEndMs` count as failed,
-   * and iterations that were not kept waiting by the target count as cut short.
+   * Cancels all iterations without reporting their end. A request that has been waiting since `loadEndMs` counts as
+   * failed. An iteration that the target did not keep waiting counts as cut short.
    */
   abandon(loadEndMs: number): void;
 }

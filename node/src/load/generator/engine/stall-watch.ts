@@ -12,7 +12,10 @@ export interface WatchedClient {
 const checkEveryMs = 100;
 /** The target has stalled if the requests in flight are this many times as old as usual, plus `lateAboveMs`. */
 const minTimesUsual = 1.5;
-/** The usual age is the lowest of this many seconds, because the latest second may already be part of the stall. */
+/**
+ * The usual age of requests is the lowest age in the last this many seconds, because the latest second may already be
+ * part of the stall.
+ */
 const usualSeconds = 3;
 /** How long a generator may take to catch up after a stall. */
 const catchUpMs = 2_000;

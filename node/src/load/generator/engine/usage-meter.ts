@@ -112,7 +112,8 @@ export class UsageMeter {
 
   /** Estimates the processor time that the interval would have taken if the generator had kept up. */
   #demandMs({ books: counts, inFlight, measurements }: Omit<Interval, 'number'>, cpuMs: number, shed: number): number {
-    // One second says little about the cost of an iteration: it may have gone into handshakes or into older iterations.
+    // Use the average cost of an iteration over the whole run. A single second may have gone into handshakes or into
+    // older iterations.
     if (!this.#isClosedModel) return ((counts.fired + shed) * this.#totals.cpuMs) / Math.max(1, this.#totals.fired);
     let [totalUs, lateUs] = [0, 0];
     for (const { durationUs, steps } of measurements.scenarios) {

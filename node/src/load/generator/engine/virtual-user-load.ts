@@ -16,7 +16,7 @@ const maxNewUsers = 2_000;
 
 interface User {
   readonly user: number;
-  /** Counts the iterations of the user. Null while another generator may be running some. */
+  /** Counts the user's iterations. Null while another generator may still be running this user. */
   iterations: number | null;
   isBusy: boolean;
   isOwn: boolean;
@@ -207,7 +207,7 @@ export class VirtualUserLoad implements LoadModel {
   }
 
   #addHeldTime(user: User, untilMs: number): void {
-    // A new user's wait for the generator shows as its saturation instead.
+    // The time that a new user waits for the generator counts as the generator's saturation, not as time held back.
     const fromMs = Math.max(user.dueMs, this.#backloggedUntilMs);
     if (untilMs > fromMs && this.#stock?.wasHeldBack(untilMs - fromMs) !== false) this.#recorder.held(untilMs - fromMs);
   }
@@ -219,7 +219,8 @@ export class VirtualUserLoad implements LoadModel {
 
   #start(user: User, runMs: number): void {
     const count = user.iterations!;
-    // Wait if the user's iteration numbers are used up. Higher ones are reserved for a node that takes it over.
+    // Wait if the user's iteration numbers are used up. Higher numbers are reserved for a node that takes the user
+    // over.
     if (count >= this.#firstCountFrom(user.user, Math.floor(runMs) + 1)) return this.#ready.push(user);
     const plannedMs = user.dueMs;
     this.#recorder.closeUntil(plannedMs);

@@ -139,7 +139,7 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
 
   /** Sends the request of the exchange. Its handler is called exactly once. */
   send(exchange: Exchange, request: HttpRequest): void {
-    // Encoding is the generator's time, so it comes before the clock is read.
+    // Encode before reading the clock, because encoding is the generator's time and not the target's.
     if ((request.origin.streamLimit ?? 1) === 1) toHttp1(request);
     const nowMs = this.#loop.nowMs();
     exchange.request = request;
@@ -181,7 +181,8 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     this.#hasStalled = nowMs - this.#checkedAtMs > stallMs;
     this.#checkedAtMs = nowMs;
     this.#pool.expire(nowMs);
-    // Responses may have arrived in time during a stall, so they are read first.
+    // Responses may have arrived in time while the event loop stalled, so let them be read before any request times
+    // out.
     if (this.#hasStalled && !wasStalled) return;
     for (let exchange = this.#deadlines.first; exchange !== null; exchange = this.#deadlines.first) {
       if (exchange.deadlineMs > nowMs) break;
@@ -273,7 +274,7 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
   }
 
   #sendTo(exchange: Exchange, address: Address, nowMs: number, needsNew: boolean): void {
-    // The origins of URLs in variables are not known in advance.
+    // Certificates may have to be loaded here, because the origins of URLs in variables are not known in advance.
     if (this.#connector.lacksCertificates(exchange.request!.origin)) {
       try {
         this.#connector.loadCertificates();

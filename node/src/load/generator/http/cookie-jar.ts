@@ -57,7 +57,7 @@ export class CookieJar {
     if (this.#set(header, origin, path, unixMs)) return true;
     const named = namedOrigin(origin, host);
     if (named !== null && this.#set(header, named, path, unixMs)) return true;
-    // Sites often delete cookies that they cannot have set.
+    // Do not count a deletion as refused, because sites often delete cookies that they cannot have set.
     return (Cookie.parse(header)?.expiryTime() ?? Infinity) <= Date.now();
   }
 
@@ -119,7 +119,8 @@ export class CookieJar {
     const { idx } = this.#store.store as MemoryCookieStore;
     for (const { domain, path, key } of surplus) {
       void this.#store.store.removeCookie(domain, path, key);
-      // The library keeps the empty entry of the path, and looks at each entry for every request.
+      // Delete the entry of a path without cookies. The library would keep it, and looks at each entry for every
+      // request.
       if (Object.keys(idx[domain!]![path!]!).length === 0) Reflect.deleteProperty(idx[domain!]!, path!);
     }
     return cookies.filter((cookie) => !surplus.has(cookie));

@@ -2,7 +2,7 @@ import { credentialHeader } from '../../secrets/traffic-mask.ts';
 import type { Origin, OriginOf } from './origin.ts';
 import { hostOf, type HttpRequest } from './request.ts';
 
-/** Fetch allows 20 and the Rust tool 10. Beyond that, the pages probably refer to each other. */
+/** Fetch allows 20 redirects and the Rust tool 10. A longer chain is probably a loop. */
 export const maxRedirects = 10;
 
 /** The statuses that send the client elsewhere (RFC 9110, section 15.4). */

@@ -89,7 +89,7 @@ export function toHttp2Headers({ origin, method, path, headers }: HttpRequest): 
     const value = header.value.trim();
     if (name === 'host') fields[':authority'] = value;
     else if (connectionHeaders.has(name) || (name === 'te' && value !== 'trailers')) continue;
-    // Node.js refuses a list of values for many names.
+    // Join the values of a repeated header, because Node.js refuses a list of values for many header names.
     else if (Object.hasOwn(fields, name)) fields[name] = `${fields[name]!}${name === 'cookie' ? ';' : ','} ${value}`;
     else fields[name] = value;
   }

@@ -59,9 +59,9 @@ export interface CompiledStep {
   readonly retry: { readonly count: number; readonly delayMs: number; readonly maxWaitMs: number } | null;
   readonly repeat: Repeat | null;
   readonly continuesOnFailure: boolean;
-  /** Whether the `since` of a later step names it. */
+  /** Whether the `since` of a later step names this step. */
   readonly isNamedBySince: boolean;
-  /** Whether a success only opens the step, which is counted by the last of `inner`. */
+  /** Whether a success only opens the step's scope. The step is then counted when the last action of `inner` ends. */
   readonly endsLater: boolean;
   /** What runs in the scope that the step opens. Null if it opens none. */
   readonly inner: readonly Action[] | null;
@@ -168,7 +168,7 @@ class FlowCompiler {
       }
       case 'forEach': {
         const { in: source, as, max } = node;
-        // One extra element shows whether the list was cut.
+        // Request one element more than `max`, which shows whether the list was cut.
         return {
           type: 'forEach',
           row,
@@ -231,7 +231,7 @@ class FlowCompiler {
     };
     const end = protocol.compileEnd?.(step, needs) ?? null;
     if (end === null) return compiled;
-    // A retry of the last part could not send the messages of the inner steps again.
+    // The last part of the step is never retried, because a retry could not send the messages of the inner steps again.
     const last = { ...compiled, start: end, retry: null, isNamedBySince: false, inner: null };
     return { ...compiled, endsLater: true, inner: [...compiled.inner!, last] };
   }

@@ -89,7 +89,8 @@ export class Iteration implements IterationState {
       const step = measured.steps[failure.row];
       if (step !== undefined) (step.failedIterationsUs ??= new Histogram()).record(durationUs);
     }
-    // A virtual user waits the think times that a failure skips, or else a failing target would get more load.
+    // A virtual user still waits for the think times that a failure skips. Otherwise a failing target would get more
+    // load.
     this.host.finished(this, failure, nowMs, this.host.isClosedModel ? skippedMs : 0);
   }
 }

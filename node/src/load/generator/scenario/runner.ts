@@ -101,7 +101,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
 
   get acceptsUsers(): boolean {
     const shortage = this.#protocols.find((protocol) => protocol.shortage !== null)?.shortage ?? null;
-    // Delaying new users would not fix a lack of sockets; it would only hide it.
+    // Accept users even if sockets are short. Delaying them would not fix the shortage, and would only hide it.
     return shortage === 'sockets' || (shortage === null && this.nowMs() - this.waitingSinceMs <= maxBacklogMs);
   }
 

@@ -16,7 +16,10 @@ export interface StepStart {
   readonly sentAtMs: number;
 }
 
-/** What a step keeps open for its inner steps, such as a socket. A scope passes what it notes on to the scope around it. */
+/**
+ * What a step keeps open for its inner steps, such as a socket. A scope forwards the calls of its `note...` methods to
+ * the scope around it.
+ */
 export interface Scope {
   noteThinkTime(untilMs: number): void;
   noteRequest(start: StepStart): void;
@@ -74,7 +77,7 @@ export type StartStep = (context: StepContext, nowMs: number) => void;
 
 /** What the flow around a step requires from its protocol. */
 export interface StepNeeds {
-  /** For one attempt: the timeout of the step, of its scenario or of the plan, whichever is set first. */
+  /** The timeout of one attempt. It comes from the step, or else from its scenario, or else from the plan. */
   readonly timeoutMs: number;
   /** Whether responses must keep their body, and which of their headers. */
   readonly body: boolean;

@@ -74,7 +74,7 @@ export class Framing {
   }
 
   #connection(value: string): void {
-    // Most servers send exactly this with each response.
+    // A shortcut for the value that most servers send with each response.
     if (value === 'keep-alive') {
       this.connectionKeepAlive = true;
       return;

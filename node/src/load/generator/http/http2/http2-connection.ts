@@ -60,7 +60,7 @@ export class Http2Connection implements Connection, StreamOwner {
   #hasSettings = false;
   #goAway: { readonly code: number; readonly lastStreamId: number } | null = null;
   #failure: Error | null = null;
-  /** Whether it takes no more requests, and closes after the last response. */
+  /** Whether the connection takes no more requests, and closes after the last response. */
   #isRetired = false;
   #isClosed = false;
   /** The bytes of frames and headers that have already been attributed to exchanges. */

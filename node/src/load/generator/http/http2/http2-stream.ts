@@ -79,7 +79,8 @@ export class Http2Stream {
     stream.push = (bytes: Buffer | null) => {
       if (bytes === null && !stream.closed && !stream.destroyed) {
         this.#isWhole = true;
-        // The target may close the connection now, and Node.js would then drop what has not been read.
+        // Stop pacing, because the target may close the connection now, and Node.js would then drop what has not been
+        // read.
         this.#pacer?.stop();
       }
       return push(bytes);
@@ -210,7 +211,7 @@ export class Http2Stream {
   #onEnd(): void {
     const exchange = this.#exchange;
     if (exchange === null) return this.#end(this.#owner.parts.clock.nowMs());
-    // Otherwise the 'close' event follows.
+    // If the response is incomplete, the 'close' event follows and fails the exchange.
     if (this.#response === null || !this.#isWhole) return;
     this.#report(exchange);
     this.#end(exchange.answeredAtMs);

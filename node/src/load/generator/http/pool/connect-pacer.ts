@@ -57,14 +57,17 @@ export class ConnectPacer {
     this.#count('ended', isSecure ? 1 : plainWeight);
   }
 
-  /** A start and an end count half each, so that handshakes that a target leaves hanging do not seem expensive. */
+  /**
+   * Counts the start or the end of a handshake. Each has half of the handshake's weight, so that handshakes that a
+   * target leaves hanging do not seem expensive.
+   */
   #count(event: 'started' | 'ended', weight: number): void {
     const sample = this.#sample;
     sample[event]++;
     sample.weight += weight / 2;
     const { busyMs, started, ended } = sample;
     if (started + ended < 2 * sampleSize) return;
-    // Timeouts end many attempts at once, at almost no cost.
+    // Skip a sample without starts: timeouts end many attempts at once, at almost no cost.
     if (started > 0)
       this.#costMs = Math.min(maxCostMs, (this.#costMs + (this.#loop.busyMs() - busyMs) / sample.weight) / 2);
     if (Math.abs(started - ended) <= sampleSize) this.#lowestCostMs = Math.min(this.#lowestCostMs, this.#costMs);

@@ -59,8 +59,8 @@ export class ConnectionOpener {
   }
 
   /**
-   * When the oldest queued request began to wait. Infinity if the queue is empty. A long queue counts as old at once,
-   * because it fills much faster than it ages.
+   * When the oldest queued request began to wait, or Infinity if the queue is empty. The result is earlier for a long
+   * queue, by the time needed to work through it, because a queue grows much faster than its oldest request ages.
    */
   get waitingSinceMs(): number {
     const oldest = this.#nextInQueue();

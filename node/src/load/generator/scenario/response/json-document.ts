@@ -49,7 +49,8 @@ export class JsonDocument {
     const { value } = node;
     if (typeof value === 'string') return value;
     if (typeof value === 'boolean' || value === null) return String(value);
-    // Ids are integers, and a price such as 10.50 elsewhere in the text is no reason to parse it again.
+    // Most extracted numbers are integer ids, which need no exact parse, even if the text also has a price such as
+    // 10.50.
     if (Number.isSafeInteger(value) && (this.#hasPlainIntegers ??= !mayHideInteger.test(this.#text)))
       return JSON.stringify(value);
     if (this.#exact === undefined) this.#exact = exactly(this.#text);

@@ -23,5 +23,8 @@ export function compileRegexTemplate(text: string): (variables: Variables) => Pa
   };
 }
 
-/** Quotes only the start of a long value, because that already makes the expression too long to compile. */
+/**
+ * Escapes a value for a regular expression. A long value is cut first, because its start alone already makes the
+ * expression too long to compile.
+ */
 const quote = (value: string): string => RE2JS.quote(value.slice(0, planLimits.expressionLength + 1));

@@ -75,7 +75,7 @@ export class ResponseView {
   get cookies(): ReadonlyMap<string, string> {
     this.variables.secretReads++;
     if (this.#cookies !== null) return this.#cookies;
-    // A new jar applies the same rules for refusing, replacing and deleting cookies as the user's jar.
+    // Use a temporary jar, which refuses, replaces and deletes cookies by the same rules as the user's jar.
     const jar = new CookieJar();
     for (const received of this.#chain?.receivedCookies ?? []) jar.receive(received);
     return (this.#cookies = jar.values());

@@ -188,7 +188,7 @@ export class Variables implements Scope {
   /** Marks a value that was computed while `secretReads` grew, and hides it for the rest of the iteration. */
   asSecret(value: Value): Value {
     const { text, isJson } = value;
-    // Hiding these would hide the same words everywhere, and they give nothing away.
+    // Do not hide `true`, `false` or `null`: that would hide these words everywhere, and they give nothing away.
     if (text === 'true' || text === 'false' || text === 'null') return value;
     this.hide(text);
     return { text, isJson, isSecret: true };
