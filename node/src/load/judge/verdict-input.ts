@@ -30,7 +30,10 @@ export interface RunState {
   readonly neverBegan: boolean;
   /** The number of connected nodes that send load. Null if no run is in progress, or if the number is unknown. */
   readonly nodesFiring: number | null;
-  /** Their losses are known only at the end of the run, but until then the verdict must not be "valid". */
+  /**
+   * The nodes whose measurements have stopped arriving. What they lost is known only at the end of the run, but until
+   * then the verdict must not be "valid".
+   */
   readonly outOfContact?: readonly OutOfContact[];
   readonly withoutMajority: RunReport['withoutMajority'];
 }
@@ -75,8 +78,8 @@ export const longestLoopDelayMs = (judged: VerdictInput): number =>
   Math.max(0, ...usagesOf(judged).map(({ usage }) => usage.maxLoopDelayUs / 1_000));
 
 /**
- * Returns whether the verdict should name a cause that dropped this many iterations. There are two causes, so if the
- * total exceeds the limit, at least one cause exceeds half of it.
+ * Returns whether the verdict should name a cause that dropped this many iterations. It names a cause that exceeds half
+ * of the limit: drops have two causes, so at least one does if their total exceeds the limit.
  */
 export function isCauseOfDrops(judged: VerdictInput, dropped: number): boolean {
   return judged.books.dropped > mayBeMissing(judged) && dropped > mayBeMissing(judged) / 2;

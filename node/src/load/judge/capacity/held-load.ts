@@ -15,7 +15,7 @@ import {
 } from './rule.ts';
 
 const minWindowSeconds = 5;
-/** These bound the work for a long run. */
+/** These limits bound the work for a long run. */
 const windowsPerRun = 20;
 const maxWindows = 60;
 
@@ -36,7 +36,7 @@ export function heldLoadOf(input: ReportInput, timelines: Timelines): Pick<RunRe
   let limit: Overload | undefined;
   let isRecovering = false;
   for (const window of windows) {
-    // A queue that has stopped growing for a moment is still there.
+    // After an overload, the target is still recovering while it stays slow, even if its queue has stopped growing.
     isRecovering =
       window.overload !== null || (isRecovering && last !== undefined && isSlowerThan(window.meanMs, last.meanMs));
     if (isRecovering) {

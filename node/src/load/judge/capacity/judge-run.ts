@@ -29,7 +29,8 @@ export function evidentOverload({ timeline = [] }: RunReport, { thresholds, usua
   const share = Math.max(evidentFailedShare, 2 * allowedFailedShare(thresholds));
   if (latest.length === evidentSeconds && latest.every((period) => failuresIn([period], share) !== null))
     return failuresIn(latest, share);
-  // Until its first responses arrive, a slow target looks as if its response times were growing.
+  // Also require that the target is slower than usual. Until its first responses arrive, a slow target looks as if its
+  // response times were growing.
   const means = timeline.slice(-evidentSeconds - 1).map(({ response }) => response.mean);
   if (usual === undefined || means.length <= evidentSeconds || !isSlowerThan(means.at(-1)!, usual.response.p99))
     return null;
@@ -102,7 +103,8 @@ function resultOf(report: RunReport, criteria: Criteria, stoppedFor: Overload | 
     )?.text;
   if (verdict.kind !== 'generator-limited') return reason === undefined ? ['held'] : ['failed', reason];
   if (verdict.limitedBy === 'stall') return ['failed', reason ?? 'the target stalled'];
-  // An overloaded target also fills the limit on iterations in flight, and makes generators open many connections.
+  // The target may be to blame even if the verdict says `generator-limited`: an overloaded target fills the limit on
+  // iterations in flight, and makes generators open many connections.
   const targetFailures = totals.failedRequests - (totals.errors.local_error ?? 0);
   const usualMs = criteria.usual?.service.p95 ?? Infinity;
   // Subtract the lateness, because a generator that sends requests late may read responses just as late.

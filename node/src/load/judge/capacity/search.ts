@@ -3,7 +3,7 @@ import type { Conclusion, PlannedRun, SearchLimits, SearchRun } from './capacity
 /** The search ends when the lowest rate that failed is within this factor of the highest that held. */
 const precision = 1.05;
 const probeMs = 3_000;
-/** Together with the probes themselves, the target has about two minutes to recover. */
+/** The pauses before the probes. These pauses and the probes together give the target about two minutes to recover. */
 const probePausesMs = [0, 1_000, 2_000, 4_000, 8_000, 15_000, 30_000, 30_000];
 const maxLostInARow = 3;
 /** Doubling through all allowed rates and narrowing down takes fewer runs than this. */

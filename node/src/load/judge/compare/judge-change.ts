@@ -54,7 +54,8 @@ function estimateTime(runs: Both<Measured>, name: keyof typeof quantiles): Estim
   const unjudged = { ...values, change: after / before - 1, interval: null, judgement: null };
   const pairs = pairsOf(runs, ({ counts }) => sum(counts) > 0);
   const beyond = Math.round(Math.min(runs.before.response.count, runs.after.response.count) * (1 - q));
-  // The true value of a lower bound may be much higher, so a lower bound cannot count as the faster of the two.
+  // If the faster of the two values is only a lower bound, its true value may be much higher, so do not judge the
+  // change.
   const isOpen = atLeast.includes(after > before ? 'before' : 'after');
   if (pairs.length < minPairs || beyond < minBeyond || isOpen) return { unjudged, judge: null };
   const judge = (risk: number): Change => {

@@ -145,7 +145,7 @@ export function quantileOf(statistic: Exclude<TimeStatistic, 'mean'>): number {
 /** Returns whether the value is a lower bound. A mean tolerates unanswered requests up to `toleratedShare`. */
 function isAtLeast({ statistic, outcome }: Threshold, { timesUs, unanswered }: Sample, toleratedShare = 0): boolean {
   if (isCountStatistic(statistic)) return false;
-  // All connections broke, so the time of a response is unknown.
+  // There are no times if all connections broke. The time of a response is then unknown.
   if (timesUs.count === 0) return outcome !== 'failed';
   if (statistic === 'mean') return unanswered > timesUs.count * toleratedShare;
   return isLowerBound(quantileOf(statistic), timesUs.count, unanswered);

@@ -39,7 +39,7 @@ export function measureStragglers(
   measurements: Measurements,
 ): void {
   const { metric, statistic, fromMs = 0, toMs = Infinity } = threshold;
-  // A request that ended too late must not help to reach a minimum count or rate.
+  // A request that ended after the window must not help to reach a minimum count or rate.
   if (isCountStatistic(statistic) && statistic !== 'share' && !isUpperLimit(threshold)) return;
   if (metric === 'lateness' || !measurements.scenarios.some(({ steps }) => steps.some((step) => step.stragglers)))
     return;

@@ -8,7 +8,10 @@ import { count, histogram, list, unreadable } from '../../measure/encoding/unche
  * not depend on which node measured what.
  */
 export interface Sample {
-  /** The requests or iterations that the threshold counts. For times with a filter, the responses before filtering. */
+  /**
+   * How many requests or iterations the threshold counts. For a threshold on times with a filter, this is the number of
+   * responses before filtering.
+   */
   matching: number;
   /** All requests or iterations of the same scenarios, steps, regions and time. */
   all: number;
