@@ -53,13 +53,16 @@ export interface StepDetails {
   /** How many requests were seen waiting longer than a threshold's limit. The key is that limit in microseconds. */
   overdue: Map<number, number> | null;
   /**
-   * A second record of the requests that began in a threshold's time window and hung beyond its end. The key is the
-   * second of the last `from` or `to` before a request began. Only thresholds need this.
+   * A second record of the requests that began in a threshold's time window and were still open when it ended. The key
+   * is the last `from` or `to` of any threshold before the request began, in seconds. Only thresholds need this.
    */
   stragglers: Map<number, StepMeasurements> | null;
   /** Wait times of the requests that have been open for more than a second. Only the timeline needs them. */
   longWaitsUs: SparseHistogram | null;
-  /** Times in the order of `phases`: here for successful requests, and below for failed requests that have a time. */
+  /**
+   * The times of each phase, in the order of `phases`. This list is for successful requests, and the next list is for
+   * failed requests that have a time.
+   */
   readonly phasesUs: (SparseHistogram | undefined)[];
   readonly failedPhasesUs: (SparseHistogram | undefined)[];
   /** The phase in which each request in `broken` broke off. Its completed phases are in `failedPhasesUs`. */

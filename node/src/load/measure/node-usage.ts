@@ -58,7 +58,8 @@ export function stallUsage(valueOf: (field: keyof StallUsage, position: number) 
 
 /** Converts one generator's usage in one interval to a `NodeUsage`. Leaves a node's usage unchanged. */
 export function asNodeUsage(usage: Usage): NodeUsage {
-  // A blocked generator reports several seconds at once, so scale down. A short last interval is too noisy to scale up.
+  // Compute the demand per second. A blocked generator reports several seconds at once, so its demand is scaled down. A
+  // short last interval is not scaled up, because it is too noisy.
   const peakDemandMs = Math.round((usage.demandMs * 1_000) / Math.max(1_000, usage.elapsedMs));
   return { generators: 1, peakDemandMs, ...usage };
 }

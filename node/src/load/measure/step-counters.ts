@@ -1,7 +1,10 @@
 interface StepCounter {
-  /** Without this, the encoded form omits the counter if it is zero. */
+  /** Makes the encoded form include the counter even if it is zero. */
   readonly isAlwaysEncoded?: true;
-  /** Marks a counter that explains other errors, but does not count failed requests itself. Tables prefer `brief`. */
+  /**
+   * Marks a counter that explains other errors, but does not count failed requests itself. Tables show `brief` if it is
+   * present.
+   */
   readonly loss?: { readonly what: string; readonly meaning: string; readonly brief?: string };
 }
 

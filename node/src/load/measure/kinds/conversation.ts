@@ -2,11 +2,13 @@ import type { Features } from '../../result/schema/report.ts';
 import type { ExtrasReader, StepWords } from './kind.ts';
 import { requestWords } from './request.ts';
 
-/** The step that opened a conversation counts these: a socket, or a stream or a gRPC call with inner steps. */
+/**
+ * These counters belong to the step that opened a conversation: a socket, or a stream or a gRPC call with inner steps.
+ */
 const counters = [
   // The target ended the conversation while the user was still meant to stay, whether or not that is a failure.
   'endedEarly',
-  // The part of `notBuilt` in which the opening step failed after its inner steps because of such an end.
+  // The part of `notBuilt` in which such an early end failed the opening step after its inner steps.
   'failedByClose',
 ] as const;
 

@@ -32,9 +32,9 @@ export interface StepWords {
   readonly time: string;
   /** The result of an example that succeeded without a status. */
   readonly succeeded: string;
-  /** Follows a count and the noun, as in "3 requests got no response". */
+  /** The words after a count and the noun, such as "got no response" in "3 requests got no response". */
   readonly unanswered: string;
-  /** Follows a count, the noun and "that", for failures that have no time. */
+  /** Describes failures that have no time. The words follow a count, the noun and "that". */
   readonly untimed: string;
   /** The meaning of each cause of failure. */
   readonly errors: Readonly<Record<ErrorCategory, string>>;

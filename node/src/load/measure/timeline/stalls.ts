@@ -108,7 +108,8 @@ export function stallIn(span: Waits): SpanStall | undefined {
   const isOutlier = answered > 0 && countIn(all) + timedOut === 1;
   if (isOutlier || stuck < (stuck + answered) * minStuckShare) return undefined;
   const waitsUs = [...fresh.map(({ waitUs }) => waitUs), ...(timedOut > 0 ? [timeoutUs, timeoutUs + 1e6] : [])];
-  // The requests of the last second are not overdue yet, but they pile up in the same way if the stall goes on.
+  // Requests sent in the last second are not overdue yet. If they pile up like the stuck ones, the stall is still going
+  // on.
   const goesOn = fresh.length > 0 && (answered === 0 || span.waiting - countOf(longWaitsUs) >= stuck / 2);
   const toMs = beforeEnd(goesOn ? overdueAfterUs(span) - 1e6 : Math.min(...waitsUs));
   return { fromMs: beforeEnd(Math.max(...waitsUs)), toMs, longestWaitMs };
