@@ -10,8 +10,8 @@ export type FlowNode<ScopeType = 'scope'> =
   /** Runs for each of the first `max` elements of the list `in`. */
   | (Block<'forEach', ScopeType> & { readonly in: string; readonly as: string; readonly max: number })
   /**
-   * Runs `max` times, or until the condition holds after a round. A repeated step has a group, and its condition sees
-   * the `response`. A repeated block has neither.
+   * Runs `max` times, or until the condition holds after a round. If a single step is repeated, it has a `group`, and
+   * its condition can read `response`. Neither is true for a repeated block of steps.
    */
   | (Block<'repeat', ScopeType> & {
       readonly group: number | null;

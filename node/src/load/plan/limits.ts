@@ -51,7 +51,7 @@ export const planLimits = {
   ratePerSecond: 10_000_000,
   /** One iteration in about 17 minutes. No load test needs a lower rate. */
   ratePerSecondMin: 0.001,
-  /** The numbers of iterations stay below 2^53 up to here (schedule/iteration-number.ts). */
+  /** With up to this many workers, iteration numbers stay below 2^53 (schedule/iteration-number.ts). */
   workers: 1_000_000,
   weight: 1_000_000,
   /** The generator creates the body in memory for each request. */
@@ -74,7 +74,7 @@ export const planLimits = {
   /** What one iteration may do if all its loops run to their end. */
   stepsPerIteration: 1_000_000,
   retries: 10,
-  /** The numbers of iterations stay below 2^53. */
+  /** Keeps iteration numbers below 2^53. */
   iterations: 1_000_000_000,
   /** Applies to expressions in CEL, regular expressions and JSONPaths, whose parsing time grows fast with nesting. */
   expressionLength: 1000,

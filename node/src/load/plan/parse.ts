@@ -14,12 +14,12 @@ import { thresholdFindings } from './rules/threshold-rules.ts';
 
 /**
  * Parses the text of a plan. Files, object stores, HTTP, the command line and the reducer of the replicated state all
- * use this function. It depends on the text and the files that came with it alone, and never throws. It reports all
- * problems of a plan at once (up to `planLimits.problems`), in the order of the text. If the text is not valid YAML, the
- * fields are not checked.
+ * use this function. Its result depends only on the text and the files that came with it, and it never throws. It
+ * reports all problems of a plan at once (up to `planLimits.problems`), in the order of the text. If the text is not
+ * valid YAML, the fields are not checked.
  *
- * A plan that is invalid as written may have been copied from a web page or a word processor, and is then read as it
- * was typed.
+ * An invalid plan may have been copied from a web page or a word processor, so it is parsed again with plain quotes and
+ * spaces in place of typographic ones.
  */
 export function parsePlan(text: string, files: PlanFiles = noFiles): PlanParseResult {
   const result = parseAsWritten(text, files);

@@ -239,7 +239,7 @@ const threshold = z.strictObject({
 
 /** Test data, as the leader read them from a file or from the plan. */
 const table = z.strictObject({
-  /** For messages: the path of the file, as the plan calls it. */
+  /** The path of the file as the plan calls it, for use in messages. */
   name: z.string(),
   /** The names of the variables. */
   columns: z.array(z.string()),

@@ -86,7 +86,10 @@ export function parseCondition(text: string): ParseResult<WrittenCondition> {
   return limit.ok ? { ok: true, value: { ...comparison, limit: limit.value } } : limit;
 }
 
-/** A percentage is relative to the baseline. For a share it means points, because the baseline is often 0. */
+/**
+ * Parses a limit such as `baseline + 10%`. The percentage is relative to the baseline. For a share it means percentage
+ * points, because the baseline is often 0.
+ */
 function baselineOf(statistic: Statistic, written: string): ParseResult<Baseline> {
   const [all, sign, margin] = /^baseline(?:\s*([+-])\s*(\S.*))?$/s.exec(written) ?? [];
   if (all === undefined)

@@ -40,7 +40,10 @@ class FlowBuilder {
     return inputs.flatMap((input, index) => this.#nodes(input, [...path, index]));
   }
 
-  /** From the outside in, a step is its condition, its group, its loop, and what it does. */
+  /**
+   * Builds the nodes of a step. They nest in this order, from the outside in: its condition, its group, its loop, and
+   * its action.
+   */
   #nodes(input: StepInput, path: Path): readonly FlowNode[] {
     const { name, forEach, repeat } = input;
     const isGroup = name !== undefined && input.steps !== undefined && !isRow(input);
@@ -82,7 +85,7 @@ class FlowBuilder {
     const defaults = { name: defaultStepName(step), timeoutMs: this.#timeoutMs };
     const rowOf = (name: string): number => this.steps.findIndex((each) => each.name === name);
     const row = buildStep(input, { path, document, data: this.#data, opener: this.#openers.at(-1), rowOf }, defaults);
-    // The think time of a scope follows its inner steps, as in any block.
+    // The row of a step with inner steps gets no think time, because that follows the inner steps, as in any block.
     this.steps.push(opensScope(input) ? { ...row, thinkTime: null } : row);
     if (!opensScope(input)) return [{ type: 'step', step }];
     this.#openers.push(input);
@@ -92,6 +95,6 @@ class FlowBuilder {
   }
 }
 
-/** A loop of one round holds several nodes together. */
+/** Turns several nodes into one, by wrapping them in a loop that has a single round. */
 const asOneNode = (steps: readonly FlowNode[]): FlowNode =>
   steps.length === 1 ? steps[0]! : { type: 'repeat', group: null, until: null, everyMs: 0, max: 1, steps };

@@ -163,7 +163,8 @@ function typeProblems(
 ): readonly ExpressionProblem[] {
   const checker = declarations().clone();
   if (binding !== undefined) checker.registerVariable({ name: binding, schema: fieldTypes[binding] });
-  // Version 0.3.0 lacks these methods, and only `message.bytes` shows in the text that a plan needs a newer log format.
+  // Allow the methods of bytes only if the expression reads `message.bytes`. Version 0.3.0 lacks these methods, and
+  // that field is the only sign in the text that the plan needs a newer log format.
   if (readsBytes) for (const signature of Object.keys(bytesMethods)) checker.registerFunction(signature, unused);
   for (const name of new Set(references.map((each) => each.name))) {
     const type = name === 'env' || name === 'secret' ? 'map<string, string>' : typeOf(name);

@@ -138,7 +138,8 @@ export const operators: Overloads = {
   '+(int, int)': (a: bigint, b: bigint) => int(a + b),
   '-(int, int)': (a: bigint, b: bigint) => int(a - b),
   '*(int, int)': (a: bigint, b: bigint) => int(a * b),
-  // These three overflow only for the smallest int. Integers from JSON that exceed 64 bits keep all their digits.
+  // Negation, division and remainder overflow only for the smallest int. Integers from JSON that exceed 64 bits keep
+  // all their digits.
   '-(int)': (a: bigint) => (a === minInt ? int(-a) : -a),
   '/(int, int)': (a: bigint, b: bigint) => (a === minInt && b === -1n ? int(-a) : a / divisor(b, 'division')),
   '%(int, int)': (a: bigint, b: bigint) => (a === minInt && b === -1n ? int(-a) : a % divisor(b, 'modulo')),

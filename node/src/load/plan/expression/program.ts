@@ -168,7 +168,7 @@ function compileCall(name: string, args: readonly Run[]): Run {
 function compileSum(operands: readonly [ASTNode, ASTNode], context: Context): Run {
   const [left, right] = [compile(operands[0], context), compile(operands[1], context)];
   const add = functionOf('+', 2);
-  // JavaScript copies the parts of `a + b + c` once, and not for each plus.
+  // JavaScript copies each part of `a + b + c` only once, so do not count the left side again if it is a sum itself.
   const isLeftCounted = operands[0].op === '+';
   return (frame) => {
     const [a, b] = [left(frame), right(frame)];
@@ -226,7 +226,8 @@ function compileInput(reference: Reference, { binding, locals }: Context): Run |
     return ({ subject }) => (header === undefined ? read(subject!) : subject!.response!.headers(header)[0]);
   }
   if (keys.length !== (name === 'vars' || name === 'env' || name === 'secret' ? 1 : 0)) return null;
-  // The types of times have longer names in CEL, and `timestamp` is a variable.
+  // `timestamp` and `duration` are not type names here: CEL has longer names for these types, and `timestamp` is a
+  // variable.
   const type = types.find((each) => each === name && each !== 'timestamp' && each !== 'duration');
   const variable = variableOf(reference)!;
   return type === undefined ? ({ scope }) => scope.typed(variable) : () => new Boxed('type', type);

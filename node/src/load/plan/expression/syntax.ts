@@ -82,7 +82,7 @@ export function testOf(node: ASTNode): Reference | null {
   }
   if (node.op !== 'in') return null;
   const [key, parent] = [literalText(node.args[0]), referenceOf(node.args[1])];
-  // Any other operand may be a list, which `in` has to read in full.
+  // Only `vars` and `response.headers` are known to be maps. Anything else may be a list, which `in` must read in full.
   const isMap =
     parent !== null &&
     (parent.keys.length === 0

@@ -70,7 +70,8 @@ function split(text: string, separator: string, limit = -1n): readonly string[] 
     spend(20 * Math.min(text.length, max));
     const { count, offset } = walk(text, max - 1);
     const [head, rest] = [text.slice(0, offset), text.slice(offset)];
-    // V8 has a shared string for each character of Latin-1, and must create all others.
+    // V8 reuses the strings of single Latin-1 characters, but allocates a string for any other character, which costs
+    // more.
     if (/[^\0-\xff]/.test(head)) spend(60 * count);
     const parts = count === offset ? head.split('') : Array.from(head);
     return rest === '' ? parts : parts.concat(rest);

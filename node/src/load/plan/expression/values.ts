@@ -47,7 +47,10 @@ function scalarOf(text: string): unknown {
   return Number.isNaN(Number(text)) ? text : fromJson(Number(text));
 }
 
-/** Equals the part of a body that assertions see. It stops a loop that doubles a value before memory runs out. */
+/**
+ * This is as much of a body as assertions see. The limit stops a loop that keeps doubling a value before memory runs
+ * out.
+ */
 export const maxValueLength = 10 * 1024 * 1024;
 
 /** Converts a CEL result to plain data: bytes to hexadecimal, and a time to ISO 8601. Throws ExpressionFailure. */

@@ -14,8 +14,8 @@ export interface PlanTables {
   /** Each table once, even if several scenarios use it. */
   readonly tables: readonly DataTable[];
   /**
-   * The position in `tables` for each scenario. Undefined: the scenario has no data. Null: its data cannot be read, and
-   * `findings` says why.
+   * The position in `tables` for each scenario. It is undefined if the scenario has no data, and null if its data
+   * cannot be read, in which case `findings` says why.
    */
   readonly ofScenario: readonly (number | null | undefined)[];
   readonly findings: readonly Finding[];
@@ -78,7 +78,7 @@ function readTable(
   const place = [...path, source];
   const inlineName = `the data of scenario ${Number(path[1]) + 1}`;
   if (source === 'rows') {
-    // The schema reports anything else.
+    // Read only a list of mappings. The schema reports any other value.
     const isList = Array.isArray(value) && value.every((row) => typeof row === 'object' && row !== null);
     const read = isList ? rowsOf(value as readonly object[], place, document) : null;
     if (read === null) return { findings: [] };

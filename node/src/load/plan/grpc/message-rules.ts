@@ -79,7 +79,7 @@ function isEncodable(type: Type, json: unknown): boolean {
     return true;
   } catch (error) {
     if (error instanceof LimitExceeded) throw error;
-    // The library's message quotes the value, which may be a secret.
+    // Drop the library's message, because it quotes the value, which may be a secret.
     return false;
   }
 }

@@ -12,7 +12,10 @@ export const protobuf = (): typeof Protobuf =>
 export const protoJson = (): typeof ProtoJson =>
   (jsonMapping ??= requirePackage('protobufjs/ext/protojson.js') as typeof ProtoJson);
 
-/** The library rebuilds its index of a message's fields for each field that it adds, which takes quadratic time. */
+/**
+ * Patches the library to keep its index of a message's fields. It would rebuild the index for each field that it adds,
+ * which takes quadratic time.
+ */
 function withQuickAdd(loaded: typeof Protobuf): typeof Protobuf {
   const { prototype } = loaded.Type;
   const add = Reflect.get(prototype, 'add');

@@ -36,7 +36,7 @@ function contradict(one: unknown, other: unknown): boolean {
 
 function canBothEqual(one: unknown, other: unknown): boolean {
   if (!isConstant(one) || !isConstant(other) || String(one) === String(other)) return true;
-  // The document does not keep all digits of an unquoted number.
+  // Compare as JavaScript numbers, because the document does not keep all digits of an unquoted number.
   if (typeof one === 'number' || typeof other === 'number') return Number(one) === Number(other);
   return isSameNumber(String(one), String(other));
 }

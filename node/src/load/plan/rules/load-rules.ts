@@ -91,7 +91,10 @@ function orderFindings(load: ParsedLoad): readonly Finding[] {
   return [{ path: ['load'], at: 'key', message }];
 }
 
-/** The same fields hold rates, which may have fractions, and numbers of users. */
+/**
+ * Checks that numbers of users are whole and within the limit. The schema cannot do that, because the same fields also
+ * hold rates, which may have fractions.
+ */
 function userFindings(load: ParsedLoad): readonly Finding[] {
   if (load.model !== 'concurrent') return [];
   const written: readonly (readonly [Path, number | undefined])[] = [

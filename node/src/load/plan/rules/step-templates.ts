@@ -14,7 +14,7 @@ export interface Scope {
   readonly known: Set<string>;
   /** The variables that are set on some paths only. */
   readonly possible: Set<string>;
-  /** The data cannot be read, so any name may be a column. */
+  /** Whether any name may be a variable here, because the data cannot be read and its columns are unknown. */
   readonly isOpen: boolean;
   /** Every variable that the scenario sets, with the first row that extracts it, or null if no row does. */
   readonly everSet: ReadonlyMap<string, number | null>;
@@ -60,7 +60,7 @@ export class TemplateChecker {
     end = '',
   ): readonly string[] {
     const add = (at: number, message: string): void => {
-      // In YAML, quotes may be spelled differently.
+      // Cut the fragment at the first quote or backslash, because the YAML text may spell these differently.
       const [fragment] = /^[^'"\\\n]*/.exec(source.slice(at) + end)!;
       this.findings.push({ ...where, fragment, message });
     };

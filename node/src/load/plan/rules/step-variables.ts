@@ -85,7 +85,10 @@ function scopeOf(given: readonly Setter[], later: readonly Setter[], table?: Dat
   };
 }
 
-/** A title above the names of the columns makes a file that is not separated by commas look like a single column. */
+/**
+ * Finds column names in the first row of a table with a single column. If a file is not separated by commas and has a
+ * title above its column names, it is read as such a table.
+ */
 function namesBelowTitle(table: DataTable | null | undefined): () => readonly string[] {
   let names: readonly string[] | null = null;
   if (table?.columns.length !== 1 || table.large !== undefined) return () => [];
@@ -150,7 +153,7 @@ function checkLoop(raw: RawStep, scope: Scope, checker: TemplateChecker): void {
   checkUntil(raw, inside, checker);
   if (inside === scope) return;
   if (typeof element === 'string') inside.known.delete(element);
-  // The list may be empty.
+  // The list may be empty, so no variable that the loop sets is certain to be set.
   merge(scope, inside, () => false);
 }
 
@@ -228,7 +231,10 @@ function checkBare(
   return typeof source === 'string' && source.trim() !== '' ? checker.expression(source, { path }, scope, place) : [];
 }
 
-/** By the type of an extraction or assertion, and the key. */
+/**
+ * The syntax of each lenient field (template/literal-text.ts), keyed by the type of the extraction or assertion and the
+ * field's key.
+ */
 const lenientFields = new Map<string, LenientSyntax>([
   ['jsonPath.jsonPath', 'jsonPath'],
   ['jsonPath.path', 'jsonPath'],

@@ -39,7 +39,7 @@ export function unknownKeyHint(path: Path, root: unknown): string {
     const place = places.find((each) => hasKey(schemaAt(each, root), name));
     if (place !== undefined) return `did you mean ${fieldOf([...place, name])}?`;
   }
-  // Without the values of the plan, no model is chosen.
+  // Passing null in place of the plan's values selects no load model, so this searches the keys of all models.
   const model = schemaAt(parent, null)?.oneOf?.find((branch) => meant.some((name) => hasKey(branch, name)));
   const modelName = model?.properties?.['model']?.const;
   if (typeof modelName !== 'string') return `known keys: ${known.join(', ')}`;

@@ -86,7 +86,7 @@ function wrongOption(discriminator: string, path: Path, root: unknown, input: un
  */
 function shortFormHint(discriminator: string, option: string, value: unknown): string {
   const isScalar = typeof value === 'string' || typeof value === 'number';
-  // Text may be part of a body.
+  // Show only numbers, because a text may be part of a body.
   const shown = typeof value === 'number' ? value : '...';
   const example = isScalar ? `, for example {type: ${option}, ${mainKey[option] ?? option}: ${shown}}` : '';
   return `; write "${discriminator}: ${option}"${example}`;

@@ -9,7 +9,10 @@ export const celString =
 /** Matches the start of a loop such as `.map(item,`, and captures its variable. */
 export const celLoop = /\.\s*(?:all|exists|exists_one|filter|map)\s*\(\s*([A-Za-z_]\w*)\s*,/;
 
-/** The functions that version 0.3.0 lacks. Their calls stay text in lenient fields (literal-text.ts), as they did there. */
+/**
+ * The functions that version 0.3.0 lacks. In lenient fields (literal-text.ts), a call to one of them stays literal
+ * text, as it was in that version.
+ */
 export const strictOnlyFunctions: readonly string[] = ['base64Url', 'parseJson'];
 
 /** The functions of tutti and of CEL that are called without a receiver. */

@@ -105,7 +105,7 @@ function literalWarning(where: string, name: string | null): string {
   const newer = strictOnlyFunctions.find((each) => name?.includes(`${each}(`));
   if (newer !== undefined)
     return `${where} calls ${newer}, which is not available there, so it stays text; compute the value in a step with "set" and use its variable, or write $\${ for the text`;
-  // Anything but a name may be part of a secret.
+  // Quote only a plain name, because any other text may be part of a secret.
   if (name === null || !isVariableName(name))
     return `${where} has a "\${" that does not begin a variable, so it stays text; if that is intended, write $\${ (here, an expression must call a function, as in \${string(n + 1)})`;
   const shown = clip(name);
@@ -126,7 +126,8 @@ export function hasTemplatesInLenientFields(plan: Plan): boolean {
  * null if there is nothing to convert.
  */
 export function fromLiteralFields(plan: Plan): Plan | null {
-  // A plan with nothing but `$${` may come from version 0.2.0, where that already was an escape.
+  // If `$${` is all that the plan has, leave it alone: the plan may come from version 0.2.0, where `$${` already was an
+  // escape.
   if (!someLenientField(plan, (text, { syntax }) => hasOpening(text, syntax, () => true))) return null;
   return mapLenientFields(plan, (text, { syntax }) =>
     text.replace(syntax === 'regex' ? /\\[^]|\$\{/g : /\$\{/g, (found) => (found === '${' ? escapes[syntax] : found)),

@@ -76,7 +76,7 @@ export function pathProblem(template: string): string | null {
 function absoluteUrlProblem(text: string): string | null {
   if (!/^https?:\/\//i.test(text)) return 'does not start with http:// or https://';
   if (/[\s\p{Cc}\p{Cs}]/u.test(text)) return 'contains a space or control character';
-  // Before an @, digits after a colon are a password.
+  // Digits after a colon are a port, unless an @ follows: then they are a password.
   const [, portText] = /^https?:\/\/[^/?#]*:(\d+)(?:[/?#][^@]*)?$/i.exec(text) ?? [];
   const problem = portText === undefined ? null : portProblem(portText);
   if (problem !== null) return problem;

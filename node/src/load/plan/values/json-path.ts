@@ -23,7 +23,7 @@ const quotedOrHyphenated =
   /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|(\.\.?)([A-Za-z_\u0080-\uffff][\w\u0080-\uffff]*-[\w\u0080-\uffff-]*)/g;
 
 function problemOf(path: string): string | null {
-  // A filter may compare with a secret.
+  // Quote only the start of the path, because a filter may compare with a secret.
   const quoted = `"${clip(path.replace(/[?'"=\s].*$/s, '...'))}"`;
   if (path.split('(').length - 1 > maxOpenParentheses) {
     return `${quoted} has more than ${maxOpenParentheses} opening parentheses; write a simpler filter`;

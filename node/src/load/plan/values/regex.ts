@@ -18,7 +18,8 @@ export function compileRegex(text: string): ParseResult<RE2JS> {
   } catch (error) {
     const reason = (error as Error).message
       .replace(/^error parsing regexp: /, '')
-      // Keep only short quotes, such as `\q` or `**`. The first two kinds quote the whole expression.
+      // Keep only short quotes of the expression, such as `\q` or `**`. The messages "missing closing" and "unexpected"
+      // quote the whole expression, so their quote is always dropped.
       .replace(/^(missing closing .|unexpected .): .*$|: `.{7,}`$/s, '$1');
     return refused(`is not a valid RE2 regular expression: ${clip(reason)}`);
   }

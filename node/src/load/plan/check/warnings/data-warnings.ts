@@ -35,7 +35,7 @@ function tooFewRows(plan: Plan): string[] {
 
 /** Returns null if the number depends on the target. */
 function rowsNeeded({ durationMs, load, scenarios, workers }: Plan, { steps, weight }: Scenario): number | null {
-  // Users who log in only once keep their row.
+  // A user that logs in only once, with a cached step, keeps its row.
   const isCached = steps.some(({ cacheMs }) => cacheMs !== undefined);
   if (isCached) return load.model === 'concurrent' ? workers : null;
   const iterations = load.model === 'concurrent' ? load.iterations : arrivalsBefore(load, durationMs);

@@ -47,7 +47,7 @@ interface Comparison {
 }
 
 function compared(value: string, others: readonly string[]): Comparison {
-  // The row at the other end may be odd as well.
+  // Leave out the row at the other end of the table, which may be odd as well.
   const inner = others.length > 2 ? others.slice(0, -1) : others;
   const given = inner.filter((each) => !missing.test(each));
   const form = given.length < 2 ? undefined : forms.find((each) => given.every((text) => each.test(text)));

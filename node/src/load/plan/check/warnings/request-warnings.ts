@@ -36,7 +36,7 @@ function unencodedBasic(name: string, { headers }: RequestSpec): string[] {
 function withoutBraces(step: Step, known: ReadonlySet<string>): string[] {
   const { path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};
   const { body } = bodyOf(step);
-  // The variables of GraphQL look the same, and belong to the query.
+  // GraphQL's variables also look like `$name`, but they belong to the query and get no warning.
   const texts = [
     path,
     ...[...queryParams, ...headers].map(({ value }) => value),

@@ -49,7 +49,7 @@ function buildContent(
   if (multipart === undefined) return {};
   const parts = multipart.map(({ name, value = '', file, filename, contentType }, index) => {
     const position = file === undefined ? undefined : positions.get(file)!;
-    // The name of a file on disk is not a template.
+    // The name of a file on disk is not a template, so escape any `${` in it.
     const shown =
       filename ?? (position === undefined ? undefined : files[position]!.name.replaceAll('${', () => '$${'));
     return {

@@ -43,7 +43,10 @@ export const request: StepSyntax<Input, RequestStep> = {
   },
 };
 
-/** With inner steps, the step ends when the head of the response arrives. */
+/**
+ * Finds extractions and assertions that read the body of a step with inner steps. Such a step ends when the head of the
+ * response arrives.
+ */
 function bodyFindings({ step, path }: RawStep): readonly Finding[] {
   if (at(step, 'steps') === undefined) return [];
   const message = 'looks at the body, but the events go to the inner steps; move it to a step with "receive"';
