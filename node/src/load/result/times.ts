@@ -37,8 +37,8 @@ interface Attempts {
 export const attemptsOf = ({ requests, notBuilt = 0 }: Attempts): number => requests + notBuilt;
 
 /**
- * Returns how often a step failed because the target closed its conversation. Runs with nodes of 0.3.0 do not count
- * that, but there it is the only reset that `notBuilt` includes.
+ * Returns how often a step failed because the target closed its conversation. Runs with nodes of 0.3.0 have no counter
+ * for that. In those runs it is derived from `notBuilt`, which includes no other kind of reset.
  */
 export function failedByClose({ conversations, notBuilt = 0, errors }: StepReport): number {
   const others = (errors.template_error ?? 0) + (errors.auth_error ?? 0) + (errors.assertion_failed ?? 0);
@@ -71,7 +71,8 @@ export function differingOutcomes({
     return high > low * minRatio && high - low > minDifferenceMs;
   };
   if (!differs('p50') && !differs('p95')) return [];
-  // Some failed requests have no time, for example after a refused connection, so this row may count fewer than failed.
+  // Some failed requests have no time, for example after a refused connection. The label says so if this row counts
+  // fewer requests than have failed.
   return [
     ['succeeded', succeeded],
     [failed.count < failures - notBuilt ? 'failed, with a time' : 'failed', failed],
@@ -111,7 +112,7 @@ function missingTimes(report: RunReport): readonly string[] {
   // Under version 1 of the counting rules, a request without a response has no time, and a step that could not be built
   // counts as a request.
   const hasFirstRules = run.rules === undefined;
-  // Some steps also succeed without a time, such as one that sends a message, so only failures are counted.
+  // Counts the failures that have no time. Successes without a time, such as sending a message, must not be counted.
   const untimedFailures = ({ requests, failed, response, outcomes, errors, ...step }: StepReport): number =>
     Math.min(requests - response.count, failed - (step.notBuilt ?? 0) - (outcomes?.failed.count ?? 0)) -
     (hasFirstRules ? (errors.template_error ?? 0) : 0);

@@ -11,7 +11,7 @@ import type { ReportInput, ReportNode } from './report-input.ts';
 export function iterationsOf(input: ReportInput): IterationReport {
   const { run, planned, users, settled, neverBegan, nodes, regions } = input;
   const counts = zeroCounts();
-  // No node was ever assigned any of the arrivals.
+  // In a run that never began, no node was assigned any arrivals, so all of them count as not fired.
   if (neverBegan) counts.notFired = planned ?? 0;
   for (const node of nodes) {
     addCounts(counts, node.books);

@@ -79,8 +79,8 @@ function stallsUntil(seconds: number, { timeline, run }: ReportInput, usualMs: r
 
 /** Counts the iterations whose first request could not be built, except where unique data may have run out. */
 function unsentIterations({ nodes, plan, run }: ReportInput, scenarios: RunReport['scenarios']): number {
-  // If only nodes of earlier releases measured the run, it keeps the verdict that they gave. These nodes report no
-  // usage.
+  // If only nodes of earlier releases measured the run, keep the verdict that they gave. They can be recognized because
+  // they report no usage.
   if (run.rules === undefined && nodes.every(({ usage }) => usage === undefined)) return 0;
   return scenarios
     .filter((_scenario, index) => plan.scenarios[index]!.data?.strategy !== 'unique')

@@ -93,14 +93,14 @@ export class History {
   async json(key: string): Promise<Uint8Array> {
     const bytes = await this.#bytesOf(key);
     const json = await decompress(bytes, this.#path(key));
-    // Without gzip there is no checksum.
+    // A file without gzip has no checksum, so parse it to check it.
     if (json === bytes) await readResult(bytes, this.#path(key));
     return json;
   }
 
   /** Returns why the result of the run with this id or key cannot be read, or null if there is no such problem. */
   async problemOf(id: string): Promise<string | null> {
-    // `list` reports a folder that cannot be read.
+    // Ignore a folder that cannot be read, because `list` reports it.
     const keys = await this.#names().then(keysIn, () => []);
     for (const key of keys.filter((each) => id !== '' && each.endsWith(id))) {
       try {
@@ -147,7 +147,8 @@ export class History {
     const { historyMaxRuns, historyMaxMib } = this.#limits;
     if (historyMaxRuns === 0) return;
     const keys = keysIn(await this.#names());
-    // A node that restarts replays its log, and so tries to save old runs again.
+    // Skip a run that is already saved or too old to keep. A node that restarts replays its log, and so tries to save
+    // old runs again.
     if (keys.includes(key) || keys.filter((other) => other > key).length >= historyMaxRuns) return;
     const report = build();
     const result = await promisify(gzip)(await jsonInSlices(report));

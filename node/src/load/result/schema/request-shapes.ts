@@ -96,7 +96,7 @@ const breakdown = object({
    * is failed / (requests + notBuilt). Omitted if there are none.
    */
   notBuilt: optional(amount),
-  /** The response times by outcome, where unanswered requests are failed. Omitted if no failed request has a time. */
+  /** The response times by outcome. Unanswered requests count as failed. Omitted if no failed request has a time. */
   outcomes: optional(object(each(percentiles, 'succeeded', 'failed'))),
   /** Where the time went. Omits the phases that no request had. */
   phases: optional(z.partialRecord(openEnum<Phase>(), phase)),
@@ -210,7 +210,7 @@ const step = object({
   }),
   /** Up to three failed requests for each cause, ordered by cause. Omitted if there are none, and within a region. */
   examples: optional(list(example)),
-  /** The three slowest requests, slowest first. Omitted like `examples`. */
+  /** The three slowest requests, slowest first. Omitted if there are none, and within a region. */
   slowest: optional(list(example)),
   /** The step over time. Omitted within a region, and if this is the only step: use the timeline of the run then. */
   timeline: optional(list(period)),
@@ -220,7 +220,7 @@ export type StepReport = TypeOf<typeof step>;
 const group = object({
   name: text,
   ...each(amount, 'succeeded', 'failed'),
-  /** The total time of each pass, successful or not. A scenario includes think times here, and a group does not. */
+  /** The total time of each pass, successful or not. It includes think times for a scenario, but not for a group. */
   duration: percentiles,
   duringLoad: optional(duringLoad),
 });

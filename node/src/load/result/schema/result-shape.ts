@@ -31,7 +31,8 @@ const run = object({
   rules: optional(z.custom<2 | 3>((value) => amount.safeParse(value).success)),
   /**
    * Whether examples include the start of the response body. `shown` means that the plan has `config.showBodies`.
-   * `terminal` marks the report that `tutti run` prints, which has bodies in any case. Omitted with `rules`.
+   * `terminal` marks the report that `tutti run` prints, which has bodies in any case. Omitted whenever `rules` is
+   * omitted.
    */
   bodies: optional(z.enum(['shown', 'terminal', 'withheld'])),
 });

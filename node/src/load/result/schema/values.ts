@@ -38,7 +38,10 @@ export const coarsePercentiles = object({
    * with the time that they waited. Omitted if there are none.
    */
   unanswered: optional(amount),
-  /** The percentiles that fall among the unanswered requests, and so are lower bounds. Omitted with `unanswered`. */
+  /**
+   * The percentiles that fall among the unanswered requests, and so are lower bounds. Omitted whenever `unanswered` is
+   * omitted.
+   */
   atLeast: optional(list(openEnum<Rank>())),
 });
 export const percentiles = coarsePercentiles.extend({ p999: amount });
