@@ -58,7 +58,7 @@ function refusalOf(audience: string, plan: Plan, allowed: readonly GoogleAudienc
 
 async function askGoogle(audience: string): Promise<string> {
   const { GoogleAuth } = await import('google-auth-library');
-  // Without a project, the library would run `gcloud` to find one.
+  // Pass a dummy project, because the library would otherwise run `gcloud` to find one.
   const client = await new GoogleAuth({ projectId: 'not-asked-for' }).getIdTokenClient(audience);
   return client.idTokenProvider.fetchIdToken(audience);
 }

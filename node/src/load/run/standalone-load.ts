@@ -73,7 +73,7 @@ export class StandaloneLoad {
         ...(readSecrets !== undefined && { readSecrets }),
       });
     const job = {
-      // The terminal always shows bodies.
+      // Always collect bodies, because the terminal shows them even without `config.showBodies`.
       plan: { ...plan, showBodies: true } as const,
       seed: seedOf(this.#runId),
       slot: standaloneNode,

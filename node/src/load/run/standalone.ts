@@ -83,7 +83,8 @@ class StandaloneRun implements RunControls {
     signal.addEventListener('abort', onStop, { once: true });
     try {
       const outcome = await generators.prepare();
-      // A signal to the whole process group may end a starting generator just before it reaches this process.
+      // A signal to the whole process group may end a starting generator just before the signal reaches this process,
+      // so wait one turn for it.
       if (!outcome.ok) await nextTurn();
       if (signal.aborted) return this.abort();
       if (!outcome.ok) {

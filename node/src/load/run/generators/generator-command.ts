@@ -72,7 +72,7 @@ export class NiceCommand {
       const actual = getPriority(pid);
       if (actual < expected) this.#logOnce(`a generator runs at priority ${actual}`);
     } catch {
-      // The generator has ended since it sent its message, which is reported elsewhere.
+      // The generator has ended since it sent its message. Its exit is reported elsewhere.
     }
   }
 

@@ -115,7 +115,7 @@ class GeneratorPool implements Generators {
   }
 
   runHook(hook: Hook): Promise<HookResult> {
-    // After the load, a generator that has not finished is stuck.
+    // Before the load, every generator is idle. After the load, a generator that has not finished is stuck.
     const isIdle = (index: number): boolean => this.#stallDetector === null || this.#merger.isFinished(index);
     const generator = this.#processes.find((each, index) => each.isAlive && isIdle(index));
     if (generator === undefined) return this.#runHookOnNewGenerator(hook);

@@ -20,7 +20,7 @@ export interface GeneratorProcessEvents {
  * includes any `nice` prefix, and `code` is the code that the generator loads (generator/module-code.ts).
  */
 export class GeneratorProcess {
-  /** The program, if the process could not start because the program does not exist. */
+  /** The name of the missing program, if the process could not start because that program does not exist. */
   missingProgram: string | null = null;
   readonly #child: ChildProcess;
   readonly #gone: Promise<void>;

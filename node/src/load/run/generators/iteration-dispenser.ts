@@ -108,6 +108,9 @@ export class IterationDispenser {
   }
 }
 
-/** A report is out of date once iterations are on their way. The generator sends a new one when they arrive. */
+/**
+ * Returns how many iterations a generator wants. Its report is out of date while iterations are on their way to it, and
+ * it sends a new report when they arrive.
+ */
 const needOf = ({ given, isDead, report }: Account): number =>
   !isDead && report?.received === given ? report.wanted : 0;

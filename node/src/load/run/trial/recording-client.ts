@@ -83,7 +83,7 @@ export class RecordingClient extends HttpClient {
 }
 
 function readRequest({ origin, method, path, headers, body }: HttpRequest): SentRequest {
-  // A gRPC step reports its message itself, as JSON.
+  // Leave out the binary body of a gRPC call, because the step reports its message itself, as JSON.
   if (origin.use === 'http2') body = Buffer.alloc(0);
   return {
     method,
