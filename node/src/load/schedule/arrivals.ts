@@ -82,7 +82,9 @@ const none: readonly RateChange[] = [];
 
 /** When this many seconds of arrivals are in flight, the target counts as stuck, and further arrivals are dropped. */
 const inFlightSeconds = 5;
-/** With a lower minimum, a slow target would seem stuck at low rates. */
+/**
+ * The lowest default limit of iterations in flight. With a lower limit, a slow target would seem stuck at low rates.
+ */
 const minInFlight = 100;
 
 /** Returns the cluster's limit of iterations in flight: the plan's `workers`, or the default. */

@@ -1,8 +1,8 @@
 import type { CurvePoint, LoadCurve } from '../plan/plan.ts';
 
 /**
- * Totals are rounded to about 16 digits. Without this allowance, the first arrival after a time without load could be
- * planned at the beginning of that time instead of its end.
+ * Totals are rounded to about 16 digits. Without this allowance, the first arrival after a period without load could be
+ * planned at the beginning of that period instead of its end.
  */
 const totalTolerance = 1e-6;
 

@@ -31,8 +31,8 @@ export function iterationNumber(user: number, count: number, usersInPlan: number
 
 /**
  * Returns the iteration count at which a user continues on a node that takes it over at run time `fromMs`. The nodes do
- * not tell each other how many iterations their users ran, but no user may reach this count before `fromMs`. Even among
- * a million users, that allows each a thousand iterations a second for the longest run.
+ * not tell each other how many iterations their users ran, so instead no user may reach this count before `fromMs`.
+ * Even with a million users and the longest run, this still allows each user a thousand iterations a second.
  */
 export function firstCountFrom(fromMs: number, user: number, usersInPlan: number): number {
   const { stride, size } = rangeOf(user, usersInPlan);

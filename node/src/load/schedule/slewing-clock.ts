@@ -22,7 +22,7 @@ export interface StartMeasurement {
  */
 export class SlewingClock {
   readonly #maxSlew: number;
-  /** The start as it applied at the last measurement, and the value that it approaches. */
+  /** The start time that was in effect at the last measurement. It moves gradually towards `#targetMs`. */
   #startMs: number;
   #targetMs: number;
   #measuredAtMs: number;
