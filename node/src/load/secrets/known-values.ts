@@ -53,7 +53,7 @@ export class KnownValues {
     if (this.#short.size + this.#blocks.size === 0) return [];
     const plain = decoded(text);
     const original = ({ from, to }: Place): Place => ({ from: plain.positionOf(from), to: plain.positionOf(to) });
-    // The decoded text has spaces for the plus signs of a form, but in base64 they are digits.
+    // Decoding has turned plus signs into spaces, as in a form. Restore them for base64, where `+` is a digit.
     const withPlus = plain.text.replaceAll(' ', (_, at: number) => {
       const from = plain.positionOf(at);
       return text[from] === ' ' || text.startsWith('%20', from) ? ' ' : '+';
@@ -138,7 +138,10 @@ const entities: Readonly<Record<string, string>> = {
   '&lt;': '<',
   '&gt;': '>',
 };
-/** Each level of JSON adds backslashes, so all are left out, and a line break equals the `n` that remains of `\n`. */
+/**
+ * Makes different spellings compare equal. Backslashes are dropped, because each level of JSON adds more of them. That
+ * turns the escape `\n` into `n`, so a real line break becomes `n` too.
+ */
 const equivalents: Readonly<Record<string, string>> = { '\\': '', '+': ' ', '\n': 'n', '\r': 'r', '\t': 't' };
 
 interface Decoded {

@@ -2,7 +2,7 @@ import { fromBase64, hidden, hidePlaces, KnownValues, type Place } from './known
 
 /** A suspected secret that is shorter than this, such as the cookie `theme=dark`, is not hidden in other places. */
 const minGuessedLength = 6;
-/** `excerpt` masks the first length of a text, or the second if fewer than `shownLength` characters remain. */
+/** `excerpt` masks the first 1,024 characters of a text, or the first 8,192 if that leaves fewer than `shownLength`. */
 const excerptLengths = [1_024, 8_192];
 const shownLength = 300;
 
