@@ -74,7 +74,9 @@ export function checkWork(subject: string): void {
     budget.untilCheck = 0;
     if (budget.reserve < 0) throw new LimitExceeded(`${subject} takes too much work on a value of this size`);
     if (performance.now() - shortTurnAtMs > maxBlockedMs)
-      throw new LimitExceeded(`large values have blocked the generator for ${maxBlockedMs / 1000} seconds`);
+      throw new LimitExceeded(
+        `large values or a busy machine have blocked the generator for ${maxBlockedMs / 1000} seconds`,
+      );
   }
   budget.untilCheck = budget.isOpen ? Math.min(budget.reserve, unitsBetweenChecks) : unitsBetweenChecks;
   budget.reserve -= budget.untilCheck;

@@ -48,7 +48,7 @@ it('an evaluation that throws fails only its step, and the next step has a budge
     '0 of 1',
   ]);
   expect([...steps[0]!.errorReasons].join()).toBe(
-    'assertion_failed,the response cannot be checked: large values have blocked the generator for 8 seconds',
+    'assertion_failed,the response cannot be checked: large values or a busy machine have blocked the generator for 8 seconds',
   );
 });
 
@@ -82,7 +82,9 @@ it('a stream whose first bytes expand to millions of events fails its step', asy
   const url = await serve(gzipSync(gzipSync('1\n'.repeat(4_000_000))), { 'content-encoding': 'gzip, gzip' });
   const plan = planWith(url, get('stream: { format: lines }'));
   slowDown();
-  expect((await iterate(plan)).failure).toMatch(/^protocol_error: large values have blocked the generator/);
+  expect((await iterate(plan)).failure).toMatch(
+    /^protocol_error: large values or a busy machine have blocked the generator/,
+  );
 });
 
 it('a slow condition gives up on a burst of WebSocket messages', async () => {
