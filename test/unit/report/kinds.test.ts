@@ -10,11 +10,14 @@ import { emptyTimeline, withSecond } from '../../../node/src/load/measure/timeli
 import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
 import { readResult } from '../../../node/src/load/result/saved/read-result.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { timeNotes } from '../../../node/src/load/result/times.ts';
+import { timeNotes, failedShare } from '../../../node/src/load/result/times.ts';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
 import { input } from '../load/result/sample.ts';
+import { measure } from '../../../node/src/load/judge/thresholds/measure.ts';
+import { createSample } from '../../../node/src/load/judge/thresholds/sample.ts';
+import type { Threshold } from '../../../node/src/load/plan/thresholds.ts';
 
 const steps = [
   { name: 'page', kind: 'request' },
@@ -93,6 +96,25 @@ describe('a conversation that the target closed', () => {
     const { text } = await renderMetrics(report, null);
     expect(text).toMatch(/^tutti_conversations_ended_early_total\{.*step="live"\} 6$/m);
     expect(text).toMatch(/^tutti_conversations_failed_by_close_total\{.*step="live"\} 4$/m);
+  });
+
+  it('counts once in the share of failures, in the report and in thresholds', () => {
+    expect(failedShare(report.scenarios[0]!.steps[3]!)).toMatch(/^40(\.0)? %$/);
+    const plan = { scenarios: [{ name: 'chat', steps }] };
+    const measurements = createMeasurements(plan);
+    const live = measurements.scenarios[0]!.steps[3]!;
+    fail(live, 'reset_error', 4, 'notBuilt');
+    countExtra(live, 'failedByClose', 4);
+    const shareOf = (threshold: object): number[] => {
+      const sample = createSample();
+      measure(sample, { statistic: 'share', ...threshold } as Threshold, plan, measurements);
+      return [sample.matching, sample.all];
+    };
+    // A window may have only the closes of conversations that opened before it.
+    expect(shareOf({ metric: 'failedRequests' })).toEqual([4, 4]);
+    live.requests = 10;
+    expect(shareOf({ metric: 'failedRequests' })).toEqual([4, 10]);
+    expect(shareOf({ metric: 'requests', outcome: 'succeeded' })).toEqual([6, 10]);
   });
 
   it.each(formats)('is not called "not built" in %s, also in a result of 0.3.0', async (format) => {

@@ -1,5 +1,5 @@
 import { hasLoadRates } from './rates.ts';
-import type { Breakdown, Percentiles, Rank, RunReport, StepReport } from './schema/report.ts';
+import type { Breakdown, Percentiles, Rank, RunReport, StepReport, Features } from './schema/report.ts';
 import { countsByKind } from './steps.ts';
 import { formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
 
@@ -31,10 +31,15 @@ export const hasAnswers = ({ count, unanswered = 0 }: Times): boolean => count >
 interface Attempts {
   readonly requests: number;
   readonly notBuilt?: number | undefined;
+  readonly conversations?: Features['conversations'];
 }
 
-/** Returns the denominator of the failure rate: the requests, plus the steps that could not be built. */
-export const attemptsOf = ({ requests, notBuilt = 0 }: Attempts): number => requests + notBuilt;
+/**
+ * Returns the denominator of the failure rate: the requests, plus the steps that could not be built. A conversation
+ * that the target closed is among both, and counts once.
+ */
+export const attemptsOf = ({ requests, notBuilt = 0, conversations }: Attempts): number =>
+  requests + notBuilt - (conversations?.failedByClose ?? 0);
 
 /**
  * Returns how often a step failed because the target closed its conversation. Runs with nodes of 0.3.0 have no counter

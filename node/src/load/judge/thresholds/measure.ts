@@ -3,7 +3,7 @@ import { acceptsStatus } from '../../plan/values/statuses.ts';
 import { isCountStatistic, isUpperLimit, outcomes, overdueLimitUs, type Threshold } from '../../plan/thresholds.ts';
 import { isFailedKind, statusOfKind, type Times } from '../../measure/answer-times.ts';
 import { talliedIn } from '../../measure/during-load.ts';
-import { extraTimes } from '../../measure/extras.ts';
+import { extraTimes, extraCount } from '../../measure/extras.ts';
 import { Histogram } from '../../measure/histogram/histogram.ts';
 import type { Measurements, ScenarioMeasurements, StepMeasurements } from '../../measure/measurements.ts';
 import { addStep, createStep } from '../../measure/merge.ts';
@@ -125,15 +125,26 @@ function addRequests(into: Sample, threshold: Threshold, step: StepMeasurements)
     case 'failedRequests':
       into.all += talliedIn(step).get('cutShort') ?? 0;
       into.matching += step.failed;
-      return;
+      return countClosedOnce(into, threshold, step);
     case 'requests':
       into.matching += matchingRequests(threshold, step);
-      return;
+      return countClosedOnce(into, threshold, step);
     case 'iterations':
     case 'failedIterations':
     case 'iterationDuration':
       invariant(false, `${threshold.metric} does not count requests`);
   }
+}
+
+/**
+ * A conversation that the target has closed was counted as a success when it opened, and again as a failure. This takes
+ * the success back, as far as the threshold's window has it.
+ */
+function countClosedOnce(into: Sample, { outcome }: Threshold, step: StepMeasurements): void {
+  const closed = extraCount(step, 'failedByClose');
+  if (closed === 0) return;
+  if (outcome === 'succeeded') into.matching = Math.max(0, into.matching - closed);
+  into.all = Math.max(into.matching, into.all - closed);
 }
 
 /** Adds the times of the selected requests. A request that got no response has no status, and counts as failed. */
