@@ -148,6 +148,7 @@ const extraFormats: Readonly<Record<string, number>> = {
   messagesDropped: 22,
   closeCodes: 22,
   openWebSockets: 22,
+  eventsDropped: 23,
   endedEarly: 23,
   failedByClose: 23,
 } satisfies Record<ExtraCounter | ExtraTime, number>;

@@ -21,7 +21,11 @@ export function recordAnswer(
   serviceUs: number,
 ): void {
   into.answers.record(into, kindOf(status, hasFailed), responseUs, serviceUs);
-  if (status === noStatus) return;
+  if (status !== noStatus) countStatus(into, status);
+}
+
+/** Counts a status without a time. */
+export function countStatus(into: StepMeasurements, status: number): void {
   const name = status < noStatus ? statusName(status) : status;
   into.statuses.set(name, (into.statuses.get(name) ?? 0) + 1);
 }

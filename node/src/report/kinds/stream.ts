@@ -28,6 +28,8 @@ function rowsOf({ title, stream: measured }: NamedStep): readonly StreamRow[] {
   ];
 }
 
+const droppedText = (dropped = 0): string => (dropped > 0 ? `, ${formatCount(dropped)} of them dropped unread` : '');
+
 export const stream: KindReport = {
   field: 'stream',
   table: (steps) =>
@@ -46,13 +48,19 @@ export const stream: KindReport = {
     const rate = formatRate(perSecondOf((totals.duringLoad ?? totals.stream)?.events ?? 0, run));
     return [
       'streams',
-      formatCounted(totals.stream!.events, 'event') + (run.durationMs > 0 ? ` (${rate} per second)` : ''),
+      formatCounted(totals.stream!.events, 'event') +
+        (run.durationMs > 0 ? ` (${rate} per second)` : '') +
+        droppedText(totals.stream!.eventsDropped),
     ];
   },
   lines(step) {
-    const { events, firstEvent, eventGap } = step.stream!;
+    const { events, eventsDropped, firstEvent, eventGap } = step.stream!;
     const gaps = eventGap.count > 0 ? [`gap between events: ${timesText(eventGap)}`] : [];
-    return [`events: ${formatCount(events)}`, `first event: ${timesText(firstEvent)}`, ...gaps];
+    return [
+      `events: ${formatCount(events)}${droppedText(eventsDropped)}`,
+      `first event: ${timesText(firstEvent)}`,
+      ...gaps,
+    ];
   },
   chart: {
     title: 'Events per second',

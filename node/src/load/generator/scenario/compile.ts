@@ -61,8 +61,8 @@ export interface CompiledStep {
   readonly continuesOnFailure: boolean;
   /** Whether the `since` of a later step names this step. */
   readonly isNamedBySince: boolean;
-  /** Whether a success only opens the step's scope. The step is then counted when the last action of `inner` ends. */
-  readonly endsLater: boolean;
+  /** A step whose response arrives after its inner steps runs in two parts: the `end` is the last of `inner`. */
+  readonly part: 'whole' | 'opening' | 'end';
   /** What runs in the scope that the step opens. Null if it opens none. */
   readonly inner: readonly Action[] | null;
 }
@@ -226,14 +226,21 @@ class FlowCompiler {
       repeat,
       continuesOnFailure: step.onFailure === 'continue',
       isNamedBySince: this.#scenario.steps.some((each) => each.kind === 'receive' && each.since === row),
-      endsLater: false,
+      part: 'whole',
       inner: inner === null ? null : this.compile(inner),
     };
     const end = protocol.compileEnd?.(step, needs) ?? null;
     if (end === null) return compiled;
-    // The last part of the step is never retried, because a retry could not send the messages of the inner steps again.
-    const last = { ...compiled, start: end, retry: null, isNamedBySince: false, inner: null };
-    return { ...compiled, endsLater: true, inner: [...compiled.inner!, last] };
+    // A retry of the last part could not send the messages of the inner steps again.
+    const last: CompiledStep = {
+      ...compiled,
+      part: 'end',
+      start: end,
+      retry: null,
+      isNamedBySince: false,
+      inner: null,
+    };
+    return { ...compiled, part: 'opening', inner: [...compiled.inner!, last] };
   }
 }
 

@@ -21,6 +21,8 @@ export interface StepStart {
  * the scope around it.
  */
 export interface Scope {
+  /** The segment of the load in which it was opened. Only a step with `compileEnd` needs it. */
+  readonly segment?: Segment;
   noteThinkTime(untilMs: number): void;
   noteRequest(start: StepStart): void;
   /** Returns a failure that no inner step has reported. The step that opened the scope reports it after its inner steps. */

@@ -3,8 +3,12 @@ import { percentiles } from '../histogram/percentiles.ts';
 import type { ExtrasReader, StepWords } from './kind.ts';
 import { requestWords } from './request.ts';
 
-/** `events` counts the events, lines or messages of streamed responses. */
-const counters = ['events'] as const;
+const counters = [
+  // The events, lines or messages of streamed responses.
+  'events',
+  // The events that no inner step read before newer events replaced them.
+  'eventsDropped',
+] as const;
 const times = [
   // From the planned start of the request to the first event of its stream.
   'firstEvent',
@@ -13,16 +17,17 @@ const times = [
   'eventGap',
 ] as const;
 
-function features({ count, timesUs }: ExtrasReader<'events', (typeof times)[number]>): Features {
+function features({ count, timesUs }: ExtrasReader<(typeof counters)[number], (typeof times)[number]>): Features {
   const events = count('events');
   const firstEvent = percentiles(timesUs('firstEvent'), timesUs('noFirstEvent'));
   if (events + firstEvent.count === 0) return {};
   const eventGap = percentiles(timesUs('eventGap'));
   const eventsPerSecond = eventGap.mean > 0 ? 1_000 / eventGap.mean : null;
-  return { stream: { events, eventsPerSecond, firstEvent, eventGap } };
+  const eventsDropped = count('eventsDropped');
+  return { stream: { events, ...(eventsDropped > 0 && { eventsDropped }), eventsPerSecond, firstEvent, eventGap } };
 }
 
-export const stream = { counters, times, inTimeline: counters, features };
+export const stream = { counters, times, inTimeline: ['events'] as const, features };
 
 export const streamWords: StepWords = {
   ...requestWords,

@@ -93,7 +93,7 @@ const breakdown = object({
   /**
    * Failures without a request of their own: steps that could not be built (`template_error`, `auth_error`), and
    * conversations that failed after they had opened. They count as failed but not as requests, so the share of failures
-   * is failed / (requests + notBuilt). Omitted if there are none.
+   * is failed / (requests + notBuilt - conversations.failedByClose). Omitted if there are none.
    */
   notBuilt: optional(amount),
   /** The response times by outcome. Unanswered requests count as failed. Omitted if no failed request has a time. */
@@ -112,6 +112,8 @@ const features = object({
   stream: optional(
     object({
       events: amount,
+      /** The events that no inner step read before newer events replaced them. Omitted if there are none. */
+      eventsDropped: optional(amount),
       /** The rate within one stream, from its first event on. Null if no stream had events at different times. */
       eventsPerSecond: amount.nullable(),
       /** Measured from the planned start of the request. A stream that timed out before any event is `unanswered`. */
@@ -133,7 +135,7 @@ const features = object({
     object({
       /** The target ended the conversation while the user was still meant to stay, whether or not that failed a step. */
       endedEarly: amount,
-      /** The part of `notBuilt` in which such an end failed the opening step, with `reset_error`. */
+      /** The part of `notBuilt` in which such an end failed the opening step. `requests` has counted its opening. */
       failedByClose: amount,
     }),
   ),

@@ -177,7 +177,8 @@ describe.each(['1.1', '2'])('a stream over HTTP/%s', (version) => {
     const site = await serveEvents(() => posted.resolve(null));
     const run = await startEngine(site.planOf(`{ ${post}, thinkTime: 1h }`));
     await posted.promise;
-    expect((await run.end(30_000)).cutShort).toBe(1);
+    const [stream] = (await run.end(30_000)).steps;
+    expect([stream!.requests, stream!.failed, ...earlyEnds(stream!)]).toEqual([1, 0, 0, 0]);
     await site.closed;
   });
 });
@@ -229,7 +230,9 @@ service Room {
         chat.on('end', () => got.includes('stay') || chat.end());
         chat.on('data', ({ text }: Line) => {
           got.push(text);
-          if (text === 'deny') chat.emit('error', { code: status.PERMISSION_DENIED });
+          if (text === 'deny') chat.emit('error', { code: status.PERMISSION_DENIED, details: 'not a member' });
+          else if (text === 'flood') for (let at = 0; at <= 3_000; at++) chat.write({ text: String(at) });
+          else if (text === 'large') for (const each of ['a'.repeat(11 * 2 ** 20), 'small']) chat.write({ text: each });
           else chat.write({ text: text.toUpperCase() });
         });
       },
@@ -237,7 +240,9 @@ service Room {
         lines.on('data', ({ text }: Line) => got.push(text)).on('end', () => respond(null, { count: got.length }));
       },
       Follow: (feed: Chat & { request: Line }) =>
-        ['1', '2'].forEach((each) => feed.write({ text: feed.request.text + each })),
+        feed.request.text === 'deny'
+          ? feed.emit('error', { code: status.NOT_FOUND, details: 'no such room' })
+          : ['1', '2'].forEach((each) => feed.write({ text: feed.request.text + each })),
     } as never);
     onTestFinished(() => server.forceShutdown());
     const port = await new Promise((resolve) =>
@@ -266,11 +271,43 @@ service Room {
 
   it('fails with the status of the server, in the step that waits or else in its own', async () => {
     const waiting = await call('Chat', [say('deny'), hear('never')].join());
-    expect(waiting.failure).toBe('client_error: the target ended the call with PERMISSION_DENIED');
+    expect(waiting.failure).toBe('client_error: the target ended the call with PERMISSION_DENIED: not a member');
+    expect(waiting).toMatchObject({ statuses: [['PERMISSION_DENIED', 1]], requests: [1, 1, 1] });
+    expect(await call('Follow', hear('never'), '', 'message: { text: deny }')).toMatchObject({
+      failure: 'client_error: the target ended the call with NOT_FOUND: no such room',
+      statuses: [['NOT_FOUND', 1]],
+      requests: [1, 1],
+    });
     expect(await call('Chat', say('deny'))).toMatchObject({
       failure: 'client_error',
       statuses: [['PERMISSION_DENIED', 1]],
     });
+  });
+
+  it('is counted without a status if an inner step fails', async () => {
+    const outcome = await call('Chat', [say('one'), hear('other')].join());
+    expect(outcome).toMatchObject({ failure: 'assertion_failed', statuses: [], requests: [1, 1, 1] });
+  });
+
+  it('times the response to each message as a first event, so that no gap holds a think time', async () => {
+    const { steps } = await call('Chat', [say('a'), hear('A'), '{ thinkTime: 1ms }', say('b'), hear('B')].join());
+    expect([extraTimes(steps[0]!, 'firstEvent').count, extraTimes(steps[0]!, 'eventGap').count]).toEqual([2, 0]);
+  });
+
+  it('does not take a message that it cannot read for an empty one', async () => {
+    const notEmpty = '{ receive: {}, assertions: [{ type: bodyContains, text: a, not: true }] }';
+    const { steps } = await call('Chat', [say('large'), notEmpty].join());
+    expect(steps[2]!.failedAssertions.get(0)?.example).toMatch(/10 MiB/);
+    const skipping = `{ receive: { until: 'message.text != "b"' }, assertions: [{ type: bodyContains, text: small }] }`;
+    expect((await call('Chat', [say('large'), skipping].join())).failure).toBe('');
+  });
+
+  it('counts the messages that it drops unread', async () => {
+    // The last part of the call waits for all messages, and no step reads them any more.
+    const checks = 'assertions: [{ type: statusCode, expected: OK }],';
+    const { steps } = await call('Chat', [say('flood'), hear('0')].join(), checks);
+    expect(extraCount(steps[0]!, 'events')).toBe(3_001);
+    expect(extraCount(steps[0]!, 'eventsDropped')).toBeGreaterThan(900);
   });
 
   it('that the server never ends fails only if it has something to check', async () => {

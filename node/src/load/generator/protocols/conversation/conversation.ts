@@ -51,6 +51,8 @@ export abstract class Conversation implements Scope {
   cause: Cause;
   /** The arrival time of the last message that a step took. */
   lastTakenMs = 0;
+  /** Whether the inbox has dropped a message. */
+  hasDropped = false;
   waiter: Waiter | null = null;
   /** Null while it is open. */
   end: ConversationEnd | null = null;
@@ -129,7 +131,9 @@ export abstract class Conversation implements Scope {
 
   /** Hands a message to the step that waits, or keeps it for a later step. Returns how many messages were dropped. */
   protected deliver(message: ReceivedMessage): number {
-    return this.waiter?.onMessage(message) === true ? 0 : (this.inbox?.push(message) ?? 0);
+    const dropped = this.waiter?.onMessage(message) === true ? 0 : (this.inbox?.push(message) ?? 0);
+    this.hasDropped ||= dropped > 0;
+    return dropped;
   }
 
   /** Notes the first end, and fails the step that waits. */

@@ -6,6 +6,8 @@ import type { Response } from '../../response.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { Conversation } from './conversation.ts';
+import type { ReceivedMessage } from './inbox.ts';
+import { countExtra } from '../../../measure/extras.ts';
 
 export interface HeldExchange {
   readonly parts: ProtocolParts;
@@ -81,6 +83,11 @@ export abstract class HttpConversation extends Conversation implements ExchangeH
   abandon(): void {
     this.leave();
     this.cancel();
+  }
+
+  protected deliverEvent(event: ReceivedMessage): void {
+    const dropped = this.deliver(event);
+    if (dropped > 0) countExtra(this.measured, 'eventsDropped', dropped);
   }
 
   protected cancel(): void {

@@ -8,6 +8,8 @@ export interface Payload {
   /** The type and the id of a server-sent event. */
   readonly type?: string | undefined;
   readonly id?: string | undefined;
+  /** Describes a received message that could not be read. Its `data` is empty. */
+  readonly problem?: string | null;
 }
 
 /** Returns a message as assertions, extractions and conditions see it. One that is not UTF-8 is given in base64. */

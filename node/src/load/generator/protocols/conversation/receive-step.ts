@@ -81,6 +81,11 @@ class Receive extends MessageWait {
     const { context } = this;
     const { until, noun, transcript } = this.#step;
     transcript?.(context, entryOf('received', message, noun));
+    // A condition such as `message.text != "error"` must not hold for a message that was not read.
+    if (until !== null && message.problem) {
+      this.#skip(message, `it skipped ${message.problem}`, 0);
+      return true;
+    }
     const beganMs = performance.now();
     const isMet = until === null || until.test(context.variables, subjectOf(message));
     // Messages of other kinds lack the fields that the condition reads, so an error only skips the message.
@@ -92,11 +97,11 @@ class Receive extends MessageWait {
   override timeOut(nowMs: number): void {
     const { noun } = this.#step;
     const why = this.#problem === null ? '' : ` (${this.#problem})`;
-    this.fail(
-      'timeout_error',
-      this.#skipped === 0 ? `no ${noun} arrived` : `${noun}s arrived, but none met "until"${why}`,
-      nowMs,
-    );
+    const reason = this.#skipped === 0 ? `no ${noun} arrived` : `${noun}s arrived, but none met "until"${why}`;
+    const dropped = this.conversation.hasDropped
+      ? `; earlier ${noun}s were dropped unread, because too many waited`
+      : '';
+    this.fail('timeout_error', reason + dropped, nowMs);
   }
 
   /** Thousands of messages may be tested without a break, which a slow condition must not turn into minutes. */
@@ -129,5 +134,5 @@ const responseOf = (message: ReceivedMessage): Response => ({
   headers: () => [],
   bodyText: () => textOf(message),
   isBodyCut: false,
-  bodyProblem: null,
+  bodyProblem: message.problem ?? null,
 });

@@ -1,6 +1,5 @@
 import type { Type } from 'protobufjs';
 import { checkWork, whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
-import { countExtra, recordExtra } from '../../../measure/extras.ts';
 import { noStatus, statusCode, statusName } from '../../../measure/statuses.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
 import type { Reading, ResponseReader } from '../request/call.ts';
@@ -9,6 +8,7 @@ import { Message, type Condition } from '../../scenario/values/expressions.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { decodeFrame, type DecodedMessage, type MessageJson } from './decode.ts';
 import { FrameSplitter, type Frame } from './framing.ts';
+import { EventTimes } from '../stream/event-times.ts';
 
 /** What the calls of one step have in common. */
 export interface CallStep {
@@ -16,8 +16,8 @@ export interface CallStep {
   readonly isStream: boolean;
   readonly until: Condition | null;
   readonly transcript: ProtocolParts['transcript'];
-  /** Gets each message of a stream, as JSON. */
-  readonly onMessage?: (json: string) => unknown;
+  /** Gets each message of a stream. */
+  readonly onMessage?: (message: MessageJson) => unknown;
 }
 
 /** The headers and trailers that a reader needs. */
@@ -67,6 +67,7 @@ function statusOf(http: Response): CallStatus {
 
 /** Reads the messages and the status of one call. */
 export class CallReader implements ResponseReader {
+  readonly times: EventTimes;
   readonly #step: CallStep;
   readonly #context: StepContext;
   readonly #frames = new FrameSplitter();
@@ -84,6 +85,7 @@ export class CallReader implements ResponseReader {
   constructor(step: CallStep, context: StepContext) {
     this.#step = step;
     this.#context = context;
+    this.times = new EventTimes(context);
   }
 
   get fedAtMs(): number | null {
@@ -124,8 +126,7 @@ export class CallReader implements ResponseReader {
   }
 
   onUnanswered(nowMs: number): void {
-    const { measured, plannedMs } = this.#context;
-    if (this.#step.isStream && this.#count === 0) recordExtra(measured, 'noFirstEvent', (nowMs - plannedMs) * 1000);
+    if (this.#step.isStream) this.times.recordMissing(nowMs);
   }
 
   whyUnfinished(): string {
@@ -162,8 +163,9 @@ export class CallReader implements ResponseReader {
       withWorkLimit(() => checkWork('reading the stream'));
       this.#decode(frame, response);
       if (this.#problem !== null) return;
-      this.#recordEvent(nowMs);
-      this.#step.onMessage?.(this.#toJson().text);
+      this.#latestMs = nowMs;
+      this.times.record(nowMs);
+      this.#step.onMessage?.(this.#toJson());
       if (until !== null) this.#hasMetCondition = this.#meets(until);
     } else if (this.#count === 1) this.#unaryMessage = frame;
     else this.#problem = 'the response has more than one message';
@@ -186,14 +188,6 @@ export class CallReader implements ResponseReader {
     if (transcript === null) return;
     const { text, problem } = message.toJson();
     transcript(this.#context, { direction: 'received', title: problem ?? 'message', body: text });
-  }
-
-  #recordEvent(nowMs: number): void {
-    const { measured, plannedMs } = this.#context;
-    countExtra(measured, 'events');
-    if (this.#count === 1) recordExtra(measured, 'firstEvent', (nowMs - plannedMs) * 1000);
-    else recordExtra(measured, 'eventGap', (nowMs - this.#latestMs) * 1000);
-    this.#latestMs = nowMs;
   }
 
   #toJson(): MessageJson {
@@ -239,8 +233,8 @@ class CallResponse implements Response {
 const isGrpc = (response: Response): boolean =>
   /^application\/grpc(?:$|[+;])/i.test(response.headers('content-type')[0] ?? '');
 
-/** The header is percent-encoded UTF-8. Invalid escapes are left unchanged. */
-function statusMessageOf(response: Response): string {
+/** Returns the `grpc-message` of a response. It is percent-encoded UTF-8, and invalid escapes are left unchanged. */
+export function statusMessageOf(response: Response): string {
   const [text = ''] = response.headers('grpc-message');
   return text.replace(/(?:%[\da-f]{2})+/gi, (run) => Buffer.from(run.replaceAll('%', ''), 'hex').toString());
 }

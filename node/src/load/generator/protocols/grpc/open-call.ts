@@ -1,16 +1,18 @@
-import { noStatus, statusName } from '../../../measure/statuses.ts';
+import { noStatus, statusName, countStatus } from '../../../measure/statuses.ts';
 import { grpcStatuses } from '../../../plan/kinds/grpc/statuses.ts';
 import { systemLoop } from '../../event-loop.ts';
 import type { BodyWriter } from '../../http/exchange.ts';
-import type { Response } from '../../response.ts';
-import type { StartStep, StepContext } from '../../scenario/step-protocol.ts';
+import { type Response, hasStatus } from '../../response.ts';
+import type { StartStep, StepContext, StepStart } from '../../scenario/step-protocol.ts';
 import type { ConversationEnd } from '../conversation/conversation.ts';
 import { HttpConversation, type HeldExchange } from '../conversation/http-conversation.ts';
 import type { Payload } from '../conversation/message-text.ts';
 import { MessageWait, type WaitOptions } from '../conversation/message-wait.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
 import type { Call, Reading, ResponseReader } from '../request/call.ts';
-import { CallReader, type CallStep } from './call-reader.ts';
+import { CallReader, type CallStep, statusMessageOf } from './call-reader.ts';
+import { tally, type Segment } from '../../../measure/during-load.ts';
+import type { MessageJson } from './decode.ts';
 
 /** What the calls of one step with inner steps have in common. */
 export interface OpenCallStep extends CallStep {
@@ -55,22 +57,27 @@ class OpenCall extends HttpConversation {
   cancelOpening = (): void => undefined;
   /** The status and the last message, once the target has ended the call, and when that was. */
   outcome: (Reading & { readonly atMs: number }) | null = null;
+  /** Whether the call has been counted as a request, or the last part of its step will count it. */
+  isCounted: boolean;
+  readonly segment: Segment;
   readonly step: OpenCallStep;
   readonly #body: BodyWriter;
   readonly #reader: CallReader;
   readonly #onDrain: () => void;
-  /** The messages of the current read, as JSON. */
-  readonly #messages: string[] = [];
+  /** The messages of the current read. */
+  readonly #messages: MessageJson[] = [];
   #hasEndedRequest = false;
 
   constructor(held: HeldExchange, step: OpenCallStep, body: BodyWriter, nowMs: number) {
     super(held, nowMs);
-    const { measured, plannedMs, variables } = held.context;
-    const onMessage = (json: string): number => this.#messages.push(json);
+    const { measured, plannedMs, segment, variables } = held.context;
+    const onMessage = (message: MessageJson): number => this.#messages.push(message);
     // The context moves on to the inner steps, so the reader gets a copy of what it needs.
     const opening = { measured, plannedMs, variables } as StepContext;
     this.#reader = new CallReader({ ...step, transcript: null, ...(this.inbox && { onMessage }) }, opening);
     this.step = step;
+    this.segment = segment;
+    this.isCounted = !step.takesStream;
     this.#body = body;
     this.#onDrain = () => this.waiter?.onDrain((held.parts.platform.loop ?? systemLoop).nowMs());
     if (step.takesStream) return;
@@ -83,6 +90,11 @@ class OpenCall extends HttpConversation {
     return typeof frame === 'string' ? frame : this.#body.write(frame, this.#onDrain);
   }
 
+  override noteSend(start: StepStart): void {
+    super.noteSend(start);
+    this.#reader.times.restart(start.plannedMs);
+  }
+
   /** Tells the target that no more messages follow. */
   endRequest(): void {
     this.#hasEndedRequest = true;
@@ -92,8 +104,8 @@ class OpenCall extends HttpConversation {
   read(bytes: Buffer, response: Response, nowMs: number): void {
     const { cause } = this;
     const isReadable = this.#reader.onData(bytes, response, nowMs);
-    for (const json of this.#messages.splice(0))
-      this.deliver({ data: Buffer.from(json), isBinary: false, atMs: nowMs, cause });
+    for (const { text, problem } of this.#messages.splice(0))
+      this.deliverEvent({ data: Buffer.from(text), problem, isBinary: false, atMs: nowMs, cause });
     if (isReadable || !this.isInFlight) return;
     this.cancel();
     this.finish(response, nowMs);
@@ -107,17 +119,28 @@ class OpenCall extends HttpConversation {
   override abandon(): void {
     this.cancelOpening();
     super.abandon();
+    if (this.isCounted) return;
+    // The target has seen this call, although a failed inner step or the end of the run keeps it from being judged.
+    this.isCounted = true;
+    this.measured.requests++;
+    for (const key of ['ended', 'succeeded'] as const) tally(this.measured, this.segment, key);
+    this.#countStatus();
   }
 
   protected finish(http: Response, nowMs: number): void {
     const { response, failure, reason } = (this.outcome = { ...this.#reader.finish(http), atMs: nowMs });
+    if (!this.step.takesStream) this.#countStatus();
     if (failure !== undefined) return this.setEnd({ category: failure, reason: reason ?? '' }, nowMs);
     const category = grpcStatuses.failureOf(response.status);
-    const end = {
-      category: category ?? 'reset_error',
-      reason: reason ?? `the target ended the call with ${statusName(response.status)}`,
-    };
+    const said = [statusName(response.status), statusMessageOf(http)].filter((part) => part !== '').join(': ');
+    const end = { category: category ?? 'reset_error', reason: reason ?? `the target ended the call with ${said}` };
     this.setEnd(this.#hasEndedRequest ? end : { ...end, byTarget: category === null ? 'normal' : 'abnormal' }, nowMs);
+  }
+
+  #countStatus(): void {
+    if (this.outcome === null || !hasStatus(this.outcome.response)) return;
+    countStatus(this.measured, this.outcome.response.status);
+    tally(this.measured, this.segment, this.outcome.response.status);
   }
 }
 
@@ -131,6 +154,7 @@ export const closingMs = 5_000;
 export function compileCallEnd(options: WaitOptions, needsEnd: boolean, { transcript }: ProtocolParts): StartStep {
   return (context, nowMs) => {
     const call = context.scope as OpenCall;
+    call.isCounted = true;
     // A target that has responded early is timed from the last message that it got.
     const cause = call.end === null ? { plannedMs: context.plannedMs, sentAtMs: nowMs, readers: [] } : call.cause;
     const wait = new CallEnd(context, call, cause, options, nowMs);

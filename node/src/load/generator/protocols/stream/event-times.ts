@@ -4,7 +4,7 @@ import type { StepMeasurements } from '../../../measure/measurements.ts';
 /** Counts the events of one stream, and records the time to the first and the gaps between them. */
 export class EventTimes {
   readonly #measured: StepMeasurements;
-  readonly #plannedMs: number;
+  #plannedMs: number;
   /** When the latest timed event arrived. */
   #latestMs: number | null = null;
 
@@ -20,6 +20,12 @@ export class EventTimes {
     const name = this.#latestMs === null ? 'firstEvent' : 'eventGap';
     recordExtra(this.#measured, name, (nowMs - (this.#latestMs ?? this.#plannedMs)) * 1000);
     this.#latestMs = nowMs;
+  }
+
+  /** Begins a new response, because the client has sent a message. Its think time is then part of no gap. */
+  restart(plannedMs: number): void {
+    this.#plannedMs = plannedMs;
+    this.#latestMs = null;
   }
 
   /** Records how long the stream has waited, if it ends without a timed event. */

@@ -129,7 +129,7 @@ class OpenStream extends HttpConversation implements EventListener {
     } catch (error) {
       this.#problem ??= whyEvaluationFailed(error);
     }
-    for (const event of this.#events.splice(0)) this.deliver({ ...event, atMs: nowMs, cause });
+    for (const event of this.#events.splice(0)) this.deliverEvent({ ...event, atMs: nowMs, cause });
     if (this.#problem !== null) this.cut('protocol_error', this.#problem, nowMs);
   }
 }

@@ -150,9 +150,9 @@ export abstract class StepRunner implements StepContext {
     const { observer } = this.iteration.host;
     const wasSent = category !== 'template_error' && category !== 'auth_error';
     const failure = category === null ? null : { row: step.row, category, reason: reason || this.#unmet };
-    if (step.endsLater && failure === null) this.segment = null;
-    else if (wasSent) this.measured.requests++;
     if (wasSent) this.#tallyBegun();
+    if (step.part === 'opening' && failure === null) this.segment = null;
+    else if (wasSent) this.measured.requests++;
     if (this.#hasBegun) tally(this.measured, this.segment, 'ended');
     if (failure === null) tally(this.measured, this.segment, 'succeeded');
     else this.count(failure, wasSent, this.segment);
@@ -210,8 +210,8 @@ export abstract class StepRunner implements StepContext {
     this.#fetched = null;
     if (credentials instanceof Promise) return void this.#waitFor(credentials, nowMs);
     this.measured = this.iteration.scenario.measured.steps[step.row]!;
-    this.segment = this.iteration.host.segmentOf(this.plannedMs, nowMs);
-    this.#hasBegun = false;
+    this.#hasBegun = step.part === 'end';
+    this.segment = this.#hasBegun ? this.scope!.segment! : this.iteration.host.segmentOf(this.plannedMs, nowMs);
     this.#holds = false;
     this.#unmet = '';
     this.#retryAfterMs = null;
@@ -230,7 +230,7 @@ export abstract class StepRunner implements StepContext {
       this.end('template_error', `the step cannot be sent: ${whyEvaluationFailed(error)}`, nowMs);
     }
     // If the attempt has already ended, it has no segment any more, and this counts nothing.
-    if (this.step?.endsLater !== true) this.#tallyBegun();
+    this.#tallyBegun();
   }
 
   /** Evaluates an expression between steps. Returns null if it throws, and `problem` of the variables then says why. */
