@@ -10,7 +10,7 @@ import { emptyTimeline, withSecond } from '../../../node/src/load/measure/timeli
 import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
 import { readResult } from '../../../node/src/load/result/saved/read-result.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { timeNotes, failedShare } from '../../../node/src/load/result/times.ts';
+import { timeNotes, failedShare, attemptsOf } from '../../../node/src/load/result/times.ts';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
@@ -100,6 +100,7 @@ describe('a conversation that the target closed', () => {
 
   it('counts once in the share of failures, in the report and in thresholds', () => {
     expect(failedShare(report.scenarios[0]!.steps[3]!)).toMatch(/^40(\.0)? %$/);
+    expect([report.totals, report.regions[0]!.totals!].map(attemptsOf)).toEqual([61, 61]);
     const plan = { scenarios: [{ name: 'chat', steps }] };
     const measurements = createMeasurements(plan);
     const live = measurements.scenarios[0]!.steps[3]!;

@@ -122,7 +122,7 @@ function figures({ progress, live }: ViewInput, width: number): readonly Row[] {
   const whole = [
     span(formatCount(iterations.fired)),
     span(formatCount(requests)),
-    share(failedRequests, attemptsOf({ requests, notBuilt: live?.report.totals.notBuilt })),
+    share(failedRequests, attemptsOf({ ...live?.report.totals, requests })),
   ] as const;
   const wholeTime = (name: TimeName): string =>
     live === null

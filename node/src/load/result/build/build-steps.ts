@@ -63,7 +63,15 @@ export function totalsOf(
 export function regionTotals(allSteps: StepMeasurements): NonNullable<RegionReport['totals']> {
   const { requests, failed } = allSteps;
   const response = percentilesOfStep(allSteps, 'responseUs');
-  return { requests, failedRequests: failed, response, ...duringLoadOf(allSteps), ...breakdownOf(allSteps) };
+  const { conversations } = featuresOf(allSteps);
+  return {
+    requests,
+    failedRequests: failed,
+    response,
+    ...duringLoadOf(allSteps),
+    ...breakdownOf(allSteps),
+    ...(conversations && { conversations }),
+  };
 }
 
 export function scenariosOf(plan: ReportInput['plan'], measurements: Measurements): readonly ScenarioReport[] {

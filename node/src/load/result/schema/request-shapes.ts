@@ -241,7 +241,12 @@ export const region = object({
   scenarios: list(scenario),
   /** The requests of all steps. Reports of older nodes lack this field. */
   totals: optional(
-    object({ ...each(amount, 'requests', 'failedRequests'), response: percentiles, ...breakdown.shape }),
+    object({
+      ...each(amount, 'requests', 'failedRequests'),
+      response: percentiles,
+      ...breakdown.shape,
+      conversations: features.shape.conversations,
+    }),
   ),
   /** The region over time. Omitted if this is the only region: use the timeline of the run then. */
   timeline: optional(list(period)),
