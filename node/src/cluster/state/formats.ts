@@ -107,7 +107,7 @@ export const laterFormats: readonly LogFormat[] = [
     number: 23,
     feature:
       'rates that leave out the time after the load, config.cookies, config.gracefulStop, base64Url, parseJson, ' +
-      'message.bytes, auth.form, or the path, url or cookies of a response',
+      'message.bytes, auth.form, the newer keys of sockets, streams and gRPC calls, or the path, url or cookies of a response',
     isUsedBy: (command) =>
       (command.kind === 'submitRun' && (command.rules === 3 || hasNewerExpressions(command.plan))) ||
       (command.kind === 'beginDraining' && command.stop.abortReason !== undefined),
