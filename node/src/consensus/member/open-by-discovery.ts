@@ -53,8 +53,8 @@ export async function openByDiscovery<Result>(
 }
 
 /**
- * Uses the founder's log to decide whether it joins an existing cluster. Returns null if the log is new and cannot
- * tell. A founder that has a log asks no other node, so it can start while discovery or other members are down.
+ * Returns whether this founder joins an existing cluster, or null if its log is new. It reads only the log, so the
+ * founder can start while discovery or other members are down.
  */
 async function joinsByLog({ directory, log }: DirectoryMemberOptions<unknown>): Promise<boolean | null> {
   const { store } = createStores(directory, log);

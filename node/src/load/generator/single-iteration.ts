@@ -46,7 +46,7 @@ export async function runHook(
 export interface SingleIteration extends RunInputs, Pick<ProtocolParts, 'plan' | 'client' | 'platform'> {
   /** One of the plan's scenarios, its setup or its teardown. */
   readonly scenario: Scenario;
-  /** Must be created for a plan that has only this scenario. */
+  /** Create these measurements from a plan that contains only `scenario`. */
   readonly measurements: Measurements;
   readonly signal?: AbortSignal | undefined;
   readonly observer?: FlowObserver;

@@ -17,10 +17,7 @@ export function termsAt(plan: Planned, tables: readonly StripeTable[], position:
   return tables.slice(0, position + 1).findLast(({ terms }) => terms !== undefined)?.terms ?? termsOf(plan);
 }
 
-/**
- * Returns the load of the whole run, with the changes from the tables. Changes that the load already contains are not
- * added again.
- */
+/** Returns the planned load with the changes of rate that the stripe tables hold. They replace `load.changes`. */
 export function loadWithChanges(load: Load, tables: readonly StripeTable[]): Load {
   if (load.model === 'concurrent') return load;
   const { changes: _, ...planned } = load;

@@ -36,9 +36,8 @@ export interface PlanSource {
    */
   fetch(signal: AbortSignal, since: string | null): Promise<SourcedPlan>;
   /**
-   * Reports every plan that differs from the submission `since`, or every plan if that is null, until the returned
-   * function is called. It may report the same plan twice. Null if this source cannot be watched, or the settings do
-   * not ask for it.
+   * Calls `listener` for each plan other than the submission `since`, possibly twice for the same plan. Returns a
+   * function that stops watching. `watch` is null if the source cannot be watched, or the settings turn it off.
    */
   readonly watch: ((since: string | null, listener: SourceListener) => () => void) | null;
 }

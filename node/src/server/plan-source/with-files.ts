@@ -26,8 +26,8 @@ const mark = '+files:';
 
 /**
  * Makes a source deliver the files that its plans name as well. They must be in the folder of the plan or below it. A
- * missing file is a problem of the plan. The files are part of the submission: if only a file has changed, the plan
- * counts as new the next time the source is read. A watched source is read only when the plan changes, or on request.
+ * missing file is a problem of the plan. A changed file makes a new submission, but a watch does not see that change.
+ * Only the next read of the source does.
  */
 export function withFiles(source: PlanSource, { filesNamedIn, readFile, summarize, clock }: FilesOptions): PlanSource {
   const complete = async (plan: SourcedPlan, signal: AbortSignal): Promise<SourcedPlan> => {

@@ -29,7 +29,7 @@ export interface Connection extends Linked<Connection> {
 
 /** Receives the events of an open connection. */
 export interface ConnectionOwner {
-  /** Called when the connection has room for a request. `user` has the connections of the user who used it last. */
+  /** Called when the connection can take another request. `user` belongs to the virtual user that used it last. */
   release(connection: Connection, user: UserConnections | null, nowMs: number): void;
   /** Called once when the connection closes, for whatever reason. */
   onClosed(connection: Connection): void;

@@ -225,7 +225,7 @@ export abstract class StepRunner implements StepContext {
     try {
       withWorkLimit(() => step.start(this, nowMs));
     } catch (error) {
-      // An error after `end` comes from the flow itself, whose counts can then no longer be trusted.
+      // If `end` has already run, the error is a bug in the flow and not in the step, so the counts may be wrong.
       if (this.#endedAttempts !== endedBefore) throw error;
       this.end('template_error', `the step cannot be sent: ${whyEvaluationFailed(error)}`, nowMs);
     }
