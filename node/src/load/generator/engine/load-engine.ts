@@ -17,6 +17,7 @@ import { generatorSlew, SlewingClock } from '../../schedule/slewing-clock.ts';
 import type { Runner, RunnerHost } from './runner.ts';
 import type { UsageMeter } from './usage-meter.ts';
 import { IterationStarter, type RoundTime } from './iteration-starter.ts';
+import { lateAboveMs } from '../../measure/usage.ts';
 
 export interface LoadEngineOptions {
   readonly clock: Clock;
@@ -76,6 +77,8 @@ export class LoadEngine implements RunnerHost {
   #isOver = false;
   /** Set by each call of `#pump`. */
   readonly #round: RoundTime = { nowMs: 0, runMs: 0 };
+  /** The latest span in which this process did not run, on the monotonic clock. */
+  #pause = { fromMs: 0, toMs: 0 };
   #armedMs = Infinity;
   #disarm: () => void = () => undefined;
 
@@ -83,7 +86,7 @@ export class LoadEngine implements RunnerHost {
     this.#options = options;
     this.#durationMs = options.plan.durationMs;
     this.#recorder = new IntervalRecorder(options.plan, options.emit, options.meter ?? null, (endMs) =>
-      this.#runner.noteLongWaits?.(this.#round.nowMs - Math.max(0, this.#round.runMs - endMs)),
+      this.#noteLongWaits(this.#round.nowMs - Math.max(0, this.#round.runMs - endMs)),
     );
     const { plan, share, onIterations } = options;
     this.#stock = plan.load.iterations === undefined ? null : new IterationStock(plan, share, onIterations!);
@@ -223,6 +226,7 @@ export class LoadEngine implements RunnerHost {
 
   #pump(nowMs: number): void {
     this.#isPumping = true;
+    if (nowMs - this.#round.nowMs > lateAboveMs) this.#pause = { fromMs: this.#round.nowMs, toMs: nowMs };
     this.#round.nowMs = nowMs;
     this.#round.runMs = this.#runClock!.runMs(nowMs);
     if (this.#round.runMs >= 0) {
@@ -236,6 +240,12 @@ export class LoadEngine implements RunnerHost {
       this.#recorder.closeUntil(this.#settledMs);
     }
     this.#isPumping = false;
+  }
+
+  /** Responses that arrived during a pause are still unread, so that time must not look like a stall of the target. */
+  #noteLongWaits(atMs: number): void {
+    const { fromMs, toMs } = this.#pause;
+    this.#runner.noteLongWaits?.(atMs > fromMs && atMs <= toMs ? fromMs : atMs);
   }
 
   /** Returns whether everything planned is decided and no iteration is in flight, or the deadline has passed. */

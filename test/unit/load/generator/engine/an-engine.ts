@@ -19,6 +19,7 @@ export class FakeRunner implements Runner {
   readonly nextWakeMs = Infinity;
   readonly waitingSinceMs = Infinity;
   readonly acceptsUsers = true;
+  readonly waitsNotedAtMs: number[] = [];
   abandoned = false;
   readonly #clock: Clock;
   readonly #host: RunnerHost;
@@ -42,6 +43,10 @@ export class FakeRunner implements Runner {
 
   wake(): void {
     // The iterations end by their own timers.
+  }
+
+  noteLongWaits(atMs: number): void {
+    this.waitsNotedAtMs.push(atMs);
   }
 
   userLeft(): void {

@@ -149,3 +149,14 @@ describe('start', () => {
     expect(at(11_900)).toBeCloseTo(11_950, -1);
   });
 });
+
+it('notes no wait for the time of its own pause, because the responses may only be unread', () => {
+  const { clock, engine, runner } = anEngine(aPlan());
+  engine.setTables(alone);
+  engine.extendHorizon(20_000);
+  engine.start(0);
+  clock.advanceTo(1400);
+  clock.pauseUntil(3500);
+  clock.advanceTo(4100);
+  expect(runner.waitsNotedAtMs.map((ms) => Math.round(ms / 100))).toEqual([10, 14, 14, 40]);
+});
