@@ -46,9 +46,11 @@ const health = (): Promise<ClusterHealth> => cluster.client.get<ClusterHealth>('
 /** Waits until these nodes vote, and returns the id of their cluster. */
 const voting = (ids: string): Promise<string> =>
   cluster.until(`${ids} to vote`, async () => {
-    const { cluster_id: clusterId, leader_id: leader, members } = await health();
+    const seen = await health();
+    const { cluster_id: clusterId, leader_id: leader, members } = seen;
     const voters = members.filter(({ role, connected }) => role === 'voter' && connected).map(({ id }) => id);
-    return leader !== null && voters.sort().join('') === ids && clusterId !== null && clusterId;
+    if (leader === null || voters.sort().join('') !== ids || clusterId === null) throw new Error(JSON.stringify(seen));
+    return clusterId;
   });
 
 const modes = byDepth<readonly Mode[]>({ all: ['static'], soak: ['static', 'api-server'] });
@@ -85,6 +87,10 @@ it.each(modes)('the last disk makes a new cluster with the last result, which th
   await voting('ac');
   start('b', mode);
   expect(await voting('abc')).toBe(after);
+  // The leader lists a new voter before the others have that entry, and without it they cannot elect another leader.
+  await cluster.until('a to know that b votes', async () =>
+    (await cluster.health('a')).members.some(({ id, role }) => id === 'b' && role === 'voter'),
+  );
   await cluster.processes.kill('c', 'SIGKILL');
   expect(await voting('ab')).toBe(after);
   expect((await cluster.report()).run.id).toBe(runId);
