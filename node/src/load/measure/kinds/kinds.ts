@@ -5,6 +5,7 @@ import type { ExtrasReader, MeasuredKind, StepWords } from './kind.ts';
 import { request, requestWords } from './request.ts';
 import { stream, streamWords } from './stream.ts';
 import { webSocket, webSocketWords } from './websocket.ts';
+import type { ReportedKind } from '../../plan/kinds/kinds.ts';
 
 /** The kinds of step that have measurements of their own. Their order is the order of the fields in JSON. */
 const kinds = [request, stream, webSocket, conversation] as const;
@@ -32,10 +33,7 @@ const words = {
   websocket: webSocketWords,
   send: sendWords,
   receive: receiveWords,
-};
-
-/** The kind of a step in a result: its key in the plan, or `stream` for a request that has that key. */
-export type ReportedKind = keyof typeof words;
+} satisfies Record<ReportedKind, StepWords>;
 
 export const reportedKind = (step: { readonly kind: ReportedKind; readonly stream?: unknown }): ReportedKind =>
   step.kind === 'request' && step.stream !== undefined ? 'stream' : step.kind;

@@ -30,3 +30,6 @@ export const bodiesOf = (step: Step): readonly BodySpec[] => [
 /** Returns the name under which the assertions of a step see what it has received. */
 export const bindingOf = (step: Step): Binding =>
   step.kind !== 'receive' ? 'response' : step.takesEvents ? 'event' : 'message';
+
+/** The kind of a step in a result: its key in the plan, or `stream` for a request that has that key. */
+export type ReportedKind = Step['kind'] | 'stream';

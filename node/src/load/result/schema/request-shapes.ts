@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ReportedKind } from '../../measure/kinds/kinds.ts';
+import type { ReportedKind } from '../../plan/kinds/kinds.ts';
 import type { Phase } from '../../measure/phases.ts';
 import type { ErrorCategory } from '../../plan/error-categories.ts';
 import {
