@@ -109,8 +109,11 @@ function wordsOf(decision: Decision, scenario: Scenario, valueOf: (name: string)
       return `${mask.text(scenario.groups![decision.group]!.name)} ${decision.hasFailed ? 'failed after' : 'took'} ${formatMs(decision.ms)}`;
     case 'continued':
       return `step ${decision.row + 1} failed; the iteration continues (onFailure: continue)`;
-    case 'failed':
-      return `FAILED: ${mask.text(decision.failure.reason)}`;
+    case 'failed': {
+      const { row, reason, isAfterInnerSteps } = decision.failure;
+      const place = isAfterInnerSteps ? ` in step ${row + 1} (${mask.text(scenario.steps[row]!.name)})` : '';
+      return `FAILED${place}: ${mask.text(reason)}`;
+    }
   }
 }
 

@@ -9,14 +9,8 @@ export const conversations: KindReport = {
     tableOf(
       'Closed by the target',
       steps.flatMap(({ title, conversations: counts }) => (counts ? [{ title, ...counts }] : [])),
-      [
-        titleColumn('Conversation'),
-        figure('Ended early', (it) => formatCount(it.endedEarly)),
-        figure('Failed this step', (it) => formatCount(it.failedByClose), {
-          tone: (it) => (it.failedByClose > 0 ? 'bad' : null),
-        }),
-      ],
-      'The target ended these while the user was still meant to stay. If an inner step failed as a result, the failure is counted there.',
+      [titleColumn('Conversation'), figure('Ended early', (it) => formatCount(it.endedEarly))],
+      'The target ended these while the user was still meant to stay. The errors show which steps failed as a result.',
     ),
   lines: ({ conversations: counts }) => [`closed by the target: ${formatCount(counts!.endedEarly)} ended early`],
   csvColumns: [

@@ -19,9 +19,11 @@ export function totals(report: RunReport, _colors: Colors, width: number): TextL
   const begun = sum.duringLoad?.begun ?? 0;
   const open = begun > sum.requests ? ` ended of ${formatCount(begun)} begun` : '';
   return [
-    `requests    ${formatCount(sum.requests)}${open} (${formatRate(sum.requestsPerSecond)} per second), ${failed(sum.failedRequests - notBuilt - closed, sum.requests)}`,
+    `requests    ${formatCount(sum.requests)}${open} (${formatRate(sum.requestsPerSecond)} per second), ${failed(sum.failedRequests - notBuilt, sum.requests)}`,
     ...(notBuilt > 0 ? [`not built   ${formatCounted(notBuilt, 'step')}, which failed without sending a request`] : []),
-    ...(closed > 0 ? [`closed      ${formatCounted(closed, 'conversation')} failed, closed by the target`] : []),
+    ...(closed > 0
+      ? [`closed      ${formatCounted(closed, 'conversation')} among these failures, closed by the target`]
+      : []),
     `iterations  ${formatCount(sum.iterations)}, ${failed(sum.failedIterations, sum.iterations)}`,
     ...(sum.resent > 0
       ? [`resent      ${formatCounted(sum.resent, 'request')}, because the target had closed the kept-alive connection`]

@@ -10,7 +10,7 @@ export interface TranscriptEntry {
   /** Lines such as `Accept: *`. */
   readonly headers?: readonly string[];
   readonly body?: string;
-  /** Present for a reply or a heartbeat, which belongs to no attempt at a step. */
+  /** Present for a reply, a heartbeat or an early end, which belongs to no attempt at a step. */
   readonly isAutomatic?: true;
 }
 

@@ -231,13 +231,12 @@ class FlowCompiler {
     };
     const end = protocol.compileEnd?.(step, needs) ?? null;
     if (end === null) return compiled;
-    // A retry of the last part could not send the messages of the inner steps again.
+    // The last part is never retried, because a retry could not send the messages of the inner steps again.
     const last: CompiledStep = {
       ...compiled,
       part: 'end',
       start: end,
       retry: null,
-      isNamedBySince: false,
       inner: null,
     };
     return { ...compiled, part: 'opening', inner: [...compiled.inner!, last] };

@@ -61,8 +61,8 @@ function meaningFor(step: StepReport, cause: ErrorCategory, count: number): stri
 const maxStatusesNamed = 5;
 
 function detailOf(cause: ErrorCategory, steps: readonly StepReport[]): string {
-  const [reason] = steps.flatMap(({ errorReasons }) => errorReasons?.[cause] ?? []).sort();
-  if (reason !== undefined) return reason;
+  const [reason, other] = [...new Set(steps.flatMap(({ errorReasons }) => errorReasons?.[cause] ?? []))].sort();
+  if (reason !== undefined) return other === undefined ? reason : `for example, ${reason}`;
   if (cause !== 'client_error' && cause !== 'server_error') return '';
   const counts = new Map<string, number>();
   for (const [status, count] of steps.flatMap(({ statuses }) => Object.entries(statuses))) {

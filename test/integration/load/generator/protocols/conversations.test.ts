@@ -231,6 +231,7 @@ service Room {
         chat.on('data', ({ text }: Line) => {
           got.push(text);
           if (text === 'deny') chat.emit('error', { code: status.PERMISSION_DENIED, details: 'not a member' });
+          else if (text === 'later') setTimeout(() => chat.emit('error', { code: status.UNAVAILABLE }), 100);
           else if (text === 'flood') for (let at = 0; at <= 3_000; at++) chat.write({ text: String(at) });
           else if (text === 'large') for (const each of ['a'.repeat(11 * 2 ** 20), 'small']) chat.write({ text: each });
           else chat.write({ text: text.toUpperCase() });
@@ -282,6 +283,12 @@ service Room {
       failure: 'client_error',
       statuses: [['PERMISSION_DENIED', 1]],
     });
+  });
+
+  it('that the server ends in a think time is timed from the last message, not from the end of that time', async () => {
+    const sent = `{ send: { json: { text: later } }, thinkTime: 1500ms }`;
+    const { steps, failure } = await call('Chat', sent);
+    expect([failure, steps[0]!.responseUs.max > 90_000]).toEqual(['server_error', true]);
   });
 
   it('is counted without a status if an inner step fails', async () => {

@@ -215,11 +215,11 @@ it('a flooded socket is not read until it has caught up, and other sockets do no
     const connection = new PassThrough() as unknown as Socket;
     const measured = createMeasurements(planWith('http://shop.test', inSocket('{ receive: {} }'))).scenarios[0]!
       .steps[0]!;
-    const socket = new OpenSocket(
-      set,
-      { connection, measured, request: null!, outer: null, keepAlive: null, conversations },
-      0,
-    );
+    const [parts, context] = [
+      { conversations, transcript: null },
+      { measured, scope: null },
+    ] as [never, never];
+    const socket = new OpenSocket(set, { connection, request: null!, keepAlive: null, parts, context }, 0);
     connection.emit('data', Buffer.alloc(3 * frames, Buffer.from([0x81, 1, 0x78])));
     return { socket, connection, received: () => extraCount(measured, 'messagesReceived') };
   };

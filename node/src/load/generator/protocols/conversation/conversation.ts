@@ -1,8 +1,8 @@
 import { countExtra } from '../../../measure/extras.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import type { HttpRequest } from '../../http/request.ts';
-import type { Scope, StepStart } from '../../scenario/step-protocol.ts';
-import type { Conversations } from '../protocol-parts.ts';
+import type { Scope, StepContext, StepStart } from '../../scenario/step-protocol.ts';
+import type { ProtocolParts } from '../protocol-parts.ts';
 import { Inbox, type Cause, type ReceivedMessage } from './inbox.ts';
 import type { Payload } from './message-text.ts';
 
@@ -27,12 +27,10 @@ export interface Waiter {
 }
 
 export interface ConversationParts {
-  readonly conversations: Conversations;
-  /** The request that opened it. */
+  readonly parts: ProtocolParts;
+  /** The step that opens it, and its request. */
+  readonly context: StepContext;
   readonly request: HttpRequest;
-  /** The measurements of the step that opened it. */
-  readonly measured: StepMeasurements;
-  readonly outer: Scope | null;
   /** Whether the client can send messages. */
   readonly isTwoWay: boolean;
   /** Overrides the meaning of an end by the target. */
@@ -58,6 +56,8 @@ export abstract class Conversation implements Scope {
   end: ConversationEnd | null = null;
   protected readonly measured: StepMeasurements;
   readonly #outer: Scope | null;
+  /** Tells `tutti try` of an early end. */
+  readonly #show: ((title: string) => void) | null;
   readonly #onClose: ConversationParts['onClose'];
   /** Whether the next request becomes the cause, because the user has thought since the last one, or cannot send. */
   #awaitsRequest: boolean;
@@ -67,12 +67,14 @@ export abstract class Conversation implements Scope {
   #isReported = false;
   #isLeft = false;
 
-  constructor({ conversations, request, measured, outer, isTwoWay, onClose }: ConversationParts, nowMs: number) {
+  constructor({ parts, context, request, isTwoWay, onClose }: ConversationParts, nowMs: number) {
+    const { conversations, transcript } = parts;
     this.request = request;
     this.inbox = conversations.keepsMessages ? new Inbox(conversations.inboxTotals) : null;
     this.cause = { plannedMs: nowMs, sentAtMs: nowMs, readers: [] };
-    this.measured = measured;
-    this.#outer = outer;
+    this.measured = context.measured;
+    this.#outer = context.scope;
+    this.#show = transcript && ((title) => transcript(context, { direction: 'received', title, isAutomatic: true }));
     this.#onClose = onClose;
     this.#awaitsRequest = !isTwoWay;
   }
@@ -126,6 +128,7 @@ export abstract class Conversation implements Scope {
     const failsIfEarly = end.byTarget === 'unexplained' || this.#onClose === 'fail';
     if (this.#onClose === 'allow' || !(end.byTarget === 'abnormal' || (failsIfEarly && this.#isEarly))) return null;
     countExtra(this.measured, 'failedByClose');
+    this.#isReported = true;
     return end;
   }
 
@@ -152,8 +155,9 @@ export abstract class Conversation implements Scope {
     this.inbox?.clear();
     this.inbox = null;
     const byTarget = this.end?.byTarget;
-    if (byTarget !== undefined && (byTarget === 'abnormal' || this.#isReported || this.#isEarly))
-      countExtra(this.measured, 'endedEarly');
+    if (byTarget === undefined || !(byTarget === 'abnormal' || this.#isReported || this.#isEarly)) return;
+    countExtra(this.measured, 'endedEarly');
+    if (!this.#isReported) this.#show?.(`ended early: ${this.end!.reason}`);
   }
 
   get #isEarly(): boolean {

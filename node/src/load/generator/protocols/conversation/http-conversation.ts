@@ -29,10 +29,7 @@ export abstract class HttpConversation extends Conversation implements ExchangeH
 
   constructor({ parts, context, exchange, head, isTwoWay }: HeldExchange, nowMs: number) {
     const { client, conversations } = parts;
-    super(
-      { conversations, request: exchange.request!, measured: context.measured, outer: context.scope, isTwoWay },
-      nowMs,
-    );
+    super({ parts, context, request: exchange.request!, isTwoWay }, nowMs);
     this.#client = client;
     this.#open = conversations.open.add(this);
     this.#exchange = exchange;

@@ -132,7 +132,8 @@ class OpenCall extends HttpConversation {
     if (!this.step.takesStream) this.#countStatus();
     if (failure !== undefined) return this.setEnd({ category: failure, reason: reason ?? '' }, nowMs);
     const category = grpcStatuses.failureOf(response.status);
-    const said = [statusName(response.status), statusMessageOf(http)].filter((part) => part !== '').join(': ');
+    const message = category === null ? '' : statusMessageOf(http);
+    const said = `${statusName(response.status)}${message && `: ${message}`}`;
     const end = { category: category ?? 'reset_error', reason: reason ?? `the target ended the call with ${said}` };
     this.setEnd(this.#hasEndedRequest ? end : { ...end, byTarget: category === null ? 'normal' : 'abnormal' }, nowMs);
   }

@@ -3,6 +3,8 @@ import type { StepMeasurements } from '../../../measure/measurements.ts';
 
 /** Counts the events of one stream, and records the time to the first and the gaps between them. */
 export class EventTimes {
+  /** The time to the first timed event. Null until there is one. */
+  firstEventMs: number | null = null;
   readonly #measured: StepMeasurements;
   #plannedMs: number;
   /** When the latest timed event arrived. */
@@ -17,6 +19,7 @@ export class EventTimes {
   record(nowMs: number, isTimed = true): void {
     countExtra(this.#measured, 'events');
     if (!isTimed) return;
+    this.firstEventMs ??= nowMs - this.#plannedMs;
     const name = this.#latestMs === null ? 'firstEvent' : 'eventGap';
     recordExtra(this.#measured, name, (nowMs - (this.#latestMs ?? this.#plannedMs)) * 1000);
     this.#latestMs = nowMs;

@@ -8,6 +8,7 @@ import { maxEventLength, parserFor, type CreateParser, type EventListener, type 
 import { TextStream } from './text-stream.ts';
 import type { RequestStep } from '../../../plan/kinds/request/step.ts';
 import { EventTimes } from './event-times.ts';
+import { formatCounted } from '../../../../lib/text/format-number.ts';
 
 /** Takes the events of a stream for `tutti try`. */
 export type StreamTranscript = (
@@ -61,9 +62,8 @@ class StreamReader implements ResponseReader, EventListener {
   readonly #kept = new KeptBody();
   #text: TextStream | null = null;
   #events = 0;
-  /** When the bytes that are being parsed were read, and the same for the first and the latest event. */
+  /** When the bytes that are being parsed were read, and the same for the latest event. */
   #nowMs = 0;
-  #firstMs = 0;
   #latestMs = 0;
   #latestObject = '';
   #isMet = false;
@@ -97,7 +97,7 @@ class StreamReader implements ResponseReader, EventListener {
     const { variables } = this.#context;
     const { until, where, keptBytes } = this.#options;
     spendWork(eventUnits, subject);
-    if (this.#events++ === 0) this.#firstMs = this.#nowMs;
+    this.#events++;
     this.#latestMs = this.#nowMs;
     if (keptBytes > 0) this.#keep(data);
     if (until === null && where === null) return this.#times.record(this.#nowMs);
@@ -188,9 +188,10 @@ class StreamReader implements ResponseReader, EventListener {
   #close(): void {
     this.#text?.close();
     if (this.#options.transcript === null || this.#events === 0) return;
-    const firstMs = Math.round(this.#firstMs - this.#context.plannedMs);
-    const title =
-      this.#events === 1 ? `1 event after ${firstMs} ms` : `${this.#events} events, the first after ${firstMs} ms`;
+    const { firstEventMs } = this.#times;
+    const which = this.#options.where === null ? '' : ' that meets "where"';
+    const first = firstEventMs === null ? `none${which}` : `the first${which} after ${Math.round(firstEventMs)} ms`;
+    const title = `${formatCounted(this.#events, 'event')}, ${first}`;
     this.#options.transcript(this.#context, { direction: 'received', title, body: this.#kept.bytes.toString() });
   }
 }

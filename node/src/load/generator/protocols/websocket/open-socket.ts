@@ -70,13 +70,13 @@ export class OpenSocket extends Conversation {
   /** Cancels the next heartbeat, or after the end the wait for the target's close frame. */
   #cancelTimer: (() => void) | null = null;
 
-  constructor(set: SocketSet, parts: SocketParts, nowMs: number) {
-    super({ ...parts, isTwoWay: true }, nowMs);
-    const { connection, conversations, keepAlive } = parts;
+  constructor(set: SocketSet, opening: SocketParts, nowMs: number) {
+    super({ ...opening, isTwoWay: true }, nowMs);
+    const { connection, keepAlive, parts } = opening;
     this.#set = set;
     this.#connection = connection;
     this.#keepAlive = keepAlive;
-    this.#open = conversations.open.add(this);
+    this.#open = parts.conversations.open.add(this);
     countExtra(this.measured, 'openWebSockets');
     this.#scheduleHeartbeat(nowMs);
     connection.on('data', (bytes: Buffer) => this.#read(bytes));

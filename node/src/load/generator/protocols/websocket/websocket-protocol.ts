@@ -28,7 +28,7 @@ class WebSocketProtocol extends ConversationProtocol {
   }
 
   compile(step: WebSocketStep, checker: ResponseChecker, _extractor: Extractor, needs: StepNeeds): StartStep {
-    const { plan, client, examples, conversations } = this.parts;
+    const { plan, client, examples } = this.parts;
     const parseOptions = {
       isHead: false,
       keepBody: needs.body,
@@ -49,9 +49,8 @@ class WebSocketProtocol extends ConversationProtocol {
         connection.destroy();
         return { response, reason, failure: 'protocol_error' };
       }
-      const { measured, scope: outer } = context;
       const own = { connection, request, onClose: step.onClose, keepAlive: keepAliveFor?.(context) ?? null };
-      context.open(new OpenSocket(this.#sockets, { conversations, measured, outer, ...own }, nowMs));
+      context.open(new OpenSocket(this.#sockets, { parts: this.parts, context, ...own }, nowMs));
       return { response };
     };
     return (context, nowMs) => {

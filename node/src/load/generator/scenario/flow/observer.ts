@@ -7,6 +7,8 @@ export interface Failure {
   readonly row: number;
   readonly category: ErrorCategory;
   readonly reason: string;
+  /** Present if the step had opened a conversation, and failed after its inner steps. */
+  readonly isAfterInnerSteps?: true;
 }
 
 /** What the flow did between two requests. Rounds and retries count from 1. */
@@ -20,7 +22,7 @@ export type Decision =
   | { readonly type: 'parallel'; readonly branches: number }
   | { readonly type: 'group'; readonly group: number; readonly ms: number; readonly hasFailed: boolean }
   | { readonly type: 'continued'; readonly row: number }
-  /** The failure of something other than a step. */
+  /** A failure outside an attempt: of an expression or a loop, or of a step after its inner steps. */
   | { readonly type: 'failed'; readonly failure: Failure };
 
 interface Until {

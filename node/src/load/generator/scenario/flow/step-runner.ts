@@ -220,7 +220,7 @@ export abstract class StepRunner implements StepContext {
     if (credentials !== null && typeof credentials !== 'string')
       return this.end(credentials.category, credentials.reason, nowMs);
     this.authorization = credentials;
-    if (step.isNamedBySince || this.scope !== null) this.#noteStart(step, nowMs);
+    if ((step.isNamedBySince || this.scope !== null) && step.part !== 'end') this.#noteStart(step, nowMs);
     const endedBefore = this.#endedAttempts;
     try {
       withWorkLimit(() => step.start(this, nowMs));

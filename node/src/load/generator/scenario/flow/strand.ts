@@ -200,7 +200,8 @@ export class Strand extends StepRunner {
       }
     } else if (block?.type === 'step') {
       const failure = this.scope?.takeFailure() ?? null;
-      if (failure !== null) return this.#failBetweenSteps({ row: block.row, ...failure }, 0, nowMs);
+      if (failure !== null)
+        return this.#failBetweenSteps({ row: block.row, ...failure, isAfterInnerSteps: true }, 0, nowMs);
       this.#leave(false, nowMs);
     } else this.#leave(false, nowMs);
     this.proceed(nowMs);
