@@ -89,7 +89,8 @@ async function expectCountsAgree(report: RunReport, { grpc, webSocket }: Awaited
   expect([check, unknown, watch, connect].map((step) => step!.statuses)).toEqual([
     { OK: n },
     { NOT_FOUND: n },
-    { OK: n },
+    // The step leaves its stream with `until`, before the server sends a status.
+    {},
     { 101: n },
   ]);
   expect(watch!.stream?.events).toBe(n);
