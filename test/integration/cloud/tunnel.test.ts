@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { gcloudTunnels, tunnelCommand } from '../../../infra/src/cloud/tunnel/gcloud.ts';
 import { FakeNodes } from '../../support/cloud/fake-nodes.ts';
 import { pathWith, putGcloud, putGcloudThatFailsOnce } from '../../support/cloud/fake-programs.ts';
+import { freePort } from '../../../node/src/lib/net/loopback.ts';
 
 const address = { project: 'p', zone: 'z', instance: 'm' };
 let folder: string;
@@ -49,7 +50,8 @@ it('another port is tried if the chosen one has been taken, unless the user name
   expect((await healthVia(tunnel.url)).ok).toBe(true);
   await tunnel.close();
   putGcloud(folder, {}, words);
-  await expect(gcloudTunnels(interrupted.signal).open(address, 8080)).rejects.toThrow('Address already in use');
+  const named = await freePort();
+  await expect(gcloudTunnels(interrupted.signal).open(address, named)).rejects.toThrow('Address already in use');
 });
 
 it('a missing gcloud is reported before and after an attempt', async () => {
