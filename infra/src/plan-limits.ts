@@ -2,11 +2,14 @@ import { BlockList, isIP } from 'node:net';
 import { formatCount } from '../../node/src/lib/text/format-number.ts';
 import { connectionNeeds } from '../../node/src/load/generator/connection-needs.ts';
 import { sequencesOf } from '../../node/src/load/plan/flow.ts';
+import { planLimits } from '../../node/src/load/plan/limits.ts';
 import type { Plan } from '../../node/src/load/plan/plan.ts';
+import { formatDurationMs } from '../../node/src/load/plan/values/units.ts';
 import { audienceEntry, refusalOf } from '../../node/src/load/run/google-token.ts';
 import { planSecretsSettings } from '../../node/src/settings/plans.ts';
 import { maxNodesOn } from './config/parse.ts';
 import { natBlockedSecs, natUsablePorts } from './plan/pool-network.ts';
+import { maxRunSecs, type Runtime } from './plan/runtime.ts';
 
 const privateRanges = new BlockList();
 for (const range of ['0.0.0.0/8', '10.0.0.0/8', '100.64.0.0/10', '172.16.0.0/12', '192.168.0.0/16']) {
@@ -55,17 +58,33 @@ export function identityProblems(plan: Plan, setting: string | null): readonly s
 export const googleAudiencesIn = (plan: Plan): readonly string[] =>
   [plan, ...sequencesOf(plan)].flatMap(({ auth }) => (auth?.type === 'google' ? auth.audience : []));
 
+/** Warns if the nodes stop before the end of a plan. The user may mean to stop it earlier, so this refuses nothing. */
+export function timeLimitWarnings({ durationMs }: Plan, runtime: Runtime): readonly string[] {
+  const limitMs = maxRunSecs(runtime) * 1000;
+  // A plan that ends only after a number of iterations is given the largest possible duration.
+  if (durationMs < limitMs || durationMs >= planLimits.durationMs) return [];
+  const key = runtime.maxRunMinutes === undefined ? 'maxRunHours' : 'maxRunMinutes';
+  return [
+    `warning: the plan takes ${formatDurationMs(durationMs)}, but the nodes stop after ${formatDurationMs(limitMs)}, ` +
+      `so the run may end without a result; raise tutti:runtime.${key}`,
+  ];
+}
+
 /** Warns if a plan needs more ports than Cloud NAT gives each of these nodes on Cloud Run. */
 export function natWarnings(plan: Plan, placed: readonly { readonly region: string }[]): readonly string[] {
   const nodes = placed.length;
   const needs = connectionNeeds(plan);
   const [open, perSecond] = [Math.ceil(needs.open / nodes), Math.ceil(needs.newPerSecond / nodes)];
-  const ports = Math.max(open, perSecond * Math.min(natBlockedSecs, plan.durationMs / 1000));
+  const blocked = perSecond * Math.min(natBlockedSecs, needs.lastsMs / 1000);
+  const ports = Math.ceil(open + blocked);
   if (ports <= natUsablePorts) return [];
+  const cause =
+    open >= blocked
+      ? `holds about ${formatCount(open)} connections`
+      : `opens about ${formatCount(perSecond)} connections a second`;
   const problem =
-    ports === open
-      ? `needs about ${formatCount(open)} connections on each node, but Cloud NAT has ports for only ${formatCount(natUsablePorts)}`
-      : `opens about ${formatCount(perSecond)} connections a second on each node, but Cloud NAT has ports for only ${formatCount(Math.floor(natUsablePorts / natBlockedSecs))} a second`;
+    `${cause} on each node and needs ${formatCount(ports)} ports${blocked > 0 ? ' (closed ones stay blocked)' : ''}, ` +
+    `but Cloud NAT has only ${formatCount(natUsablePorts)}`;
   const enough = Math.ceil((nodes * ports) / natUsablePorts);
   const regions = new Set(placed.map(({ region }) => region)).size;
   const added = Math.ceil((enough - nodes) / regions);
@@ -74,7 +93,7 @@ export function natWarnings(plan: Plan, placed: readonly { readonly region: stri
       ? ''
       : `at least ${enough} nodes in total (raise tutti:loadNodesPerRegion by ${added}), `;
   return [
-    `warning: the plan ${problem} to each address of the target; the others time out as if the target had failed; ` +
+    `warning: the plan ${problem} for each address of the target; further connections time out as if the target had failed; ` +
       `use ${more}fewer connections, or Compute Engine`,
   ];
 }

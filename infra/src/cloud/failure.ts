@@ -33,6 +33,7 @@ export async function orInputFailure<Made>(make: () => Made | Promise<Made>): Pr
   try {
     return await make();
   } catch (thrown) {
-    throw thrown instanceof StackConfigError ? CloudFailure.input(thrown.message) : thrown;
+    if (!(thrown instanceof StackConfigError)) throw thrown;
+    throw new CloudFailure(thrown.message, exitCodes.invalidInput, { cause: thrown });
   }
 }

@@ -47,13 +47,14 @@ export function egressOf(plan: Plan): Egress {
   const bytesPerRequest = Math.round(bytesPerIteration / requestsPerIteration);
   if (plan.load.model !== 'rps')
     return { requestsPerSecond: null, bytesPerRequest, gb: null, usd: null, usdPerHour: null };
-  const { ratePerSecond } = plan.load;
+  const { ratePerSecond, iterations = Infinity } = plan.load;
+  const secs = Math.min(plan.durationMs / 1000, iterations / ratePerSecond);
   const gbPerSecond = (ratePerSecond * bytesPerIteration) / 1e9;
   return {
     requestsPerSecond: ratePerSecond * requestsPerIteration,
     bytesPerRequest,
-    gb: gbPerSecond * (plan.durationMs / 1000),
-    usd: gbPerSecond * (plan.durationMs / 1000) * egressUsdPerGb,
+    gb: gbPerSecond * secs,
+    usd: gbPerSecond * secs * egressUsdPerGb,
     usdPerHour: gbPerSecond * 3600 * egressUsdPerGb,
   };
 }

@@ -48,6 +48,13 @@ describe('egressOf', () => {
     expect(egressOf(simple({ steps })).requestsPerSecond).toBe(10 * (1 + 5 + 20));
   });
 
+  it.each([
+    ['{ model: rps, target: 10, iterations: 100 }', 0.1],
+    ['{ model: rps, target: 10, iterations: 5000 }', 1],
+  ])('counts only the iterations that %s plans', (load, share) => {
+    expect(egressOf(simple({ load })).usd! / egressOf(simple()).usd!).toBeCloseTo(share, 2);
+  });
+
   it('gives no estimate if the plan sets no rate', () => {
     const egress = egressOf(simple({ load: '{ model: concurrent }' }));
     expect(egress).toMatchObject({ requestsPerSecond: null, gb: null, usd: null, usdPerHour: null });

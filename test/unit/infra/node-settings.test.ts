@@ -168,7 +168,9 @@ const nodes = three.map((region) => ({ region }));
 
 // 8,192 ports that are blocked for 45 seconds each give a node 182 connections a second.
 it.each<[string, string, string]>([
-  ['connections: perUser', '{ model: rps, target: 546 }', ''],
+  ['connections: perUser', '{ model: rps, target: 543 }', ''],
+  ['connections: perRequest', '{ model: rps, target: 5000, iterations: 100 }', ''],
+  ['connections: perRequest, workers: 300', '{ model: concurrent, iterations: 1000 }', ''],
   ['connections: perUser', '{ model: rps, target: 549 }', 'about 183 connections a second on each node'],
   ['connections: perRequest', '{ model: rps, target: 600 }', '7 nodes in total (raise tutti:loadNodesPerRegion by 2)'],
   ['connections: perRequest', '{ model: rps, target: 60000 }', 'had failed; use fewer connections'],
@@ -201,4 +203,16 @@ it.each<[string, string, string, string]>([
 ])('with {%s}, %s and the steps %s, NAT is too small for %j connections a second', (config, load, steps, count) => {
   const expected = count === '' ? [] : [expect.stringContaining(`about ${count} connections a second`)];
   expect(natWarnings(planWith(config, load, steps), nodes)).toEqual(expected);
+});
+
+it.each([
+  '{ request: { method: GET, path: / }, thinkTime: 90s }',
+  `${get('/')}, { thinkTime: 90s }`,
+  loop('times: 10, every: 10s'),
+])('counts the ports that users hold during %s, and adds the blocked ones', (steps) => {
+  const warningsAt = (rate: number): readonly string[] =>
+    natWarnings(planWith('connections: perUser, workers: 60000', `{ model: rps, target: ${rate} }`, steps), nodes);
+  // Each user takes a port for 135 seconds, so three nodes have enough for about 180 users a second.
+  expect(warningsAt(170)).toEqual([]);
+  expect(warningsAt(210)).toEqual([expect.stringMatching(/about 6,3\d\d connections on each node.* 4 nodes in total/)]);
 });

@@ -1,4 +1,5 @@
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
+import { StackConfigError } from '../../config/parse.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import type { CloudCommand, CloudContext, CommandOptions } from '../command.ts';
 import { examineProject, findingLines, localFindings } from '../doctor/examine.ts';
@@ -47,6 +48,8 @@ async function planFinding({ engine, own }: CloudContext, config: StackConfig): 
     return ok('plan', typeof config.plan === 'string' ? `${config.plan} is valid` : 'none; the cluster waits for one');
   } catch (thrown) {
     if (!(thrown instanceof CloudFailure)) throw thrown;
+    if (thrown.cause instanceof StackConfigError)
+      return missing('settings', thrown.message, 'docs/reference/google-cloud.md, "Configuration"');
     const other = own === null ? 'pulumi config set tutti:plan PLAN (relative to the folder infra)' : '--plan PLAN';
     return missing('plan', thrown.message, `correct the file, or choose another: ${other}`);
   }

@@ -7,7 +7,7 @@ import type { StackConfig } from '../../config/schema.ts';
 import { outputsSchema, type StackOutputs } from '../../outputs.ts';
 import { loadCloudPlan, provisionsOf, readPlanValues } from '../../plan-file.ts';
 import { hostWarnings } from '../plan-hosts.ts';
-import { natWarnings } from '../../plan-limits.ts';
+import { natWarnings, timeLimitWarnings } from '../../plan-limits.ts';
 import { planCluster } from '../../plan/cluster-plan.ts';
 import { CloudFailure, orInputFailure } from '../failure.ts';
 import type { PulumiStack } from '../stacks/choose.ts';
@@ -66,7 +66,7 @@ export function automationEngine(chosen: OwnStack | PulumiStack, tell: ProgressL
       try {
         if (config.plan !== undefined) {
           const { plan } = await loadCloudPlan(resolve(chosen.folder, config.plan), provisionsOf(config));
-          for (const warning of hostWarnings(plan)) tell(warning);
+          for (const warning of [...hostWarnings(plan), ...timeLimitWarnings(plan, config.runtime)]) tell(warning);
           if (config.runtime.kind === 'cloudrun')
             for (const warning of natWarnings(plan, planCluster(config).nodes)) tell(warning);
         }

@@ -8,7 +8,7 @@ import { costOf, describeNat } from '../../plan/cost.ts';
 import { describeEgress } from '../../plan/egress.ts';
 import { type DeployedPlan, loadCloudPlan, provisionsOf, readPlanValues } from '../../plan-file.ts';
 import { hostWarnings, mayUseTls } from '../plan-hosts.ts';
-import { googleAudiencesIn, natWarnings } from '../../plan-limits.ts';
+import { googleAudiencesIn, natWarnings, timeLimitWarnings } from '../../plan-limits.ts';
 import { type CloudContext, type CommandOptions, textsOf } from '../command.ts';
 import { examineProject, findingLines, localFindings } from '../doctor/examine.ts';
 import { CloudFailure, orInputFailure } from '../failure.ts';
@@ -73,7 +73,10 @@ export async function prepareRun(
     planCluster(config).nodes.length * minutesPerNode;
   const maxRunMinutes = Math.ceil(allowedMsOf(deployed.plan) / 60_000 + extraMinutes);
   const definition = definitionOf(options, own.name, options.keep === true ? {} : { maxRunMinutes });
+  const ignoresHours = options.keep !== true && textsOf(options, 'set').some((text) => text.includes('.maxRunHours='));
   const warnings = [
+    ...(ignoresHours ? ['warning: runtime.maxRunHours applies only with --keep; set runtime.maxRunMinutes'] : []),
+    ...timeLimitWarnings(deployed.plan, definition.config.runtime),
     ...hostWarnings(deployed.plan, valuesByName(values)),
     ...forgottenSettings(config, mayUseTls(deployed.plan, valuesByName(values)), process.env),
     ...(config.runtime.kind === 'cloudrun' ? natWarnings(deployed.plan, planCluster(config).nodes) : []),

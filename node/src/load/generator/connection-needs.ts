@@ -1,4 +1,4 @@
-import { childrenOf, extentOf, firstSteps, flowOf } from '../plan/flow.ts';
+import { childrenOf, firstSteps, flowOf, stepsAtOnce } from '../plan/flow.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../plan/plan.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 import type { HttpClient } from './http/client.ts';
@@ -97,11 +97,12 @@ export function shortageWarning(plan: Plan, limits: ConnectionLimits): string | 
 const timeWaitMs = 60_000;
 
 function turnoverWarning(plan: Plan, { nodes, perMachine }: ConnectionLimits): string | null {
-  const { baseUrl, durationMs, load, resolve } = plan;
+  const { baseUrl, load, resolve } = plan;
   const isLoopback = /^(?:localhost|127\.[\d.]+|\[?::1\]?)$/.test(resolve?.address ?? new URL(baseUrl).hostname);
   if (load.model !== 'rps' || isLoopback) return null;
-  const perSecond = Math.ceil(connectionNeeds(plan).newPerSecond / nodes);
-  if ((perSecond * Math.min(durationMs, timeWaitMs)) / 1000 <= perMachine) return null;
+  const { newPerSecond, lastsMs } = connectionNeeds(plan);
+  const perSecond = Math.ceil(newPerSecond / nodes);
+  if ((perSecond * Math.min(lastsMs, timeWaitMs)) / 1000 <= perMachine) return null;
   return `the plan opens about ${formatCount(perSecond)} connections a second on this machine, but it has ports for only ${formatCount(Math.floor((perMachine * 1000) / timeWaitMs))} a second to each address of the target: add addresses to SOURCE_ADDRESSES`;
 }
 
@@ -122,32 +123,34 @@ const connectsPerUser = ({ connections, scenarios }: Plan): boolean =>
 
 const opensConnection = (step: Step): boolean => kindOf(step).connection === 'own';
 
+interface ConnectionNeeds {
+  readonly open: number;
+  readonly newPerSecond: number;
+  /** How long the plan opens new connections. A fixed number of iterations may end it before its duration. */
+  readonly lastsMs: number;
+}
+
 /** Estimates how many connections a plan holds at its peak, and how many it opens in a second, on all machines. */
-export function connectionNeeds(plan: Plan): { readonly open: number; readonly newPerSecond: number } {
-  const { load, scenarios } = plan;
+export function connectionNeeds(plan: Plan): ConnectionNeeds {
+  const { durationMs, load, scenarios } = plan;
   const mean = (of: (scenario: Scenario) => number): number =>
     sum(scenarios, (scenario) => scenario.weight * of(scenario)) / sum(scenarios, ({ weight }) => weight);
-  const requestsMs = mean(({ steps }) => steps.length * quickResponseMs);
-  const waitingMs = mean((scenario) => extentOf(flowOf(scenario)).inARow * quickResponseMs);
-  const thinkMs = mean(({ steps }) =>
-    sum(steps, ({ thinkTime }) => (thinkTime ? thinkTime.minMs + thinkTime.maxMs : 0) / 2),
-  );
-  const inFlight =
-    load.model === 'rps'
-      ? Math.min(inFlightLimit(plan), (load.ratePerSecond * (waitingMs + thinkMs)) / 1000)
-      : plan.workers!;
-  // HTTP/2 carries the parallel steps of a user on one connection.
-  const perUser = plan.httpVersion === '2' ? 1 : mean((scenario) => extentOf(flowOf(scenario)).atOnce);
-  const each = plan.connections === undefined && plan.httpVersion === '2' ? httpLimits.assumedStreams : 1;
-  const open = connectsPerUser(plan) ? inFlight * perUser : (inFlight * requestsMs) / (waitingMs + thinkMs) / each;
-  const iterationMs = mean((scenario) => durationOf(flowOf(scenario), scenario.steps));
-  const iterations = load.model === 'rps' ? load.ratePerSecond : (inFlight * 1000) / iterationMs;
-  // A virtual user keeps its connections from one iteration to the next.
-  const ofUser = load.model === 'rps' && plan.connections === 'perUser' ? perUser : 0;
   const times = (counts: (step: Step) => boolean): number =>
     mean((scenario) => timesIn(flowOf(scenario), (at) => counts(scenario.steps[at]!)));
+  const iterationMs = mean((scenario) => durationOf(flowOf(scenario), scenario.steps));
+  const perSecond = load.model === 'rps' ? load.ratePerSecond : (plan.workers! * 1000) / iterationMs;
+  const lastsMs = Math.min(durationMs, ((load.iterations ?? Infinity) * 1000) / perSecond);
+  const started = load.model === 'rps' ? (perSecond * Math.min(iterationMs, durationMs)) / 1000 : Infinity;
+  const inFlight = Math.min(inFlightLimit(plan), started, load.iterations ?? Infinity);
+  // HTTP/2 carries the parallel steps of a user on one connection.
+  const perUser = plan.httpVersion === '2' ? 1 : mean((scenario) => stepsAtOnce(flowOf(scenario)));
+  const each = plan.connections === undefined && plan.httpVersion === '2' ? httpLimits.assumedStreams : 1;
+  const requestsMs = times(() => true) * quickResponseMs;
+  const open = connectsPerUser(plan) ? inFlight * perUser : (inFlight * requestsMs) / iterationMs / each;
+  // A virtual user keeps its connections from one iteration to the next.
+  const ofUser = load.model === 'rps' && plan.connections === 'perUser' ? perUser : 0;
   const closed = times((step) => closesConnection(plan, step));
-  return { open, newPerSecond: iterations * (Math.max(ofUser, closed) + times(opensConnection)) };
+  return { open, newPerSecond: perSecond * (Math.max(ofUser, closed) + times(opensConnection)), lastsMs };
 }
 
 /** A loop whose length depends on the responses counts once, since its `max` is often far above the truth. */

@@ -15,23 +15,12 @@ export function nodesOf(flow: readonly FlowNode[]): readonly FlowNode[] {
 export const childrenOf = (node: FlowNode): readonly FlowNode[] =>
   node.type === 'if' ? [...node.steps, ...node.else] : 'steps' in node ? node.steps : [];
 
-/**
- * Returns how many steps of a flow follow each other at most (`inARow`), and how many run at the same time (`atOnce`).
- * A loop counts with one round.
- */
-export function extentOf(
-  flow: readonly FlowNode[],
-  isParallel = false,
-): { readonly inARow: number; readonly atOnce: number } {
-  let [inARow, atOnce] = [0, 0];
-  for (const node of flow) {
-    const own = 'step' in node ? 1 : 0;
-    const inner = extentOf(childrenOf(node), node.type === 'parallel');
-    const [length, width] = [own + inner.inARow, Math.max(own, inner.atOnce)];
-    inARow = isParallel ? Math.max(inARow, length) : inARow + length;
-    atOnce = isParallel ? atOnce + width : Math.max(atOnce, width);
-  }
-  return { inARow, atOnce };
+/** Returns how many steps of a flow run at the same time at most. */
+export function stepsAtOnce(flow: readonly FlowNode[], isParallel = false): number {
+  const widths = flow.map((node) =>
+    Math.max('step' in node ? 1 : 0, stepsAtOnce(childrenOf(node), node.type === 'parallel')),
+  );
+  return isParallel ? widths.reduce((sum, width) => sum + width, 0) : Math.max(0, ...widths);
 }
 
 /** Lists the positions of the steps with which a flow begins: one, or several if they are parallel. */

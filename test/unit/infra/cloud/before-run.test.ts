@@ -72,6 +72,11 @@ describe('run, before it starts the plan,', () => {
     [pushing, { setting: Object.keys(pushing) }, ''],
     [{}, { baseUrl: 'https://192.168.1.7' }, 'config.baseUrl is in a private network'],
     [{}, { runtime: 'cloudrun' }, 'for good'],
+    [{}, { duration: '48h' }, ''],
+    [{}, { duration: '48h', keep: true }, 'the nodes stop after 1d, so the run may end without a result'],
+    [{}, { duration: '48h', keep: true, set: ['runtime.maxRunHours=49'] }, ''],
+    [{}, { set: ['runtime.maxRunMinutes=10'] }, 'raise tutti:runtime.maxRunMinutes'],
+    [{}, { set: ['runtime.maxRunHours=4'] }, 'maxRunHours applies only with --keep'],
   ])('with the variables %j and the flags %j, warns before its question of %j', async (environment, options, text) => {
     expect(await warningsOf(options, environment)).toEqual(text === '' ? [] : [expect.stringContaining(text)]);
   });

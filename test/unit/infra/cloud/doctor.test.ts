@@ -6,7 +6,8 @@ import type { Finding } from '../../../../infra/src/cloud/doctor/finding.ts';
 import { checkPolicies } from '../../../../infra/src/cloud/doctor/policies.ts';
 import { checkQuotas, quotaNeedsOf } from '../../../../infra/src/cloud/doctor/quotas.ts';
 import { checkRoles, rolesOf } from '../../../../infra/src/cloud/doctor/rights.ts';
-import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
+import { CloudFailure, orInputFailure } from '../../../../infra/src/cloud/failure.ts';
+import { StackConfigError } from '../../../../infra/src/config/parse.ts';
 import type { Machine } from '../../../../infra/src/cloud/google/compute.ts';
 import type { OrganizationPolicy } from '../../../../infra/src/cloud/google/project.ts';
 import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
@@ -66,6 +67,11 @@ describe('doctor', () => {
       'a valid plan',
       { engine: { checkPlan: () => Promise.reject(CloudFailure.input('plan.yaml cannot be read')) } },
       [['plan', expect.stringContaining('pulumi config set tutti:plan') as string]],
+    ],
+    [
+      'a valid setting',
+      { engine: { checkPlan: () => orInputFailure(() => Promise.reject(new StackConfigError(['LOG_LEVEL']))) } },
+      [['settings', expect.stringContaining('Configuration') as string]],
     ],
     [
       'a login',
