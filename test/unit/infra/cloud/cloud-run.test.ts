@@ -1,10 +1,15 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { destroy } from '../../../../infra/src/cloud/commands/destroy.ts';
 import { logs } from '../../../../infra/src/cloud/commands/logs.ts';
 import { roll } from '../../../../infra/src/cloud/commands/roll.ts';
 import { status } from '../../../../infra/src/cloud/commands/status.ts';
 import { tunnel } from '../../../../infra/src/cloud/commands/tunnel.ts';
 import { up } from '../../../../infra/src/cloud/commands/up.ts';
+import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
+import { automationEngine } from '../../../../infra/src/cloud/engine/automation.ts';
 import { endpointsOf } from '../../../../infra/src/cloud/google/endpoints.ts';
 import { loggingOf } from '../../../../infra/src/cloud/google/logging.ts';
 import { networksOf } from '../../../../infra/src/cloud/google/networks.ts';
@@ -14,6 +19,7 @@ import { tunnelCommand } from '../../../../infra/src/cloud/tunnel/gcloud.ts';
 import type { StackOutputs } from '../../../../infra/src/outputs.ts';
 import {
   cloudRunConfig,
+  config,
   type FakeContext,
   fakeContext,
   FakeStorage,
@@ -69,6 +75,22 @@ beforeEach(async () => {
 });
 afterEach(() => google.stop());
 
+const natWarning = /^warning: the plan opens about 2,000 connections a second .*Cloud NAT/;
+
+/** Writes a plan that needs more ports than Cloud NAT has, and returns its path. */
+function writeLargePlan(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-cloud-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, 'plan.yaml');
+  const text = `version: "1.0"
+config: { baseUrl: "https://target.example", duration: 10m, connections: perRequest }
+load: { model: rps, target: 6000 }
+scenarios: [{ name: a, steps: [{ request: { method: GET, path: "/" } }] }]
+`;
+  writeFileSync(file, text);
+  return file;
+}
+
 describe('on Cloud Run', () => {
   it('status shows the pools and the report of the leader, unless that is old', async () => {
     google.pools[0]!.terminalCondition = { state: 'CONDITION_FAILED', message: 'Image not found' };
@@ -101,6 +123,25 @@ describe('on Cloud Run', () => {
       /planning the changes[^]*^warning .*a first deployment to us-east1 may count/m,
     );
     expect(fake.done).toEqual([]);
+  });
+
+  it('upload shows the cost and the limit of Cloud NAT, unlike on Compute Engine', async () => {
+    const plan = writeLargePlan();
+    const onMachines = fakeContext();
+    for (const { context } of [fake, onMachines]) expect(await upload.run(context, [plan], options)).toBe(0);
+    expect(fake.progress).toContainEqual(expect.stringMatching(/^Cloud NAT adds .* about [\d.]+ USD/));
+    expect(fake.progress).toContainEqual(expect.stringMatching(natWarning));
+    expect(onMachines.progress.join()).not.toContain('NAT');
+  });
+
+  it("the check of a stack's plan warns of the limit of Cloud NAT, unlike on Compute Engine", async () => {
+    const plan = writeLargePlan();
+    const lines: string[] = [];
+    const engine = automationEngine({ folder: '.', name: 'dev' }, (line) => lines.push(line));
+    await engine.checkPlan({ ...config, plan });
+    expect(lines).toEqual([]);
+    await engine.checkPlan({ ...cloudRunConfig, plan });
+    expect(lines).toContainEqual(expect.stringMatching(natWarning));
   });
 
   it('logs names the node of each entry', async () => {

@@ -1,5 +1,12 @@
-import type { EngineEvent } from '@pulumi/pulumi/automation/index.js';
+import {
+  type EngineEvent,
+  LocalWorkspace,
+  PulumiCommand,
+  Stack,
+  type UpOptions,
+} from '@pulumi/pulumi/automation/index.js';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { automationEngine } from '../../../../infra/src/cloud/engine/automation.ts';
 import { DownloadProgress } from '../../../../infra/src/cloud/engine/downloads.ts';
 import { EventFormatter } from '../../../../infra/src/cloud/engine/events.ts';
 
@@ -82,4 +89,22 @@ it('DownloadProgress reports each download every ten seconds, until it has ended
     'still downloading gcp after 20 s',
   ]);
   expect(vi.getTimerCount()).toBe(0);
+});
+
+it("the engine reports a download among Pulumi's events, until the operation has ended", async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers().restoreAllMocks());
+  const progressEvent = { message: 'Downloading plugin tls-5.6.1', received: 4e6, total: 2e7, done: false };
+  const up = ({ onEvent }: UpOptions): Promise<never> => {
+    onEvent?.(event(1, { progressEvent }));
+    return Promise.reject(new Error('unexpected EOF'));
+  };
+  vi.spyOn(PulumiCommand, 'get').mockResolvedValue({} as never);
+  vi.spyOn(LocalWorkspace, 'create').mockResolvedValue({} as never);
+  vi.spyOn(Stack, 'select').mockResolvedValue({ up } as never);
+  const lines: string[] = [];
+  const engine = automationEngine({ folder: '.', name: 'dev' }, () => undefined);
+  await expect(engine.up((line) => lines.push(line), new AbortController().signal)).rejects.toThrow('unexpected EOF');
+  vi.advanceTimersByTime(10_000);
+  expect(lines).toEqual([expect.stringContaining("downloading Pulumi's provider tls-5.6.1")]);
 });

@@ -1,10 +1,11 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import type { Engine } from '../../../../infra/src/cloud/engine/engine.ts';
 import type { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
 import type { Compute } from '../../../../infra/src/cloud/google/compute.ts';
+import { issueCertificate, makeAuthority } from '../../../../infra/src/cloud/keys/certificates.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import { leftoverWarnings, ownStacksIn } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
 import { planCluster } from '../../../../infra/src/plan/cluster-plan.ts';
@@ -125,6 +126,28 @@ describe('run', () => {
     expect(statSync(file).mode & 0o777).toBe(0o600);
   });
 
+  it('masks the client key and secret settings in the logs, also a single one of several headers', async () => {
+    const { key, certificate } = issueCertificate(makeAuthority('test', 1), ['DNS:client'], 1);
+    writeFileSync(join(folder, 'client.key'), key);
+    writeFileSync(join(folder, 'client.pem'), certificate);
+    // These do not look like credentials, which the mask would hide without knowing them.
+    const headers = 'x-team=marigold,x-tenant=larkspur';
+    vi.stubEnv('OTEL_EXPORTER_OTLP_HEADERS', headers);
+    const setting = [
+      `CLIENT_KEY_PATH=${join(folder, 'client.key')}`,
+      `CLIENT_CERT_PATH=${join(folder, 'client.pem')}`,
+      'OTLP_ENABLED=true',
+      'OTEL_EXPORTER_OTLP_ENDPOINT=https://collector.example',
+      'OTEL_EXPORTER_OTLP_HEADERS',
+    ];
+    const line = JSON.stringify({ level: 'error', msg: `sent ${headers} as larkspur with ${key}` });
+    const logging = logsOf({ 'id-tutti-dev-asia-east1-1': [line] });
+    const { code, progress } = start({ engine: { up: failed('not ready') }, logging }, { setting });
+    await expect(code).rejects.toThrow('not ready');
+    expect(readFileSync(savedLogs()[0]!, 'utf8')).toContain('"sent *** as *** with ***"');
+    expect(progress).toContain('  asia-east1-1: sent *** as *** with ***');
+  });
+
   it('shows why a pool has failed without outputs or logs, and deletes the stack all the same', async () => {
     const { accountId } = planCluster(definitionOf(flags, 'dev').config).nodes[2]!;
     const pool = { ...machine(accountId, 'us-east1', 'FAILED'), failure: 'the image was not found' };
@@ -142,11 +165,26 @@ describe('run', () => {
     expect([done, savedLogs().length]).toEqual([['destroy'], 1]);
   });
 
-  it('saves the logs of an aborted run too', async () => {
-    const aborted = { ...report, run: { ...report.run, state: 'aborted' } };
+  it.each([
+    ['was aborted', { ...report, run: { ...report.run, state: 'aborted' } }, 123],
+    ['lost nodes', { ...report, verdict: { ...report.verdict, kind: 'degraded' } }, 121],
+  ])('saves the logs of a run that %s', async (_, result, exitCode) => {
     const pause = (): Promise<void> =>
-      Promise.resolve(void storage.put('my-results', '2026-11-22T000000Z-run-1.json', JSON.stringify(aborted)));
-    expect([await start({ pause }).code, savedLogs().length]).toEqual([123, 1]);
+      Promise.resolve(void storage.put('my-results', '2026-11-22T000000Z-run-1.json', JSON.stringify(result)));
+    expect([await start({ pause }).code, savedLogs().length]).toEqual([exitCode, 1]);
+  });
+
+  it('saves the logs after Ctrl-C while the cluster forms, but not while the stack is created', async () => {
+    const interrupt = new AbortController();
+    const up = (): Promise<never> => (interrupt.abort(), Promise.reject(new Error('interrupted')));
+    await expect(start({ signal: interrupt.signal, engine: { up } }).code).rejects.toThrow('interrupted');
+    expect(savedLogs()).toEqual([]);
+    nodes.health.set('asia-east1-1', healthOf('asia-east1-1', { cluster_formed: false, leader_id: null }));
+    const logging = logsOf({ 'id-tutti-dev-asia-east1-1': ['found no peers'] });
+    const { code, done } = start({ ...interruptedDuringRun(), logging });
+    await expect(code).rejects.toThrow('interrupted');
+    expect(savedLogs().map((file) => readFileSync(file, 'utf8'))).toEqual([expect.stringContaining('found no peers')]);
+    expect(done).toEqual(['up', 'destroy']);
   });
 
   it('deletes what a failed up has created', async () => {

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { destroy } from '../../../../infra/src/cloud/commands/destroy.ts';
 import { up } from '../../../../infra/src/cloud/commands/up.ts';
 import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
@@ -31,6 +31,25 @@ describe('up', () => {
     expect(results[0]!.lines.at(-1)).toBe(`next: ${stackOutputs.next}`);
     expect(results[0]!.value).toMatchObject({ formed: true, next: stackOutputs.next });
     expect([states.length, nodes.open]).toEqual([0, 0]);
+  });
+
+  it('continues after a transient failure', async () => {
+    const { context, done, progress } = fakeContext({ tunnels: nodes.tunnels });
+    const busy = new CloudFailure('Error 409: There were concurrent policy changes.');
+    vi.spyOn(context.engine, 'up').mockRejectedValueOnce(busy);
+    expect([await up.run(context, [], options), done]).toEqual([0, ['up']]);
+    expect(progress).toContainEqual(expect.stringContaining('continuing in 20 s'));
+  });
+
+  it.each([
+    ['https://target.example', 3],
+    [null, 0],
+  ])('with the audiences %s, prints %i commands that grant run.invoker', async (googleAudiences, count) => {
+    const outputs = (): Promise<StackOutputs> => Promise.resolve({ ...stackOutputs, googleAudiences });
+    const { context, progress } = fakeContext({ tunnels: nodes.tunnels, engine: { outputs } });
+    await up.run(context, [], options);
+    const grants = progress.join().match(/--member=serviceAccount:\S+@my-project\S+ --role=roles\/run\.invoker/g);
+    expect(new Set(grants).size).toBe(count);
   });
 
   it('keeps waiting while a node of the stack is missing', async () => {
