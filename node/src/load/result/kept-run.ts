@@ -20,11 +20,15 @@ export interface RunList {
 
 const maxStepsInOutline = 10;
 
-/** Identifies an unnamed plan by its steps. Its hash would not work, because each baseline changes the plan's text. */
-const outlineOf = (report: RunReport): readonly string[] =>
-  stepsOf(report)
-    .slice(0, maxStepsInOutline)
-    .map(({ scenario, name }) => `${scenario}/${name}`);
+/**
+ * Identifies an unnamed plan by its file and its steps. Its hash would not work, because each baseline changes the
+ * plan's text.
+ */
+function outlineOf(report: RunReport): readonly string[] {
+  const { planFile } = report.run;
+  const steps = stepsOf(report).slice(0, maxStepsInOutline);
+  return [...(planFile === undefined ? [] : [planFile]), ...steps.map(({ scenario, name }) => `${scenario}/${name}`)];
+}
 
 /** Summarizes a run for a list. `fallbackAt` is the time to show if the run never started. */
 export function summarize(report: RunReport, key: string, fallbackAt: string): KeptRun {

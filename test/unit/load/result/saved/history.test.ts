@@ -116,10 +116,16 @@ it('draws a trend only through whole runs of the same plan, target and load', ()
   `);
 });
 
-it('knows a plan without a name by its steps, since a baseline changes its text', () => {
-  const unnamed = (id: string): RunReport => reportOf(id, 1, { planName: null, planHash: id });
+it('knows a plan without a name by its file and its steps, since a baseline changes its text', () => {
+  const unnamed = (id: string, planFile = 'list.yaml'): RunReport =>
+    reportOf(id, 1, { planName: null, planFile, planHash: id });
   const { scenarios } = simulate(1, { seconds: 2, rate: 10, steps: { other: {} } });
-  const runs = listOf(unnamed('run-3'), { ...unnamed('run-2'), scenarios }, unnamed('run-1'));
+  const runs = listOf(
+    unnamed('run-4', 'search.yaml'),
+    unnamed('run-3'),
+    { ...unnamed('run-2'), scenarios },
+    unnamed('run-1'),
+  );
   expect(trendsOf(runs).map((trend) => trend.map(({ id }) => id))).toEqual([['run-1', 'run-3']]);
 });
 
