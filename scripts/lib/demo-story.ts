@@ -32,7 +32,7 @@ export function lossSentence(killed: string, killedAtMs: number, lost: NonNullab
   const { fromMs, toMs, arrivals } = lost;
   const count = arrivals === null ? '' : ` (${arrivals} iterations)`;
   const missing = `The result lacks the share of ${killed} from ${seconds(fromMs)} to ${seconds(toMs)}${count}.`;
-  const notSent = `Nobody sent that share until the others took it over at ${seconds(toMs)}.`;
+  const notSent = `From then on, nobody sent its share until the others took it over at ${seconds(toMs)}.`;
   if (killedAtMs <= fromMs) return `${missing} ${killed} was killed at about ${seconds(killedAtMs)}. ${notSent}`;
   // A node reports its measurements once a second, so those of its last moments are lost with it.
   return `${missing} ${killed} was killed at about ${seconds(killedAtMs)}, before it could report its last measurements. ${notSent}`;
