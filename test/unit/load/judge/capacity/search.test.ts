@@ -48,27 +48,29 @@ describe('the search finds within 10 % the capacity of', () => {
     },
   );
 
-  it.runIf(isSoak)('a target that refuses what it cannot serve', async () => {
-    const { pool } = siteOf(2, 60);
-    const isFull = (atMs: number): boolean => pool.waitMs(atMs) > 200;
-    const site: Site = {
-      answer: (atMs) => ({ status: isFull(atMs) ? 503 : 200 }),
-      responseMs: (atMs) => (isFull(atMs) ? 1 : pool.serve(atMs)),
-    };
-    const capacity = await searchAgainst(site, { max: 100 });
-    expectFound(capacity, 33.3);
-    expect(sentenceOf(capacity)).toMatch(/% of the requests failed$/);
-  });
-
-  it.runIf(isSoak)('one step among several, after a long think time, in a plan for users', async () => {
-    const scenarios = `[{ name: shop, steps: [${step('home', ', thinkTime: 8s')}, ${step('search')}, ${step('bye')}] }]`;
-    const capacity = await searchAgainst(siteOf(2, 80), {
-      max: 60,
-      plan: { load: '{ model: concurrent }', scenarios },
+  if (isSoak)
+    it('a target that refuses what it cannot serve', async () => {
+      const { pool } = siteOf(2, 60);
+      const isFull = (atMs: number): boolean => pool.waitMs(atMs) > 200;
+      const site: Site = {
+        answer: (atMs) => ({ status: isFull(atMs) ? 503 : 200 }),
+        responseMs: (atMs) => (isFull(atMs) ? 1 : pool.serve(atMs)),
+      };
+      const capacity = await searchAgainst(site, { max: 100 });
+      expectFound(capacity, 33.3);
+      expect(sentenceOf(capacity)).toMatch(/% of the requests failed$/);
     });
-    expectFound(capacity, 25);
-    expect(sentenceOf(capacity)).toMatch(/^the target holds 2[\d.]+ iterations\/s \(7[\d.]+ requests\/s\); at /);
-  });
+
+  if (isSoak)
+    it('one step among several, after a long think time, in a plan for users', async () => {
+      const scenarios = `[{ name: shop, steps: [${step('home', ', thinkTime: 8s')}, ${step('search')}, ${step('bye')}] }]`;
+      const capacity = await searchAgainst(siteOf(2, 80), {
+        max: 60,
+        plan: { load: '{ model: concurrent }', scenarios },
+      });
+      expectFound(capacity, 25);
+      expect(sentenceOf(capacity)).toMatch(/^the target holds 2[\d.]+ iterations\/s \(7[\d.]+ requests\/s\); at /);
+    });
 
   it('a target with a threshold that fails long before its queue grows', async () => {
     let recent: number[] = [];
@@ -107,12 +109,13 @@ describe('the search', () => {
     });
   });
 
-  it.runIf(depth !== 'quick')('is not misled by one bad run', async () => {
-    const answer: Site['answer'] = (atMs) => ({ status: atMs > 25_000 && atMs < 27_000 ? 500 : 200 });
-    const capacity = await searchAgainst({ ...siteOf(2, 70), answer }, { max: 100 });
-    expect(steps(capacity)[1]).toBe('20 failed');
-    expectFound(capacity, 28.6);
-  });
+  if (depth !== 'quick')
+    it('is not misled by one bad run', async () => {
+      const answer: Site['answer'] = (atMs) => ({ status: atMs > 25_000 && atMs < 27_000 ? 500 : 200 });
+      const capacity = await searchAgainst({ ...siteOf(2, 70), answer }, { max: 100 });
+      expect(steps(capacity)[1]).toBe('20 failed');
+      expectFound(capacity, 28.6);
+    });
 
   it('says if the maximum held, or even the lowest rate failed', async () => {
     const held = await searchAgainst(siteOf(4, 50), { max: 25, min: 10 });
