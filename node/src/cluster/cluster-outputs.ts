@@ -1,3 +1,4 @@
+import type { RunProgress } from '../load/result/progress.ts';
 import { type Output, openOutputs, type RunOutput } from '../load/run/output.ts';
 import { isOver } from './state/reducer/transitions.ts';
 import type { ClusterState, Run } from './state/state.ts';
@@ -19,6 +20,7 @@ export class ClusterOutputs {
   /** `run` is the latest state of the run, which the replica forgets when the next run begins. */
   #current: { run: Run; readonly output: RunOutput } | null = null;
   #closing: Promise<unknown> = Promise.resolve();
+  #ended: { readonly runId: string; delivery: RunProgress['outputs'] } | null = null;
   #wasLeader = false;
   #isClosed = false;
 
@@ -46,6 +48,12 @@ export class ClusterOutputs {
     return this.#current?.output.onSamples;
   }
 
+  /** Returns how far the outputs have delivered the run, if it has ended. */
+  deliveryOf(runId: string): RunProgress['outputs'] {
+    this.reconcile();
+    return this.#current === null && this.#ended?.runId === runId ? this.#ended.delivery : undefined;
+  }
+
   /** Resolves when all outputs have delivered what they can. */
   async close(): Promise<void> {
     this.reconcile();
@@ -69,7 +77,11 @@ export class ClusterOutputs {
 
   #closeCurrent(): void {
     if (this.#current === null) return;
-    this.#closing = Promise.all([this.#closing, this.#current.output.close()]).then(() => undefined);
+    const { run, output } = this.#current;
+    const ended = { runId: run.id, delivery: { done: false, problems: [] as readonly string[] } };
+    const closed = output.close().then(() => (ended.delivery = { done: true, problems: output.problems?.() ?? [] }));
+    this.#ended = ended;
+    this.#closing = Promise.all([this.#closing, closed]).then(() => undefined);
     this.#current = null;
   }
 

@@ -80,6 +80,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     runMs,
     checkPlan,
     newRunId,
+    deliveryOf: (runId) => outputs.deliveryOf(runId),
     leaderId: () => consensus.status().leaderId,
     live: () => liveRunOf({ state, presence: coordinator.presence, runMs }),
   });

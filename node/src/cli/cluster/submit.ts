@@ -15,7 +15,7 @@ import type { PlanOverrides } from '../plan/plan-overrides.ts';
 import { type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
 import { type PassedEnv, type PassEnvOptions, readPassedEnv } from './pass-env.ts';
 import { awaitSubmission, followOrStopRun, listenForCancellation } from './stop-on-exit.ts';
-import { followRun } from './watch.ts';
+import { followRun, outputProblems } from './watch.ts';
 
 /**
  * Runs `tutti submit`. With --wait it shows the progress of the run, prints the report and exits with the run's exit
@@ -45,6 +45,8 @@ export async function submit(
   await checkOutputFiles(options.out);
   const client = clientOf(options);
   const cancellation = options.stopOnExit && listenForCancellation();
+  const cancelled = new AbortController();
+  void cancellation?.requested.then(() => cancelled.abort());
   const submission = sendPlan(client, loaded, options.idempotencyKey ?? randomUUID(), passedEnv);
   const accepted = await (cancellation ? awaitSubmission(submission, options, cancellation) : submission);
   for (const note of notesOn(accepted)) printNote(note);
@@ -64,6 +66,8 @@ export async function submit(
     );
   await printReport(report, { ...options, plan: { text: loaded.text } });
   process.exitCode = report.run.ended === null ? exitCodes.stopped : exitCodeOf(report);
+  for (const problem of await outputProblems(client, accepted.run_id, cancelled.signal))
+    printNote(`warning: ${problem}`);
 }
 
 const rateLimitsIn = ({ plan: { thresholds = [] } }: LoadedPlan): number =>

@@ -43,6 +43,27 @@ async function watch(options: ClusterOptions & { readonly next?: true }): Promis
   const report = await followRun(client, run.runId, line, options);
   await printReport(report, { ...options, plan: { client } });
   process.exitCode = exitCodeOf(report);
+  for (const problem of await outputProblems(client, run.runId)) printNote(`warning: ${problem}`);
+}
+
+/**
+ * Waits until the leader's outputs have delivered the run that has ended, or until `signal` is aborted, and returns what
+ * they could not deliver. Never rejects, because the result is already there.
+ */
+export async function outputProblems(
+  client: ClusterClient,
+  runId: string,
+  signal?: AbortSignal,
+): Promise<readonly string[]> {
+  let isPending = false;
+  while (signal?.aborted !== true) {
+    const progress = await client.get<RunProgress>('/run').catch(() => null);
+    if (progress?.runId !== runId) break;
+    if (progress.outputs?.done !== false) return progress.outputs?.problems ?? [];
+    isPending = true;
+    await delay(pollIntervalMs);
+  }
+  return isPending ? [`cannot tell whether the last metrics of ${runId} were delivered; see the leader's log`] : [];
 }
 
 /** Returns the last run of the cluster, or null before the first one. */

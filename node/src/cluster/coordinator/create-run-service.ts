@@ -24,6 +24,7 @@ export interface RunServiceOptions {
   readonly checkPlan: CheckSubmission;
   /** Returns a new run id that is never used again. */
   readonly newRunId: () => string;
+  readonly deliveryOf?: (runId: string) => RunProgress['outputs'];
   readonly live: RunService['live'];
 }
 
@@ -52,7 +53,11 @@ export function createRunService(options: RunServiceOptions): RunService {
   };
   const progress: LeaderCall<object, RunProgress> = {
     method: 'run.progress',
-    local: (leader) => progressOf(leader, runMs),
+    local: (leader) => {
+      const current = progressOf(leader, runMs);
+      const outputs = options.deliveryOf?.(current.runId);
+      return outputs === undefined ? current : { ...current, outputs };
+    },
   };
   const report: LeaderCall<object, RunReport> = { method: 'run.report', local: reportOf };
   const adjust = { method: 'run.changeLoad', local: adjustLoadAsLeader };

@@ -42,6 +42,8 @@ export interface RunProgress {
     readonly lastInterval: number;
     readonly inStripes: boolean;
   }[];
+  /** Whether the leader's outputs, such as OTLP, have delivered the end of the run. Absent before the end, and without outputs. */
+  readonly outputs?: { readonly done: boolean; readonly problems: readonly string[] };
   /** The live figures. Absent before the first second is counted, after the run, and from older nodes. */
   readonly recent?: RecentFigures;
   /** The work that a draining run waits for, besides `iterations.inFlight`. Absent from older nodes. */

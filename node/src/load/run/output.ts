@@ -18,6 +18,8 @@ export interface RunOutput {
   readonly onSamples?: (batch: SampleBatch) => void;
   /** Delivers what is left, within a limited time. Never rejects. */
   close(): Promise<void>;
+  /** After `close`, returns a sentence for each thing that could not be delivered. */
+  problems?(): readonly string[];
 }
 
 /** Passes measurements to another tool while a run is in progress. It is called once for each run. */
@@ -30,6 +32,7 @@ export function openOutputs(outputs: readonly Output[], run: ObservedRun): RunOu
   return {
     ready: Promise.all(opened.flatMap(({ ready }) => ready ?? [])),
     ...(receivers.length > 0 && { onSamples: (batch) => receivers.forEach((receive) => receive(batch)) }),
+    problems: () => opened.flatMap((each) => each.problems?.() ?? []),
     async close() {
       await Promise.all(opened.map((each) => each.close()));
     },

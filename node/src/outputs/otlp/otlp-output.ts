@@ -59,6 +59,7 @@ class OtlpPusher implements RunOutput {
   /** The latest failure that had a Retry-After, and when that time ends. */
   #throttle: { readonly failure: PushFailure; readonly untilMs: number } | null = null;
   #hasWarned = false;
+  #problems: readonly string[] = [];
 
   constructor(run: ObservedRun, push: Push, options: OtlpOptions) {
     this.#run = run;
@@ -74,6 +75,10 @@ class OtlpPusher implements RunOutput {
     this.#closing.abort();
     await this.#pushing;
     if (isReporter) await this.#pushLast().catch((error: unknown) => this.#logBug(error));
+  }
+
+  problems(): readonly string[] {
+    return this.#problems;
   }
 
   async #pushRegularly(): Promise<void> {
@@ -111,11 +116,9 @@ class OtlpPusher implements RunOutput {
     const failure = await this.#send(input, (request) => this.#retry(request, deadlineMs, limit.signal)).finally(
       cancel,
     );
-    if (failure !== null)
-      this.#warn(
-        failure,
-        'this was the last push, so the collector may lack the end of the run; use the totals of the report',
-      );
+    const consequence =
+      'this was the last push, so the collector may lack the end of the run; use the totals of the report';
+    if (failure !== null) this.#problems = [this.#warn(failure, consequence)];
   }
 
   /** Repeats only the request that failed, because Google refuses the points that it already has. */
@@ -177,11 +180,14 @@ class OtlpPusher implements RunOutput {
     return rejection;
   }
 
-  #warn({ why }: PushFailure, consequence: string): void {
+  /** Logs the warning, and returns it. */
+  #warn({ why }: PushFailure, consequence: string): string {
     const { log, settings } = this.#options;
     this.#hasWarned = true;
     // The rest of the URL may hold a secret.
-    log.warn({ run: this.#run.id }, `could not push metrics to ${settings.url.origin} (${why}); ${consequence}`);
+    const warning = `could not push metrics to ${settings.url.origin} (${why}); ${consequence}`;
+    log.warn({ run: this.#run.id }, warning);
+    return warning;
   }
 
   #logBug(error: unknown): void {
