@@ -25,7 +25,7 @@ export interface LoadChange {
 
 /**
  * Returns the terms of each load after the change. Throws PLAN_INVALID as `changedTerms` does, and if it is not clear
- * which load is meant, or if that load cannot change any more.
+ * which load is meant, if that load cannot change any more, or if the run would end before a load starts.
  */
 export function changedLoads(
   plan: Plan,
@@ -47,7 +47,13 @@ export function changedLoads(
     throw invalid(`the load of ${schedule.name} has ended`);
   if (users !== undefined && iterationsPerUser(schedule) !== null)
     throw invalid('with iterationsPerUser, the number of users is fixed');
-  return all.map((terms, index) => changedTerms(terms, index === schedule.index ? change : duration, fromMs));
+  const changed = all.map((terms, index) => changedTerms(terms, index === schedule.index ? change : duration, fromMs));
+  const late = schedulesOf(plan).find(({ load }) => (load.afterMs ?? 0) >= (change.durationMs ?? Infinity));
+  if (late !== undefined)
+    throw invalid(
+      `the load of ${late.name} starts after ${inSeconds(late.load.afterMs!)}, so the duration must be longer; to end the run, stop it`,
+    );
+  return changed;
 }
 
 /**

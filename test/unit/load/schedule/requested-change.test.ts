@@ -1,5 +1,8 @@
 import { expect, it } from 'vitest';
-import { changedTerms } from '../../../../node/src/load/schedule/requested-change.ts';
+import { changedLoads, changedTerms } from '../../../../node/src/load/schedule/requested-change.ts';
+import { latestTerms } from '../../../../node/src/load/schedule/schedule-tables.ts';
+import { mix, rate } from '../plan/a-mix.ts';
+import { planOf } from '../plan/a-plan.ts';
 
 const points = [
   { atMs: 0, value: 10, total: 0 },
@@ -33,4 +36,11 @@ it.each([
   [ramp, { durationMs: -1 }, 'the duration'],
 ])('refuses a load that a plan could not have (%#)', (terms, change, why) => {
   expect(() => changedTerms(terms, change, 37_200)).toThrow(why);
+});
+
+it('refuses a duration that would leave out a late load', () => {
+  const plan = planOf(mix([rate(1), rate(1, 'after: 30s')]));
+  const changeTo = (durationMs: number) => changedLoads(plan, latestTerms(plan, []), { durationMs }, 5_000);
+  expect(() => changeTo(30_000)).toThrow('the load of b starts after 30 s');
+  expect(changeTo(31_000)).toMatchObject([{ durationMs: 31_000 }, { durationMs: 31_000 }]);
 });
