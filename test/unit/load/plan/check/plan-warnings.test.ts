@@ -212,11 +212,15 @@ it.for(mistakes)('warns only of the mistake, and quotes no value: %s', ([warning
 });
 
 it.each([
-  ["'${timestamp}'", false],
-  ['${timestamp}', true],
-  ["'${int(timestamp)}'", true],
-])('warns of t0: %s exactly if subtracting it fails', (value, isNumber) => {
-  const plan = planOf(`${minimal}      - set:\n          t0: ${value}\n          took: '\${timestamp - t0}'\n`);
+  ["'${timestamp}'", 't0', false],
+  ['${timestamp}', 't0', true],
+  ["'${int(timestamp)}'", 't0', true],
+  ["{order: {at: ['${timestamp}']}}", 't0.order.at[0]', false],
+  ["{order: {at: ['${timestamp}']}}", 'int(t0.order.at[0])', true],
+  ["{at: '${int(timestamp)}', by: '${user}'}", 't0.at + t0.by.size()', true],
+  ["\n            by: ${user}\n            at: '${timestamp}'", 'vars.t0.at', false],
+])('warns of t0: %s exactly if subtracting %s fails', (value, operand, isNumber) => {
+  const plan = planOf(`${minimal}      - set:\n          t0: ${value}\n          took: '\${timestamp - ${operand}}'\n`);
   const values = plan.scenarios[0]!.flow!.flatMap((node) => (node.type === 'set' ? node.values : []));
   expect(compileSet(values)(someVariables({}))).toBe(isNumber);
   expect(planWarnings(plan)).toHaveLength(isNumber ? 0 : 1);

@@ -19,7 +19,18 @@ export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonl
     const sources = [...new Set(all.flatMap(({ placeholders }) => placeholders))].filter(isExpression);
     if (sources.length === 0) return [];
     const origins = textOrigins(plan, sequence, [...ofSetup, ...all]);
-    const mistaken = sources.flatMap((source) => {
+    const fields = new Map<string, string>();
+    // The type check knows only variables, so a field that is always text stands in as one.
+    const asVariable = (path: string): string => {
+      const origin = origins.get(path);
+      if (typeof origin !== 'string') return path;
+      const name = path.replace(/\W/g, '__');
+      fields.set(name, path);
+      origins.set(name, origin);
+      return name;
+    };
+    const mistaken = sources.flatMap((written) => {
+      const source = written.replace(fieldPath, asVariable);
       const { variables } = namesIn(source);
       const texts = [...new Set(variables)].filter((name) => typeof origins.get(name) === 'string');
       if (texts.length === 0) return [];
@@ -29,7 +40,9 @@ export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonl
       return checked.get(key) ?? [];
     });
     return [
-      ...mistaken.map((name) => describeMistake(sequence, clip(withWrittenNames(name)), origins.get(name)!)),
+      ...mistaken.map((name) =>
+        describeMistake(sequence, clip(withWrittenNames(fields.get(name) ?? name)), origins.get(name)!),
+      ),
       ...(sources.some(dropsSeconds)
         ? [
             `an expression in "${sequence.name}" calls getMilliseconds() on a duration, which leaves out the whole seconds; compare durations instead, as in now() - timestamp(began) < duration('1500ms')`,
@@ -39,6 +52,8 @@ export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonl
   });
 }
 
+/** Matches `order.times[0]`, without a method that is called on it. */
+const fieldPath = /(?<!has\()\b(?!vars\.)[A-Za-z_]\w*(?:\.\w+\b(?!\()|\[\d+\])+/g;
 const bindings = ['response', 'message', 'event'] as const;
 const builtinNumbers: readonly string[] = ['timestamp', 'iteration', 'user'];
 
@@ -54,14 +69,26 @@ function describeMistake(sequence: Scenario, name: string, origin: string): stri
   return `an expression in "${sequence.name}" uses ${name} as a number, but ${cause}`;
 }
 
-/** For each variable that is always text, the built-in number that it copies, `time`, or else `text`. Null for the others. */
+/** For each variable or field that is always text, the built-in number that it copies, `time`, or else `text`. Null for the others. */
 type TextOrigins = ReadonlyMap<string, string | null>;
 
-function textOrigins(plan: Plan, { data, sets = [] }: Scenario, uses: readonly Use[]): TextOrigins {
+function textOrigins(plan: Plan, { data, sets = [] }: Scenario, uses: readonly Use[]): Map<string, string | null> {
   const origins = new Map<string, string | null>();
+  const fieldsOf = new Map<string, readonly string[]>();
   const note = (name: string, origin: string | null): void => {
+    // A variable that is written twice may have other fields the second time.
+    for (const path of fieldsOf.get(name) ?? []) origins.delete(path);
     const earlier = origins.has(name) ? origins.get(name) : origin;
     origins.set(name, earlier === null || origin === null ? null : earlier === origin ? origin : 'text');
+  };
+  const noteValue = (name: string, json: string): void => {
+    const fields = origins.has(name) ? [] : textFields(name, outlineOf(json));
+    note(name, originOf(json, origins));
+    for (const [path, text] of fields) note(path, originOf(JSON.stringify(text), origins));
+    fieldsOf.set(
+      name,
+      fields.map(([path]) => path),
+    );
   };
   const noteColumns = (names: Iterable<string>, table: number): void => {
     for (const name of names) note(name, /\.[ct]sv$/i.test(plan.tables![table]!.name) ? 'text' : null);
@@ -71,10 +98,28 @@ function textOrigins(plan: Plan, { data, sets = [] }: Scenario, uses: readonly U
   for (const set of sets) noteColumns(columnVariables(plan, [set]), plan.sets![set]!.table);
   for (const { node, step } of uses) {
     if (node.type === 'forEach') note(node.as, null);
-    if (node.type === 'set') for (const { name, value } of node.values) note(name, originOf(value, origins));
+    if (node.type === 'set') for (const { name, value } of node.values) noteValue(name, value);
     for (const each of step?.extract ?? []) note(each.name, extractsText(each) ? 'text' : null);
   }
   return origins;
+}
+
+/** Returns a value of `set` with null for each variable without quotes, or null if it is no object or list. */
+function outlineOf(json: string): unknown {
+  if (!/^[[{]/.test(json)) return null;
+  try {
+    return JSON.parse(json.replace(/("(?:[^"\\]|\\.)*")|\$\{[^}]*\}/g, (_, quoted?: string) => quoted ?? 'null'));
+  } catch {
+    // An expression without quotes has braces of its own, so the fields stay unknown.
+    return null;
+  }
+}
+
+function textFields(path: string, value: unknown): readonly (readonly [path: string, text: string])[] {
+  if (typeof value === 'string') return [[path, value]];
+  return Object.entries(value ?? {}).flatMap(([key, inner]) =>
+    textFields(Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`, inner),
+  );
 }
 
 const extractsText = (each: Extraction): boolean =>
