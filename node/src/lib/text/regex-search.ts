@@ -2,6 +2,8 @@ import { RE2JS } from 're2js';
 import { spendWork, withWorkLimit } from '../work-limit.ts';
 
 const subject = 'a regular expression';
+/** An expression may match at each character, so this charge bounds the memory that the matches take. */
+const matchUnits = 300;
 /** What one step costs in the current search. */
 let stepUnits = 1;
 let isCounting = false;
@@ -32,6 +34,7 @@ export function findMatches(regex: RE2JS, text: string, max: number): readonly s
       const matcher = regex.matcher(text);
       const texts: string[] = [];
       for (let left = max; left > 0 && matcher.find(); left--) {
+        spendWork(matchUnits, subject);
         // The prefilter may read the whole rest of the text for each match, without a step that could be counted.
         engine.prefilter = null;
         // Each step of the search for groups copies the positions of all of them.

@@ -22,7 +22,7 @@ const counters = {
     loss: {
       what: 'cookies refused',
       meaning:
-        'browsers would not keep them either, because they are for another domain or, if marked Secure, need https',
+        'browsers would not keep them either, because they are for another domain, exceed the limit of 180 for a site or, if marked Secure, need https',
       brief: 'a browser would not keep them either',
     },
   },

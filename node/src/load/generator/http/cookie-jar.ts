@@ -42,10 +42,13 @@ export class CookieJar {
   #isForAllPaths = true;
   #found: Found | null = null;
   #setCount = 0;
+  #evicted = 0;
 
-  /** Takes the cookies of a response. Returns how many it refused. */
+  /** Takes the cookies of a response. Returns how many it refused, plus those that it has evicted since the last call. */
   receive({ headers, origin, path, host, unixMs }: ReceivedCookies): number {
-    return headers.filter((header) => !this.set(header, origin, path, host, unixMs)).length;
+    const lost = headers.filter((header) => !this.set(header, origin, path, host, unixMs)).length + this.#evicted;
+    this.#evicted = 0;
+    return lost;
   }
 
   /**
@@ -116,6 +119,7 @@ export class CookieJar {
   #withoutSurplus(cookies: readonly Cookie[], max = maxCookies): readonly Cookie[] {
     if (cookies.length <= max) return cookies;
     const surplus = new Set(cookies.toSorted((a, b) => a.creationIndex - b.creationIndex).slice(0, -max));
+    this.#evicted += surplus.size;
     const { idx } = this.#store.store as MemoryCookieStore;
     for (const { domain, path, key } of surplus) {
       void this.#store.store.removeCookie(domain, path, key);

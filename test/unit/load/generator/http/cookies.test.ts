@@ -103,6 +103,17 @@ describe('a cookie', () => {
     expect(sent).toHaveLength(180);
     expect(sent.at(-1)).toBe('c999=999');
   });
+
+  it('is counted once if it had to make room', () => {
+    const [origin, path] = placeOf('http://shop.example/');
+    const jar = new CookieJar();
+    let lost = 0;
+    for (const name of [...Array.from({ length: 200 }, (_, number) => `c${number}`), 'c199', 'c199']) {
+      lost += jar.receive({ headers: [`${name}=1`], origin, path, host: origin.authority, unixMs: 0 });
+      jar.find(origin, path);
+    }
+    expect(lost).toBe(20);
+  });
 });
 
 describe('a request with cookies', () => {

@@ -204,3 +204,10 @@ it('a body is not decompressed thousands of times', () => {
   const body = { bytes: Buffer.from('x'), isCut: false, encodings: ['gzip,'.repeat(5_000)], contentType: '' };
   expect(decodeBody(body, 1_000).problem).toBe('more than 16 codings in Content-Encoding');
 });
+
+it('finds the last of very many matches, or says that there are too many', () => {
+  const view = aResponse({ body: Array.from({ length: 15_000 }, (_, number) => `n${number}`).join() });
+  new Extractor([{ type: 'regex', name: 'x', regex: 'n(\\d+)', pick: 'last' }]).extract(view, view.variables);
+  expect(view.variables.get('x')).toBe('14999');
+  expect(outcomeOf(() => extractAll({ type: 'regex', regex: 'n' }, view.body))).toContain('takes too much work');
+});

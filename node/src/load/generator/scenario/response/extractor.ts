@@ -139,7 +139,7 @@ function compileExtraction(extraction: Extraction): Find {
       return ({ body, variables }) => {
         const regex = regexFor(variables);
         if (regex?.ok !== true) return null;
-        return choose(findMatches(regex.value, body, takesAll ? maxMatches : 1), asText, variables);
+        return choose(findMatches(regex.value, body, takesAll ? Infinity : 1), asText, variables);
       };
     }
     case 'css': {
@@ -170,9 +170,6 @@ function compileExtraction(extraction: Extraction): Find {
 }
 
 const bodyTypes: readonly Extraction['type'][] = ['jsonPath', 'regex', 'css', 'xpath'];
-
-/** A regular expression may match at each character of a body. */
-const maxMatches = 10_000;
 
 const asText = (text: string): Value => ({ text, isJson: false });
 
