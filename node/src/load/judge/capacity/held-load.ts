@@ -152,16 +152,10 @@ function figuresOf(window: Judged, load: GrowingLoad): HeldLoad {
   const toMs = periods.at(-1)!.toMs;
   // Estimate the requests per iteration in two ways, and take the higher. Both are too low: the count up to the window
   // misses requests that are still to come, and the whole run includes iterations that failures cut short.
-  const perIteration = Math.max(
-    ...[
-      { fromMs: 0, toMs },
-      { fromMs: 0, toMs: Infinity },
-    ].map(
-      (part) =>
-        sumOf(within(load.requests, part), ({ requests }) => requests) /
-        sumOf(within(load.activity, part), ({ started }) => started),
-    ),
-  );
+  const perIterationUntil = (endMs: number): number =>
+    sumOf(within(load.requests, { fromMs: 0, toMs: endMs }), ({ requests }) => requests) /
+    sumOf(within(load.activity, { fromMs: 0, toMs: endMs }), ({ started }) => started);
+  const perIteration = Math.max(perIterationUntil(toMs), perIterationUntil(Infinity));
   return {
     ratePerSecond,
     requestsPerSecond: ratePerSecond * perIteration,

@@ -20,10 +20,13 @@ export function loadWarnings(whole: Plan, schedule: Schedule): readonly string[]
   const plan = planOf(whole, schedule);
   const isOnlyLoad = schedulesOf(whole).length === 1;
   const which = isOnlyLoad ? '' : `in the load of "${clip(schedule.name)}", `;
+  const ofLoad = [
+    ...tooFewWorkers(plan, schedule),
+    ...regionsWithoutUsers(schedule),
+    ...tooManyIterations(plan, schedule),
+  ];
   return [
-    ...[...tooFewWorkers(plan, schedule), ...regionsWithoutUsers(schedule), ...tooManyIterations(plan, schedule)].map(
-      (text) => which + text,
-    ),
+    ...ofLoad.map((text) => which + text),
     ...longJourneys(plan, schedule, isOnlyLoad && schedule.startMs === 0),
     ...missedPacing(plan, schedule),
     ...cutShortJourneys(plan, schedule),
