@@ -92,7 +92,7 @@ it('first-test.md lends a book for each visitor', { timeout: buildTimeoutMs }, a
   // The recording and `tutti try` are a visit each, and so is each attempt of the replay.
   const visits = 2 + printed.match(/^Attempt \d/gm)!.length + iterationsIn(printed);
   expect(count()).toEqual({ books: visits, lent: visits, changes: visits });
-  expect(readFileSync(sandbox.path('report.html'), 'utf8')).toContain('POST /admin/logout/');
+  expect(readFileSync(sandbox.path('report.html'), 'utf8')).toContain('log out');
 });
 
 describe('recipes.md', { timeout: buildTimeoutMs }, () => {

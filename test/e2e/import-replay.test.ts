@@ -4,18 +4,18 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parsePlan } from '../../node/src/load/plan/parse.ts';
 import { Library, password } from '../integration/import/library.ts';
-import { har } from '../integration/import/recording.ts';
+import { type Exchange, har } from '../integration/import/recording.ts';
 import { openSite } from '../integration/import/site.ts';
 import { tutti } from './support/tutti.ts';
 
 /** Opens a site, and writes a recording of it. Returns the arguments that replay it. */
-async function prepare() {
+async function prepare(more: readonly Exchange[] = []) {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-replay-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [file, out] = [join(folder, 'visit.har'), join(folder, 'plan.yaml')];
   const library = new Library();
   const site = await openSite(library.respond);
-  writeFileSync(file, JSON.stringify(har(library.record(), site.origin)));
+  writeFileSync(file, JSON.stringify(har([...library.record(), ...more], site.origin)));
   return { library, site, out, args: ['import', file, '--out', out, '--replay'] };
 }
 
@@ -25,9 +25,27 @@ describe('tutti import --replay', () => {
     const { code, stdout, stderr } = await tutti(args);
     expect([code, stdout, site.received, existsSync(out)], stderr).toEqual([104, '', [], false]);
     expect(stderr).toContain(`${site.origin}, with a password`);
-    expect(stderr).toMatch(/change something:\n +POST \/signin\n +POST \/shelves\n +POST \/shelves\/:id\/books\n/);
+    expect(stderr).toMatch(
+      /change something:\n +log in \(POST \/signin\)\n +add shelves .*\n.*POST \/shelves\/:id\/books/,
+    );
     expect(stderr).toContain('Add --yes');
     expect(stderr).not.toContain(password);
+  });
+
+  it('lists what it has not confirmed, and exits with 1 only if it has left out work', async () => {
+    const whole = await tutti([...(await prepare()).args, '--yes']);
+    expect(whole.code, whole.stderr).toBe(0);
+    expect(whole.stderr).toMatch(
+      /Not confirmed:\n +add shelves .*look for one "Sea stories".*\n.*books.*\n\n4 of 4 .*Confirmed: 1 of 3 changes.*\n$/,
+    );
+    const { code, stderr } = await tutti([
+      ...(await prepare([{ method: 'POST', url: '/lost', status: 0 }])).args,
+      '--yes',
+    ]);
+    expect(code, stderr).toBe(1);
+    expect(stderr).toMatch(
+      /\nThe plan does less than the recording, because it leaves out POST \S+\/lost\. 4 of 4 .*\n$/,
+    );
   });
 
   it('exits with 1 at a step that differs, writes the plan, and shows no password even if the site repeats it', async () => {
@@ -35,7 +53,7 @@ describe('tutti import --replay', () => {
     library.refusal = { status: 500, answer: `No shelf for mia with ${password}` };
     const { code, stdout, stderr } = await tutti([...args, '--yes']);
     expect(code, stderr).toBe(1);
-    expect(stderr).toContain('2 of 4 steps respond as recorded. The first that does not is "POST /shelves"');
+    expect(stderr).toContain('2 of 4 steps respond as recorded. The first that does not is "add shelves"');
     expect(stderr).toMatch(/the status is 500, but was 201\n.*No shelf for mia.*\nLikely cause: /);
     const plan = readFileSync(out, 'utf8');
     expect(parsePlan(plan).ok).toBe(true);

@@ -7,7 +7,7 @@ import type { Plan } from '../load/plan/plan.ts';
 import { secretsIn, type SecretValues } from '../load/plan/secrets.ts';
 import { formatDurationMs } from '../load/plan/values/units.ts';
 import { withOrigin, withPlanHeaders } from './http/headers.ts';
-import { hasStandIn } from './http/request.ts';
+import { changesSomething, hasStandIn } from './http/request.ts';
 import { Omissions, tooLarge } from './omissions.ts';
 import { nestedTooDeeply } from './pasted/documents.ts';
 import { type Draft, type DraftScenario, type DraftStep, stepsOf, withoutSteps } from './plan/draft-plan.ts';
@@ -15,8 +15,8 @@ import { baseOf, writePlan, type WrittenPlan } from './plan/write-plan.ts';
 import { type ImportOptions, type Lessons, noLessons, type Reader, type ReaderParts, refuse } from './reader.ts';
 import { type Format, recognize } from './recognize.ts';
 import { fixedIdsIn } from './values/id-names.ts';
+import { Marks } from './values/marks.ts';
 import { Secrets } from './values/secrets.ts';
-import { UniqueTexts } from './values/unique-texts.ts';
 
 export const importLimits = {
   /** A file is parsed as a whole, which takes several times its size in memory. */
@@ -44,6 +44,7 @@ export interface Imported {
   /** The addresses that get requests besides the base URL. */
   readonly otherBases: readonly string[];
   readonly omissions: Omissions;
+  readonly marks: Marks;
 }
 
 /** The options that apply to only one file format. */
@@ -74,12 +75,12 @@ export async function openImport(text: string, options: ImportOptions = {}): Pro
   const read = await readers[format]();
   const write = (lessons: Lessons): Imported => {
     const [omissions, secrets] = [new Omissions(), new Secrets()];
-    const parts = { options, lessons, omissions, secrets, uniqueTexts: new UniqueTexts() };
+    const parts = { options, lessons, omissions, secrets, marks: new Marks() };
     const draft = finished(read(content, parts), parts);
     const valid = validPlan(draft, options, omissions);
     // The OpenAPI reader knows which of its values are guesses, and has already listed them.
     if (format !== 'OpenAPI') noteFixedIds(stepsOf(valid.scenarios), omissions);
-    return { format, omissions, secrets: secrets.values, ...valid };
+    return { format, omissions, marks: parts.marks, secrets: secrets.values, ...valid };
   };
   return (lessons = noLessons) => withinLimits(() => write(lessons));
 }
@@ -94,24 +95,25 @@ function withinLimits<Result>(read: () => Result): Result {
   }
 }
 
-/** Hides secrets, makes texts unique, and points addresses to `--base-url`. All file formats need this. */
-function finished(draft: Draft, { options, lessons, omissions, secrets, uniqueTexts }: ReaderParts): Draft {
+/** Hides secrets, marks typed texts, and points addresses to `--base-url`. All file formats need this. */
+function finished(draft: Draft, { options, lessons, omissions, secrets, marks }: ReaderParts): Draft {
   const steps = stepsOf(draft.scenarios);
   for (const step of steps) step.request = secrets.hideNamed(withPlanHeaders(step.request, omissions));
   secrets.hideKnown(steps.map(({ request }) => request)).forEach((request, at) => (steps[at]!.request = request));
-  for (const [text, field] of lessons.uniqueTexts)
-    uniqueTexts.add(text, field, 'the site accepts each value only once');
+  for (const typed of lessons.marks.values()) marks.add(typed);
   const base = baseOf(draft);
   for (const step of steps) {
-    step.request = uniqueTexts.applyTo(step.request);
+    step.request = marks.applyTo(step.request);
     if (options.baseUrl !== undefined) step.request = withOrigin(step.request, base, options.baseUrl);
     if (hasStandIn(step.request) && step.source !== '')
       omissions.note('uploads whose content is a placeholder', step.source);
   }
   const scenarios = draft.scenarios.map((scenario) => {
-    const templates = JSON.stringify(stepsOf(scenario.steps).map(({ request, extract }) => [request, extract]));
+    const templates = JSON.stringify(
+      stepsOf(scenario.steps).map(({ request, extract, assertions }) => [request, extract, assertions]),
+    );
     const isUsed = ([name]: readonly [string, unknown]): boolean => new RegExp(`[{(]${name}[)}]`).test(templates);
-    return { ...scenario, set: new Map([...(scenario.set ?? []), ...[...uniqueTexts.variables].filter(isUsed)]) };
+    return { ...scenario, set: new Map([...(scenario.set ?? []), ...marks.variables.filter(isUsed)]) };
   });
   return { ...draft, scenarios };
 }
@@ -138,9 +140,11 @@ function validPlan(
   whole: Draft,
   { baseUrl }: ImportOptions,
   omissions: Omissions,
-): Omit<Imported, 'format' | 'omissions' | 'secrets'> {
+): Omit<Imported, 'format' | 'omissions' | 'marks' | 'secrets'> {
   const without = (draft: Draft, refusals: readonly Refusal[]): Draft => {
     for (const { step, problem } of refusals) {
+      if (changesSomething(step.request) || step.inner !== undefined || 'stream' in step.keys)
+        omissions.missingWork.add(step.source || step.name);
       if (step.source === '') continue;
       if (problem === undefined) omissions.leaveOut(tooLarge, step.source);
       else omissions.leaveOut('not possible in a plan', `${step.source}: ${problem}`);
@@ -220,6 +224,9 @@ function hintsOf(needs: readonly string[], steps: readonly DraftStep[]): Readonl
   for (const { name, request, auth } of steps)
     for (const [need] of JSON.stringify([request, auth]).matchAll(/\bsecret\.\w+/g))
       if (needs.includes(need) && !uses.has(need))
-        uses.set(need, `the ${need.slice('secret.'.length).replaceAll('_', ' ')} for ${name}`);
+        uses.set(
+          need,
+          `the ${need.slice('secret.'.length).replaceAll('_', ' ')} ${name === 'log in' ? 'to' : 'for'} ${name}`,
+        );
   return uses;
 }

@@ -14,11 +14,13 @@ export class Omissions {
   readonly untranslated = new Map<string, string[]>();
   /** The values that look like ids but are the same in every iteration, each with its place. */
   readonly fixed = new Set<string>();
-  /** Warnings to show after a successful replay, about mistakes that a replay cannot detect. */
-  readonly replayCaveats = new Set<string>();
+  /** The sockets, streams, messages and changing requests without which the plan does less than the file. */
+  readonly missingWork = new Set<string>();
   readonly #noted = new Set<string>();
 
-  leaveOut(reason: string, source: string): void {
+  /** `isWork` says that the request changes something, or opens a socket or a stream. */
+  leaveOut(reason: string, source: string, isWork = false): void {
+    if (isWork) this.missingWork.add(source);
     getOrAdd(this.leftOut, reason, () => []).push(source);
   }
 

@@ -1,9 +1,10 @@
 import { TuttiError } from '../lib/errors.ts';
-import type { Response } from './http/response.ts';
+import type { Response, StreamEvent } from './http/response.ts';
 import type { Omissions } from './omissions.ts';
 import type { Draft } from './plan/draft-plan.ts';
+import type { Marks } from './values/marks.ts';
 import type { Secrets } from './values/secrets.ts';
-import type { UniqueTexts } from './values/unique-texts.ts';
+import type { TypedText } from './values/typed-texts.ts';
 
 /** Turns the content of a file into a draft plan. Entries that it cannot read are listed in `omissions`. */
 export type Reader = (content: unknown, parts: ReaderParts) => Draft;
@@ -12,7 +13,7 @@ export interface ReaderParts {
   readonly options: ImportOptions;
   readonly omissions: Omissions;
   readonly secrets: Secrets;
-  readonly uniqueTexts: UniqueTexts;
+  readonly marks: Marks;
   readonly lessons: Lessons;
 }
 
@@ -34,12 +35,29 @@ export interface ImportOptions {
 export interface Lessons {
   /** By the number of a recorded entry, the replayed responses that matched the recorded response. */
   readonly responses: ReadonlyMap<number, readonly Response[]>;
-  /** The texts that the site accepts only once, each with the name of its field. */
-  readonly uniqueTexts: ReadonlyMap<string, string>;
+  /** By the number of a step that has listened to a stream, what it has heard. */
+  readonly streams: ReadonlyMap<number, Heard>;
+  /** The typed texts that need a mark because the site accepts them only once, and those whose mark it refuses. */
+  readonly marks: ReadonlyMap<string, TypedText & { readonly isOn: boolean }>;
+  /** The keys of the guesses that were wrong. */
   readonly reversed: ReadonlySet<string>;
+  /** Whether a replay will check the plan, which may then try what could be wrong. */
+  readonly isReplay: boolean;
 }
 
-export const noLessons: Lessons = { responses: new Map(), uniqueTexts: new Map(), reversed: new Set() };
+export interface Heard {
+  readonly events: readonly StreamEvent[];
+  /** Whether the site has ended the stream. */
+  readonly hasEnded: boolean;
+}
+
+export const noLessons: Lessons = {
+  responses: new Map(),
+  streams: new Map(),
+  marks: new Map(),
+  reversed: new Set(),
+  isReplay: false,
+};
 
 /** Returns the error for a file that cannot be imported. The command prefixes it with the file's name. */
 export const refuse = (message: string): TuttiError => new TuttiError('PLAN_INVALID', message);

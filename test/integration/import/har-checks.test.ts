@@ -45,10 +45,7 @@ describe('the plan of a recording', () => {
       ],
       site.origin,
     );
-    expect(withoutGroups(steps).map(({ name }) => name)).toEqual([
-      expect.stringContaining('ShowBasket'),
-      expect.stringContaining('EmptyBasket'),
-    ]);
+    expect(withoutGroups(steps).map(({ name }) => name)).toEqual(['show basket', 'empty basket']);
     expect((await runIterations(plan, [[0]])).failed, plan).toBe(0);
     expect((await runIterations(plan, [[0]])).failed, plan).toBe(1);
     expect(site.received).toHaveLength(4);

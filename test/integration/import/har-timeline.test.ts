@@ -32,14 +32,14 @@ describe('the requests of a recording', () => {
       })),
       { url: '/help', atMs: 10_092 },
     ]);
-    const named = (route: string) => ({ name: expect.stringContaining(route) as string });
+    const named = (route: string) => ({ name: `load ${route}` });
     expect(steps).toMatchObject([
       {
         name: 'Open Board',
-        steps: [{ name: 'GET /board' }, { parallel: ['/v1/cards', '/v1/labels', '/v1/people'].map(named) }],
+        steps: [{ name: 'open Board' }, { parallel: ['cards', 'labels', 'people'].map(named) }],
         thinkTime: { min: '7s', max: '13s' },
       },
-      { name: 'GET /help' },
+      { name: 'load help' },
     ]);
   });
 

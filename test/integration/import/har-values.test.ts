@@ -123,8 +123,8 @@ describe('the ids of a recording', () => {
       postJson('/v2/basket', { productId: 977, quantity: 3 }),
     ]);
     expect([...omissions.fixed]).toEqual([
-      expect.stringMatching(/4821 in GET \/v2\/stores\/:id$/),
-      expect.stringMatching(/977 in POST \/v2\/basket$/),
+      expect.stringMatching(/4821 in load stores$/),
+      expect.stringMatching(/977 in submit basket$/),
     ]);
   });
 });

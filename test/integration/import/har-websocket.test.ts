@@ -118,8 +118,8 @@ describe('a WebSocket of a recording', () => {
       site.origin,
     );
     expect(withoutGroups(result.steps).map(({ name }) => name)).toEqual([
-      'GET /news',
-      'POST /photos',
+      'connect to news',
+      'add photo',
       'receive stored',
     ]);
     expect([await failuresOf(result, site), listeners], result.plan).toEqual([[], [1]]);

@@ -73,7 +73,7 @@ describe('a HAR file', () => {
     const { steps, taken, leftOut, untranslated } = await imported(file);
     expect(steps).toMatchObject([
       {
-        name: 'Open /',
+        name: 'Open the start page',
         steps: [
           {
             request: { path: '/', headers: { accept: 'text/html' } },

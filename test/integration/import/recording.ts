@@ -48,7 +48,11 @@ export function har(exchanges: readonly (Exchange | null)[], origin = 'https://w
         response: {
           status: each.status ?? 200,
           headers: pairs(each.answerHeaders),
-          content: { mimeType: typeOf(each.answer), encoding: 'base64', text: btoa(each.answer ?? '') },
+          content: {
+            mimeType: each.answerHeaders?.['content-type'] ?? typeOf(each.answer),
+            encoding: 'base64',
+            text: btoa(each.answer ?? ''),
+          },
         },
         _webSocketMessages: each.messages?.map(({ type, data, atMs }) => ({
           type,

@@ -1,34 +1,21 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { openImport } from '../../../node/src/import/import-plan.ts';
-import { replay } from '../../../node/src/import/replay/replay.ts';
 import { runIterations } from '../load/generator/run-iterations.ts';
 import { Library, password } from './library.ts';
-import { playAt } from './play.ts';
-import { type Exchange, har, postForm, redirect } from './recording.ts';
-import { openSite, type Site } from './site.ts';
-
-/** Also returns what each play announced for the next one. */
-async function replayed(recorded: readonly Exchange[], site: Site) {
-  const plays: (string | null)[] = [];
-  const result = await replay(
-    await openImport(JSON.stringify(har(recorded, site.origin))),
-    playAt(site),
-    (_, next) => void plays.push(next),
-  );
-  return { ...result, plan: result.imported.plan, plays };
-}
+import { replayed } from './play.ts';
+import { type Exchange, postForm, redirect } from './recording.ts';
+import { openSite } from './site.ts';
 
 describe('a replay', () => {
   it('makes a text unique that the site takes once, and gives a plan that does the work in each iteration', async () => {
     const library = new Library();
     const { same, total, differing, plan, plays } = await replayed(library.record(), await openSite(library.respond));
     expect([same, total, differing]).toEqual([4, 4, null]);
-    expect(plays).toEqual(['makes name unique', 'checks that the plan works twice', null]);
+    expect(plays).toEqual(['runs two users at once', null]);
     expect(plan).not.toContain(password);
     expect((await runIterations(plan.replace('${secret.password}', password), [[0, 1], [0]])).failed).toBe(0);
-    // Those of the recording, of two plays and of three iterations.
-    expect(library.shelves.map(({ books }) => books)).toEqual([1, 1, 1, 1, 1, 1]);
+    // Those of the recording, of three users of the replay and of three iterations.
+    expect(library.shelves.map(({ books }) => books)).toEqual([1, 1, 1, 1, 1, 1, 1]);
   });
 
   it('gives up no check of a form that is refused with the same redirect', async () => {
@@ -49,7 +36,7 @@ describe('a replay', () => {
       ],
       site,
     );
-    expect([differing, names.size], plan).toEqual([null, 3]);
+    expect([differing, names.size], plan).toEqual([null, 4]);
     expect(plan).toContain('text: The project is ready');
   });
 
@@ -73,11 +60,11 @@ describe('a replay', () => {
     );
     const { plays, plan } = await replayed(visit(`2${randomUUID()}`), site);
     expect(plan).toMatch(/customHeaders:\s+authorization/);
-    expect(plays).toEqual(['checks that the plan works twice', null]);
+    expect(plays).toEqual(['runs two users at once', null]);
   });
 
   it('keeps the name of the account when it makes the texts of a form unique', async () => {
-    const taken = new Set(['Dune']);
+    const taken = new Set(['DUNE-2']);
     const site = await openSite(({ url, body }) => {
       const form = new URLSearchParams(body);
       if (url === '/enter') return { status: form.get('user') === 'mia' ? 200 : 401 };
@@ -85,14 +72,14 @@ describe('a replay', () => {
     });
     const recorded = [
       postForm('/enter', { user: 'mia', password }),
-      postForm('/books', { user: 'mia', title: 'Dune' }),
+      postForm('/books', { user: 'mia', title: 'DUNE-2' }),
     ];
     const { differing, plays } = await replayed(recorded, site);
     expect([differing, plays[0]]).toEqual([null, 'makes title unique']);
   });
 
   it('mends all requests of one kind in the same play', async () => {
-    const recorded = 'abcdefgh'.split('').map((letter) => postForm('/tags', { name: `Tag ${letter}` }));
+    const recorded = 'abcdefgh'.split('').map((letter) => postForm('/tags', { name: `tag_${letter}` }));
     const taken = new Set(recorded.map(({ body }) => body));
     const site = await openSite(({ body }) => ({ status: taken.size < taken.add(body).size ? 200 : 409 }));
     const { differing, plays } = await replayed(recorded, site);
@@ -101,11 +88,11 @@ describe('a replay', () => {
 
   it('learns that a word is an id, because it changes', async () => {
     const words = ['heron', 'badger', 'lynx', 'marten', 'stoat', 'vole', 'wren'];
-    let word = '';
+    const open = new Set<string>();
     const opened = (name: string): string => `<title>Ready</title><a class="go" href="/tables/${name}">Sit down</a>`;
     const site = await openSite(({ method, url }) => {
-      if (method === 'POST') return { answer: opened((word = words.shift()!)) };
-      return url === `/tables/${word}` ? { answer: '<title>Table</title>' } : { status: 404 };
+      if (method === 'POST') return (open.add(`/tables/${words[0]}`), { answer: opened(words.shift()!) });
+      return open.delete(url) ? { answer: '<title>Table</title>' } : { status: 404 };
     });
     const recorded = [
       { ...postForm('/tables', { seats: '4' }), answer: opened('otter') },
@@ -124,13 +111,13 @@ describe('a replay', () => {
     library.refusal = { status: 503, answer: 'Closed for stocktaking' };
     const site = await openSite(library.respond);
     const { same, total, differing, plan } = await replayed(recorded, site);
-    expect([same, total, differing?.step.name]).toEqual([2, 5, 'POST /shelves']);
+    expect([same, total, differing?.step.name]).toEqual([2, 5, 'add shelves']);
     expect(differing?.difference).toMatchObject({
       details: ['the status is 503, but was 201', 'the site says: Closed for stocktaking'],
       cause: expect.stringContaining('check its log') as string,
     });
     expect(new Set(site.received.map(({ url }) => url))).toEqual(new Set(['/signin', '/desk', '/shelves']));
-    expect(plan).toMatch(/name: Sea stories$/m);
+    expect(plan).toMatch(/name: Sea stories \$\{nameMark\}$/m);
   });
 
   it('does not repeat a refused login if it has nothing to mend', async () => {
@@ -138,7 +125,7 @@ describe('a replay', () => {
     const recorded = library.record();
     library.password = 'changed';
     const { differing } = await replayed(recorded, await openSite(library.respond));
-    expect(differing).toMatchObject({ step: { name: 'POST /signin' }, difference: { isRefusedLogin: true } });
+    expect(differing).toMatchObject({ step: { name: 'log in' }, difference: { isRefusedLogin: true } });
     expect([library.refusedLogins, library.shelves.length]).toEqual([1, 1]);
   });
 
@@ -151,16 +138,16 @@ describe('a replay', () => {
     expect([site.received.length, plays]).toEqual([2, [expect.stringContaining('generates a new id'), null]]);
   });
 
-  it('plays six times at most, even if each play gets further', async () => {
+  it('plays eight times at most, even if each play gets further', async () => {
     const recorded = Array.from({ length: 8 }, (_, at) => ({
-      ...postForm(`/${'abcdefgh'[at]}`, { name: `Kind ${'stuvwxyz'[at]}` }),
+      ...postForm(`/rack${'abcdefgh'[at]}`, { name: `kind_${at}` }),
       status: 201,
     }));
     const taken = new Set(recorded.map(({ body }) => body));
     const site = await openSite(({ body }) => ({ status: taken.has(body) ? 409 : (taken.add(body), 201) }));
     const { same, differing, plays } = await replayed(recorded, site);
-    expect([plays.length, same, differing?.step.name]).toEqual([6, 5, 'POST /f']);
-    expect(site.received.filter(({ url }) => url === '/a')).toHaveLength(6);
+    expect([plays.length, same, differing?.step.name]).toEqual([8, 7, 'add rackh']);
+    expect(site.received.filter(({ url }) => url === '/racka')).toHaveLength(8);
   });
 
   it.each([302, 307])("does not follow status %i to an origin that is not the plan's", async (status) => {

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
+import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
@@ -18,13 +18,17 @@ export interface Site {
 
 export const lineOf = ({ method = 'GET', url, body = '' }: Exchange): string => `${method} ${url} ${body}`.trim();
 
-/** Opens a server on the loopback interface that ends with the current test. */
-export async function openSite(respond: (request: Received, number: number) => Answer): Promise<Site> {
+/** Opens a local server that ends with the current test. Null leaves the response to `respond`. */
+export async function openSite(
+  respond: (request: Received, number: number, response: ServerResponse) => Answer | null,
+): Promise<Site> {
   const received: Received[] = [];
   const server = createServer((request, response) => {
     void text(request).then((body) => {
       const own = { method: request.method!, url: request.url!, headers: request.headers as Received['headers'], body };
-      const { status = 200, answerHeaders, answer } = respond(own, received.push(own) - 1);
+      const given = respond(own, received.push(own) - 1, response);
+      if (given === null) return;
+      const { status = 200, answerHeaders, answer } = given;
       response.writeHead(status, { 'content-type': typeOf(answer), ...answerHeaders }).end(answer);
     });
   }).listen(0, '127.0.0.1');

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { stepsOf } from '../../../node/src/import/plan/draft-plan.ts';
 import { noLessons } from '../../../node/src/import/reader.ts';
-import { UniqueTexts } from '../../../node/src/import/values/unique-texts.ts';
+import { Marks } from '../../../node/src/import/values/marks.ts';
 import { Omissions } from '../../../node/src/import/omissions.ts';
 import { readOpenApi } from '../../../node/src/import/openapi/read-openapi.ts';
 import { Secrets } from '../../../node/src/import/values/secrets.ts';
@@ -148,7 +148,7 @@ describe('an id', () => {
       options: { path: ['/labels'] },
       omissions: new Omissions(),
       secrets: new Secrets(),
-      uniqueTexts: new UniqueTexts(),
+      marks: new Marks(),
       lessons: noLessons,
     });
     expect(stepsOf(scenarios).map((step) => step.documentedStatuses)).toEqual([[201, 302], undefined]);

@@ -22,7 +22,7 @@ it.each<[string, Exchange[], RegExp]>([
   [
     'the id of a row that a change returns in a list',
     [postJson('/notes', { title: 'Door' }, '[{"id":4,"title":"Door"}]'), { url: '/notes/4' }],
-    /title: Door\n[^]*\$\[0\]\.id[^]*\/notes\/\$\{noteId\}/,
+    /\$\[0\]\.id[^]*\/notes\/\$\{noteId\}/,
   ],
   [
     'a long number under a plain name',
@@ -63,5 +63,5 @@ it.each<[string, Exchange[], RegExp]>([
 
 it('warns if a login page sends no password that it recognizes', async () => {
   const file = har([{ url: '/', answer: '<input type=password>' }, postJson('/enter', { a: 'mia', b: 'tiger' })]);
-  expect((await imported(file)).untranslated).toContain('POST /enter');
+  expect((await imported(file)).untranslated).toContain('submit enter');
 });

@@ -1,7 +1,7 @@
 import { accessSync, constants, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
-import type { ImportOptions } from '../../import/reader.ts';
+import { type ImportOptions, noLessons } from '../../import/reader.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
@@ -36,7 +36,7 @@ export function addImportCommand(program: Command): void {
       if (problem !== null) throw new InvalidArgumentError(problem);
       return url;
     })
-    .option('--replay', 'run the plan up to 6 times and correct it; this logs in and creates data on the site')
+    .option('--replay', 'run the plan up to 8 times and correct it; this logs in and creates data on the site')
     .option('--yes', 'with --replay: do not ask for confirmation')
     .option('--host <name>', 'HAR: also import the requests to this other site; may be repeated', repeated)
     .option('--static', 'HAR: also import images, scripts, styles and fonts')
@@ -64,7 +64,7 @@ async function importFile(
     environment: await naming(environment, async () => parseEnvironment(await read(environment))),
   };
   const importer = await naming(file, async () => openImport(await read(file), { ...options, ...given }));
-  const first = await naming(file, importer);
+  const first = await naming(file, () => importer({ ...noLessons, isReplay: replay === true }));
   const replayed =
     replay &&
     (await (await import('./replay.ts')).replayImport(importer, first, { yes: yes === true, canAsk: file !== '-' }));

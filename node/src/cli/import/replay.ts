@@ -1,11 +1,14 @@
 import { createInterface } from 'node:readline';
-import { shortList } from '../../import/collections.ts';
+import { groupBy, shortList } from '../../import/collections.ts';
 import { changesSomething } from '../../import/http/request.ts';
 import type { Imported, Importer } from '../../import/import-plan.ts';
 import { type DraftStep, stepsOf } from '../../import/plan/draft-plan.ts';
+import type { PlayResult } from '../../import/replay/attempt.ts';
 import { createPlay, locatedPlan } from '../../import/replay/play.ts';
-import { maxPlays, type PlayResult, replay } from '../../import/replay/replay.ts';
+import { type Proof, proofsOf } from '../../import/replay/proof.ts';
+import { maxPlays, replay } from '../../import/replay/replay.ts';
 import { TuttiError } from '../../lib/errors.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
 import { scanTemplate } from '../../load/plan/template/template.ts';
 import { clip } from '../../load/plan/values/units.ts';
@@ -18,7 +21,7 @@ import { secretCommands, section } from './summary.ts';
 
 export interface ReplayOutcome {
   readonly imported: Imported;
-  /** Whether every step got the expected response, and the lines that tell the user. */
+  /** Whether every step got the expected response and no work was left out, and the lines that tell the user. */
   readonly works: boolean;
   readonly verdict: readonly string[];
 }
@@ -56,14 +59,46 @@ export async function replayImport(
     printNote(`Attempt ${++plays}: ${count(played)}${differs}.${next === null ? '' : ` The next attempt ${next}.`}`);
   });
   printNote('');
+  const missing = imported.format === 'OpenAPI' ? [] : shortList(imported.omissions.missingWork, 3);
+  const lack =
+    missing.length === 0
+      ? ''
+      : `The plan does less than the ${first.format === 'HAR' ? 'recording' : 'file'}, because it leaves out ${missing.join(', ')}. `;
+  const outcome = `${count(result)}${result.users > 1 ? ', with two users at once' : ''}.`;
   if (result.differing === null) {
-    return { imported, works: true, verdict: ['', `${count(result)}.`, ...imported.omissions.replayCaveats] };
+    const { lines, total } = describeProofs(imported, shown);
+    return { imported, works: lack === '', verdict: [...lines, '', lack + outcome + total] };
   }
   const { step, difference } = result.differing;
   const details = difference.details.map((detail) => `  ${shown(detail)}`);
-  const headline = `${count(result)}. The first that does not is "${step.name}":`;
-  return { imported, works: false, verdict: ['', headline, ...details, `Likely cause: ${difference.cause}.`] };
+  const headline = `${outcome} The first that does not is "${step.name}":`;
+  return { imported, works: false, verdict: ['', headline, ...details, `${lack}Likely cause: ${difference.cause}.`] };
 }
+
+/** Returns a line for each change, and the sentence that sums them up. */
+function describeProofs(
+  imported: Imported,
+  shown: (text: string) => string,
+): { readonly lines: readonly string[]; readonly total: string } {
+  const proofs = proofsOf(imported);
+  const linesOf = (some: readonly Proof[]): readonly string[] =>
+    [...groupBy(some, ({ step, detail }) => `${step.baseName!} ${step.source} ${detail}`).values()].map((alike) => {
+      const [{ step, detail }] = alike as [Proof];
+      return `${describe(step)}${alike.length > 1 ? `, ${alike.length} times` : ''}: ${shown(detail)}`;
+    });
+  const [confirmed, open] = [proofs.filter((each) => each.isConfirmed), proofs.filter((each) => !each.isConfirmed)];
+  const advice = open.length > 0 ? '; look for the others in the application' : '';
+  return {
+    lines: [...section('Confirmed by reading back:', linesOf(confirmed)), ...section('Not confirmed:', linesOf(open))],
+    total:
+      proofs.length === 0
+        ? ''
+        : ` Confirmed: ${confirmed.length} of ${formatCounted(proofs.length, 'change')}${advice}.`,
+  };
+}
+
+const describe = ({ name, source, request }: DraftStep): string =>
+  name.startsWith(request.method) || source === '' ? name : `${name} (${source.replace(/ [^/ ]+\//, ' /')})`;
 
 /**
  * Reads from this machine the values that the imported file cannot supply. An OpenAPI file has only examples, and the
@@ -98,7 +133,7 @@ function originFinder(imported: Imported, secrets: SecretValues): (base: string)
 const maxChanges = 30;
 
 function announcement(
-  { scenarios }: Imported,
+  { scenarios, format }: Imported,
   origins: readonly string[],
   originOf: (base: string) => string,
 ): readonly string[] {
@@ -108,14 +143,12 @@ function announcement(
     ...(hasSecret(request) ? [originOf((message?.connection.request ?? request).base)] : []),
     ...(hasSecret(auth) ? [originOf(auth!.tokenUrl ?? request.base)] : []),
   ]);
-  const describe = ({ name, source, request }: DraftStep): string =>
-    name.startsWith(request.method) || source === '' ? name : `${source} (${name})`;
   const changes = steps.filter(({ request }) => changesSomething(request)).map(describe);
   const hosts = origins.map((origin) =>
     withSecrets.includes(origin) ? `${origin}, with a password or a token` : origin,
   );
   return [
-    `The replay runs the plan up to ${maxPlays} times. Each attempt really logs in, and creates and changes data.`,
+    `The replay runs the plan up to ${maxPlays} times${format === 'HAR' ? ', with one or two users' : ''}. Each attempt really logs in, and creates and changes data.`,
     ...section('It sends requests to:', hosts),
     ...section('These requests change something:', shortList(changes, maxChanges)),
     '',

@@ -24,11 +24,17 @@ export interface Evidence {
 
 /** Adds the assertions that distinguish success from failure, even if a failure has status 200. */
 export function addAssertions(step: DraftStep, evidence: Evidence): void {
+  // Without a recorded response, any status below 400 passes.
+  if (evidence.recorded.status === 0) return;
   const all = [evidence.recorded, ...evidence.played].map(summarize);
   // The plan sends no conditional headers, so it gets the content.
   const statuses = [...new Set(all.map(({ status }) => (status === 304 ? 200 : status)))];
   step.expectedStatus = statuses.length === 1 ? statuses[0]! : statuses.sort((a, b) => a - b);
-  if (all.some(({ status }) => status >= 400) || step.keys.stream !== undefined) return;
+  if (all.some(({ status }) => status >= 400)) return;
+  if (step.keys.stream !== undefined) {
+    step.assertions = streamChecks(evidence);
+    return;
+  }
   const ofJson = jsonChecks(step, all, evidence);
   const isRedirect = locationOf(evidence.recorded) !== '';
   // The path needs no check if JSON is checked, because a redirect to a login page fails any such check. Nor does a
@@ -44,6 +50,13 @@ export function addAssertions(step: DraftStep, evidence: Evidence): void {
 }
 
 const expression = (expect: string): object => ({ type: 'expression', expect });
+
+/** A job that has failed often ends with the same kind of event as one that has worked. */
+function streamChecks({ recorded }: Evidence): readonly object[] {
+  const [text] = /"(?:ok|success)": ?true/.exec(recorded.text()) ?? [];
+  const failure = text?.replace('true', 'false') ?? '';
+  return recorded.text().includes(failure) ? [] : [{ type: 'bodyContains', text: failure, not: true }];
+}
 
 function pathCheck(all: readonly ResponseSummary[], { varies, pathPrefix }: Evidence): string {
   const [recorded, ...played] = all.map(({ path }, at) => (at === 0 ? pathPrefix + path : path).split('/'));
@@ -93,8 +106,11 @@ function textChecks(
   const isVerdict =
     shortText !== null &&
     (isLogin || /^"?(?:ok|done|true|success\w*|saved|created|updated|deleted)\W*$/i.test(shortText));
-  if (isVerdict && !varies(shortText)) return [expression(`response.body.trim() == ${JSON.stringify(shortText)}`)];
-  const distinctive = isLogin ? [...words].filter(([path]) => !flags.has(path)) : [];
+  if (isVerdict && !varies(shortText) && all.every((each) => each.shortText === shortText))
+    return [expression(`response.body.trim() == ${JSON.stringify(shortText)}`)];
+  const distinctive = isLogin
+    ? [...words].filter(([path, word]) => !flags.has(path) && all.every((each) => each.words.get(path) === word))
+    : [];
   return distinctive.slice(0, 3).map(([path, expected]) => ({ type: 'jsonPath', path, expected }));
 }
 

@@ -1,7 +1,16 @@
 import { getPublicSuffix } from 'tough-cookie';
 import { mostFrequent } from '../collections.ts';
 import { parseBody, parseUrl } from '../http/parse-body.ts';
-import { type Body, type Field, headerOf, maskIds, type Request, standInContent, valuesOf } from '../http/request.ts';
+import {
+  type Body,
+  changesSomething,
+  type Field,
+  headerOf,
+  maskIds,
+  type Request,
+  standInContent,
+  valuesOf,
+} from '../http/request.ts';
 import type { Omissions } from '../omissions.ts';
 import type { RecordedResponse } from '../plan/draft-plan.ts';
 import type { ReaderParts } from '../reader.ts';
@@ -27,6 +36,8 @@ export interface Entry {
   readonly isHttp2: boolean;
   /** Whether the recorder has left out the content of the response. */
   readonly lacksContent: boolean;
+  /** Whether the browser left before the response had ended. */
+  readonly wasAborted: boolean;
   /** NaN if not recorded. `answeredMs` is when the response began, since a page can act before the body ends. */
   readonly startedMs: number;
   readonly answeredMs: number;
@@ -48,7 +59,7 @@ export function readEntries(log: Readonly<Record<string, unknown>>, omissions: O
 }
 
 /** Returns the entries that become steps, and notes why the others are left out. */
-export function chooseEntries(all: readonly Entry[], { options, omissions }: ReaderParts): readonly Entry[] {
+export function chooseEntries(all: readonly Entry[], { options, omissions, lessons }: ReaderParts): readonly Entry[] {
   const site = siteOfRecording(all);
   const hosts = (options.host ?? []).map((host) => host.toLowerCase());
   const isElsewhere = (url: URL): boolean =>
@@ -62,14 +73,24 @@ export function chooseEntries(all: readonly Entry[], { options, omissions }: Rea
     if (request.method === 'OPTIONS' && headerOf(request.headers, 'access-control-request-method') !== undefined)
       return 'preflight requests of the browser';
     if (isReplacedBySocket(entry, sockets)) return 'polls that a WebSocket has replaced';
-    const isSilentStream = isStream(entry) && !/^data:/m.test(response.text());
-    if (isSilentStream) return 'streams without an event in the recording';
-    return status > 0 ? null : 'without a response';
+    const isRepeated = (each: Entry): boolean =>
+      each.response.status > 0 &&
+      each.source === entry.source &&
+      JSON.stringify(each.request.body) === JSON.stringify(request.body);
+    if (status === 0 && (!isWork(entry) || all.some(isRepeated))) return 'without a response';
+    return null;
   };
   const chosen = all.filter((entry) => {
     const reason = reasonAgainst(entry);
     if (reason !== null) omissions.leaveOut(reason, entry.source);
-    return reason === null;
+    if (reason !== null || !lacksAnswer(entry)) return reason === null;
+    // The site may have done the work although the browser did not wait, so a replay tries the request.
+    if (lessons.isReplay && !asksForSocket(entry) && !lessons.reversed.has(keyOfAnswer(entry))) return true;
+    const why = isStream(entry)
+      ? 'streams without an event in the recording (--replay looks for their events)'
+      : 'without a response';
+    omissions.leaveOut(why, entry.source, true);
+    return false;
   });
   const others = all.filter((entry) => isElsewhere(entry.response.url) && !isStatic(entry));
   const logins = [
@@ -87,7 +108,31 @@ export function chooseEntries(all: readonly Entry[], { options, omissions }: Rea
 const sendsPassword = ({ request }: Entry): boolean =>
   valuesOf(request).some(([value, { name }]) => value !== '' && isPasswordName(name));
 
-export const isStream = ({ response }: Entry): boolean => response.mimeType.startsWith('text/event-stream');
+export const isStream = ({ request, response }: Entry): boolean =>
+  (response.status > 0 ? response.mimeType : (headerOf(request.headers, 'accept') ?? '')).startsWith(
+    'text/event-stream',
+  );
+
+const asksForSocket = ({ request, response }: Entry): boolean =>
+  opensSocket(response.status) || /websocket/i.test(headerOf(request.headers, 'upgrade') ?? '');
+
+/** Returns whether a plan without this entry would do less than the recording. */
+export const isWork = (entry: Entry): boolean =>
+  changesSomething(entry.request) || isStream(entry) || asksForSocket(entry);
+
+const lacksAnswer = (entry: Entry): boolean =>
+  entry.response.status === 0 || (isStream(entry) && !/^data:/m.test(entry.response.text()));
+
+/** The key of the guess that the site answers a request whose answer the recording lacks. */
+export const keyOfAnswer = ({ response }: Pick<Entry, 'response'>): string => `answer ${Math.floor(response.number)}`;
+
+/** Returns the other entries that began before an entry, except those with media. */
+export const entriesBefore = (all: readonly Entry[], { response: own, startedMs }: Entry): readonly Entry[] =>
+  all.filter(
+    ({ response, startedMs: otherMs }) =>
+      (otherMs < startedMs || (!(otherMs > startedMs) && response.number < own.number)) &&
+      !/^(?:image|font|audio|video)/.test(response.mimeType),
+  );
 
 /** Returns the entries whose responses contain a token that one of `users` first sent afterwards. */
 function tokenSources(entries: readonly Entry[], users: readonly Entry[]): readonly Entry[] {
@@ -131,7 +176,7 @@ function readEntry(raw: unknown, number: number): Entry {
   const target = parseUrl(textOf(request.url));
   const method = textOf(request.method).toUpperCase() || 'GET';
   const headers = fieldsOf(request.headers);
-  const status = Number(response.status);
+  const status = Math.max(0, Number(response.status) || 0);
   const startedMs = Date.parse(textOf(entry.startedDateTime));
   const url = new URL(textOf(request.url).replace(/^ws/i, 'http'));
   const body = opensSocket(status) ? null : bodyOf(recordOf(request.postData), headers);
@@ -158,6 +203,7 @@ function readEntry(raw: unknown, number: number): Entry {
     isNavigation: destination === '' ? asksForPage : destination === 'document',
     isHttp2: [request, response].some(({ httpVersion }) => /^(?:h|http\/)[23]/i.test(textOf(httpVersion))),
     lacksContent: text === '' && Number(content.size) > 0 && /html|json|script|xml/.test(mimeType) && status === 200,
+    wasAborted: textOf(response._failureText ?? response._error) !== '',
     startedMs,
     answeredMs: Math.max(startedMs, endedMs - Math.max(0, Number(recordOf(entry.timings).receive) || 0)),
     endedMs,

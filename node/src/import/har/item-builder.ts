@@ -1,12 +1,13 @@
-import { changesSomething, maskIds, type Request } from '../http/request.ts';
-import { type ResponseSummary, summarize, ownTitleOf } from '../http/response-summary.ts';
+import { changesSomething, type Request } from '../http/request.ts';
+import { type ResponseSummary, summarize } from '../http/response-summary.ts';
 import { type DraftStep, isMessage, type RecordedResponse } from '../plan/draft-plan.ts';
 import type { ReaderParts } from '../reader.ts';
-import { addAssertions } from './assertions.ts';
+import { addAssertions, type Evidence } from './assertions.ts';
 import type { Correlator, Findings } from './correlation/correlator.ts';
 import { type Entry, isStream } from './entries.ts';
+import { ReadBack } from './read-back.ts';
 import { type Hop, leavesSite, stepsOfChain } from './redirects.ts';
-import type { Item } from './timeline.ts';
+import { type Item, minOverlapMs } from './timeline.ts';
 
 /** A request counts as a long poll if another request starts at least this much later and still ends first. */
 const minPollMs = 5_000;
@@ -23,22 +24,25 @@ export interface Recording extends ReaderParts {
 /** Turns chains of redirects into finished steps. It must get them in the order of the recording. */
 export class ItemBuilder {
   readonly #recording: Recording;
+  readonly #readBack: ReadBack;
   readonly #itemOf = new Map<DraftStep, Item>();
   #page: ResponseSummary | null = null;
 
   constructor(recording: Recording) {
     this.#recording = recording;
+    this.#readBack = new ReadBack(recording);
   }
 
   /** Returns null for a message that the plan can do without. */
   itemOf(chain: readonly Hop[]): Item | null {
     const { correlator, base, entries } = this.#recording;
     const [first, last] = [chain[0]!, chain.at(-1)!];
-    if (first.isOptional === true && first.step.extract.length === 0) return null;
+    if (first.isOptional === true && first.step.extract.length === 0 && !this.#readBack.isAwaited(first.entry.response))
+      return null;
     const findings = this.#recording.findings.get(first.step)!;
     const isRequest = !isMessage(first.step);
     const finish = (hops: readonly Hop[]): DraftStep => this.#finish(hops, first.entry.request, findings);
-    const steps = isRequest ? stepsOfChain(chain, correlator.variables, base).map(finish) : [first.step];
+    const steps = isRequest ? stepsOfChain(chain, correlator.variables, base).map(finish) : [finish(chain)];
     const outcome =
       first.entry.isNavigation || last.entry.response.mimeType.includes('html') ? summarize(last.entry.response) : null;
     if (outcome?.title) this.#page = outcome;
@@ -47,7 +51,7 @@ export class ItemBuilder {
       steps,
       needs: [...findings.needs].flatMap((step) => this.#itemOf.get(step) ?? []),
       changesSomething: changesSomething(first.entry.request),
-      page: first.entry.isNavigation && isRequest ? (ownTitleOf(outcome!) ?? maskIds(outcome!.path)) : null,
+      opensPage: first.entry.isNavigation && isRequest,
       startedMs: first.entry.startedMs,
       endedMs: last.entry.answeredMs,
       ...(isRequest && staysOpen(last.entry, entries) && { closedMs: last.entry.endedMs }),
@@ -58,17 +62,31 @@ export class ItemBuilder {
   }
 
   /** Completes the step of the first hop, which follows the other hops as redirects. `request` began the chain. */
-  #finish(hops: readonly Hop[], request: Request, { offered, guesses, isLogin }: Findings): DraftStep {
-    const { omissions, lessons, options, base, correlator } = this.#recording;
+  #finish(hops: readonly Hop[], request: Request, { needs: _, isLogin, ...findings }: Findings): DraftStep {
+    const { omissions, lessons, entries } = this.#recording;
     const [{ step }, { entry }] = [hops[0]!, hops.at(-1)!];
     const responses = hops.map((hop) => hop.entry.response);
     const recorded: RecordedResponse = { ...entry.response, redirects: responses.slice(0, -1) };
-    const isChange = changesSomething(request);
-    step.recorded = { responses: [...responses.slice(0, -1), recorded], offered, guesses, isChange };
+    const played = lessons.responses.get(recorded.number) ?? [];
     step.isLogin = isLogin;
     for (const hop of hops.slice(1))
       omissions.leaveOut('reached by a redirect, which tutti follows automatically', hop.entry.source);
-    if (step.inner !== undefined) return step;
+    if (step.inner === undefined && !isMessage(step)) this.#check(step, entry, { request, recorded, played, isLogin });
+    const concurrent = entries
+      .filter((each) => each.startedMs < entry.answeredMs && each.answeredMs > hops[0]!.entry.startedMs + minOverlapMs)
+      .flatMap((each) => (each.request !== request && changesSomething(each.request) ? [each.request] : []));
+    step.recorded = {
+      ...findings,
+      responses: [...responses.slice(0, -1), recorded],
+      isChange: changesSomething(request),
+      ...this.#readBack.add(step, hops[0]!.entry.request, recorded, played, concurrent),
+    };
+    return step;
+  }
+
+  #check(step: DraftStep, entry: Entry, evidence: Pick<Evidence, 'request' | 'recorded' | 'played' | 'isLogin'>): void {
+    const { options, base, correlator } = this.#recording;
+    const { recorded } = evidence;
     if (recorded.status >= 400)
       step.comments.push(
         `This request got status ${recorded.status} in the recording. Remove the step if that was not intended.`,
@@ -76,21 +94,14 @@ export class ItemBuilder {
     else if (leavesSite(entry) && !step.extract.some(({ value }) => value.header === 'Location')) {
       step.keys.followRedirects = false;
       step.comments.push('The redirect leads to another site, so the step does not follow it.');
-    } else if (isStream(entry)) {
-      step.keys.stream = { format: 'sse', until: 'true' };
-      step.comments.push('The step closes the stream after its first event.');
     }
     const prefix = entry.request.base === base ? URL.parse(options.baseUrl ?? '')?.pathname : undefined;
     addAssertions(step, {
-      request,
-      recorded,
-      played: lessons.responses.get(recorded.number) ?? [],
-      isLogin,
+      ...evidence,
       before: this.#page,
       varies: (text) => correlator.varies(text),
       pathPrefix: prefix?.replace(/\/$/, '') ?? '',
     });
-    return step;
   }
 }
 

@@ -6,13 +6,16 @@ import { createStep, type DraftStep } from '../plan/draft-plan.ts';
 import type { Reader } from '../reader.ts';
 import { recordOf } from '../text/json.ts';
 import { withSocketStep } from '../websocket/socket-step.ts';
+import { chooseMarks } from './choose-marks.ts';
 import { noteCookies, withoutFixedCookies, withScriptCookies } from './cookies.ts';
 import { Correlator, type Findings } from './correlation/correlator.ts';
 import { startsSignOn } from './correlation/generated-values.ts';
-import { chooseEntries, type Entry, readEntries } from './entries.ts';
+import { Logins } from './correlation/logins.ts';
+import { chooseEntries, entriesBefore, type Entry, isWork, readEntries } from './entries.ts';
 import { ItemBuilder } from './item-builder.ts';
 import { chainsOf, type Hop } from './redirects.ts';
-import { namesOf } from './step-names.ts';
+import { nameByContent, nameOfSite, nameSteps } from './step-names.ts';
+import { withStreamStep } from './streams.ts';
 import { arrange } from './timeline.ts';
 
 /** Twice the number of steps that a plan may have, because redirects do not become steps. */
@@ -21,23 +24,29 @@ const maxEntries = 2 * planLimits.stepsInAll;
 /** Turns a recording into one scenario, with its actions, pauses, assertions and the values passed between steps. */
 export const readHar: Reader = (content, parts) => {
   const { omissions } = parts;
-  const all = readEntries(recordOf(recordOf(content).log), omissions);
+  const log = recordOf(recordOf(content).log);
+  const all = readEntries(log, omissions);
   const chosen = chooseEntries(all, parts);
-  for (const { source } of chosen.slice(maxEntries)) omissions.leaveOut(tooLarge, source);
+  for (const entry of chosen.slice(maxEntries)) omissions.leaveOut(tooLarge, entry.source, isWork(entry));
   const entries = chosen.slice(0, maxEntries);
   const requests = withScriptCookies(entries).map(withPlainReferer);
-  const names = namesOf(requests);
-  const hops = entries.map((entry, at) =>
-    withSocketStep({ entry, step: createStep(names[at]!, entry.source, requests[at]!) }, entries, omissions),
+  const plain = entries.map((entry, at) => ({ entry, step: createStep('', entry.source, requests[at]!) }));
+  nameSteps(chainsOf(plain));
+  const withSockets = plain.map((hop) => withSocketStep(hop, entries, omissions));
+  const exchanges = withMessagesInOrder(withSockets);
+  const logins = new Logins(exchanges, omissions);
+  chooseMarks(
+    exchanges.map(({ entry }) => entry),
+    all,
+    logins,
+    parts,
   );
-  const withMessages = (chain: readonly Hop[]): (readonly Hop[])[] => [
-    chain,
-    ...(chain.at(-1)!.messages ?? []).map((hop) => [hop]),
-  ];
+  nameByContent(withSockets, logins, parts.marks);
+  const hops = withSockets.map((hop) => withStreamStep(hop, entries, parts));
   const chains = inOrder(chainsOf(hops).flatMap(withMessages));
-  const everyHop = inOrder(hops.flatMap((hop) => withMessages([hop]))).flat();
+  const everyHop = withMessagesInOrder(hops);
   const sent = everyHop.map(({ step }) => step.request);
-  const correlator = new Correlator(sent, (value, entry) => wasGiven(all, value, entry), parts);
+  const correlator = new Correlator(sent, logins, (value, entry) => wasGiven(all, value, entry), parts);
   const firsts = new Set(chains.map(([first]) => first));
   const findings = new Map<DraftStep, Findings>();
   const keptCookies = new Set<string>();
@@ -56,7 +65,13 @@ export const readHar: Reader = (content, parts) => {
     .filter(({ messages: own, response }) => own.length === 0 && response.status > 0)
     .map(({ startedMs, endedMs }) => [startedMs, endedMs] as const);
   return {
-    name: URL.parse(base ?? '')?.host ?? 'recording',
+    name:
+      nameOfSite(
+        entries.filter(({ request }) => request.base === base),
+        log.pages,
+      ) ??
+      URL.parse(base ?? '')?.host ??
+      'recording',
     // Clear the cookies for each iteration. The recording began without cookies, and a user who is still logged in
     // would get no login form.
     config: { cookies: 'perIteration', ...(entries.some(({ isHttp2 }) => isHttp2) && { httpVersion: 'auto' }) },
@@ -65,6 +80,14 @@ export const readHar: Reader = (content, parts) => {
     scenarios: [{ name: 'visit', set: correlator.generated.variables, steps: arrange(items, busy, omissions) }],
   };
 };
+
+const withMessages = (chain: readonly Hop[]): (readonly Hop[])[] => [
+  chain,
+  ...(chain.at(-1)!.messages ?? []).map((hop) => [hop]),
+];
+
+const withMessagesInOrder = (hops: readonly Hop[]): readonly Hop[] =>
+  inOrder(hops.flatMap((hop) => withMessages([hop]))).flat();
 
 /** Returns the most frequent origin, ignoring single sign-on providers, which may get more requests than the site. */
 function baseOf(entries: readonly Entry[]): string | undefined {
@@ -88,13 +111,8 @@ function withPlainReferer(request: Request): Request {
   return { ...request, headers };
 }
 
-function wasGiven(all: readonly Entry[], value: string, { response: own, startedMs }: Entry): boolean | null {
-  const earlier = all.filter(
-    ({ response, startedMs: otherMs }) =>
-      response.number !== own.number &&
-      !(otherMs > startedMs) &&
-      !/^(?:image|font|audio|video)/.test(response.mimeType),
-  );
+function wasGiven(all: readonly Entry[], value: string, entry: Entry): boolean | null {
+  const earlier = entriesBefore(all, entry);
   if (earlier.some(({ response }) => response.text().includes(value))) return true;
   return earlier.some(({ lacksContent }) => lacksContent) ? null : false;
 }

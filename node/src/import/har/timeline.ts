@@ -8,8 +8,7 @@ export interface Item {
   /** The items that it takes values from. */
   readonly needs: readonly Item[];
   readonly changesSomething: boolean;
-  /** The title of the page that the request opens, or else its path. Null if the browser stays on its page. */
-  readonly page: string | null;
+  readonly opensPage: boolean;
   readonly startedMs: number;
   readonly endedMs: number;
   /** When a connection, a stream or a long poll was closed. The user goes on while it is open. */
@@ -31,7 +30,7 @@ export const [minPauseMs, maxPauseMs] = [500, 30_000];
 /** If a page opens this soon after the response to a form, a script opened it, not the user. */
 const maxScriptedMs = 200;
 /** Recorders round their times. */
-const minOverlapMs = 2;
+export const minOverlapMs = 2;
 /** A plan's nesting is limited. Each connection or stream that stays open takes two levels, and an action three. */
 const maxOpenDepth = planLimits.flowDepth - 6;
 
@@ -86,7 +85,7 @@ class Timeline {
       const idleMs = next.startedMs - loading.reduce((latest, [, ownEndMs]) => Math.max(latest, ownEndMs), endedMs);
       const isScripted = item.changesSomething && next.startedMs - endedMs < maxScriptedMs;
       const isCaused = next.steps[0]!.message?.isSent === false;
-      if (!isCaused && (idleMs >= minPauseMs || (next.page !== null && !isScripted)))
+      if (!isCaused && (idleMs >= minPauseMs || (next.opensPage && !isScripted)))
         this.#pausesMs.set(item, next.startedMs - endedMs);
     });
   }
@@ -117,7 +116,7 @@ class Timeline {
     const connection = step.inner && item.connection;
     const covered = connection ? coveredMessages(step, beside) : [];
     const isFlat = beside.every(({ steps }) => steps[0]!.inner === undefined);
-    if (connection && (isFlat || depth <= maxOpenDepth) && !covered.some(isIndispensable)) {
+    if (connection && (isFlat || depth <= maxOpenDepth) && !covered.some(({ steps }) => isIndispensable(steps[0]!))) {
       const inner = beside.filter((each) => !covered.includes(each));
       for (const each of covered) this.#movePause(each, beside, inner);
       step.inner = [...first, ...this.arrange(inner, depth + 1)];
@@ -194,7 +193,9 @@ function coveredMessages(connection: DraftStep, items: readonly Item[]): readonl
   return [...new Set(covered)].filter((item) => connectionOf(item) === connection);
 }
 
-const isIndispensable = ({ steps: [step] }: Item): boolean => step!.message!.isSent || step!.extract.length > 0;
+/** Returns whether a plan needs the step of a message even if that costs it the recorded order. */
+export const isIndispensable = ({ message, extract, isListening = false }: DraftStep): boolean =>
+  message!.isSent || extract.length > 0 || isListening;
 
 const connectionOf = ({ steps }: Item): DraftStep | undefined => steps[0]!.message?.connection;
 
@@ -227,12 +228,8 @@ function stagesOf(items: readonly Item[]): readonly (readonly (readonly Item[])[
   return stages;
 }
 
-/** Names an action after the form that it sends, or else after the page that it opens. */
+/** Names an action after its first step that opens a page or changes something. */
 function nameOfAction(items: readonly Item[]): string {
-  const first = items[0]!;
-  const routeOf = ({ steps }: Item): string => steps[0]!.name.replace(/^\S+ /, '');
-  if (isMessage(first.steps[0]!)) return `Exchange ${routeOf(first)}`;
-  if (first.changesSomething) return `Submit ${routeOf(first)}`;
-  const page = items.find((item) => item.page !== null)?.page;
-  return page ? `Open ${page}` : `Load ${routeOf(first)}`;
+  const main = items.find((item) => item.opensPage || item.changesSomething) ?? items[0]!;
+  return main.steps[0]!.name.replace(/^./, (letter) => letter.toUpperCase());
 }

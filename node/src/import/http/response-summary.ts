@@ -1,5 +1,6 @@
 import type { HtmlElement } from '../../load/generator/scenario/response/html-document.ts';
 import { jsonPathOf, recordOf, textOf } from '../text/json.ts';
+import { looksRandom } from '../text/names.ts';
 import { bodyOf, cookiesSetBy, withAncestors, locationOf, type Response, type SetCookie, textIn } from './response.ts';
 
 /** The signs of success or failure in a response. Many sites report a failure with status 200. */
@@ -133,8 +134,18 @@ export function sessionCookieOf({ cookies }: ResponseSummary): string | undefine
 }
 
 /** Returns a cookie's name without a suffix that depends on the site, such as a port or a hash of its address. */
-export const cookieStem = (name: string): string => /^\D{4,}?(?=[\da-f]{8}|\d)/i.exec(name)?.[0] ?? name;
+export function cookieStem(name: string): string {
+  if (!/\d/.test(name) && !looksRandom(name)) return name;
+  // Letters before the first digit may be random too, so the stem ends with a whole word if it can.
+  return (
+    /^(?:[._-]*[A-Z]?[a-z]{2,}(?:[A-Z][a-z]{2,})*[._-](?=.{4})){1,3}/.exec(name)?.[0] ??
+    /^\D{4,}?(?=[\da-f]{8}|\d)/i.exec(name)?.[0] ??
+    name
+  );
+}
 
 /** Returns the first part of a page's title. The rest is usually the name of the site. */
-export const ownTitleOf = ({ title }: ResponseSummary): string | undefined =>
-  title.split(/\s+[|‹›«»–—·•:-]+\s+/).find((part) => /\p{L}{2}/u.test(part));
+export const ownTitleOf = (summary: ResponseSummary): string | undefined => titlePartsOf(summary)[0];
+
+export const titlePartsOf = ({ title }: ResponseSummary): readonly string[] =>
+  title.split(/\s+[|‹›«»–—·•:-]+\s+/).filter((part) => /\p{L}{2}/u.test(part));

@@ -14,6 +14,13 @@ export interface Response {
   readonly text: () => string;
   /** The redirects that led to this response, if the step followed any. */
   readonly redirects?: readonly Response[];
+  /** In a replay, the mark that the iteration has given each typed text. */
+  readonly marks?: ReadonlyMap<string, string>;
+}
+
+export interface StreamEvent {
+  readonly data: string;
+  readonly type?: string | undefined;
 }
 
 export interface ParsedBody {

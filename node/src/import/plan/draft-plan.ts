@@ -1,5 +1,6 @@
 import type { Request } from '../http/request.ts';
 import type { Response } from '../http/response.ts';
+import type { Mark } from '../values/marks.ts';
 
 /** A plan as a reader has built it from a file. Its texts are templates, except names and comments. */
 export interface Draft {
@@ -55,11 +56,21 @@ export interface DraftStep {
   /** Whether the step logs in, or follows the redirect of a login. */
   isLogin?: boolean;
   /** For a step that is not a plain request, returns the keys to write in place of `request`. */
-  readonly action?: (request: Request, written: { readonly target: object; readonly body: object }) => object;
+  readonly action?: (
+    request: Request,
+    written: { readonly target: object; readonly body: object; readonly awaits: readonly string[] },
+  ) => object;
   /** Present if the step opens a connection: the steps that run while the connection is open. */
   inner?: readonly DraftNode[];
   /** Present if the step sends or receives a message on the connection that another step has opened. */
-  readonly message?: { readonly isSent: boolean; readonly connection: DraftStep };
+  readonly message?: {
+    readonly isSent: boolean;
+    readonly connection: DraftStep;
+    /** The variables of the marks that a received message must contain. */
+    readonly awaits: string[];
+  };
+  /** Whether the step only collects the events of a stream for a replay. */
+  readonly isListening?: boolean;
   auth?: Auth;
   readonly comments: string[];
   readonly extract: Commented<Readonly<Record<string, string>>>[];
@@ -87,10 +98,20 @@ export interface Recorded {
   readonly guesses: ReadonlyMap<string, boolean>;
   /** Whether the step changes something on the site, or follows the redirect of a step that does. */
   readonly isChange: boolean;
+  /** The typed texts that the request sends, the stored ones that its response shows, and those that the step asserts. */
+  readonly sends: readonly Mark[];
+  readonly shows: readonly Mark[];
+  readonly asserts: readonly Mark[];
+  /** The steps whose work these assertions prove, each with the mark that proves it. */
+  readonly confirms: ReadonlyMap<DraftStep, Mark>;
+  /** The variables in the request that hold the id of something that the iteration has created. */
+  readonly ownIds: ReadonlySet<string>;
+  /** The names of the ids in the request that may belong to the recording or to another user. */
+  readonly doubtfulIds: ReadonlySet<string>;
 }
 
 export interface RecordedResponse extends Response {
-  /** The position of its entry in the file. */
+  /** The position of its entry in the file. The messages of an entry have the fractions after that number. */
   readonly number: number;
 }
 

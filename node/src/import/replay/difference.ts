@@ -2,18 +2,23 @@ import { changesSomething, maskIds } from '../http/request.ts';
 import { cookieStem, type ResponseSummary, summarize, sessionCookieOf } from '../http/response-summary.ts';
 import { bodyOf, type Response } from '../http/response.ts';
 import type { DraftStep } from '../plan/draft-plan.ts';
+import type { Heard } from '../reader.ts';
 import { recordOf, textOf } from '../text/json.ts';
 import { wordsOf } from '../text/names.ts';
 import { looksLikeId } from '../values/id-names.ts';
+import { type Mark, showsOwn, withoutMarks } from '../values/marks.ts';
 
 /** What a step did during a replay. */
 export interface PlayedStep {
-  /** The response to the request, then those to its redirects. Empty for a message, or without a response. */
+  /** The response to the request, then those to its redirects. For a `receive`, the message. */
   readonly responses: readonly Response[];
   /** Why the plan counts it as failed, or null. */
   readonly failure: { readonly kind: 'unbuilt' | 'unanswered' | 'token' | 'judged'; readonly reason: string } | null;
   /** Whether an assertion on the body or the cookies failed, rather than one on the status or the path. */
   readonly failsOnContent?: boolean;
+  /** The variables of the iteration so far. */
+  readonly values: ReadonlyMap<string, string>;
+  readonly heard?: Heard;
 }
 
 export interface Difference {
@@ -24,6 +29,8 @@ export interface Difference {
   readonly isRefusedLogin: boolean;
   /** Whether the site says that such an item already exists. */
   readonly isDuplicate?: boolean;
+  /** The marks that may have caused the difference, if they are known. */
+  readonly suspects?: readonly Mark[];
   /** Null if there was no response, in which case changing a value in the request cannot help. */
   readonly status: number | null;
 }
@@ -31,24 +38,35 @@ export interface Difference {
 /** Returns how a step differs from its recording or documentation. `others` are the other recorded responses. */
 export function differenceOf(
   step: DraftStep,
-  { responses, failure, failsOnContent }: PlayedStep,
+  { responses, failure, failsOnContent, values }: PlayedStep,
   others: readonly Response[],
 ): Difference | null {
   const response = responses.at(-1);
   if (failure !== null && failure.kind !== 'judged') {
     const { kind, reason } = failure;
-    return { details: [reason], cause: causes[kind], isRefusedLogin: kind === 'token', status: null };
+    const cause = step.message !== undefined && kind === 'unanswered' ? causes.silent : causes[kind];
+    return { details: [reason], cause, isRefusedLogin: kind === 'token', status: null };
   }
-  const recorded = step.recorded?.responses.at(-1);
-  const played = response && summarize(response);
+  const last = step.recorded?.responses.at(-1);
+  const recorded = last?.status === 0 ? undefined : last;
+  const played = response === undefined || step.message !== undefined ? undefined : unmarked(response);
   const compared =
     recorded !== undefined && played !== undefined
       ? fromRecording(step, summarize(recorded), played, others)
       : fromDocumentation(step, played, failure?.reason);
-  // If the step changes something, only its assertions show that the site accepted the change. So a failed assertion
-  // counts as a difference here, and is never dropped.
-  const details =
-    compared.length === 0 && failsOnContent === true && step.recorded?.isChange === true ? [failure!.reason] : compared;
+  // Unless its mark or its session shows that the site has accepted a change, only the step's assertions can. A failed
+  // assertion then counts as a difference, and is never dropped.
+  const isAccepted =
+    step.isLogin === true
+      ? step.extract.some(({ value }) => value.type === 'jsonPath') &&
+        step.extract.every(({ value }) => values.has(value.name!))
+      : (played?.wasRedirected === true || !changesSomething(step.request)) &&
+        step.recorded?.shows.some((mark) => response && showsOwn(response, mark));
+  const isRefused =
+    'stream' in step.keys
+      ? failure !== null
+      : failsOnContent === true && step.recorded?.isChange === true && !isAccepted;
+  const details = compared.length === 0 && isRefused ? [failure!.reason] : compared;
   if (details.length === 0) return null;
   const isLoggedOut =
     played?.status === 401 ||
@@ -63,6 +81,15 @@ export function differenceOf(
     isRefusedLogin: isLogin || isLoggedOut,
     isDuplicate: played?.status === 409 || /unique|duplicate|already|taken|exists|in use/i.test(said),
     status: played?.status ?? null,
+  };
+}
+
+function unmarked(response: Response): ResponseSummary {
+  const summary = summarize(response);
+  return {
+    ...summary,
+    title: withoutMarks(summary.title, response.marks),
+    path: withoutMarks(summary.path, response.marks),
   };
 }
 
@@ -92,19 +119,23 @@ function fromRecording(
   played: ResponseSummary,
   others: readonly Response[],
 ): readonly string[] {
-  const { isChange } = step.recorded!;
+  const { isChange, responses } = step.recorded!;
   const differences: string[] = [];
   if (!isSameStatus(step, recorded.status, played.status))
     differences.push(`the status is ${played.status}, but was ${recorded.status}`);
   if (!isSamePath(recorded.path, played.path, others))
     differences.push(`it ends at ${maskIds(played.path)}, but ended at ${maskIds(recorded.path)}`);
-  if (differences.length > 0 || recorded.status >= 400 || played.status >= 400) return differences;
+  if (differences.length > 0 || 'stream' in step.keys || recorded.status >= 400 || played.status >= 400)
+    return differences;
   const cookie = step.isLogin === true ? sessionCookieOf(recorded) : undefined;
   if (cookie !== undefined && !played.cookies.some(({ name }) => name.startsWith(cookieStem(cookie))))
     differences.push(`it sets no cookie ${cookie}`);
   if (played.hasPasswordInput && !recorded.hasPasswordInput && recorded.title !== '')
     differences.push('the page asks for a password');
-  if ((isChange || played.keys !== null) && played.errors.length > recorded.errors.length)
+  // Browsers lose the body of a response when they leave the page, and that body may have had the same error.
+  const isLost =
+    step.isLogin !== true && responses.at(-1)!.text() === '' && responses.at(-1)!.mimeType.includes('json');
+  if (!isLost && (isChange || played.keys !== null) && played.errors.length > recorded.errors.length)
     differences.push('the response has an error, and the recorded one had none');
   if (isChange && recorded.successes.length > 0 && played.successes.length === 0)
     differences.push('the page lacks the recorded success message');
@@ -160,6 +191,7 @@ const causes = {
   unbuilt: 'an earlier response lacks a value that this step needs. Run tutti try to see the responses',
   unanswered: 'the site cannot be reached from here, or is not the site that was recorded',
   token: 'the server refuses the credentials',
+  silent: 'the site has not acted on an earlier message or request',
 } as const;
 
 function causeOf(step: DraftStep, status: number, isLogin: boolean, isLoggedOut: boolean): string {

@@ -9,10 +9,11 @@ import type { Settings } from '../../settings/schema.ts';
 import { headerOf } from '../http/request.ts';
 import type { Response } from '../http/response.ts';
 import type { Imported } from '../import-plan.ts';
-import { stepsOf } from '../plan/draft-plan.ts';
+import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
 import { refuse } from '../reader.ts';
+import { withoutMarks } from '../values/marks.ts';
 import type { PlayedStep } from './difference.ts';
-import type { Play } from './replay.ts';
+import type { Play } from './attempt.ts';
 
 /** The longest pause in a fast replay. It is long enough for most work that a site does in the background. */
 const shortThinkMs = 500;
@@ -43,12 +44,21 @@ export function createPlay(
     try {
       for (const [at, scenario] of plan.scenarios.entries()) {
         const steps = stepsOf(imported.scenarios[at]!.steps);
-        const report = (row: number, played: PlayedStep): void => {
-          if (!end.signal.aborted && !onStep(steps[row] ?? steps.at(-1)!, played)) end.abort();
+        const [values, marks] = [new Map<string, string>(), new Map<string, string>()];
+        const report = (row: number, played: Omit<PlayedStep, 'values'>): void => {
+          if (!end.signal.aborted && !onStep(steps[row] ?? steps.at(-1)!, { ...played, values })) end.abort();
         };
         const listener: Parameters<typeof tryScenario>[2] = {
-          onStep: (tried) => report(tried.row, playedOf(tried, scenario.steps[tried.row]!)),
-          onDecision(decision) {
+          onStep(tried) {
+            for (const { name, value } of tried.extracted) if (value !== null) values.set(name, value);
+            report(tried.row, playedOf(tried, scenario.steps[tried.row]!, steps[tried.row]!, marks));
+          },
+          onDecision(decision, variables) {
+            for (const name of decision.type === 'set' ? decision.names : []) {
+              values.set(name, variables.get(name) ?? '');
+              const mark = imported.marks.all.find(({ variable }) => variable === name);
+              if (mark !== undefined) marks.set(mark.text, values.get(name)!);
+            }
             if (decision.type !== 'failed') return;
             const { row, category, reason } = decision.failure;
             report(row, { responses: [], failure: { kind: kindOf(category), reason } });
@@ -75,7 +85,19 @@ function kindOf(category: string): NonNullable<PlayedStep['failure']>['kind'] {
   return ['client_error', 'server_error', 'assertion_failed'].includes(category) ? 'judged' : 'unanswered';
 }
 
-function playedOf({ exchanges, failure, failedAssertions }: TriedStep, { assertions }: Step): PlayedStep {
+function playedOf(
+  { exchanges, transcript, failure, failedAssertions }: TriedStep,
+  { assertions }: Step,
+  step: DraftStep,
+  marks: ReadonlyMap<string, string>,
+): Omit<PlayedStep, 'values'> {
+  const received = transcript.filter(({ direction, body }) => direction === 'received' && body !== undefined);
+  if (step.isListening === true) {
+    const events = received.map(({ body, eventType }) => ({ data: withoutMarks(body!, marks), type: eventType }));
+    return { responses: [], failure: null, heard: { events, hasEnded: failure?.category === 'reset_error' } };
+  }
+  // The transcript has the events of a stream, and ends with the message that a step has waited for.
+  const content = received.at(-1)?.body;
   const responses: Response[] = [];
   for (const { request, response } of exchanges) {
     if (response === null) continue;
@@ -85,8 +107,10 @@ function playedOf({ exchanges, failure, failedAssertions }: TriedStep, { asserti
     });
     const mimeType = headerOf(headers, 'content-type') ?? '';
     const [url, { status, body }] = [new URL(request.url), response];
-    responses.push({ url, status, headers, mimeType, text: () => body, redirects: [...responses] });
+    responses.push({ url, status, headers, mimeType, text: () => content ?? body, redirects: [...responses], marks });
   }
+  if (step.message !== undefined && content !== undefined && failure === null)
+    responses.push({ ...step.recorded!.responses[0]!, text: () => content, marks });
   if (failure === null) return { responses, failure };
   const kind = kindOf(failure.category);
   const [assertion] = failedAssertions;
@@ -95,7 +119,9 @@ function playedOf({ exchanges, failure, failedAssertions }: TriedStep, { asserti
       ? `the status is ${responses.at(-1)?.status}`
       : `expected that ${assertion.expected}, but found ${assertion.found}`;
   const reason = failure.reason || (kind === 'judged' ? judged : failure.category.replace('_', ' '));
+  // The assertions of marks come last, and the replay judges them by itself.
   const failsOnContent = failedAssertions
+    .filter(({ number }) => number <= assertions.length - (step.recorded?.asserts.length ?? 0))
     .map(({ number }) => assertions[number - 1]!)
     .some(
       (each) => each.type !== 'statusCode' && !(each.type === 'expression' && each.expect.startsWith('response.path')),

@@ -11,6 +11,9 @@ export function literalOf(template: string): string | null {
 
 export const placeholder = (expression: string): string => `\${${expression}}`;
 
+export const randomText = (length: number, characters: string): string =>
+  placeholder(`randomString(${length}, '${characters}')`);
+
 /** Joins templates. Escapes a `$` at the end of a template, because it would turn the next variable into text. */
 export const joined = (templates: readonly string[]): string =>
   templates

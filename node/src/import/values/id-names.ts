@@ -1,5 +1,5 @@
 import { graphqlOperations, isId, type Request, valuesOf } from '../http/request.ts';
-import { looksRandom, singular, wordsOf } from '../text/names.ts';
+import { looksRandom, singular, spaced, wordsOf } from '../text/names.ts';
 import { literalOf } from '../text/templates.ts';
 
 /** What the name of a value says about it. */
@@ -26,6 +26,8 @@ const countWords = setOf(
 /** Returns whether a name can only mean an id, as `order_id` does. `meaningOf` also accepts names such as `key`. */
 export const isIdName = (name: string): boolean => /^(?:ids?|uuids?|guid|pk)$/.test(wordsOf(name).at(-1) ?? '');
 
+export const isCountName = (name: string): boolean => countWords.has(wordsOf(name).at(-1) ?? '');
+
 /** Returns `order` for `order id`. */
 export const withoutIdWord = (words: string): string => words.replace(/ ?\b(?:ids?|uuids?|pk)$/, '');
 
@@ -39,7 +41,7 @@ export const subjectOf = (names: readonly string[]): string =>
 /** Returns the kind of item that a request is about, from its GraphQL operation, its query's route or its path. */
 export function subjectOfRequest(request: Request): string {
   const route = request.query.find(({ name }) => /route$|^(?:r|action|path)$/i.test(name))?.value ?? '';
-  const operations = graphqlOperations(request).map(({ name }) => name);
+  const operations = graphqlOperations(request).map(({ name }) => spaced(name));
   return subjectOf([...request.path.split('/'), ...route.split('/'), ...operations]);
 }
 
@@ -52,8 +54,7 @@ export function meaningOf(name: string, owner: string, isInAddress = false): Mea
   // Names that end in `id` without a separator, such as `postid` and `nid`.
   const [, stem] = /^(?!.*(?:val|gr|andro|av|sol|rap|hybr|pa|m)id$)([a-z]+)id$/.exec(last) ?? [];
   if (stem !== undefined) return { role: 'id', subject: stem };
-  const isCount = countWords.has(words.at(-1) ?? '');
-  if (isCount) return { role: 'other', subject: '' };
+  if (isCountName(name)) return { role: 'other', subject: '' };
   return { role: isInAddress ? 'id' : 'other', subject: lastNoun(words) || (isInAddress ? owner : '') };
 }
 

@@ -66,7 +66,10 @@ export class Secrets {
 
   /** Returns `${secret.NAME}`. Equal values get the same name, and so do secrets with no value but the same hint. */
   named(hint: string, value = ''): string {
-    const words = wordsOf(hint.replace(/^x-/i, '')).slice(-4).join('_');
+    const words = wordsOf(hint.replace(/^x-/i, ''))
+      .slice(-4)
+      .join('_')
+      .replace(/^(?:\d+_)+/, '');
     const key = value === '' ? `\0${words}` : value;
     const name = getOrAdd(this.#byValue, key, () => this.#names.unique(/^[a-z]/.test(words) ? words : 'token', '_'));
     return placeholder(`secret.${name}`);

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import type { Entry } from '../har/entries.ts';
 import type { Hop } from '../har/redirects.ts';
 import { maxBodyLength } from '../http/parse-body.ts';
 import { type Body, valuesOf } from '../http/request.ts';
@@ -19,7 +20,6 @@ type Action = NonNullable<DraftStep['action']>;
 /** A conversation can have thousands of messages, and each is a row of the report. */
 const maxSent = 20;
 const maxReceived = 500;
-const caveat = 'Some WebSocket messages are missing or hard-coded (see above). Check that the site still acts on them.';
 
 /**
  * Makes a step of each message of a WebSocket, except its heartbeats. A message from the server is optional unless it
@@ -32,10 +32,6 @@ export function messagesOf(
   omissions: Omissions,
 ): readonly Hop[] {
   const { entry } = socket;
-  const note = (what: string): void => {
-    omissions.note(what, entry.source);
-    omissions.replayCaveats.add(caveat);
-  };
   const messages: Message[] = [];
   const counts = { sent: 0, received: 0 };
   let atMs = entry.startedMs;
@@ -57,18 +53,21 @@ export function messagesOf(
     const problem = problemOf(message, ++counts.sent);
     isAfterOmitted = problem !== null;
     if (problem === null) messages.push(message);
-    else note(`WebSocket messages ${problem}`);
+    else {
+      omissions.note(`WebSocket messages ${problem}`, entry.source);
+      omissions.missingWork.add(`messages to ${entry.source}`);
+    }
     if (problem === null && message.isBinary && (withoutUuids(message).match(/\w{16,}/g) ?? []).some(looksRandom))
-      note('ids other than UUIDs within binary messages, which are sent as they were recorded');
+      omissions.note('ids other than UUIDs within binary messages, which are sent as they were recorded', entry.source);
   }
   const { awaited, ids } = answersIn(messages, entry.response.url, entry.startedMs, causesMs);
-  return messages.map((message) => {
-    if (message.isSent) return hopOf(message, socket, sentBodyOf(message), send);
+  return messages.map((message, at) => {
+    if (message.isSent) return hopOf(message, at, socket, sentBodyOf(message), send);
     const id = ids.get(message);
     // The id is the body of the step, so that it gets the same variable as in the message that it answers.
     const body: Body | null = id?.json === undefined ? null : { kind: 'json', value: id.json };
     const isOptional = !awaited.has(message) || (orphans.has(message) && id === undefined);
-    return { ...hopOf(message, socket, body, receive(message, id, heartbeats)), isOptional };
+    return { ...hopOf(message, at, socket, body, receive(message, id, heartbeats)), isOptional };
   });
 }
 
@@ -91,16 +90,40 @@ function sentBodyOf({ isBinary, text }: Message): Body {
   return value === undefined ? { kind: 'text', text } : { kind: 'json', value };
 }
 
-function hopOf(message: Message, { entry, step: connection }: Hop, body: Body | null, action: Action): Hop {
+/** Returns the number by which a replay knows the message at a position of an entry. */
+export const numberOfMessage = ({ response }: Entry, at: number): number => response.number + (at + 1) / 1024;
+
+export function hopOf(
+  message: Message,
+  at: number,
+  { entry, step: connection }: Hop,
+  body: Body | null,
+  action: Action,
+): Hop {
   const { isSent, atMs } = message;
   // The correlator finds values in requests and responses, so a message takes the form of one or the other.
   const request = { method: isSent ? 'POST' : 'GET', base: '', path: '', query: [], headers: [], body };
   const text = isSent ? '' : extractableTextOf(message);
-  const response = { ...entry.response, number: -1, headers: [], mimeType: '', text: () => text };
+  const response = {
+    ...entry.response,
+    number: numberOfMessage(entry, at),
+    headers: [],
+    mimeType: '',
+    text: () => text,
+  };
   const step = createStep(`${isSent ? 'send' : 'receive'} ${kindOf(message).type}`, '', request);
   return {
-    step: { ...step, message: { isSent, connection }, action },
-    entry: { ...entry, request, response, messages: [], startedMs: atMs, answeredMs: atMs, endedMs: atMs },
+    step: { ...step, message: { isSent, connection, awaits: [] }, action },
+    entry: {
+      ...entry,
+      request,
+      response,
+      messages: [],
+      lacksContent: false,
+      startedMs: atMs,
+      answeredMs: atMs,
+      endedMs: atMs,
+    },
   };
 }
 
@@ -119,12 +142,13 @@ const send: Action = ({ body }, written) => {
 /** Without a condition, a `receive` would take any message that is waiting, and the plan would run ahead of the server. */
 const receive =
   (message: Message, id: RequestId | undefined, { unanswered }: Heartbeats): Action =>
-  (request) => {
+  (request, { awaits }) => {
     const [template = ''] = valuesOf(request).at(-1) ?? [];
     const { type, until } = kindOf(message);
     const ofId = id?.until(message, expressionOf(template));
     // An answer without a type is the first message with its id.
     const own = new Set([ofId !== undefined && type === 'message' ? undefined : until, ofId].filter(Boolean));
+    for (const mark of awaits) own.add(`message.text.contains(${mark})`);
     const conditions = own.size > 0 ? [...own] : unanswered.map((condition) => `!(${condition})`);
     return { receive: { until: conditions.join(' && ') || undefined } };
   };

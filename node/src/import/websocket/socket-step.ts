@@ -1,6 +1,6 @@
 import type { Entry } from '../har/entries.ts';
 import type { Hop } from '../har/redirects.ts';
-import { type Connection, type Item, minPauseMs, thinkTimeOf } from '../har/timeline.ts';
+import { type Connection, isIndispensable, type Item, minPauseMs, thinkTimeOf } from '../har/timeline.ts';
 import { changesSomething } from '../http/request.ts';
 import type { Omissions } from '../omissions.ts';
 import type { DraftGroup, DraftNode, DraftStep } from '../plan/draft-plan.ts';
@@ -33,13 +33,16 @@ export function withSocketStep(hop: Hop, entries: readonly Entry[], omissions: O
     return { websocket: { ...target, ...(hasSubprotocols && { subprotocols: body.subprotocols }), ...keys } };
   };
   const step: DraftStep = { ...hop.step, inner: [], action };
-  const connection: Connection = {
-    closedMs,
-    stepsApart,
-    noteEarlyClose: () => omissions.note('WebSockets that close before the steps that they overlapped', step.name),
-  };
+  const connection = connectionOf(step, closedMs, omissions);
   return { entry, step, connection, messages: messagesOf({ entry, step }, heartbeats, changesMs, omissions) };
 }
+
+/** Describes the connection of a step that opens a WebSocket or a stream. */
+export const connectionOf = (step: DraftStep, closedMs: number, omissions: Omissions): Connection => ({
+  closedMs,
+  stepsApart,
+  noteEarlyClose: () => omissions.note('connections that close before the steps that they overlapped', step.name),
+});
 
 /** Returns `allow` if the server probably closed the socket, `fail` if it kept it open, or undefined if that is unclear. */
 function onCloseOf(
@@ -78,7 +81,7 @@ function stepsApart(socket: Item, messages: readonly Item[], keepsPace: boolean)
   const nodes = messages.flatMap(({ steps, startedMs }, at): readonly DraftNode[] => {
     const [step] = steps as [DraftStep];
     const { isSent } = step.message!;
-    if (!isSent && step.extract.length === 0 && !messages[at - 1]?.steps[0]!.message!.isSent) return [];
+    if (!isIndispensable(step) && !messages[at - 1]?.steps[0]!.message!.isSent) return [];
     const wait = isSent ? waitUntil(startedMs) : [];
     previousMs = startedMs;
     return [...wait, step];

@@ -1,9 +1,9 @@
 import type { Place } from '../../http/request.ts';
 import type { Response } from '../../http/response.ts';
 import type { DraftStep } from '../../plan/draft-plan.ts';
-import { lettersOf, looksRandom, wordsOf } from '../../text/names.ts';
+import { looksRandom, wordsOf } from '../../text/names.ts';
 import { isSameSubject, looksLikeId, type Meaning } from '../../values/id-names.ts';
-import type { TypedText } from '../../values/unique-texts.ts';
+import { type Occurrence, showsOwn } from '../../values/marks.ts';
 import type { Locator } from './locators.ts';
 import type { Mention } from './mentions.ts';
 
@@ -20,19 +20,17 @@ export interface Producer {
   readonly played: readonly Response[];
   readonly isStillThere: (mention: Mention) => boolean;
   /** The latest request up to this response that changed something, not counting logins. */
-  readonly change: Change | null;
+  readonly change: { readonly subject: string } | null;
+  /** Where the response shows the texts that the user has typed. */
+  readonly typed: readonly Occurrence[];
   /** Whether this is the response to `change`. */
   readonly isOfChange: boolean;
 }
 
-export interface Change {
-  readonly subject: string;
-  /** The texts that the user had typed by then, the latest first. */
-  readonly typed: readonly TypedText[];
-}
-
 export interface Source extends Mention {
   readonly producer: Producer;
+  /** Returns unchecked locators that find the value's row by a mark. */
+  readonly rows: () => readonly Locator[];
 }
 
 /** A place where a request sends a value. */
@@ -41,13 +39,15 @@ export interface Use extends Meaning {
   readonly place: Place;
   /** Whether the name is a bare `id`, so that only the request's URL says what the value identifies. */
   readonly isBare: boolean;
+  /** Whether the value contains a typed text, as a slug does. */
+  readonly isSlug?: boolean;
 }
 
-export type Choice = { readonly source: Source } & (
-  | { readonly locator: Locator; readonly isFromSharedList?: true }
-  /** The plan finds the list row that it has created by searching for this text, so the text must be unique. */
-  | { readonly text: TypedText; readonly locatorFor: (template: string) => Locator }
-);
+export interface Choice {
+  readonly source: Source;
+  readonly locator: Locator;
+  readonly isFromSharedList?: true;
+}
 
 const sameName = (one: string, other: string): boolean => one !== '' && wordsOf(one).join() === wordsOf(other).join();
 
@@ -73,7 +73,11 @@ export function chooseForRandom(use: Use, sources: readonly Source[]): Choice | 
   const ordered = isId ? sources : latestFirst(sources);
   const named = isId ? [] : ordered.filter((source) => sameName(source.name, use.place.name));
   const candidates = [...named, ...ordered.filter(({ kind }) => kind !== 'text'), ...ordered];
-  const direct = firstDirect(candidates, isId) ?? (isId ? null : firstDirect(candidates, false, true));
+  // A value in unstructured text may be in a list that had only one row in the recording.
+  const alone = firstDirect(candidates, true);
+  const own = use.role !== 'state' && (alone?.source.kind ?? 'text') === 'text' ? fromOwnRow(sources) : null;
+  if (own !== null) return own;
+  const direct = isId ? alone : (firstDirect(candidates, false) ?? firstDirect(candidates, false, true));
   return direct ?? fromList(use, sources) ?? firstDirect(candidates, false);
 }
 
@@ -91,43 +95,66 @@ export function chooseForShort(use: Use, sources: readonly Source[]): Choice | n
       return source.isHidden === true && change !== null && looksLikeId(use.value) && use.subject !== '';
     // A word counts only if its field is named like an id, because the site's fixed links contain words too.
     if (source.kind === 'field') return source.role !== 'other' || looksLikeId(use.value);
-    return source.kind !== 'choice' && change !== null && (looksLikeId(use.value) || isSlug(use.value, change));
+    return source.kind !== 'choice' && change !== null && (looksLikeId(use.value) || use.isSlug === true);
   };
   const ordered = isState || use.role === 'other' ? latestFirst(sources) : [...new Set([...created, ...sources])];
-  const changed = ordered.flatMap((source) => {
-    const choice = source.producer.played.length === 0 ? null : firstDirect([source], true);
-    const isOwn = isLikely(source) || !source.producer.isStillThere(source);
-    return choice !== null && isOwn && hasChanged(choice) ? [choice] : [];
-  });
-  return changed[0] ?? firstDirect(ordered.filter(isLikely), true) ?? fromList(use, sources);
+  const isOwn = (source: Source): boolean => isLikely(source) || !source.producer.isStillThere(source);
+  return firstChanged(ordered.filter(isOwn)) ?? firstDirect(ordered.filter(isLikely), true) ?? fromList(use, sources);
 }
 
-/** Chooses a source by the value alone if no name agrees, such as the `id` from `/create` for `/things/7`. */
-export function chooseByValue(use: Use, sources: readonly Source[]): { choice: Choice; isLikely: boolean } | null {
-  const choices = sources.flatMap((source) => (source.role === 'state' ? [] : (firstDirect([source], true) ?? [])));
-  const changed = choices.find(hasChanged);
-  const created = choices.find(({ source }) => source.role === 'id' && source.producer.isOfChange);
-  const choice = changed ?? (created?.source.producer.played.length === 0 ? created : undefined);
-  if (choice === undefined) return null;
-  // Small numbers are everywhere, so they need more evidence.
-  const isConvincing = use.value.length > 1 || use.isBare || (use.place.in === 'path' && changed !== undefined);
-  const isLikely =
-    use.role === 'id'
-      ? isConvincing && choice.source.role === 'id'
-      : changed !== undefined && /^(?!\d\d?0*$).{3}/.test(use.value);
-  return { choice, isLikely };
+/**
+ * Chooses a source by the value alone, whatever its name: one that had another value in a replay, or before a replay
+ * the id that a change has returned.
+ */
+export function chooseByValue(sources: readonly Source[]): Choice | null {
+  const created = sources.filter(({ role, producer }) => role === 'id' && producer.isOfChange);
+  const ordered = [...new Set([...latestFirst(created), ...sources.filter(({ role }) => role === 'id'), ...sources])];
+  return (
+    firstChanged(ordered) ??
+    firstDirect(
+      created.filter(({ producer }) => producer.played.length === 0),
+      true,
+    )
+  );
+}
+
+/** Returns the first source in whose place a replay has found another value. */
+function firstChanged(sources: readonly Source[]): Choice | null {
+  for (const source of sources.filter(({ producer }) => producer.played.length > 0).slice(0, maxTried)) {
+    const { response, played, isOfChange } = source.producer;
+    const isOnlyRow = source.isOnlyRow !== undefined && [response, ...played].every(source.isOnlyRow);
+    const direct = firstDirect([source], true, isOnlyRow);
+    // A position in a list is safe only if the list holds nothing but the result of the request.
+    const isSafe = source.isOnlyRow === undefined || (isOnlyRow && isOfChange);
+    const choice = (isSafe ? direct : null) ?? fromOwnRow([source]) ?? direct;
+    if (choice !== null && hasChanged(choice)) return choice;
+  }
+  return null;
+}
+
+/** Finds a value in the row that shows a mark. In a replay, that row must have another value. */
+function fromOwnRow(sources: readonly Source[]): Choice | null {
+  for (const source of sources.slice(0, maxTried)) {
+    const { response, played } = source.producer;
+    const locator = source.rows().find(({ read, mark }) => {
+      const marked = played.filter((each) => each.marks?.has(mark!.text));
+      const found = marked.filter((each) => showsOwn(each, mark!)).map((each) => read(each)[0] ?? source.value);
+      return (
+        read(response).includes(source.value) &&
+        !found.includes(source.value) &&
+        (found.length > 0 || marked.length === 0)
+      );
+    });
+    if (locator !== undefined) return { source, locator };
+  }
+  return null;
 }
 
 const latestFirst = (sources: readonly Source[]): readonly Source[] =>
   sources.toSorted((a, b) => b.producer.position - a.producer.position);
 
-const isSlug = (value: string, { typed }: Change): boolean =>
-  lettersOf(value) !== '' && typed.some(({ text }) => lettersOf(text) === lettersOf(value.replace(/-\d+$/, '')));
-
-function hasChanged(choice: Choice): boolean {
-  const { producer, value } = choice.source;
-  return 'locator' in choice && producer.played.some((response) => choice.locator.read(response)[0] !== value);
-}
+export const hasChanged = ({ source, locator }: Choice): boolean =>
+  source.producer.played.some((response) => (locator.read(response)[0] ?? source.value) !== source.value);
 
 /** Checking a selector reads the whole page, so a value that is everywhere gets only so many tries. */
 const maxTried = 40;
@@ -150,21 +177,15 @@ function firstDirect(sources: readonly Source[], isAlone: boolean, mayBeListed =
   return null;
 }
 
-/** Chooses an element of a list: by a text that the user typed, or else by its position. */
+/** Chooses an element of a list: by its mark, or else by its position. */
 function fromList(use: Use, sources: readonly Source[]): Choice | null {
   const [first] = sources;
   if (first === undefined || (use.role === 'other' && first.role === 'other' && first.kind !== 'choice')) return null;
   const { change } = first.producer;
   const tried = sources.slice(0, maxTried);
-  const isId =
-    looksLikeId(use.value) ||
-    (looksRandom(use.value) && !use.value.startsWith('/')) ||
-    (change !== null && isSlug(use.value, change));
-  for (const source of change !== null && isId ? tried : [])
-    for (const text of change!.typed) {
-      const locatorFor = text.text === use.value ? null : source.byText?.(text.text);
-      if (locatorFor) return { source, text, locatorFor };
-    }
+  const isId = looksLikeId(use.value) || (looksRandom(use.value) && !use.value.startsWith('/')) || use.isSlug === true;
+  const own = change !== null && isId ? fromOwnRow(sources) : null;
+  if (own !== null) return own;
   for (const source of tried) {
     const { producer, kind, value } = source;
     // An item that existed before the visit, and still exists, needs no variable.

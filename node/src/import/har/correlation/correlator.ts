@@ -1,23 +1,23 @@
 import { changesSomething, mapValues, maskIds, type Place, type Request } from '../../http/request.ts';
 import type { DraftStep } from '../../plan/draft-plan.ts';
 import type { ReaderParts } from '../../reader.ts';
-import { lettersOf, looksRandom, Names } from '../../text/names.ts';
+import { looksRandom, Names } from '../../text/names.ts';
 import { literal, mapLiterals, percentDecoded, placeholder, replaceParts, substitute } from '../../text/templates.ts';
-import { looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
+import { isIdName, looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
 import { isPasswordName, isSecret } from '../../values/secrets.ts';
-import { typedTextsOf } from '../../values/unique-texts.ts';
 import type { Entry } from '../entries.ts';
 import {
   agrees,
   type Choice,
-  chooseByValue,
   chooseForRandom,
   chooseForShort,
+  hasChanged,
   type Source,
   type Use,
 } from './choose-source.ts';
 import { couldBeGenerated, isProbablyGenerated, GeneratedValues, startsSignOn } from './generated-values.ts';
-import { Logins } from './logins.ts';
+import { guessSource } from './guess-source.ts';
+import type { Logins } from './logins.ts';
 import { SourceIndex, token } from './source-index.ts';
 import { type Variable, Variables } from './variables.ts';
 
@@ -31,7 +31,9 @@ export interface Findings {
   readonly needs: Set<DraftStep>;
   readonly offered: Set<string>;
   readonly guesses: Map<string, boolean>;
-  isLogin: boolean;
+  readonly ownIds: Set<string>;
+  readonly doubtfulIds: Set<string>;
+  readonly isLogin: boolean;
 }
 
 /** Returns whether any earlier response contains a value. Null if unknown, because some bodies are missing. */
@@ -53,16 +55,17 @@ export class Correlator {
   readonly #wasGiven: WasGiven;
   /** Values that the client sent before any response had them. A later response only echoes them. */
   readonly #ownValues = new Set<string>();
-  readonly #typed: string[] = [];
+  /** Those of them that it sent before it had changed anything, which cannot be ids of its own work. */
+  readonly #oldValues = new Set<string>();
 
-  constructor(requests: readonly Request[], wasGiven: WasGiven, parts: ReaderParts) {
+  constructor(requests: readonly Request[], logins: Logins, wasGiven: WasGiven, parts: ReaderParts) {
     this.#parts = parts;
     this.#wasGiven = wasGiven;
     const names = new Names();
     this.variables = new Variables(names, parts);
-    this.#logins = new Logins(parts.omissions);
+    this.#logins = logins;
     this.generated = new GeneratedValues(requests, names);
-    this.#index = new SourceIndex(requests, parts.lessons);
+    this.#index = new SourceIndex(requests, parts);
   }
 
   /** Gives the step a request with templates, and adds the extractions that it needs to earlier steps. */
@@ -72,7 +75,9 @@ export class Correlator {
       needs: new Set<DraftStep>(),
       offered: new Set<string>(),
       guesses: new Map<string, boolean>(),
-      isLogin: this.#logins.sent(entry, step.name),
+      ownIds: new Set<string>(),
+      doubtfulIds: new Set<string>(),
+      isLogin: this.#logins.has(entry),
     };
     const context = { ...findings, entry, step, subject: subjectOfRequest(request) };
     step.request = mapValues(
@@ -80,28 +85,22 @@ export class Correlator {
       (value, place) => this.#template(value, place, context),
       (name) => this.#inText(name, { in: 'text', name: '' }, context),
     );
-    if (changesSomething(request) && !findings.isLogin) {
-      const typed = typedTextsOf(step.request, findings.offered).toSorted(
-        (a, b) => +b.isIdentifying - +a.isIdentifying,
-      );
-      this.#typed.push(...typed.map(({ text }) => text));
-      this.#index.addChange(step, context.subject, typed);
-    }
+    if (changesSomething(request) && !findings.isLogin) this.#index.addChange(step, context.subject, request);
     return findings;
   }
 
   /** Makes the values of a response known to later requests. */
   received(entry: Entry, step: DraftStep): void {
     this.#index.addResponse(entry, step);
-    this.#logins.received(entry.response);
   }
 
   /** Returns whether a text is a value that has a variable, or shows something that the person typed. */
   varies(text: string): boolean {
-    const letters = lettersOf(text);
-    const shows = (typed: string): boolean =>
-      text.includes(typed) || (lettersOf(typed) !== '' && letters.includes(lettersOf(typed)));
-    return this.variables.holding(text).length > 0 || this.generated.known(text) !== null || this.#typed.some(shows);
+    return (
+      this.variables.holding(text).length > 0 ||
+      this.generated.known(text) !== null ||
+      this.#parts.marks.find(text).length > 0
+    );
   }
 
   #template(value: string, place: Place, context: Context): string {
@@ -129,14 +128,16 @@ export class Correlator {
     const inText = { in: 'text', name: place.name } as const;
     const isName = place.name === '' && place.in === 'text';
     const withTokens = substitute(text, token, ([value]) =>
-      (value !== text || isName) && isToken(value)
+      (isName ? looksLikeId(value) : value !== text) && isToken(value)
         ? this.#find({ ...meaningOf(place.name, ''), value, place: inText, isBare: false }, context, false)
         : null,
     );
     return mapLiterals(withTokens, (rest) =>
       replaceParts(rest, partsOf(rest), ({ value, index, name, owner, isInAddress }) => {
         const isKnown = this.variables.holding(value).length > 0 || this.generated.known(value) !== null;
-        const mayBeId = looksLikeId(value) ? name !== '' || isKnown : isKnown && isInAddress;
+        const mayBeId = looksLikeId(value)
+          ? name !== '' || isKnown || /[[,(]\s?["']?$/.test(rest.slice(Math.max(0, index - 3), index))
+          : isKnown && isInAddress;
         if (value === text || !mayBeId) return null;
         const meaning = meaningOf(name, subjectOf([owner]) || context.subject, isInAddress);
         // In `star(id: 7)`, the word before the id names an operation, and not the kind of thing.
@@ -152,47 +153,78 @@ export class Correlator {
     const { value, place } = use;
     const made = this.generated.known(value);
     if (made !== null) return made;
+    const typed = this.#parts.marks.find(value).find(({ mark }) => mark.isOn);
+    const isTyped = typed?.value === value;
+    if (isTyped && value === typed.mark.text) return null;
     const isRandom = isToken(value);
-    const sources = this.#index.sourcesOf(value);
-    if (sources.some((source) => agrees(source, use))) context.offered.add(value);
-    const held = this.variables
-      .holding(value)
-      .find(({ source }) => isRandom || (use.role !== 'state' && agrees(source, use)));
-    if (held !== undefined) return written(held, use, context);
+    // A slug gets its mark from the plan, unless the site returns the slug that it has made.
+    const sources = this.#index
+      .sourcesOf(value)
+      .filter(({ producer }) => !isTyped || (producer.isOfChange && !typed.mark.isTentative));
+    const agreeing = sources.filter((source) => agrees(source, use));
+    if (agreeing.length > 0) context.offered.add(value);
+    const held = this.variables.find(use, sources, isRandom);
+    if (held !== undefined && (isRandom || hasChanged(held) || !this.#parts.lessons.isReplay))
+      return written(held, use, context);
     const key = isRandom ? value : `${use.subject || place.name} ${value}`;
-    if (this.#ownValues.has(key) && use.role !== 'state') return null;
-    const choice = isRandom
-      ? (chooseForRandom(use, sources) ?? this.#index.search(use, sources))
-      : this.#chooseShort(use, sources, key, context);
-    if (choice !== null) return written(this.variables.add(choice, context.step.name), use, context);
-    const regenerated = mayBeGenerated && sources.length === 0 ? this.#regenerate(use, context) : null;
-    if (regenerated === null && (isRandom || mayBeGenerated)) this.#ownValues.add(key);
-    return regenerated;
+    // A short value that was sent earlier may since have become the id of a new item.
+    const isOwn = this.#ownValues.has(key) && use.role !== 'state';
+    const described = { ...use, isSlug: typed !== undefined };
+    let found: Choice | null = null;
+    if (!isRandom) found = this.#chooseShort(described, sources, key, context);
+    else if (!isOwn) found = chooseForRandom(described, sources) ?? this.#index.search(use, sources);
+    if (found === null && !isOwn && (isRandom ? sources : agreeing).length === 0) found = this.#index.inLostBody(use);
+    const choice = found !== null && ((!isOwn && held === undefined) || hasChanged(found)) ? found : null;
+    const variable = choice === null ? held : this.variables.add(choice, context.step.name);
+    if (variable !== undefined) return written(variable, use, context);
+    const regenerated =
+      mayBeGenerated && sources.length === 0 && !isOwn && !isTyped ? this.#regenerate(use, context) : null;
+    if (regenerated !== null || !(isRandom || mayBeGenerated)) return regenerated;
+    this.#keep(use, key, isRandom ? sources : agreeing, context);
+    return null;
   }
 
-  #chooseShort(use: Use, sources: readonly Source[], key: string, { guesses }: Context): Choice | null {
+  /** Notes a value that stays as it was recorded. An id that first appears after a change may name its result. */
+  #keep({ value, place }: Use, key: string, sources: readonly Source[], context: Context): void {
+    this.#ownValues.add(key);
+    if (!this.#index.hasChange || sources.some(({ producer }) => producer.change === null)) this.#oldValues.add(key);
+    if (!this.#oldValues.has(key) && looksLikeId(value) && (place.in === 'path' || isIdName(place.name)))
+      context.doubtfulIds.add(place.name);
+  }
+
+  /** Chooses the source of a value that is too short to be recognized by itself. */
+  #chooseShort(use: Use, sources: readonly Source[], key: string, context: Context): Choice | null {
     const agreeing = sources.filter((source) => agrees(source, use));
-    if (agreeing.length > 0) return chooseForShort(use, agreeing);
-    const mayBeId = looksLikeId(use.value) ? use.role !== 'state' : use.place.in === 'path' || use.role === 'id';
-    const guess = mayBeId
-      ? chooseByValue(use, looksLikeId(use.value) ? sources : sources.filter(({ kind }) => kind === 'field'))
-      : null;
+    const named = agreeing.length > 0 ? chooseForShort(use, agreeing) : null;
+    if (named !== null || this.#ownValues.has(key)) return named;
+    const guess = guessSource(use, sources, this.#index, context.entry, this.#parts);
     if (guess === null) return null;
-    const recorded = use.role === 'id' ? guesses : new Map<string, boolean>();
-    return this.#guess(guess.isLikely, key, recorded) ? guess.choice : null;
+    const isPassed = this.#guess(guess.isLikely, key, context.guesses);
+    if (guess.isLikely && !isPassed) context.doubtfulIds.add(use.place.name);
+    return isPassed ? guess.choice : null;
   }
 
   #regenerate({ value, place }: Use, { entry, guesses }: Context): string | null {
     const time = this.generated.time(value, place, entry.startedMs);
     if (time !== null) return time;
     const isOfSignOn = /^(?:state|nonce)$/.test(place.name) && startsSignOn(entry.request);
-    if (!isOfSignOn && !couldBeGenerated(value)) return null;
+    // A page may first use its id to listen, and only later in a request that says what the id is.
+    const [named, request] = (!entry.isNavigation && !isOfSignOn && this.generated.writeOf(value)) || [
+      place,
+      entry.request,
+    ];
+    if (!isOfSignOn && !couldBeGenerated(value, named)) return null;
     const wasGiven = this.#wasGiven(value, entry);
     if (wasGiven === true) return null;
-    const isGenerated = isProbablyGenerated(value, place, entry.request, wasGiven === false);
+    const isGenerated = isProbablyGenerated(
+      value,
+      named,
+      request,
+      wasGiven === false || (this.#parts.lessons.isReplay && isSecret(named.name, value)),
+    );
     // A replay must not make up a password or a key.
     if (!isGenerated && isSecret(place.name, value)) return null;
-    return this.#guess(isGenerated, value, guesses) ? this.generated.make(value, place) : null;
+    return this.#guess(isGenerated, value, guesses) ? this.generated.make(value, named) : null;
   }
 
   /** Records the guess whether a value varies. Returns the guess, or its opposite if a replay has reversed it. */
@@ -210,7 +242,12 @@ function isToken(value: string): boolean {
 }
 
 /** Returns the template for a variable, with the encoding and the JSON type that the recorded value had. */
-function written({ name, source }: Variable, { value, place }: Use, { needs }: Context): string {
+function written(variable: Variable, { value, place }: Use, { needs, ownIds, doubtfulIds }: Context): string {
+  const { name, source, locator } = variable;
+  if (source.producer.change !== null && (source.role === 'id' || locator.mark !== undefined)) {
+    if (hasChanged(variable)) ownIds.add(name);
+    if (variable.isFromSharedList || (source.isListed && !hasChanged(variable))) doubtfulIds.add(place.name);
+  }
   needs.add(source.producer.step);
   if (place.in === 'json' && source.isNumber === true) return placeholder(`string(${name})`);
   return placeholder(place.in === 'path' && /[^\w.~-]/.test(value) ? `urlEncode(${name})` : name);

@@ -3,15 +3,16 @@ import { getOrAdd } from '../../collections.ts';
 import { changesSomething, type Place, type Request, valuesOf } from '../../http/request.ts';
 import type { Commented } from '../../plan/draft-plan.ts';
 import { looksRandom, type Names, spaced, wordsOf } from '../../text/names.ts';
-import { placeholder } from '../../text/templates.ts';
+import { placeholder, randomText } from '../../text/templates.ts';
 import { meaningOf } from '../../values/id-names.ts';
 import { isSecret } from '../../values/secrets.ts';
-import { randomText } from '../../values/unique-texts.ts';
 
 const uuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 /** Values with these names are new for each request or visit, whatever they look like. */
 const generatedName =
   /(?:request|correlation|trace|transaction|operation|mutation|msg|message|tab|window|connection) id$|idempotency|^(?:t|cb|rand(?:om)?|nocache|cachebust(?:er)?|code verifier)$/;
+/** These names sound like secrets, but a page makes such values up to tell its visits apart. */
+const visitName = /\bsession(?: (?:id|hash|uuid))?$/;
 /** Values with these names belong to the site's configuration, so they are fixed even if no response has them. */
 const configuredName =
   /\b(?:client|tenant|app|application|project|org|organization|account|site|build|release|sha256|doc|query) (?:id|hash|key)$/;
@@ -28,18 +29,27 @@ export class GeneratedValues {
   readonly #byValue = new Map<string, string>();
   /** The verifiers of PKCE that the recording sends, by their challenge. */
   readonly #verifiers = new Map<string, string>();
+  /** For each value, the first request that sends it to change something. */
+  readonly #writes = new Map<string, readonly [Place, Request]>();
   /** For each value, the number of requests that send it. */
   readonly #counts = new Map<string, number>();
 
   constructor(requests: readonly Request[], names: Names) {
     this.#names = names;
-    for (const values of requests.map(valuesOf)) {
+    for (const request of requests) {
+      const values = valuesOf(request);
+      for (const [value, place] of changesSomething(request) ? values : [])
+        getOrAdd(this.#writes, value, () => [place, request] as const);
       for (const value of new Set(values.map(([each]) => each)))
         this.#counts.set(value, (this.#counts.get(value) ?? 0) + 1);
       for (const [value, { name }] of values)
         if (wordsOf(name).at(-1) === 'verifier')
           this.#verifiers.set(createHash('sha256').update(value).digest('base64url'), value);
     }
+  }
+
+  writeOf(value: string): readonly [Place, Request] | undefined {
+    return this.#writes.get(value);
   }
 
   /** Returns the template of a value that already has a variable, or of a PKCE challenge, or else null. */
@@ -96,8 +106,10 @@ export class GeneratedValues {
 }
 
 /** Returns whether a value has the shape of an id that a browser generates. */
-export const couldBeGenerated = (value: string): boolean =>
-  uuid.test(value) || (/^[\w-]{8,128}$/.test(value) && looksRandom(value) && !/^[a-z_-]+\d*$|^[\d-]+$/i.test(value));
+export const couldBeGenerated = (value: string, { name }: Place): boolean =>
+  uuid.test(value) ||
+  (/^[\w-]{8,128}$/.test(value) &&
+    (visitName.test(spaced(name)) || (looksRandom(value) && !/^[a-z_-]+\d*$|^[\d-]+$/i.test(value))));
 
 /**
  * Guesses whether the browser generated a value that no response contains. `hasAllBodies` says that the recording has
@@ -110,11 +122,16 @@ export function isProbablyGenerated(value: string, place: Place, request: Reques
   const isOfOauth = valuesOf(request).some(([, each]) => each.name === 'grant_type');
   if (place.in === 'header' || (configuredName.test(name) && (isOfOauth || !hasAllBodies))) return false;
   const isOwnId = /^(?:uu)?id$/.test(name) && request.method === 'POST';
-  if (isSecret(place.name, value)) return uuid.test(value) && name === 'session id' && hasAllBodies;
+  if (isSecret(place.name, value)) return visitName.test(name) && hasAllBodies;
   // The URL of a request that only reads may have been typed or bookmarked.
   if (!changesSomething(request) || !(hasAllBodies || isOwnId)) return false;
   if (place.in === 'path') return request.method === 'PUT' && uuid.test(value) && request.path.endsWith(value);
-  return uuid.test(value) || isOwnId;
+  // A person types a voucher's code in capitals, and a script computes a hash from other values.
+  return (
+    uuid.test(value) ||
+    isOwnId ||
+    (/[a-z]/.test(value) && !/^[\da-f]{32,}$/.test(value) && !/code|coupon|voucher|mail|user|login|name/.test(name))
+  );
 }
 
 /** Returns whether a request asks an OAuth 2.0 or OpenID Connect provider for a login. */

@@ -1,7 +1,8 @@
 import { bodyOf, cookiesSetBy, type Response } from '../../http/response.ts';
 import { jsonPathOf, textOf, Unquoted } from '../../text/json.ts';
-import { celText, escapeRegex, literal, percentDecoded } from '../../text/templates.ts';
+import { celText, escapeRegex, literal, percentDecoded, placeholder } from '../../text/templates.ts';
 import type { Part } from '../../values/id-names.ts';
+import { type Mark, type Occurrence, patternOf, shownAs } from '../../values/marks.ts';
 
 /** How a plan takes a value from a response. */
 export interface Locator {
@@ -11,18 +12,25 @@ export interface Locator {
   readonly narrow?: (variable: string) => string;
   /** Returns all matches; the plan takes the first. Null stands for a match that lacks the wanted part. */
   readonly read: (response: Response) => readonly (string | null)[];
+  /** Present if the locator finds its row by a mark. */
+  readonly mark?: Mark;
 }
 
 export type JsonPath = readonly (string | number)[];
 
 /** In `path`, the position -1 means the last element of a list. */
+export const nodeAt = (root: unknown, path: JsonPath): unknown =>
+  path.reduce(
+    (node, key) =>
+      typeof key === 'number' && Array.isArray(node) ? node.at(key) : (node as Record<string, unknown> | null)?.[key],
+    root,
+  );
+
 export function byJsonPath(path: JsonPath): Locator {
-  const child = (node: unknown, key: string | number): unknown =>
-    typeof key === 'number' && Array.isArray(node) ? node.at(key) : (node as Record<string, unknown> | null)?.[key];
   return {
     extraction: { type: 'jsonPath', jsonPath: jsonPathOf(path) },
     read(response) {
-      const node = path.reduce(child, bodyOf(response).json);
+      const node = nodeAt(bodyOf(response).json, path);
       const text = node instanceof Unquoted ? node.text : textOf(node);
       return text === '' ? [] : [text];
     },
@@ -36,6 +44,12 @@ export const byCss = (css: string, attribute: string, pick?: 'last'): Locator =>
     return pick === 'last' ? values.toReversed() : values;
   },
 });
+
+const onlyWord = /^"?([\w-]+)"?\s*$/;
+export const wholeBody: Locator = {
+  extraction: { type: 'regex', regex: onlyWord.source },
+  read: (response) => onlyWord.exec(response.text())?.slice(1) ?? [],
+};
 
 export const byHeader = (header: string): Locator => ({
   extraction: { type: 'header', header },
@@ -51,8 +65,8 @@ export const byCookie = (cookie: string): Locator => ({
       .slice(-1),
 });
 
-export const decoded = ({ extraction, narrow, read }: Locator): Locator => ({
-  extraction,
+export const decoded = ({ narrow, read, ...rest }: Locator): Locator => ({
+  ...rest,
   narrow: (variable) => `urlDecode(${narrow?.(variable) ?? variable})`,
   read: (response) => read(response).map((text) => text && percentDecoded(text)),
 });
@@ -77,7 +91,7 @@ export function narrowed(
   const cut = (found: string | null): string | null =>
     cuts.reduce((rest, [separator, at]) => rest?.split(separator)[at] ?? null, found);
   const part: Locator = {
-    extraction: whole.extraction,
+    ...whole,
     narrow: (variable) => variable + cuts.map(([separator, at]) => `.split(${celText(separator)})[${at}]`).join(''),
     read: (response) => whole.read(response).map(cut),
   };
@@ -108,4 +122,31 @@ export function byRegex(text: string, index: number, value: string): readonly Lo
       };
       return { extraction: { type: 'regex', regex }, read };
     });
+}
+
+/** A value with more quotes, tags and lines between it and a mark is not in the mark's row. */
+const maxDelimiters = 60;
+
+/**
+ * Returns a regular expression that finds the value at `index` of a text by its distance from a typed text. The
+ * distance counts quotes, tags and lines, which are the same in every row, whatever the format.
+ */
+export function besideMark(text: string, index: number, value: string, typed: Occurrence): readonly Locator[] {
+  const [end, typedEnd, { mark }] = [index + value.length, typed.index + typed.value.length, typed];
+  const isBefore = end < typed.index;
+  const [start = ''] = /[^\d\n\r]*$/.exec(text.slice(Math.max(isBefore ? 0 : typedEnd, index - 8), index)) ?? [];
+  // Letters next to a digit may belong to another id.
+  const prefix = start.length < 8 ? start.replace(/^[\w-]+/, '') : start.replace(/^[\w-]+(?=\W.*\W)/, '');
+  const count =
+    (isBefore ? text.slice(end + 1, typed.index) : text.slice(typedEnd, index - prefix.length)).split(/["<\n]/).length -
+    1;
+  if (prefix === '' || count > maxDelimiters || (!isBefore && index < typedEnd) || !/^[\w-]+$/.test(value)) return [];
+  const own = escapeRegex(prefix) + (/^\d+$/.test(value) ? '(\\d+)' : '([\\w-]+)') + escapeRegex(text[end] ?? '');
+  const gap = String.raw`(?:[^"<\n]*["<\n]){${count}}[^"<\n]*?`;
+  const around = (shown: string): string => (isBefore ? own + gap + shown : shown + gap + own);
+  const read = (response: Response): readonly string[] => {
+    const shown = response.marks === undefined ? patternOf(mark.text).source : escapeRegex(shownAs(response, mark));
+    return new RegExp(around(shown), 'u').exec(bodyOf(response).text)?.slice(1, 2) ?? [];
+  };
+  return [{ extraction: { type: 'regex', regex: around(placeholder(mark.variable)) }, read, mark }];
 }

@@ -3,16 +3,26 @@ import { changesSomething, graphqlOperations, type Place, valuesOf } from '../..
 import { bodyOf, type Response } from '../../http/response.ts';
 import { isPasswordName } from '../../values/secrets.ts';
 import type { Entry } from '../entries.ts';
+import type { Hop } from '../redirects.ts';
 
-/** Recognizes the passwords and the logins of a recording. It must get requests and responses in order. */
+/** Recognizes the passwords and the logins of a recording. */
 export class Logins {
   readonly #omissions: Omissions;
-  /** The names of the password inputs seen so far. A page may give them any name. */
+  /** The names of the password inputs. A page may give them any name. */
   readonly #fields = new Set<string>();
+  readonly #numbers = new Set<number>();
   #isOnLoginPage = false;
 
-  constructor(omissions: Omissions) {
+  constructor(hops: readonly Hop[], omissions: Omissions) {
     this.#omissions = omissions;
+    for (const { entry, step } of hops) {
+      if (this.#logsIn(entry, step.name)) this.#numbers.add(entry.response.number);
+      this.#received(entry.response);
+    }
+  }
+
+  has({ response }: Entry): boolean {
+    return this.#numbers.has(response.number);
   }
 
   isPassword({ in: where, name }: Place): boolean {
@@ -21,7 +31,7 @@ export class Logins {
   }
 
   /** Returns whether a request logs in. Creating an account or changing a password is not a login. */
-  sent({ request, isNavigation }: Entry, stepName: string): boolean {
+  #logsIn({ request, isNavigation }: Entry, stepName: string): boolean {
     const passwords = valuesOf(request).filter(([value, place]) => value !== '' && this.isPassword(place));
     if (this.#isOnLoginPage && request.body !== null && changesSomething(request)) {
       this.#isOnLoginPage = false;
@@ -37,7 +47,7 @@ export class Logins {
     return passwords.length === 1 && (!makesAccount || /session|token|log.?in/i.test(route));
   }
 
-  received(response: Response): void {
+  #received(response: Response): void {
     const inputs = bodyOf(response).html?.elements('input[type=password]');
     if (inputs === undefined) return;
     for (const { attribs } of inputs) this.#fields.add(attribs.name ?? attribs.id ?? 'password');

@@ -1,9 +1,10 @@
 import type { HtmlElement } from '../../../load/generator/scenario/response/html-document.ts';
 import { changesSomething, type Request } from '../../http/request.ts';
 import { bodyOf, cookiesSetBy, withAncestors, type Response } from '../../http/response.ts';
-import { jsonPathOf, recordOf, Unquoted } from '../../text/json.ts';
-import { percentDecoded } from '../../text/templates.ts';
+import { jsonPathOf, listOf, recordOf, textOf, Unquoted } from '../../text/json.ts';
+import { percentDecoded, placeholder } from '../../text/templates.ts';
 import { type Meaning, meaningOf, type Part, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
+import { type Mark, type Marks, shownAs } from '../../values/marks.ts';
 import {
   byCookie,
   byCss,
@@ -14,8 +15,10 @@ import {
   type JsonPath,
   type Locator,
   narrowed,
+  nodeAt,
+  wholeBody,
 } from './locators.ts';
-import { isInList, selectorByText, selectorsOf } from './selectors.ts';
+import { isInList, quoted, selectorByText, selectorsOf } from './selectors.ts';
 
 /** A place in a response that contains a value. */
 export interface Mention extends Meaning {
@@ -33,8 +36,10 @@ export interface Mention extends Meaning {
   readonly locators: () => readonly Locator[];
   /** Like `locators`, for the first and the last element of its list. */
   readonly edges?: () => readonly Locator[];
-  /** If the value's list element shows `text`, returns a function that locates the element by that text. */
-  readonly byText?: (text: string) => ((template: string) => Locator) | null;
+  /** Like `locators`, for the row that shows a typed text. */
+  readonly byMark?: (mark: Mark, marks: Marks) => readonly Locator[];
+  /** Returns whether the value's list has a single element in a response. */
+  readonly isOnlyRow?: (response: Response) => boolean;
 }
 
 type Found = Omit<Mention, 'value' | 'name' | keyof Meaning>;
@@ -64,6 +69,16 @@ export function mentionsIn(response: Response, request: Request, wanted: Readonl
 /** An `option` has the name of the `select` around it. */
 const controlNameOf = (element: HtmlElement): string =>
   withAncestors(element).find(({ attribs }, level) => level < 3 && attribs.name)?.attribs.name ?? '';
+
+/** Returns the keys that lead from a row to a text in it, or null. */
+function pathOfText(node: unknown, text: string, depth = 3): JsonPath | null {
+  if (node === text) return [];
+  for (const [key, child] of depth > 0 ? Object.entries(recordOf(node)) : []) {
+    const rest = pathOfText(child, text, depth - 1);
+    if (rest !== null) return [key, ...rest];
+  }
+  return null;
+}
 
 /** Deeper JSON is ignored, so that the stack cannot overflow. */
 const maxDepth = 100;
@@ -142,9 +157,11 @@ class Scan {
     }
   }
 
-  /** Scans a script or XML. Only a value with a name counts, as in `id: 7`. */
+  /** Scans a script or XML. Only a value with a name counts, as in `id: 7`, or a value that is the whole body. */
   text(text: string, from: number, to: number): void {
     const response = this.#response;
+    const [whole = ''] = to < 100 ? wholeBody.read(response) : [];
+    this.#add(whole!, 'id', meaningOf('id', this.#owner), () => unlisted('text', () => [wholeBody]));
     for (const part of partsOf(text.slice(from, to))) {
       const { value, name, isInAddress } = part;
       if (name === '' || !this.#wanted.has(value)) continue;
@@ -174,29 +191,35 @@ class Scan {
 
   #inJson(path: JsonPath, narrow: (whole: Locator) => Locator): Omit<Found, 'kind'> {
     const response = this.#response;
-    const at = path.findLastIndex((key) => typeof key === 'number');
     const locators = (): readonly Locator[] => [narrow(byJsonPath(path))];
+    const lists = [...path.keys()].filter((at) => typeof path[at] === 'number');
+    if (lists.length === 0) return { isListed: false, locators };
+    const rowsAt = (each: Response, at: number): readonly unknown[] =>
+      listOf(nodeAt(bodyOf(each).json, path.slice(0, at)));
+    const edges = (): readonly Locator[] => [0, -1].map((edge) => narrow(byJsonPath(path.with(lists.at(-1)!, edge))));
+    const byMark: Mention['byMark'] = (mark, marks) =>
+      lists.flatMap((at) => {
+        const label = pathOfText(rowsAt(response, at)[path[at] as number], mark.text);
+        if (label === null || /['\\]/.test(mark.text)) return [];
+        const [list, rest] = [path.slice(0, at), path.slice(at + 1)];
+        const filter = `[?@${jsonPathOf(label).slice(1)} == '${marks.markedForm(mark)}']`;
+        const read = (each: Response): readonly (string | null)[] =>
+          rowsAt(each, at).flatMap((row, number) =>
+            textOf(nodeAt(row, label)).includes(shownAs(each, mark))
+              ? byJsonPath(path.with(at, number)).read(each)
+              : [],
+          );
+        return [
+          narrow({
+            extraction: { type: 'jsonPath', jsonPath: jsonPathOf(list) + filter + jsonPathOf(rest).slice(1) },
+            read,
+            mark,
+          }),
+        ];
+      });
+    const isOnlyRow = (each: Response): boolean => lists.every((at) => rowsAt(each, at).length === 1);
     // Some APIs return a newly created item in a list. Such a list holds no items of other users.
-    if (at === -1 || (at === 0 && this.#isOfChange)) return { isListed: false, locators };
-    const edges = (): readonly Locator[] => [0, -1].map((edge) => narrow(byJsonPath(path.with(at, edge))));
-    const byText: Mention['byText'] = (text) => {
-      const nodeAt = (keys: JsonPath): unknown =>
-        keys.reduce((node, key) => (node as Record<string, unknown>)[key], bodyOf(response).json);
-      // Look for the text in the object that holds the value, then in the outer objects within the same list element.
-      for (let end = path.length - 1; end > at; end--) {
-        const key = Object.entries(recordOf(nodeAt(path.slice(0, end)))).find(([, each]) => each === text)?.[0];
-        if (key === undefined) continue;
-        const [label, rest] = [[...path.slice(at + 1, end), key], path.slice(at + 1)].map((keys) =>
-          jsonPathOf(keys).slice(1),
-        );
-        return (template) => {
-          const jsonPath = `${jsonPathOf(path.slice(0, at))}[?@${label!} == '${template}']${rest!}`;
-          return narrow({ ...byJsonPath(path), extraction: { type: 'jsonPath', jsonPath } });
-        };
-      }
-      return null;
-    };
-    return { isListed: true, locators, edges, byText };
+    return { isListed: !(lists.at(-1) === 0 && this.#isOfChange), locators, edges, byMark, isOnlyRow };
   }
 
   #inHtml(
@@ -204,7 +227,7 @@ class Scan {
     attribute: string,
     text: string,
     part: Part | null,
-  ): Pick<Found, 'locators' | 'edges' | 'byText'> {
+  ): Pick<Found, 'locators' | 'edges' | 'byMark'> {
     const response = this.#response;
     const element = (): HtmlElement => bodyOf(response).html!.elements('*')[at]!;
     const narrow = (whole: Locator): Locator => (part === null ? whole : narrowed(whole, text, part));
@@ -213,11 +236,17 @@ class Scan {
     return {
       locators: picking,
       edges: () => [...picking(), ...picking('last')],
-      byText(shown) {
-        const selector = selectorByText(element(), attribute, part, shown);
-        if (selector === null) return null;
-        return (template) =>
-          narrow({ ...byCss('*', attribute), extraction: { type: 'css', css: selector(template), attribute } });
+      byMark(mark) {
+        const selector = selectorByText(element(), attribute, part, mark.text);
+        if (selector === null) return [];
+        const read: Locator['read'] = (each) => byCss(selector(quoted(shownAs(each, mark))), attribute).read(each);
+        return [
+          narrow({
+            extraction: { type: 'css', css: selector(`"${placeholder(mark.variable)}"`), attribute },
+            read,
+            mark,
+          }),
+        ];
       },
     };
   }

@@ -3,7 +3,7 @@ import { looksLikeId, type Part } from '../../values/id-names.ts';
 import { withAncestors, textIn } from '../../http/response.ts';
 import { literal } from '../../text/templates.ts';
 
-const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replace(/[\n\r]/g, ' ')}"`;
+export const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replace(/[\n\r]/g, ' ')}"`;
 const isPlain = (name: string): boolean => /^[A-Za-z][A-Za-z_-]*$/.test(name);
 
 /** Names of flash messages, which tell a user what has just happened. Other users never see them. */
@@ -71,7 +71,7 @@ export function selectorsOf(element: HtmlElement, attribute: string, part: Part 
 }
 
 /**
- * Returns a function that builds the element's selector from the template of a text that its row shows. Returns null if
+ * Returns a function that builds the element's selector from a quoted text that its row shows. Returns null if
  * the row does not show the text.
  */
 export function selectorByText(
@@ -87,5 +87,5 @@ export function selectorByText(
   const own = element.name === 'option' ? 'option' : ownSelector(element, attribute, part);
   // The selector names each level, because outer elements contain the text too.
   const [row = '', ...inner] = [own, ...lineage.slice(1, at + 1).map(({ name }) => name)].reverse().map(literal);
-  return (template) => [`${row}:contains("${template}")`, ...inner].join(' > ');
+  return (template) => [`${row}:contains(${template})`, ...inner].join(' > ');
 }

@@ -1,14 +1,16 @@
 import { planLimits } from '../../../load/plan/limits.ts';
 import { getOrAdd } from '../../collections.ts';
 import { mapValues, type Request } from '../../http/request.ts';
+import { bodyOf } from '../../http/response.ts';
 import type { DraftStep } from '../../plan/draft-plan.ts';
-import type { Lessons } from '../../reader.ts';
+import type { Lessons, ReaderParts } from '../../reader.ts';
+import { looksRandom } from '../../text/names.ts';
 import { percentDecoded } from '../../text/templates.ts';
 import { looksLikeId, partsOf } from '../../values/id-names.ts';
-import type { TypedText } from '../../values/unique-texts.ts';
+import type { Mark, Marks } from '../../values/marks.ts';
 import type { Entry } from '../entries.ts';
-import { type Change, type Choice, chooseForRandom, type Producer, type Source, type Use } from './choose-source.ts';
-import { byRegex, type Locator } from './locators.ts';
+import { agrees, type Choice, chooseForRandom, type Producer, type Source, type Use } from './choose-source.ts';
+import { besideMark, byRegex, type Locator } from './locators.ts';
 import { type Mention, mentionsIn } from './mentions.ts';
 
 /** Matches what could be a token inside a longer text. */
@@ -17,6 +19,8 @@ export const token = /[\w.~+/-]{8,}(?:={1,2}(?![\w"']))?/g;
 const searchedResponses = 20;
 /** Limits the sources of a value that is in every response. The earliest and the latest sources are kept. */
 const sourcesPerValue = 120;
+/** How far a value may be from the mark of its row, with and without a replay that checks the guess. */
+const [maxRowLength, maxGuessedRowLength] = [1_000, 100];
 
 /** Records which responses of a recording mention each value that a request sends. */
 export class SourceIndex {
@@ -26,10 +30,15 @@ export class SourceIndex {
   /** By value, in the order of the recording. */
   readonly #sources = new Map<string, Source[]>();
   readonly #producers: Producer[] = [];
-  #change: Change | null = null;
+  /** The values that a replay has found in the responses whose body the recording lacks. */
+  readonly #standIns: Source[] = [];
+  readonly #marks: Marks;
+  readonly #written = new Set<Mark>();
+  #change: Producer['change'] = null;
   #changer: DraftStep | null = null;
 
-  constructor(requests: readonly Request[], lessons: Lessons) {
+  constructor(requests: readonly Request[], { lessons, marks }: ReaderParts) {
+    this.#marks = marks;
     this.#lessons = lessons;
     const add = (text: string): string => {
       const parts = [...partsOf(text)].map(({ value }) => value).filter(looksLikeId);
@@ -40,12 +49,19 @@ export class SourceIndex {
   }
 
   /** Notes a request that changes something. Later responses may mention what it has created. */
-  addChange(step: DraftStep, subject: string, typed: readonly TypedText[]): void {
+  addChange(step: DraftStep, subject: string, request: Request): void {
     this.#changer = step;
-    this.#change = { subject, typed: [...typed, ...(this.#change?.typed ?? [])].slice(0, 20) };
+    this.#change = { subject };
+    // A row may turn on the mark of a code or an address, unless the site has refused that mark.
+    for (const mark of this.#marks.sentBy(request))
+      if (this.#lessons.marks.get(mark.text)?.isOn !== false) this.#written.add(mark);
   }
 
-  addResponse({ request, response }: Entry, step: DraftStep): void {
+  get hasChange(): boolean {
+    return this.#change !== null;
+  }
+
+  addResponse({ request, response, lacksContent }: Entry, step: DraftStep): void {
     const played = this.#lessons.responses.get(response.number) ?? [];
     let playedMentions: readonly (readonly Mention[])[] | undefined;
     const isStillThere = ({ value, name }: Mention): boolean =>
@@ -53,19 +69,64 @@ export class SourceIndex {
         mentions.some((mention) => mention.value === value && (mention.name === name || looksLikeId(name))),
       );
     const [position, isOfChange] = [this.#producers.length, this.#changer === step];
-    const producer = { position, step, response, played, isStillThere, change: this.#change, isOfChange };
+    const typed =
+      this.#written.size === 0 ? [] : this.#marks.find(response.text()).filter(({ mark }) => this.#written.has(mark));
+    const shown = [...new Set(typed.map(({ mark }) => mark))].sort(
+      (a, b) => +b.isOn - +a.isOn || +b.isIdentifying - +a.isIdentifying,
+    );
+    const producer = { typed, position, step, response, played, isStillThere, change: this.#change, isOfChange };
     this.#producers.push(producer);
+    // The events of a stream that lacks them are those of a replay.
+    const standIn = response.text() === '' ? played[0] : lacksContent ? response : undefined;
+    if (standIn !== undefined && bodyOf(standIn).json !== undefined) {
+      const values = new Set(standIn.text().match(/[\w.~+/=-]+/g));
+      for (const mention of mentionsIn({ ...standIn, headers: [] }, request, values))
+        if (!mention.isListed) this.#standIns.push({ ...mention, producer, rows: () => [] });
+    }
     for (const mention of mentionsIn(response, request, this.#sent)) {
       const sources = getOrAdd(this.#sources, mention.value, () => []);
       const alike = sources.filter(({ name, subject }) => name === mention.name && subject === mention.subject);
       if (alike.length === sourcesPerValue) sources.splice(sources.indexOf(alike[sourcesPerValue / 2]!), 1);
-      sources.push({ ...mention, producer });
+      const rows = (): readonly Locator[] => [
+        ...shown.flatMap((mark) => (mark.text === mention.value ? [] : (mention.byMark?.(mark, this.#marks) ?? []))),
+        // Before a replay, nothing shows that a value near a text belongs to it.
+        ...(played.length > 0 ? besideMarks(producer, mention.value) : []),
+      ];
+      sources.push({ ...mention, producer, rows });
     }
   }
 
   /** Returns the mentions of a value in the responses so far, in the order of the recording. */
   sourcesOf(value: string): readonly Source[] {
     return (this.#sources.get(value) ?? []).filter(({ producer }) => !isOverfull(producer));
+  }
+
+  /** Guesses by its name and shape that a value was in a body that the recording lacks. */
+  inLostBody(use: Use): Choice | null {
+    const isAlike = (source: Source): boolean =>
+      looksRandom(use.value)
+        ? looksRandom(source.value) &&
+          (agrees(source, use) || (source.role === 'state' && source.value.length === use.value.length))
+        : looksLikeId(use.value) && source.role === 'id' && source.producer.isOfChange && agrees(source, use);
+    const source = this.#standIns.findLast((each) => each.value !== use.value && isAlike(each));
+    return source === undefined ? null : { source: { ...source, value: use.value }, locator: source.locators()[0]! };
+  }
+
+  /** Returns a source for each response that may have a value without a name near a mark. */
+  nearMarks(value: string): readonly Source[] {
+    const mention = {
+      value,
+      name: 'id',
+      role: 'id',
+      subject: '',
+      kind: 'text',
+      isListed: true,
+      locators: () => [],
+    } as const;
+    return this.#producers
+      .filter((producer) => producer.typed.length > 0 && producer.played.length > 0 && !isOverfull(producer))
+      .slice(-searchedResponses)
+      .map((producer) => ({ ...mention, producer, rows: () => besideMarks(producer, value) }));
   }
 
   /** Searches the raw text of recent responses for a value, and locates it by the text before it. */
@@ -81,7 +142,17 @@ export class SourceIndex {
       if (at === -1 || /[\w-]/.test((text[at + value.length] ?? '') + (text[at - 1] ?? ''))) continue;
       const name = place.in === 'path' ? 'id' : place.name || 'token';
       const locators = (): readonly Locator[] => byRegex(text, at, value);
-      const source: Source = { value, name, role, subject, kind: 'text', isListed: false, producer, locators };
+      const source: Source = {
+        value,
+        name,
+        role,
+        subject,
+        kind: 'text',
+        isListed: false,
+        producer,
+        locators,
+        rows: () => besideMarks(producer, value),
+      };
       const choice = chooseForRandom({ value, place, role, subject, isBare: false }, [source]);
       if (choice !== null) return choice;
     }
@@ -91,3 +162,19 @@ export class SourceIndex {
 
 /** Returns whether a step has more extractions than a plan allows. Adding to such a step would only waste time. */
 const isOverfull = ({ step }: Producer): boolean => step.extract.length > planLimits.itemsPerList;
+
+/** Returns the locators for the places where a value is near a typed text, the nearest first. */
+function besideMarks({ response, typed, played }: Producer, value: string): readonly Locator[] {
+  if (typed.length === 0 || !/^[\w-]+$/.test(value)) return [];
+  const text = response.text();
+  const places = [...text.matchAll(new RegExp(`(?<![a-z\\d.]|\\d[:-])${value}(?![\\w-]|[.:]\\d)`, 'gi'))];
+  return typed
+    .slice(0, 20)
+    .flatMap((each) => places.map(({ index }) => ({ each, index, distance: Math.abs(index - each.index) })))
+    .filter(
+      ({ each, distance }) => each.mark.isOn && distance < (played.length > 0 ? maxRowLength : maxGuessedRowLength),
+    )
+    .sort((a, b) => a.distance - b.distance)
+    .slice(0, 4)
+    .flatMap(({ each, index }) => besideMark(text, index, value, each));
+}

@@ -3,13 +3,11 @@ import type { DraftStep } from '../../plan/draft-plan.ts';
 import type { ReaderParts } from '../../reader.ts';
 import type { Names } from '../../text/names.ts';
 import { placeholder } from '../../text/templates.ts';
-import type { Choice, Source } from './choose-source.ts';
+import { agrees, type Choice, type Source, type Use } from './choose-source.ts';
 import type { Locator } from './locators.ts';
-import type { TypedText } from '../../values/unique-texts.ts';
 
-export interface Variable {
+export interface Variable extends Choice {
   readonly name: string;
-  readonly source: Source;
 }
 
 /** The variables that steps take from their responses. */
@@ -29,6 +27,16 @@ export class Variables {
     return this.#byValue.get(value) ?? [];
   }
 
+  /** Returns the variable that already holds the value of a use. `sources` are the mentions of that value. */
+  find(use: Use, sources: readonly Source[], isRandom: boolean): Variable | undefined {
+    const { name } = use.place;
+    // Two hidden inputs may have had the same value by chance.
+    const hasOwnInput = sources.some((source) => source.isHidden && source.name === name);
+    return this.holding(use.value)
+      .filter(({ source }) => !(hasOwnInput && source.isHidden && source.name !== name))
+      .find(({ source }) => isRandom || (use.role !== 'state' && agrees(source, use)));
+  }
+
   /** Returns the variable that holds what an extraction of a step finds. */
   extracted(step: DraftStep, extraction: Locator['extraction'], hint: string, comment?: string): string {
     return this.#once(step, JSON.stringify(extraction), hint, (name) => {
@@ -41,10 +49,9 @@ export class Variables {
   add(choice: Choice, usedBy: string): Variable {
     const { source } = choice;
     const { step } = source.producer;
-    const { uniqueTexts, omissions } = this.#parts;
-    const unique = ({ text, field }: TypedText): string =>
-      uniqueTexts.add(text, field, 'unique, so that each user can find its own item in a list');
-    const { extraction, narrow } = 'locator' in choice ? choice.locator : choice.locatorFor(unique(choice.text));
+    const { omissions } = this.#parts;
+    const { extraction, narrow, mark } = choice.locator;
+    if (mark !== undefined) mark.isOn = true;
     const isShared = 'isFromSharedList' in choice;
     const hint = hintOf(source);
     const comment = `"${usedBy}" sends this value.${isShared ? ' Under load, it may belong to another user.' : ''}`;
@@ -54,7 +61,7 @@ export class Variables {
     const setAfter = (variable: string): void => void step.setAfter.set(variable, placeholder(expression!));
     const name = expression === undefined ? extracted : this.#once(step, expression, hint, setAfter);
     if (isShared) omissions.note('ids taken from a list, which may belong to another user', `${name} in ${step.name}`);
-    const variable = { name, source };
+    const variable = { name, ...choice };
     this.#byValue.set(source.value, [...this.holding(source.value), variable]);
     return variable;
   }

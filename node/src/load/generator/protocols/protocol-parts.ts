@@ -10,6 +10,8 @@ export interface TranscriptEntry {
   /** Lines such as `Accept: *`. */
   readonly headers?: readonly string[];
   readonly body?: string;
+  /** The type of a server-sent event. */
+  readonly eventType?: string;
   /** Present for a reply, a heartbeat or an early end, which belongs to no attempt at a step. */
   readonly isAutomatic?: true;
 }

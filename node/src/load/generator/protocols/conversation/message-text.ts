@@ -22,5 +22,5 @@ export const subjectOf = (message: Payload): Message =>
 
 export function entryOf(direction: TranscriptEntry['direction'], message: Payload, noun = 'message'): TranscriptEntry {
   const title = message.isBinary ? `binary ${noun}${isUtf8(message.data) ? '' : ', in base64'}` : noun;
-  return { direction, title, body: textOf(message) };
+  return { direction, title, body: textOf(message), ...(message.type !== undefined && { eventType: message.type }) };
 }

@@ -1,0 +1,125 @@
+import { changesSomething, type Request, toTemplates, valuesOf } from '../http/request.ts';
+import { summarize } from '../http/response-summary.ts';
+import { bodyOf, textIn } from '../http/response.ts';
+import type { ReaderParts } from '../reader.ts';
+import { percentDecoded } from '../text/templates.ts';
+import { type Mark, patternOf } from '../values/marks.ts';
+import { isSecret } from '../values/secrets.ts';
+import { type TypedText, typedTextsOf } from '../values/typed-texts.ts';
+import type { Logins } from './correlation/logins.ts';
+import { type Entry, entriesBefore } from './entries.ts';
+
+/** Each text is searched for in every response. */
+const maxMarks = 40;
+
+/**
+ * Registers the texts that the person typed: those that a request sends before any response offers them. `entries` are
+ * the requests and messages of the plan, and `all` is the whole recording, whose scripts hold the site's own texts.
+ */
+export function chooseMarks(
+  entries: readonly Entry[],
+  all: readonly Entry[],
+  logins: Logins,
+  { marks, lessons }: ReaderParts,
+): void {
+  const changes = entries.filter(({ request }) => changesSomething(request));
+  const writes = changes.filter(
+    (entry) => !logins.has(entry) && !/\b_?(?:search|suggest|autocomplete)\b/i.test(entry.request.path),
+  );
+  const ofLogins = new Set(
+    changes.flatMap((entry) =>
+      valuesOf(entry.request).flatMap(([value, place]) =>
+        logins.has(entry) || logins.isPassword(place) ? [value] : [],
+      ),
+    ),
+  );
+  const sources = [...all, ...entries.filter(({ request }) => request.base === '')];
+  const emptyInputs = new Set<string>();
+  const seen = new Set<string>(ofLogins);
+  const isKnown = (text: string): boolean => seen.has(text) || marks.find(text)[0]?.value === text;
+  const add = (typed: Omit<Mark, 'variable' | 'isOn'>): void => {
+    if (!isKnown(typed.text) && marks.all.length < maxMarks)
+      marks.add({ ...typed, isOn: lessons.marks.get(typed.text)?.isOn ?? typed.isFree });
+  };
+  for (const entry of entries) {
+    if (marks.all.length === maxMarks) return;
+    const { request, response } = entry;
+    // A stream or a long poll that is still open may show the text because this request has sent it.
+    const earlier = (): readonly Entry[] =>
+      entriesBefore(sources, entry).filter((each) => each.isNavigation || !(each.endedMs > entry.startedMs));
+    const isNew = (text: string, name = ''): boolean => {
+      if (isKnown(text)) return false;
+      if (!emptyInputs.has(name) && isOffered(text, earlier())) seen.add(text);
+      return !seen.has(text);
+    };
+    // Some logins ask for the user's name first, and for the password in the next request.
+    const next = changes[changes.indexOf(entry) + 1];
+    if (writes.includes(entry) && !(next !== undefined && logins.has(next))) {
+      const typed = typedTextsOf(toTemplates(request), isNew).filter((each) => !mayBeKeyword(each, entry, entries));
+      // A title comes before its slug, which then gets the title's mark.
+      for (const each of typed.toSorted((a, b) => +/[ A-Z]/.test(b.text) - +/[ A-Z]/.test(a.text))) add(each);
+    }
+    // Only a replay can tell a new page's name from a search for a page that exists.
+    for (const [text, field] of lessons.isReplay ? namesInAddress(entry) : []) {
+      const isWritten = writes.some((each) => !(each.startedMs < entry.startedMs) && sends(each.request, text));
+      if (isWritten && isNew(text)) add({ text, field, isIdentifying: true, isFree: true, isTentative: true });
+    }
+    for (const input of bodyOf(response).html?.elements('textarea, input[type=text], input:not([type])') ?? []) {
+      const { name, value = textIn(input) } = input.attribs;
+      if (name) emptyInputs[value === '' ? 'add' : 'delete'](name);
+    }
+  }
+}
+
+/** A single word may be a route, and one without a field a command, unless the site repeats it. */
+function mayBeKeyword({ text, field }: TypedText, entry: Entry, entries: readonly Entry[]): boolean {
+  if (text.includes(' ')) return false;
+  const at = entries.indexOf(entry);
+  const paths = entries
+    .slice(0, entry.request.method === 'PUT' ? at : at + 1)
+    .map(({ request }) => request.path.toLowerCase());
+  if (paths.some((path) => path.split('/').includes(text.toLowerCase()))) return true;
+  return (
+    field === '' &&
+    /^[a-z]/.test(text) &&
+    !entries.slice(at).some(({ response }) => patternOf(text).test(response.text()))
+  );
+}
+
+const sends = (request: Request, text: string): boolean =>
+  valuesOf({ ...request, headers: [] }).some(([value]) => patternOf(text).exec(value)?.[0] === value);
+
+/** Lists the phrases in an address, and the words of it that the page repeats in its title. */
+function namesInAddress({ request, response }: Entry): readonly (readonly [text: string, field: string])[] {
+  const segments = request.path
+    .split('/')
+    .map(percentDecoded)
+    .filter((segment) => /[ _A-Z-]/.test(segment));
+  return [...request.query, ...segments.map((value) => ({ name: 'name', value }))]
+    .filter(({ name, value }) => /^\p{L}[\p{L}\d _,'-]{1,100}[\p{L}\d]$/u.test(value) && !isSecret(name, value))
+    .filter(({ name }) => !/^(?:scope|response_type|action|do|sort|order.*)$/.test(name))
+    .filter(({ value }) => value.includes(' ') || patternOf(value).test(summarize(response).title))
+    .map(({ name, value }) => [value, name]);
+}
+
+/** Returns whether a response has the text as a whole value, line or element. */
+function isOffered(text: string, earlier: readonly Entry[]): boolean {
+  const pattern = patternOf(text);
+  const [longest = ''] = (text.match(/[a-z\d]+/gi) ?? []).toSorted((a, b) => b.length - a.length);
+  return earlier.some(({ response }) => {
+    const body = response.text();
+    if (!body.includes(longest)) return false;
+    return [...body.matchAll(pattern)].some(({ 0: found, index }) => {
+      const isInComment = /\n\s*(?:\*|\/\/) .*$/.test(body.slice(Math.max(0, index - 120), index));
+      if (isInComment && response.mimeType.includes('script')) return false;
+      const [before, after] = [
+        body.slice(Math.max(0, index - 8), index),
+        body.slice(index + found.length, index + found.length + 8),
+      ];
+      return (
+        text.length > 40 ||
+        (found.includes(longest) && /(?:^|["'`>\n/=;]|\\n)\W*$/.test(before) && /^\W*(?:$|["'`<\r\n\\/&])/.test(after))
+      );
+    });
+  });
+}

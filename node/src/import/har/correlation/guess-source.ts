@@ -1,0 +1,56 @@
+import { changesSomething, type Place, valuesOf } from '../../http/request.ts';
+import type { ReaderParts } from '../../reader.ts';
+import { isCountName, isIdName, looksLikeId } from '../../values/id-names.ts';
+import { showsOwn } from '../../values/marks.ts';
+import type { Entry } from '../entries.ts';
+import { agrees, type Choice, chooseByValue, hasChanged, type Source, type Use } from './choose-source.ts';
+import type { SourceIndex } from './source-index.ts';
+
+/** Looks for the source of a short value whose name has led to none. A replay may reverse `isLikely`. */
+export function guessSource(
+  use: Use,
+  sources: readonly Source[],
+  index: SourceIndex,
+  entry: Entry,
+  parts: ReaderParts,
+): { readonly choice: Choice; readonly isLikely: boolean } | null {
+  const { value, role, isBare } = use;
+  const agreeing = sources.filter((source) => agrees(source, use));
+  // A field of the same name that has kept the value shows that the value does not depend on the iteration.
+  const isKept = agreeing.some(
+    ({ kind, producer, isListed }) => /field|choice/.test(kind) && (producer.change === null || !isListed),
+  );
+  if (isKept || value === '0') return null;
+  const choice = looksLikeId(value)
+    ? (chooseByValue(sources) ?? chooseByValue(index.nearMarks(value)))
+    : chooseByValue(sources.filter(({ kind }) => kind === 'field'));
+  if (choice === null) return null;
+  if (hasChanged(choice)) return { choice, isLikely: !isCoincidence(use, choice, entry, parts) };
+  return role === 'id' && agreeing.length === 0 ? { choice, isLikely: value.length > 1 || isBare } : null;
+}
+
+/** Small numbers are everywhere, so the `1` of `quantity=1` or `active=1` may equal a new id by chance. */
+function isCoincidence(
+  { value, place, role, isBare }: Use,
+  { source }: Choice,
+  entry: Entry,
+  { marks, lessons }: ReaderParts,
+): boolean {
+  if (!/^\d\d?0*$/.test(value)) return false;
+  if (isCountName(place.name) || isCountName(source.name) || source.producer.change === null || place.in === 'header')
+    return true;
+  if (place.in === 'path' || isBare) return false;
+  if (role === 'state' || source.role === 'state') return role !== source.role;
+  if (changesSomething(entry.request)) {
+    // A request that names its item elsewhere has no need to name it here.
+    const isItem = ([each, other]: readonly [string, Place]): boolean =>
+      each === value && other.name !== place.name && (other.in === 'path' || isIdName(other.name));
+    return valuesOf(entry.request).some(isItem);
+  }
+
+  const played = lessons.responses.get(entry.response.number) ?? [];
+  const missesMark = marks
+    .shownIn(entry.response.text())
+    .some((mark) => mark.isOn && played.some((each) => !showsOwn(each, mark)));
+  return !missesMark && !isIdName(place.name);
+}

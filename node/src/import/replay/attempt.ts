@@ -1,0 +1,172 @@
+import { changesSomething } from '../http/request.ts';
+import type { Response } from '../http/response.ts';
+import type { Imported } from '../import-plan.ts';
+import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
+import type { Heard } from '../reader.ts';
+import { type Mark, shownAs, showsOwn } from '../values/marks.ts';
+import { type Difference, differenceOf, type PlayedStep } from './difference.ts';
+
+/**
+ * Runs one iteration of each scenario, and calls `onStep` after each step until it returns false. Shortens the think
+ * times unless `keepsPace` is set.
+ */
+export type Play = (
+  imported: Imported,
+  keepsPace: boolean,
+  onStep: (step: DraftStep, played: PlayedStep) => boolean,
+) => Promise<void>;
+
+export interface Finding {
+  readonly step: DraftStep;
+  readonly difference: Difference;
+  /** Whether all steps have responded as expected, but the iteration has not done its own work. */
+  readonly isLate?: true;
+  /** Whether the step has responded as expected, but the plan asserts too much of it. */
+  readonly isOfPlan?: true;
+}
+
+export interface PlayResult {
+  /** How many of the `total` steps got the expected response. */
+  readonly same: number;
+  readonly total: number;
+  /** The first step that got another response. */
+  readonly differing: Finding | null;
+}
+
+/** What all attempts have seen. */
+export interface Observations {
+  readonly responses: Map<number, readonly Response[]>;
+  readonly streams: Map<number, Heard>;
+  /** The values of the variables in earlier attempts, each after its name. */
+  readonly values: Set<string>;
+}
+
+type Visit = ReadonlyMap<DraftStep, PlayedStep>;
+
+/** Runs a plan for several users at once, adds what they see to `seen`, and returns the worst result. */
+export async function attempt(
+  imported: Imported,
+  run: (onStep: Parameters<Play>[2]) => Promise<void>,
+  users: number,
+  seen: Observations,
+): Promise<PlayResult> {
+  const steps = stepsOf(imported.scenarios);
+  const recorded = steps.flatMap((step) => step.recorded?.responses ?? []);
+  const failures: { readonly same: number; readonly differing: Finding }[] = [];
+  const visitOnce = async (): Promise<Visit> => {
+    const visit = new Map<DraftStep, PlayedStep>();
+    await run((step, played) => {
+      const others = recorded.filter((each) => !step.recorded?.responses.includes(each));
+      const difference = differenceOf(step, played, others) ?? lostResults(step, played, imported);
+      if (difference === null) observe(step, played, seen);
+      if (difference === null && played.failure === null) return visit.set(step, played).size > 0;
+      const cause = 'the plan asserts something that has changed since the recording';
+      const differing: Finding =
+        difference !== null
+          ? { step, difference }
+          : { step, difference: described(played.failure!.reason, cause), isOfPlan: true };
+      // A row that the plan cannot find is explained by the mark that the list lacks.
+      const unread = played.failure?.kind === 'unbuilt' ? unreadMark(visit, imported) : null;
+      failures.push({
+        same: visit.size,
+        differing: unread === null ? differing : { step, difference: unread.difference },
+      });
+      return false;
+    });
+    return visit;
+  };
+  const visits = await Promise.all(Array.from({ length: users }, visitOnce));
+  const late =
+    visits.map((visit) => unreadMark(visit, imported) ?? foreignItem(visit, imported)).find(Boolean) ??
+    sharedItem(visits, seen);
+  for (const visit of visits)
+    for (const pair of [...visit.values()].at(-1)?.values ?? []) seen.values.add(pair.join(' '));
+  return { total: steps.length, ...(failures[0] ?? { same: visits[0]!.size - (late ? 1 : 0), differing: late }) };
+}
+
+function observe({ recorded }: DraftStep, played: PlayedStep, { responses, streams }: Observations): void {
+  const own = recorded?.responses ?? [];
+  if (played.heard !== undefined) streams.set(own[0]!.number, played.heard);
+  // If the number of redirects differs, only the final responses correspond.
+  const lastPair = played.responses.length > 0 && own.length > 0 ? [-1] : [];
+  for (const at of own.length === played.responses.length ? own.keys() : lastPair) {
+    const { number } = own.at(at)!;
+    responses.set(number, [...(responses.get(number) ?? []), played.responses.at(at)!]);
+  }
+}
+
+const described = (detail: string, cause: string, suspects?: readonly Mark[]): Difference => ({
+  details: [detail],
+  cause,
+  isRefusedLogin: false,
+  status: null,
+  ...(suspects && { suspects }),
+});
+
+/** A page repeats a new name as often with a mark as without. If it shows the name less often, the name was a search. */
+function lostResults(
+  { recorded, request }: DraftStep,
+  { responses }: PlayedStep,
+  { marks }: Imported,
+): Difference | null {
+  const response = responses.at(-1);
+  if (recorded === undefined || response === undefined || changesSomething(request)) return null;
+  const lost = recorded.sends.find((mark) => {
+    if (!mark.isTentative || !mark.isOn || recorded.shows.includes(mark)) return false;
+    const before = marks.find(recorded.responses.at(-1)!.text()).filter((each) => each.mark === mark);
+    return response.text().split(shownAs(response, mark)).length <= before.length;
+  });
+  return lost === undefined
+    ? null
+    : described(`it no longer finds "${lost.text}"`, 'the text names something that exists', [lost]);
+}
+
+/** Finds a typed text that the recording saw again, and that no step of the iteration did. */
+function unreadMark(visit: Visit, { marks }: Imported): Finding | null {
+  for (const mark of marks.all.filter(({ isFree, isOn }) => isFree || isOn)) {
+    const readers = [...visit].filter(([step]) => step.recorded?.shows.includes(mark));
+    const isShown = (response: Response): boolean =>
+      mark.isOn ? showsOwn(response, mark) : marks.shownIn(response.text()).includes(mark);
+    if (readers.length === 0 || readers.some(([, { responses }]) => responses.some(isShown))) continue;
+    const detail = `the response lacks the text "${mark.text}" that this iteration has sent`;
+    const cause = 'the site has not stored the text, or the step reads another item';
+    return { step: readers[0]![0], difference: described(detail, cause, [mark]), isLate: true };
+  }
+  return null;
+}
+
+/** Finds a change whose response shows a typed text only as the recording or another user wrote it. */
+function foreignItem(visit: Visit, { marks }: Imported): Finding | null {
+  for (const [step, { responses }] of visit) {
+    // A redirect may end at a list of everybody's items.
+    if (!changesSomething(step.request) || responses.length !== 1) continue;
+    const foreign = marks
+      .shownIn(responses[0]!.text())
+      .find((mark) => mark.isOn && step.recorded?.shows.includes(mark) && !showsOwn(responses[0]!, mark));
+    if (foreign === undefined) continue;
+    const detail = `it changes the "${foreign.text}" of the recording or of another user`;
+    return {
+      step,
+      difference: described(detail, 'the request has an id that the import cannot find in a response', []),
+      isLate: true,
+    };
+  }
+  return null;
+}
+
+/** Finds a change for which two users have taken the same new id. */
+function sharedItem([one, other]: readonly Visit[], seen: Observations): Finding | null {
+  for (const [step, { values }] of one!)
+    for (const name of changesSomething(step.request) ? (step.recorded?.ownIds ?? []) : []) {
+      const value = other?.get(step)?.values.get(name);
+      if (value === undefined || value !== values.get(name) || seen.values.has(`${name} ${value}`)) continue;
+      const cause =
+        'the plan takes the newest row of a list, or the item belongs to the account. Record a journey that gives the item a name, or give each user an account';
+      return {
+        step,
+        difference: described(`two users change the same item, because they get the same ${name}`, cause),
+        isLate: true,
+      };
+    }
+  return null;
+}

@@ -1,0 +1,92 @@
+import { keyOfAnswer } from '../har/entries.ts';
+import { changesSomething, valuesOf } from '../http/request.ts';
+import type { Imported } from '../import-plan.ts';
+import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
+import type { Lessons } from '../reader.ts';
+import { type TypedText, typedTextsOf } from '../values/typed-texts.ts';
+import type { Finding } from './attempt.ts';
+
+/** What the replay has changed in the plan, besides what earlier responses have shown. */
+export interface Changes extends Pick<Lessons, 'marks' | 'reversed'> {
+  readonly keepsPace: boolean;
+}
+
+export interface Correction {
+  readonly changes: Changes;
+  /** Completes the sentence "The next attempt ...". */
+  readonly description: string;
+}
+
+/** Lists the corrections that may make a step work, the most likely first. */
+export function correctionsFor(
+  { step, difference, isLate }: Finding,
+  { scenarios }: Imported,
+  base: Changes,
+): readonly Correction[] {
+  const { status, suspects, isDuplicate } = difference;
+  const steps = stepsOf(scenarios);
+  const reversing = (keys: readonly string[], description: string): readonly Correction[] =>
+    keys.length === 0 ? [] : [{ changes: { ...base, reversed: new Set([...base.reversed, ...keys]) }, description }];
+  const response = step.recorded?.responses[0];
+  const isOnTrial =
+    response !== undefined &&
+    (response.status === 0 ||
+      stepsOf([step]).some(
+        ({ isListening, message }) => isListening && message!.connection.recorded === step.recorded,
+      ));
+  const dropped = reversing(isOnTrial ? [keyOfAnswer({ response })] : [], `leaves out "${step.name}"`);
+  if (status === null && step.message === undefined && suspects === undefined) return dropped;
+
+  // The refusal of a form may show only after its redirect, and that of a message in the answer.
+  const earlier = steps.slice(0, steps.indexOf(step) + 1);
+  const follows = step.recorded?.isChange === true || step.message !== undefined || 'stream' in step.keys;
+  const sender = (follows ? earlier.findLast(({ request }) => changesSomething(request)) : undefined) ?? step;
+  const guesses = [step, sender]
+    .flatMap((each) => [...(each.recorded?.guesses ?? [])])
+    .filter(([key]) => !base.reversed.has(key));
+  const guessed = (wasVarying: boolean): readonly string[] =>
+    guesses.flatMap(([key, varies]) => (varies === wasVarying ? [key] : []));
+  const reversed = [
+    ...reversing(guessed(false), 'generates a new id, or takes it from a response'),
+    ...reversing(guessed(true), 'sends an id as it was recorded'),
+  ];
+  const slower =
+    step.isLogin === true || base.keepsPace || step.recorded === undefined
+      ? []
+      : [{ changes: { ...base, keepsPace: true }, description: 'keeps the recorded pauses' }];
+  if (status === 429) return slower;
+
+  const sent = (suspects ?? sender.recorded?.sends ?? []).filter(({ isOn }) => isOn);
+  const isNamed = ({ field }: TypedText): boolean => difference.details.join().toLowerCase().includes(field);
+  // There are too few attempts to try each of many marks by itself.
+  const singles = sent.toSorted((a, b) => +isNamed(b) - +isNamed(a)).map((mark) => [mark]);
+  const unmarked = [...singles.slice(0, 2), sent, ...singles.slice(2)].flatMap((texts) => marking(texts, false, base));
+  const unique = isLate ? [] : uniqueTexts(sender, steps).flatMap((texts) => marking(texts, true, base));
+  if (isLate) return [...reversed, ...slower, ...unmarked];
+  if ([401, 403, 404, 410].includes(status!))
+    return [...reversed, ...unmarked, ...unique.slice(0, 1), ...dropped, ...slower];
+  return [...(isDuplicate ? unique : []), ...unmarked, ...unique, ...reversed, ...dropped, ...slower];
+}
+
+function marking(texts: readonly TypedText[], isOn: boolean, base: Changes): readonly Correction[] {
+  const marks = new Map([...base.marks, ...texts.map((typed) => [typed.text, { ...typed, isOn }] as const)]);
+  const fields = [...new Set(texts.map(({ field }) => field || 'a text'))].join(', ');
+  const description = isOn ? `makes ${fields} unique` : `sends ${fields} without a mark`;
+  return texts.length === 0 ? [] : [{ changes: { ...base, marks }, description }];
+}
+
+/** Returns the unmarked texts of a step that the site may accept only once: the likely ones, and then all. */
+function uniqueTexts(sender: DraftStep, steps: readonly DraftStep[]): readonly (readonly TypedText[])[] {
+  if (sender.isLogin === true || !changesSomething(sender.request)) return [];
+  // A form may repeat the account's name. That name must stay, or the login would fail.
+  const ofLogins = steps
+    .slice(0, steps.indexOf(sender))
+    .flatMap((each) => (each.recorded && each.isLogin ? valuesOf(each.request).map(([value]) => value) : []));
+  // Similar requests would also be rejected, and there are too few attempts to find each.
+  const typed = steps
+    .filter(({ baseName }) => baseName === sender.baseName)
+    .flatMap(({ request, recorded }) =>
+      typedTextsOf(request, (text) => !ofLogins.includes(text) && !recorded?.offered.has(text)),
+    );
+  return [typed.filter(({ isIdentifying }) => isIdentifying), typed];
+}

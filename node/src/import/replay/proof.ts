@@ -1,0 +1,58 @@
+import { changesSomething } from '../http/request.ts';
+import type { Imported } from '../import-plan.ts';
+import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
+
+export interface Proof {
+  readonly step: DraftStep;
+  readonly isConfirmed: boolean;
+  /** How the plan confirms the change, or what a person should look for in the application. */
+  readonly detail: string;
+}
+
+/** Says of each step that changes something whether the plan would notice if the site did not do the work. */
+export function proofsOf({ scenarios }: Imported): readonly Proof[] {
+  const steps = stepsOf(scenarios);
+  return steps.flatMap((step, at): readonly Proof[] => {
+    // A message such as `2probe` only runs the protocol.
+    const { body } = step.request;
+    const isHandshake = step.message !== undefined && body?.kind === 'text' && /^\d[a-z]*$/.test(body.text);
+    if (!changesSomething(step.request) || isHandshake) return [];
+    const [doubt] = step.recorded?.doubtfulIds ?? [];
+    const reader = steps.find(({ recorded }) => recorded?.confirms.has(step));
+    if (step.isLogin === true) {
+      const isConfirmed = step.extract.length > 0 || JSON.stringify(step.assertions ?? []).includes('response.cookies');
+      return [
+        { step, isConfirmed, detail: isConfirmed ? 'it gets a session' : 'check that a wrong password fails the plan' },
+      ];
+    }
+    if (doubt !== undefined)
+      return [
+        {
+          step,
+          isConfirmed: false,
+          detail: `check that each iteration changes its own item, because "${doubt}" may name the recorded one or another user's`,
+        },
+      ];
+    if (reader === undefined) return [{ step, isConfirmed: false, detail: whatToLookFor(step, steps.slice(0, at)) }];
+    const { text } = reader.recorded!.confirms.get(step)!;
+    return [
+      {
+        step,
+        isConfirmed: true,
+        detail: `${reader === step ? 'its response' : `"${reader.name}"`} shows "${text}" with its mark`,
+      },
+    ];
+  });
+}
+
+function whatToLookFor({ name, recorded }: DraftStep, earlier: readonly DraftStep[]): string {
+  if (name === 'log out') return 'check that the sessions have ended';
+  const sent = recorded?.sends.findLast(({ isFree, isOn }) => isFree || isOn);
+  if (sent !== undefined) return `look for one "${sent.text}" for each iteration`;
+  const item = recorded?.ownIds.size
+    ? earlier.flatMap((each) => each.recorded?.asserts ?? []).findLast(({ isIdentifying }) => isIdentifying)
+    : undefined;
+  return item === undefined
+    ? 'check that it has taken effect once for each iteration'
+    : `check that it has changed every "${item.text}"`;
+}

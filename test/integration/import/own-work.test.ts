@@ -1,0 +1,167 @@
+import { randomUUID } from 'node:crypto';
+import { describe, expect, it } from 'vitest';
+import { failuresOf, replayed } from './play.ts';
+import { type Exchange, postForm, postJson, redirect } from './recording.ts';
+import { type Answer, openSite, type Received } from './site.ts';
+
+interface Note {
+  readonly id: string;
+  title: string;
+  edits: number;
+}
+
+type Respond = (request: Received) => Answer;
+const json = (value: unknown): Answer => ({ answer: JSON.stringify(value) });
+
+/** Records a visit, whose work stays on the site, and replays it. */
+async function recordAndReplay(respond: Respond, requests: readonly Exchange[]) {
+  const recorded = requests.map((each) => ({ ...respond({ method: 'GET', body: '', headers: {}, ...each }), ...each }));
+  const site = await openSite(respond);
+  const result = await replayed(recorded, site);
+  return {
+    ...result,
+    site,
+    runTwo: async () => (await Promise.all([0, 1].map(() => failuresOf(result.imported, site)))).flat(),
+  };
+}
+
+/** A site at which `/add` makes a note and answers with `show`, and `/edit` changes the note in the field `which`. */
+function notebook(show: (notes: readonly Note[]) => Answer, idOf = (count: number) => String(count + 1)) {
+  const notes: Note[] = [];
+  const respond: Respond = ({ url, body }) => {
+    const { title, which } = JSON.parse(body) as { title?: string; which?: string };
+    if (url === '/add') return (notes.push({ id: idOf(notes.length), title: title!, edits: 0 }), show(notes));
+    const note = notes.find(({ id }) => id === which)!;
+    return json(Object.assign(note, { title: title ?? note.title, edits: note.edits + 1 }));
+  };
+  return { notes, respond };
+}
+
+const add = postJson('/add', { title: 'Oil the gate' });
+
+describe('each iteration of a replayed plan', () => {
+  const uuid = randomUUID();
+  const rows = (row: (note: Note) => string) => (notes: readonly Note[]) => ({ answer: notes.map(row).join('') });
+
+  it.each<[string, (notes: readonly Note[]) => Answer, string]>([
+    ['in a nested list', (notes) => json({ data: { made: [notes.at(-1)] } }), '1'],
+    ['in a list of all notes', (notes) => json({ all: notes.toReversed() }), '1'],
+    ['as the whole body', (notes) => ({ answer: notes.at(-1)!.id }), '1'],
+    [
+      'in the form of a row',
+      rows(({ id, title }) => `<div><b>${title}</b><form><input type=hidden name=which value="${id}"></form></div>`),
+      '1',
+    ],
+    ['before the title in an unknown format', rows(({ id, title }) => `x:["li","${id}",{"text":"${title}"}]\n`), uuid],
+    ['after the title in an unknown format', rows(({ id, title }) => `row("${title}", ${id});\n`), '1'],
+  ])('changes its own note, whose id comes %s', async (_, show, which) => {
+    const { notes, respond } = notebook(
+      show,
+      which === uuid ? (count) => (count === 0 ? uuid : randomUUID()) : undefined,
+    );
+    const { differing, users, plan, site, runTwo } = await recordAndReplay(respond, [
+      add,
+      postJson('/edit', { which, quantity: 1 }),
+    ]);
+    expect([differing?.difference, users], plan).toEqual([undefined, 2]);
+    const before = notes.map(({ edits }) => edits);
+    expect([await runTwo(), notes.map(({ edits }) => edits)], plan).toEqual([[], [...before, 1, 1]]);
+    expect(site.lines().at(-1)).toContain('"quantity":1}');
+  });
+
+  it('fails if the site responds as usual, but no longer stores the text', async () => {
+    let stores = true;
+    const { respond } = notebook((notes) => json(stores ? notes : notes.slice(0, 1)));
+    const { unconfirmed, runTwo } = await recordAndReplay(respond, [add, postJson('/edit', { which: '1' })]);
+    expect(unconfirmed).toEqual(['edit the form']);
+    stores = false;
+    expect((await runTwo())[0]).toMatch(/^add .*Oil the gate/);
+  });
+
+  it('takes its id from a response whose body the recording lacks', async () => {
+    let count = 0;
+    const respond: Respond = ({ url }) => json(url === '/notes' ? { id: ++count } : {});
+    const { site, plan } = await recordAndReplay(respond, [
+      { ...add, url: '/notes', answer: '' },
+      postJson('/notes/1/pin', {}),
+    ]);
+    expect(site.lines(), plan).toContain(`POST /notes/${count}/pin {}`);
+  });
+
+  /** Searches a wiki for a page, and saves that page twice. The site refuses an outdated revision. */
+  function editWiki(pages: Map<string, string[]>) {
+    let latest = 6;
+    const revisions = new Map<string, string>();
+    const respond: Respond = ({ method, url, body }) => {
+      const { pathname, searchParams } = new URL(url, 'http://wiki');
+      const name = searchParams.get('find') ?? decodeURIComponent(pathname.slice(6)).replaceAll('_', ' ');
+      const [form, texts] = [new URLSearchParams(body), pages.get(name) ?? []];
+      if (pathname === '/') return { answer: `<title>Search: ${name}</title>${pages.has(name) ? `<li>${name}` : ''}` };
+      if (method === 'GET')
+        return {
+          answer: `<title>${name} - Almanac</title><p>${texts.at(-1)}</p><script>head = ${revisions.get(name)}</script>`,
+        };
+      if (form.has('base') && form.get('base') !== revisions.get(name)) return { status: 409 };
+      pages.set(name, [...texts, form.get('text')!]);
+      revisions.set(name, String(++latest));
+      return redirect(pathname);
+    };
+    const url = '/wiki/Apple_trees';
+    const again = pages.size > 0 ? [] : [postForm(url, { text: 'Prune in May.', base: '7' }), { url }];
+    return recordAndReplay(respond, [
+      { url: '/?find=Apple+trees' },
+      postForm(url, { text: 'Prune in March.' }),
+      { url },
+      ...again,
+    ]);
+  }
+
+  it('writes a page of its own, if the title that the person chose is the id', async () => {
+    const pages = new Map<string, string[]>();
+    const { differing, unconfirmed, plan, runTwo } = await editWiki(pages);
+    expect([differing?.difference, unconfirmed, await runTwo()], plan).toEqual([undefined, [], []]);
+    expect(pages.get('Apple trees')).toHaveLength(2);
+    expect([...pages].at(-1)!.join()).toMatch(/^Apple trees \w{10},Prune in March\. \w{10},Prune in May\. \w{10}$/);
+    expect(plan).toContain('name: Almanac');
+  });
+
+  it('keeps the title if the search has found an existing page', async () => {
+    const pages = new Map([['Apple trees', ['Old']]]);
+    const { plays } = await editWiki(pages);
+    expect([plays[0], pages.size]).toEqual(['sends find without a mark', 1]);
+  });
+});
+
+describe('a replay', () => {
+  it('takes back only the mark that the site refuses, and marks no login or search', async () => {
+    const respond: Respond = ({ body }) =>
+      /Oslo\w/.test(body) ? { status: 422, answer: 'Unknown city' } : { answer: body.startsWith('{') ? body : '' };
+    const { differing, plays, site } = await recordAndReplay(respond, [
+      postForm('/enter', { _1_name: 'Mia Berg', _1_password: 'a tiger' }),
+      postForm('/trips', { search: 'Night trains' }),
+      postJson('/trips', { note: 'Window seat', city: 'Oslo' }),
+    ]);
+    expect([differing, plays[0]]).toEqual([null, 'sends city without a mark']);
+    expect(site.lines().join()).not.toMatch(/Berg\+|trains\+/);
+    expect(site.lines().at(-1)).toMatch(/"Window seat \w{10}","city":"Oslo"/);
+  });
+
+  it('fails if a step changes the recorded item', async () => {
+    const { respond } = notebook((notes) => json({ title: notes.at(-1)!.title }));
+    const { differing } = await recordAndReplay(respond, [add, postJson('/edit', { which: '1' })]);
+    expect(differing?.difference.details[0]).toContain('of the recording or of another user');
+  });
+
+  it('does not confirm a change to an id that stays as it was recorded', async () => {
+    const respond: Respond = ({ url, body }) => (url === '/add' ? {} : { answer: body });
+    const { unconfirmed } = await recordAndReplay(respond, [add, postJson('/notes/4', { title: 'Paint the gate' })]);
+    expect(unconfirmed).toContain('save note');
+  });
+
+  it('fails if two users take the same new item', async () => {
+    let count = 0;
+    const respond: Respond = ({ url }) => json(url === '/carts' ? { id: 40 + Math.min(++count, 3) } : {});
+    const { differing } = await recordAndReplay(respond, [postJson('/carts', {}), postJson('/carts/41/pay', {})]);
+    expect(differing?.difference.details[0]).toContain('two users change the same item');
+  });
+});
