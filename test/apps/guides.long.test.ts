@@ -89,8 +89,8 @@ it('first-test.md lends a book for each visitor', { timeout: buildTimeoutMs }, a
   const printed = await follow(hurried(scriptOf(guide, {})), sandbox.folder);
   expect(printed).toContain(/"(8 of 8 .*)"/.exec(guide)![1]);
   expect(printed).toMatch(/^thresholds\n.*responseTime p95 <.*\n.*failedRequests share </m);
-  // The recording and `tutti try` are a visit each, and so is each attempt of the replay.
-  const visits = 2 + printed.match(/^Attempt \d/gm)!.length + iterationsIn(printed);
+  // The recording and `tutti try` are a visit each, and so is each attempt of the replay. The last has two users.
+  const visits = 3 + printed.match(/^Attempt \d/gm)!.length + iterationsIn(printed);
   expect(count()).toEqual({ books: visits, lent: visits, changes: visits });
   expect(readFileSync(sandbox.path('report.html'), 'utf8')).toContain('log out');
 });

@@ -42,7 +42,7 @@ it('imports a login and an order that Chromium has recorded, and the plan passes
 
   const imported = await tutti(['import', recording, '--out', plan]);
   expect(imported.code, imported.stderr).toBe(0);
-  expect(imported.stderr).toContain("printf %s 'the password for POST /sign-in' > secrets/password");
+  expect(imported.stderr).toContain("printf %s 'the password to log in' > secrets/password");
   expect(readFileSync(plan, 'utf8')).not.toContain('horse');
 
   await startShop(shop.url.host);

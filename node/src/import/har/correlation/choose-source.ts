@@ -46,7 +46,6 @@ export interface Use extends Meaning {
 export interface Choice {
   readonly source: Source;
   readonly locator: Locator;
-  readonly isFromSharedList?: true;
 }
 
 const sameName = (one: string, other: string): boolean => one !== '' && wordsOf(one).join() === wordsOf(other).join();
@@ -121,16 +120,18 @@ export function chooseByValue(sources: readonly Source[]): Choice | null {
 /** Returns the first source in whose place a replay has found another value. */
 function firstChanged(sources: readonly Source[]): Choice | null {
   for (const source of sources.filter(({ producer }) => producer.played.length > 0).slice(0, maxTried)) {
-    const { response, played, isOfChange } = source.producer;
-    const isOnlyRow = source.isOnlyRow !== undefined && [response, ...played].every(source.isOnlyRow);
-    const direct = firstDirect([source], true, isOnlyRow);
+    const direct = firstDirect([source], true, isOnlyRow(source));
     // A position in a list is safe only if the list holds nothing but the result of the request.
-    const isSafe = source.isOnlyRow === undefined || (isOnlyRow && isOfChange);
+    const isSafe = source.isOnlyRow === undefined || (isOnlyRow(source) && source.producer.isOfChange);
     const choice = (isSafe ? direct : null) ?? fromOwnRow([source]) ?? direct;
     if (choice !== null && hasChanged(choice)) return choice;
   }
   return null;
 }
+
+/** Returns whether a source's list has stayed at one element in a replay. */
+export const isOnlyRow = ({ isOnlyRow: isAlone, producer: { response, played } }: Source): boolean =>
+  isAlone !== undefined && played.length > 0 && [response, ...played].every(isAlone);
 
 /** Finds a value in the row that shows a mark. In a replay, that row must have another value. */
 function fromOwnRow(sources: readonly Source[]): Choice | null {
@@ -190,24 +191,9 @@ function fromList(use: Use, sources: readonly Source[]): Choice | null {
     const { producer, kind, value } = source;
     // An item that existed before the visit, and still exists, needs no variable.
     const isKept = producer.played.length > 0 && producer.isStillThere(source);
-    const isCreated =
-      change !== null &&
-      isId &&
-      kind !== 'choice' &&
-      (isSameSubject(source.subject, change.subject) || producer.played.length > 1);
-    const edge = isCreated ? newestOf(source) : undefined;
-    if (edge !== undefined) return { source, locator: edge, isFromSharedList: true };
     const choice = isKept ? null : firstDirect([source], false, true);
     const isIdOfList = (kind === 'field' && source.role !== 'other') || (looksRandom(value) && isId);
     if (choice !== null && (isIdOfList || (isId && hasChanged(choice)))) return choice;
   }
   return null;
-}
-
-/** Returns the locator of the first or last element of a list, whichever is the newest. */
-function newestOf({ edges, producer, value }: Source): Locator | undefined {
-  return edges?.().find(({ read }) => {
-    const later = producer.played.map((response) => read(response)[0] ?? value);
-    return read(producer.response)[0] === value && new Set([value, ...later]).size === later.length + 1;
-  });
 }

@@ -246,7 +246,7 @@ function written(variable: Variable, { value, place }: Use, { needs, ownIds, dou
   const { name, source, locator } = variable;
   if (source.producer.change !== null && (source.role === 'id' || locator.mark !== undefined)) {
     if (hasChanged(variable)) ownIds.add(name);
-    if (variable.isFromSharedList || (source.isListed && !hasChanged(variable))) doubtfulIds.add(place.name);
+    if (variable.isShared || (source.isListed && !hasChanged(variable))) doubtfulIds.add(place.name);
   }
   needs.add(source.producer.step);
   if (place.in === 'json' && source.isNumber === true) return placeholder(`string(${name})`);

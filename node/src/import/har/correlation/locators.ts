@@ -18,13 +18,8 @@ export interface Locator {
 
 export type JsonPath = readonly (string | number)[];
 
-/** In `path`, the position -1 means the last element of a list. */
 export const nodeAt = (root: unknown, path: JsonPath): unknown =>
-  path.reduce(
-    (node, key) =>
-      typeof key === 'number' && Array.isArray(node) ? node.at(key) : (node as Record<string, unknown> | null)?.[key],
-    root,
-  );
+  path.reduce((node, key) => (node as Record<string, unknown> | null)?.[key], root);
 
 export function byJsonPath(path: JsonPath): Locator {
   return {
@@ -37,12 +32,9 @@ export function byJsonPath(path: JsonPath): Locator {
   };
 }
 
-export const byCss = (css: string, attribute: string, pick?: 'last'): Locator => ({
-  extraction: { type: 'css', css: literal(css), attribute, ...(pick && { pick }) },
-  read(response) {
-    const values = bodyOf(response).html?.find(css, attribute, true) ?? [];
-    return pick === 'last' ? values.toReversed() : values;
-  },
+export const byCss = (css: string, attribute: string): Locator => ({
+  extraction: { type: 'css', css: literal(css), attribute },
+  read: (response) => bodyOf(response).html?.find(css, attribute, true) ?? [],
 });
 
 const onlyWord = /^"?([\w-]+)"?\s*$/;

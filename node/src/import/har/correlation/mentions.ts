@@ -34,8 +34,6 @@ export interface Mention extends Meaning {
   readonly isListed: boolean;
   /** Returns candidate locators for the value, the simplest first. They have not been checked. */
   readonly locators: () => readonly Locator[];
-  /** Like `locators`, for the first and the last element of its list. */
-  readonly edges?: () => readonly Locator[];
   /** Like `locators`, for the row that shows a typed text. */
   readonly byMark?: (mark: Mark, marks: Marks) => readonly Locator[];
   /** Returns whether the value's list has a single element in a response. */
@@ -196,7 +194,6 @@ class Scan {
     if (lists.length === 0) return { isListed: false, locators };
     const rowsAt = (each: Response, at: number): readonly unknown[] =>
       listOf(nodeAt(bodyOf(each).json, path.slice(0, at)));
-    const edges = (): readonly Locator[] => [0, -1].map((edge) => narrow(byJsonPath(path.with(lists.at(-1)!, edge))));
     const byMark: Mention['byMark'] = (mark, marks) =>
       lists.flatMap((at) => {
         const label = pathOfText(rowsAt(response, at)[path[at] as number], mark.text);
@@ -219,23 +216,15 @@ class Scan {
       });
     const isOnlyRow = (each: Response): boolean => lists.every((at) => rowsAt(each, at).length === 1);
     // Some APIs return a newly created item in a list. Such a list holds no items of other users.
-    return { isListed: !(lists.at(-1) === 0 && this.#isOfChange), locators, edges, byMark, isOnlyRow };
+    return { isListed: !(lists.at(-1) === 0 && this.#isOfChange), locators, byMark, isOnlyRow };
   }
 
-  #inHtml(
-    at: number,
-    attribute: string,
-    text: string,
-    part: Part | null,
-  ): Pick<Found, 'locators' | 'edges' | 'byMark'> {
+  #inHtml(at: number, attribute: string, text: string, part: Part | null): Pick<Found, 'locators' | 'byMark'> {
     const response = this.#response;
     const element = (): HtmlElement => bodyOf(response).html!.elements('*')[at]!;
     const narrow = (whole: Locator): Locator => (part === null ? whole : narrowed(whole, text, part));
-    const picking = (pick?: 'last'): readonly Locator[] =>
-      selectorsOf(element(), attribute, part).map((css) => narrow(byCss(css, attribute, pick)));
     return {
-      locators: picking,
-      edges: () => [...picking(), ...picking('last')],
+      locators: () => selectorsOf(element(), attribute, part).map((css) => narrow(byCss(css, attribute))),
       byMark(mark) {
         const selector = selectorByText(element(), attribute, part, mark.text);
         if (selector === null) return [];

@@ -3,11 +3,13 @@ import type { DraftStep } from '../../plan/draft-plan.ts';
 import type { ReaderParts } from '../../reader.ts';
 import type { Names } from '../../text/names.ts';
 import { placeholder } from '../../text/templates.ts';
-import { agrees, type Choice, type Source, type Use } from './choose-source.ts';
+import { agrees, type Choice, isOnlyRow, type Source, type Use } from './choose-source.ts';
 import type { Locator } from './locators.ts';
 
 export interface Variable extends Choice {
   readonly name: string;
+  /** Whether the value comes from a position in a list, to which other users may add too. */
+  readonly isShared: boolean;
 }
 
 /** The variables that steps take from their responses. */
@@ -52,7 +54,7 @@ export class Variables {
     const { omissions } = this.#parts;
     const { extraction, narrow, mark } = choice.locator;
     if (mark !== undefined) mark.isOn = true;
-    const isShared = 'isFromSharedList' in choice;
+    const isShared = source.isListed && mark === undefined && source.producer.change !== null && !isOnlyRow(source);
     const hint = hintOf(source);
     const comment = `"${usedBy}" sends this value.${isShared ? ' Under load, it may belong to another user.' : ''}`;
     const wholeName = narrow === undefined ? hint : wholeHint(extraction, hint);
@@ -61,7 +63,7 @@ export class Variables {
     const setAfter = (variable: string): void => void step.setAfter.set(variable, placeholder(expression!));
     const name = expression === undefined ? extracted : this.#once(step, expression, hint, setAfter);
     if (isShared) omissions.note('ids taken from a list, which may belong to another user', `${name} in ${step.name}`);
-    const variable = { name, ...choice };
+    const variable = { name, isShared, ...choice };
     this.#byValue.set(source.value, [...this.holding(source.value), variable]);
     return variable;
   }
