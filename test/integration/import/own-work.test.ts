@@ -88,6 +88,29 @@ describe('each iteration of a replayed plan', () => {
     expect(site.lines(), plan).toContain(`POST /notes/${count}/pin {}`);
   });
 
+  it('uses its own session and item in calls whose values have no names, and fails on their errors', async () => {
+    const tokens: string[] = [];
+    const written: string[] = [];
+    let [count, isLocked] = [0, false];
+    const respond: Respond = ({ body, headers }) => {
+      const { id, method, params } = JSON.parse(body) as { id: number; method: string; params: unknown[] };
+      if (method === 'user.login')
+        return json({ id, result: [1, tokens[tokens.push(count === 0 ? uuid : randomUUID()) - 1]] });
+      if (method === 'card.create') return json({ id, result: [++count] });
+      written.push(`${atob(headers.authorization!.slice(8))} ${JSON.stringify(params)}`);
+      return json(isLocked ? { id, error: 'locked' } : { id, result: null });
+    };
+    const call = (method: string, ...params: unknown[]) => postJson('/', { id: 1, method, params });
+    const { imported, site, plan } = await recordAndReplay(respond, [
+      call('user.login', { password: 'a tiger' }),
+      call('card.create', { groups: [1] }),
+      { ...call('card.write', [1], { groups: [1] }), headers: { authorization: `Session ${btoa(`mia:${uuid}`)}` } },
+    ]);
+    isLocked = true;
+    expect(await failuresOf(imported, site), plan).toEqual([expect.stringMatching(/^write card: /)]);
+    expect(written.at(-1), plan).toBe(`mia:${tokens.at(-1)} [[${count}],{"groups":[1]}]`);
+  });
+
   /** Searches a wiki for a page, and saves that page twice. The site refuses an outdated revision. */
   function editWiki(pages: Map<string, string[]>) {
     let latest = 6;
@@ -152,10 +175,31 @@ describe('a replay', () => {
     expect(differing?.difference.details[0]).toContain('of the recording or of another user');
   });
 
+  it('fails if the site cuts off the mark, so that a row keeps its recorded id', async () => {
+    const { respond } = notebook((notes) =>
+      json({ notes: notes.map(({ id, title }) => ({ id, title: title.slice(0, 12) })) }),
+    );
+    const { differing } = await recordAndReplay(
+      (request) => (request.url === '/add' ? respond(request) : {}),
+      [add, postJson('/notes/1', {})],
+    );
+    expect(differing?.difference.details).toEqual(['it changes the recorded "Oil the gate"']);
+  });
+
+  it('does not trust a response that repeats a text which a later read lacks', async () => {
+    const respond: Respond = ({ body }) => ({ answer: body || '{"title":""}' });
+    const { differing } = await recordAndReplay(respond, [add, { url: '/latest', answer: add.body! }]);
+    expect(differing?.step.name).toBe('load latest');
+  });
+
   it('does not confirm a change to an id that stays as it was recorded', async () => {
     const respond: Respond = ({ url, body }) => (url === '/add' ? {} : { answer: body });
-    const { unconfirmed } = await recordAndReplay(respond, [add, postJson('/notes/4', { title: 'Paint the gate' })]);
-    expect(unconfirmed).toContain('save note');
+    const { unconfirmed } = await recordAndReplay(respond, [
+      add,
+      postJson('/notes/4', { title: 'Paint the gate' }),
+      { url: '/notes/4/delete' },
+    ]);
+    expect(unconfirmed).toEqual(['add the form', 'save note', 'load notes delete']);
   });
 
   it('fails if two users take the same new item', async () => {

@@ -2,7 +2,7 @@ import { type Imported, openImport } from '../../../node/src/import/import-plan.
 import { createPlay } from '../../../node/src/import/replay/play.ts';
 import type { Play } from '../../../node/src/import/replay/attempt.ts';
 import { proofsOf } from '../../../node/src/import/replay/proof.ts';
-import { replay } from '../../../node/src/import/replay/replay.ts';
+import { replay, type Replayed } from '../../../node/src/import/replay/replay.ts';
 import { readSettings } from '../../../node/src/settings/read.ts';
 import { type Exchange, har } from './recording.ts';
 import type { Site } from './site.ts';
@@ -21,7 +21,10 @@ export async function failuresOf(imported: Imported, site: Site): Promise<readon
 }
 
 /** Replays a recording. Also returns what each play announced for the next one, and the changes without proof. */
-export async function replayed(recorded: readonly Exchange[], site: Site) {
+export async function replayed(
+  recorded: readonly Exchange[],
+  site: Site,
+): Promise<Replayed & { plan: string; plays: (string | null)[]; unconfirmed: string[] }> {
   const plays: (string | null)[] = [];
   const importer = await openImport(JSON.stringify(har(recorded, site.origin)));
   const result = await replay(importer, playAt(site), (_, next) => void plays.push(next));

@@ -1,11 +1,10 @@
 import { createInterface } from 'node:readline';
 import { groupBy, shortList } from '../../import/collections.ts';
-import { changesSomething } from '../../import/http/request.ts';
 import type { Imported, Importer } from '../../import/import-plan.ts';
 import { type DraftStep, stepsOf } from '../../import/plan/draft-plan.ts';
 import type { PlayResult } from '../../import/replay/attempt.ts';
 import { createPlay, locatedPlan } from '../../import/replay/play.ts';
-import { type Proof, proofsOf } from '../../import/replay/proof.ts';
+import { mayChange, type Proof, proofsOf } from '../../import/replay/proof.ts';
 import { maxPlays, replay } from '../../import/replay/replay.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
@@ -143,7 +142,7 @@ function announcement(
     ...(hasSecret(request) ? [originOf((message?.connection.request ?? request).base)] : []),
     ...(hasSecret(auth) ? [originOf(auth!.tokenUrl ?? request.base)] : []),
   ]);
-  const changes = steps.filter(({ request }) => changesSomething(request)).map(describe);
+  const changes = steps.filter(({ request }) => mayChange(request)).map(describe);
   const hosts = origins.map((origin) =>
     withSecrets.includes(origin) ? `${origin}, with a password or a token` : origin,
   );

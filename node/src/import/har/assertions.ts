@@ -1,4 +1,4 @@
-import { changesSomething, graphqlOperations, type Request } from '../http/request.ts';
+import { changesSomething, graphqlOperations, type Request, rpcMethodOf } from '../http/request.ts';
 import { cookieStem, type ResponseSummary, summarize, ownTitleOf, sessionCookieOf } from '../http/response-summary.ts';
 import { locationOf, type Response } from '../http/response.ts';
 import type { DraftStep } from '../plan/draft-plan.ts';
@@ -76,10 +76,12 @@ function jsonChecks({ extract }: DraftStep, all: readonly ResponseSummary[], { r
   const [recorded] = all as [ResponseSummary];
   if (all.some(({ keys }) => keys === null)) return [];
   const isGraphql = graphqlOperations(request).length > 0 && all.every(({ errors }) => errors.length === 0);
+  const isCall = rpcMethodOf(request).length > 0 && all.every(({ errors }) => errors.length === 0);
   const ofGraphql = isGraphql ? [recorded.keys!.length === 0 ? '$[*].errors' : '$.errors'] : [];
   const empty = recorded.emptyErrors.filter((path) => all.every(({ emptyErrors }) => emptyErrors.includes(path)));
   const flags = [...recorded.flags].filter(([path, value]) => all.every((each) => each.flags.get(path) === value));
   const checks = [
+    ...(isCall ? [expression('!has(response.json.error) || response.json.error == null')] : []),
     ...[...new Set([...ofGraphql, ...empty])].map((path) => ({ type: 'jsonPath', path: `${path}[0]`, not: true })),
     ...flags.map(([path, value]) => ({ type: 'jsonPath', path, expected: value })),
   ];

@@ -39,7 +39,11 @@ export function chooseMarks(
   const isKnown = (text: string): boolean => seen.has(text) || marks.find(text)[0]?.value === text;
   const add = (typed: Omit<Mark, 'variable' | 'isOn'>): void => {
     if (!isKnown(typed.text) && marks.all.length < maxMarks)
-      marks.add({ ...typed, isOn: lessons.marks.get(typed.text)?.isOn ?? typed.isFree });
+      marks.add({
+        ...typed,
+        isOn: lessons.marks.get(typed.text)?.isOn ?? typed.isFree,
+        isRefused: lessons.marks.get(typed.text)?.isOn === false,
+      });
   };
   for (const entry of entries) {
     if (marks.all.length === maxMarks) return;

@@ -52,8 +52,10 @@ const staticType = /^(?:image|font|audio|video)\/|^text\/css|(?:java|ecma)script
 
 /** Returns the entries that can be read, in the order in which they began. */
 export function readEntries(log: Readonly<Record<string, unknown>>, omissions: Omissions): readonly Entry[] {
-  const all = listOf(log.entries).flatMap(
-    (raw, at) => omissions.attempt(`entry ${at + 1}`, () => readEntry(raw, at)) ?? [],
+  // The browser reads such an address from its own memory.
+  const isLocal = (raw: unknown): boolean => textOf(recordOf(recordOf(raw).request).url).startsWith('blob:');
+  const all = listOf(log.entries).flatMap((raw, at) =>
+    isLocal(raw) ? [] : (omissions.attempt(`entry ${at + 1}`, () => readEntry(raw, at)) ?? []),
   );
   return all.every(({ startedMs }) => Number.isFinite(startedMs)) ? all.sort((a, b) => a.startedMs - b.startedMs) : all;
 }

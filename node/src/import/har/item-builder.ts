@@ -62,7 +62,7 @@ export class ItemBuilder {
   }
 
   /** Completes the step of the first hop, which follows the other hops as redirects. `request` began the chain. */
-  #finish(hops: readonly Hop[], request: Request, { needs: _, isLogin, ...findings }: Findings): DraftStep {
+  #finish(hops: readonly Hop[], request: Request, { isLogin, ...findings }: Findings): DraftStep {
     const { omissions, lessons, entries } = this.#recording;
     const [{ step }, { entry }] = [hops[0]!, hops.at(-1)!];
     const responses = hops.map((hop) => hop.entry.response);

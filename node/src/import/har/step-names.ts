@@ -1,5 +1,13 @@
 import { mostFrequent } from '../collections.ts';
-import { changesSomething, graphqlOperations, isId, type Request, valuesOf } from '../http/request.ts';
+import {
+  changesSomething,
+  graphqlOperations,
+  isId,
+  maskIds,
+  type Request,
+  rpcMethodOf,
+  valuesOf,
+} from '../http/request.ts';
 import { summarize, titlePartsOf } from '../http/response-summary.ts';
 import { listOf, recordOf, textOf } from '../text/json.ts';
 import { looksRandom, singular, spaced, wordsOf } from '../text/names.ts';
@@ -15,7 +23,7 @@ const routeField = /route$|^(?:r|_?action|do|op|operation|cmd|command|func(?:tio
 const technical = /^(?:api|rest|ajax|t?rpc|index|v\d+|json|php|html?|aspx?|jsp|cgi|\d+|.)$/;
 const verb =
   /^(?:add|new|create|save|submit|send|update|edit|change|set|delete|remove|upload|join|close|finish|toggle|publish|search|get)$/;
-const verbOfMethod: Readonly<Record<string, string>> = { PUT: 'save', PATCH: 'change', DELETE: 'delete' };
+const verbOfMethod: Readonly<Record<string, string>> = { PUT: 'update', PATCH: 'change', DELETE: 'delete' };
 
 /** Returns the part that most titles of a site share. If a script sets the title, only the file's `pages` have it. */
 export const nameOfSite = (entries: readonly Entry[], pages: unknown): string | undefined =>
@@ -36,9 +44,14 @@ export function nameByContent(hops: readonly Hop[], logins: Logins, marks: Marks
 /** Gives each request the name that a person would give it, such as `open Basket` or `delete note`. */
 export function nameSteps(chains: readonly (readonly Hop[])[]): void {
   let page: string | undefined;
+  // A title that several pages share names only the first of them.
+  const paths = new Map<string | undefined, string>();
   for (const chain of chains) {
     const [title] = titlesOf(chain.at(-1)!.entry);
-    for (const { entry, step } of chain) step.name = nameOfRequest(entry, title, page);
+    const path = maskIds(chain.at(-1)!.entry.request.path);
+    if (!paths.has(title)) paths.set(title, path);
+    for (const { entry, step } of chain)
+      step.name = nameOfRequest(entry, paths.get(title) === path ? title : undefined, page);
     page = title ?? page;
   }
 }
@@ -50,9 +63,13 @@ const titlesOf = ({ response }: Entry): readonly string[] =>
 function nameOfRequest(entry: Entry, title: string | undefined, page: string | undefined): string {
   const { request, response, isNavigation } = entry;
   const operations = graphqlOperations(request).map(({ name }) => spaced(name));
+  const [button = ''] = valuesOf(request).find(([, { name }]) => /^(?:submit|commit)$/.test(name)) ?? [];
+  const method = rpcMethodOf(request).slice(-2).map(spaced);
   const route = routeOf(request);
-  if (/\b(?:log|sign) ?(?:out|off)\b/.test([...operations, ...route.slice(-2).flat()].join(' '))) return 'log out';
+  if (/\b(?:log|sign) ?(?:out|off)\b/.test([...operations, ...route.slice(-2).flat(), spaced(button)].join(' ')))
+    return 'log out';
   if (operations.some(Boolean)) return operations.join(', ');
+  if (method.length > 1) return method.toReversed().join(method[1]!.includes(' ') ? ' of ' : ' ');
   const place = route.slice(-2).flat().join(' ');
   if (opensSocket(response.status)) return `connect to ${place || 'the site'}`;
   if (!changesSomething(request)) {

@@ -1,6 +1,6 @@
 import { safeMethods } from '../../load/plan/values/methods.ts';
 import { recordOf, textOf, Unquoted } from '../text/json.ts';
-import { looksRandom } from '../text/names.ts';
+import { looksRandom, spaced } from '../text/names.ts';
 import { literal } from '../text/templates.ts';
 
 /** A request from the imported file. Its values are plain texts at first, and templates after `toTemplates`. */
@@ -140,11 +140,23 @@ export function graphqlOperations({ body, query }: Request): readonly { kind: st
 
 const graphqlStart = /^\s*\{\s*\w|(?:^|[\n}])[ \t]*(query|mutation|subscription)\b\s*(\w+)?\s*[({@]/;
 
+/** Returns the parts of the method of a JSON-RPC call, such as `order` and `create`. Empty for any other request. */
+export function rpcMethodOf({ body }: Request): readonly string[] {
+  const { method, params } = recordOf(body?.kind === 'json' ? body.value : null);
+  return typeof method === 'string' && params !== undefined ? method.split(/[./]/) : [];
+}
+
+/** The `id` of a JSON-RPC call only counts the calls. */
+export const isCallNumber = (request: Request, place: Place): boolean =>
+  place.in === 'number' && place.keys?.join() === 'id' && rpcMethodOf(request).length > 0;
+
+const readingMethod = /^(?:get|list|read|search|find|fetch|count|autocomplete)\b(?!.*\b(?:or|and)\b)|\bget$/;
+
 /** Returns whether a request may change something on the site. */
 export function changesSomething(request: Request): boolean {
   const operations = graphqlOperations(request);
   if (operations.length > 0 && operations.every(({ kind }) => kind === 'query')) return false;
-  return !safeMethods.has(request.method);
+  return !safeMethods.has(request.method) && !readingMethod.test(spaced(rpcMethodOf(request).at(-1) ?? ''));
 }
 
 /** Turns the texts of a request into templates. `find` returns the template for a value, or null to keep it as text. */

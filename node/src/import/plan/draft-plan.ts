@@ -108,6 +108,8 @@ export interface Recorded {
   readonly ownIds: ReadonlySet<string>;
   /** The names of the ids in the request that may belong to the recording or to another user. */
   readonly doubtfulIds: ReadonlySet<string>;
+  /** The typed texts of the recording's items whose ids the request is known to send. */
+  readonly recordedItems: ReadonlySet<string>;
 }
 
 export interface RecordedResponse extends Response {

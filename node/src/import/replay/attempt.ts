@@ -57,8 +57,9 @@ export async function attempt(
     const visit = new Map<DraftStep, PlayedStep>();
     await run((step, played) => {
       const others = recorded.filter((each) => !step.recorded?.responses.includes(each));
-      const difference = differenceOf(step, played, others) ?? lostResults(step, played, imported);
-      if (difference === null) observe(step, played, seen);
+      const unexpected = differenceOf(step, played, others) ?? lostResults(step, played, imported);
+      if (unexpected === null) observe(step, played, seen);
+      const difference = unexpected ?? foreignItem(step, played, imported);
       if (difference === null && played.failure === null) return visit.set(step, played).size > 0;
       const cause = 'the plan asserts something that has changed since the recording';
       const differing: Finding =
@@ -68,8 +69,17 @@ export async function attempt(
       // A row that the plan cannot find is explained by the mark that the list lacks.
       const unread = played.failure?.kind === 'unbuilt' ? unreadMark(visit, imported) : null;
       failures.push({
-        same: visit.size,
-        differing: unread === null ? differing : { step, difference: unread.difference },
+        same: countOf(visit.keys()),
+        differing:
+          unread === null
+            ? differing
+            : {
+                step,
+                difference: {
+                  ...unread.difference,
+                  details: [`"${unread.step.name}": ${unread.difference.details[0]!}`],
+                },
+              },
       });
       return false;
     });
@@ -77,12 +87,16 @@ export async function attempt(
   };
   const visits = await Promise.all(Array.from({ length: users }, visitOnce));
   const late =
-    visits.map((visit) => unreadMark(visit, imported) ?? foreignItem(visit, imported)).find(Boolean) ??
-    sharedItem(visits, seen);
+    visits.map((visit) => unreadMark(visit, imported) ?? recordedItem(visit)).find(Boolean) ?? sharedItem(visits, seen);
   for (const visit of visits)
     for (const pair of [...visit.values()].at(-1)?.values ?? []) seen.values.add(pair.join(' '));
-  return { total: steps.length, ...(failures[0] ?? { same: visits[0]!.size - (late ? 1 : 0), differing: late }) };
+  return {
+    total: countOf(steps),
+    ...(failures[0] ?? { same: countOf(visits[0]!.keys()) - (late ? 1 : 0), differing: late }),
+  };
 }
+
+const countOf = (steps: Iterable<DraftStep>): number => [...steps].filter(({ isListening }) => !isListening).length;
 
 function observe({ recorded }: DraftStep, played: PlayedStep, { responses, streams }: Observations): void {
   const own = recorded?.responses ?? [];
@@ -124,7 +138,10 @@ function lostResults(
 /** Finds a typed text that the recording saw again, and that no step of the iteration did. */
 function unreadMark(visit: Visit, { marks }: Imported): Finding | null {
   for (const mark of marks.all.filter(({ isFree, isOn }) => isFree || isOn)) {
-    const readers = [...visit].filter(([step]) => step.recorded?.shows.includes(mark));
+    const showing = [...visit].filter(([step]) => step.recorded?.shows.includes(mark));
+    // A site may repeat a text without storing it, so a later read counts for more.
+    const later = showing.filter(([step]) => !step.recorded!.sends.includes(mark));
+    const readers = later.length > 0 ? later : showing;
     const isShown = (response: Response): boolean =>
       mark.isOn ? showsOwn(response, mark) : marks.shownIn(response.text()).includes(mark);
     if (readers.length === 0 || readers.some(([, { responses }]) => responses.some(isShown))) continue;
@@ -135,23 +152,39 @@ function unreadMark(visit: Visit, { marks }: Imported): Finding | null {
   return null;
 }
 
-/** Finds a change whose response shows a typed text only as the recording or another user wrote it. */
-function foreignItem(visit: Visit, { marks }: Imported): Finding | null {
-  for (const [step, { responses }] of visit) {
-    // A redirect may end at a list of everybody's items.
-    if (!changesSomething(step.request) || responses.length !== 1) continue;
-    const foreign = marks
-      .shownIn(responses[0]!.text())
-      .find((mark) => mark.isOn && step.recorded?.shows.includes(mark) && !showsOwn(responses[0]!, mark));
-    if (foreign === undefined) continue;
-    const detail = `it changes the "${foreign.text}" of the recording or of another user`;
-    return {
-      step,
-      difference: described(detail, 'the request has an id that the import cannot find in a response', []),
-      isLate: true,
-    };
-  }
-  return null;
+/** Detects a step that gets a typed text only as another user wrote it. Later steps would change that user's item. */
+function foreignItem(
+  { request, recorded }: DraftStep,
+  { responses }: PlayedStep,
+  { marks }: Imported,
+): Difference | null {
+  // A redirect, or a read without an id, may end at a list of everybody's items.
+  if (recorded === undefined || responses.length !== 1 || !(changesSomething(request) || recorded.doubtfulIds.size > 0))
+    return null;
+  const foreign = marks
+    .shownIn(responses[0]!.text())
+    .find(
+      (mark) =>
+        mark.isOn && recorded.shows.includes(mark) && !recorded.sends.includes(mark) && !showsOwn(responses[0]!, mark),
+    );
+  // If the request has only its own ids, the site may have cut off the mark.
+  const mayBeCut = recorded.ownIds.size > 0 && recorded.doubtfulIds.size === 0;
+  const cause = 'the request has an id that the import cannot find in a response';
+  return foreign === undefined
+    ? null
+    : described(`it gets the "${foreign.text}" of the recording or of another user`, cause, mayBeCut ? [foreign] : []);
+}
+
+/** Finds a change that still has the id of an item that the recording has created. */
+function recordedItem(visit: Visit): Finding | null {
+  const step = [...visit.keys()].find(
+    ({ request, recorded }) => changesSomething(request) && recorded?.recordedItems.size,
+  );
+  if (step === undefined) return null;
+  const [text] = step.recorded!.recordedItems;
+  const cause =
+    'the site does not keep a mark in that text, so users cannot find their own rows. Record a shorter text';
+  return { step, difference: described(`it changes the recorded "${text!}"`, cause), isLate: true };
 }
 
 /** Finds a change for which two users have taken the same new id. */

@@ -15,6 +15,8 @@ export interface Correction {
   readonly changes: Changes;
   /** Completes the sentence "The next attempt ...". */
   readonly description: string;
+  /** Present if the correction adds marks, or takes them back. */
+  readonly marks?: 'added' | 'removed';
 }
 
 /** Lists the corrections that may make a step work, the most likely first. */
@@ -72,7 +74,7 @@ function marking(texts: readonly TypedText[], isOn: boolean, base: Changes): rea
   const marks = new Map([...base.marks, ...texts.map((typed) => [typed.text, { ...typed, isOn }] as const)]);
   const fields = [...new Set(texts.map(({ field }) => field || 'a text'))].join(', ');
   const description = isOn ? `makes ${fields} unique` : `sends ${fields} without a mark`;
-  return texts.length === 0 ? [] : [{ changes: { ...base, marks }, description }];
+  return texts.length === 0 ? [] : [{ changes: { ...base, marks }, description, marks: isOn ? 'added' : 'removed' }];
 }
 
 /** Returns the unmarked texts of a step that the site may accept only once: the likely ones, and then all. */

@@ -124,7 +124,7 @@ function fromRecording(
   if (!isSameStatus(step, recorded.status, played.status))
     differences.push(`the status is ${played.status}, but was ${recorded.status}`);
   if (!isSamePath(recorded.path, played.path, others))
-    differences.push(`it ends at ${maskIds(played.path)}, but ended at ${maskIds(recorded.path)}`);
+    differences.push(`it ends at ${maskIds(played.path)}, but the recording ended at ${maskIds(recorded.path)}`);
   if (differences.length > 0 || 'stream' in step.keys || recorded.status >= 400 || played.status >= 400)
     return differences;
   const cookie = step.isLogin === true ? sessionCookieOf(recorded) : undefined;

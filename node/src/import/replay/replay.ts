@@ -2,7 +2,7 @@ import { keyOfAnswer } from '../har/entries.ts';
 import type { Imported, Importer } from '../import-plan.ts';
 import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
 import { attempt, type Observations, type Play, type PlayResult } from './attempt.ts';
-import { type Changes, correctionsFor } from './corrections.ts';
+import { type Changes, type Correction, correctionsFor } from './corrections.ts';
 
 /** A play is one attempt to run the plan. There are few, because each logs in and creates data on the site. */
 export const maxPlays = 8;
@@ -46,17 +46,13 @@ export async function replay(
     const isChanged = requestsOf(rebuilt, last) !== requestsOf(result.imported, last);
     if (played.differing?.difference.isRefusedLogin === true) refusedLogins += users;
     if (played.differing === null) successes++;
-    // Sending a duplicate again would fail again, so correct it now, even if other requests have changed too.
-    const correction =
-      differing !== null && (!isChanged || differing.difference.isDuplicate === true)
-        ? correctionsFor(differing, result.imported, proven)
-            // A mark that has worked for one user is not why two users fail.
-            .filter(
-              (each) =>
-                users === 1 || [...each.changes.marks].every(([text, { isOn }]) => isOn || proven.marks.has(text)),
-            )
-            .find(({ description }) => tried.size < tried.add(`${keyOf(differing.step)} ${description}`).size)
-        : undefined;
+    // Other values come first, but would not help a duplicate. And a mark that has worked for one user works for two.
+    const fits = ({ marks }: Correction): boolean =>
+      isChanged ? marks === 'added' && differing!.difference.isDuplicate === true : users === 1 || marks !== 'removed';
+    const keyFor = ({ description }: Correction): string => `${keyOf(differing!.step)} ${description}`;
+    const corrections = differing === null ? [] : correctionsFor(differing, result.imported, proven);
+    const correction = corrections.find((each) => fits(each) && !tried.has(keyFor(each)));
+    if (correction !== undefined) tried.add(keyFor(correction));
     beforeCorrection = correction === undefined ? null : result;
     let next: string | null = null;
     if (correction !== undefined) next = correction.description;

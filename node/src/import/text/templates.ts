@@ -72,6 +72,13 @@ export function percentDecoded(text: string): string {
   }
 }
 
+/** Decodes a value that is a text in Base64, perhaps after a scheme such as `Session `. Returns null for any other. */
+export function fromBase64(value: string): { readonly scheme: string; readonly text: string } | null {
+  const [, scheme = '', encoded = ''] = /^(\w+ )?([A-Za-z\d+/]{16,1000}={0,2})$/.exec(value) ?? [];
+  const text = Buffer.from(encoded, 'base64').toString('latin1');
+  return /^[ -~]+$/.test(text) && btoa(text) === encoded ? { scheme, text } : null;
+}
+
 /** Converts a template to a CEL expression with the same value. */
 export const expressionOf = (template: string): string =>
   scanTemplate(template)

@@ -1,4 +1,4 @@
-import { graphqlOperations, isId, type Request, valuesOf } from '../http/request.ts';
+import { graphqlOperations, isCallNumber, isId, type Request, rpcMethodOf, valuesOf } from '../http/request.ts';
 import { looksRandom, singular, spaced, wordsOf } from '../text/names.ts';
 import { literalOf } from '../text/templates.ts';
 
@@ -38,15 +38,23 @@ const lastNoun = (words: readonly string[]): string =>
 export const subjectOf = (names: readonly string[]): string =>
   lastNoun(names.filter((name) => !isId(name)).flatMap(wordsOf));
 
-/** Returns the kind of item that a request is about, from its GraphQL operation, its query's route or its path. */
+/** Returns the kind of item that a request is about, from its operation, its query's route or its path. */
 export function subjectOfRequest(request: Request): string {
   const route = request.query.find(({ name }) => /route$|^(?:r|action|path)$/i.test(name))?.value ?? '';
   const operations = graphqlOperations(request).map(({ name }) => spaced(name));
-  return subjectOf([...request.path.split('/'), ...route.split('/'), ...operations]);
+  const method = rpcMethodOf(request);
+  return subjectOf([
+    ...request.path.split('/'),
+    ...route.split('/'),
+    ...operations,
+    ...(method.length > 1 ? method.slice(0, -1) : method).map(spaced),
+  ]);
 }
 
 /** Interprets a name. `owner` is the subject of a bare `id`. In a URL, a noun alone names an id: `/issues/7`. */
 export function meaningOf(name: string, owner: string, isInAddress = false): Meaning {
+  // The arguments and the result of a call have positions instead of names.
+  if (/^(?:params|args|result)$/.test(name)) return { role: 'id', subject: owner };
   const words = wordsOf(name);
   const last = singular(words.at(-1) ?? '');
   if (stateWords.has(last)) return { role: 'state', subject: last };
@@ -102,10 +110,11 @@ export function* partsOf(text: string): Generator<Part> {
 export function fixedIdsIn(request: Request): readonly string[] {
   const isFixedId = (value: string, name: string, isInPath: boolean): boolean =>
     looksLikeId(value) && (meaningOf(name, '', isInPath).role === 'id' || /^[\da-f]{8}-[\da-f-]{27}$/i.test(value));
-  return valuesOf(request).flatMap(([template, { in: where, name }]) => {
+  return valuesOf(request).flatMap(([template, place]) => {
+    const { in: where, name } = place;
     const text = literalOf(template) ?? '';
     const isInAddress = where === 'path' || (where === 'query' && name.length === 1);
-    if (/^(?:referer|user-agent|origin)$/i.test(name)) return [];
+    if (/^(?:referer|user-agent|origin)$/i.test(name) || isCallNumber(request, place)) return [];
     if (isFixedId(text, name, isInAddress)) return [`${name}${where === 'path' ? '/' : '='}${text}`];
     const parts = [...partsOf(text.replace(/^https?:\/\/[^/]*/, ''))].filter(
       (part) => part.value !== text && part.name !== '',

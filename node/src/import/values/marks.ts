@@ -18,6 +18,8 @@ export interface Mark extends TypedText {
   readonly variable: string;
   /** Whether the plan sends the text with its mark. */
   isOn: boolean;
+  /** Whether a replay has taken the mark back. Otherwise a row may turn on the mark of a code or an address. */
+  readonly isRefused?: boolean;
   /** Whether the text first appears in an address, where it may name a new item or an existing one. */
   readonly isTentative?: boolean;
 }

@@ -54,7 +54,7 @@ const sameName = (one: string, other: string): boolean => one !== '' && wordsOf(
 export function agrees(source: Pick<Mention, 'name' | keyof Meaning>, { role, subject, place, value }: Use): boolean {
   if (role === 'state' || source.role === 'state') return role === source.role && subject === source.subject;
   // `comments=1` turns an option on, whereas `comments/1` has an id.
-  const isSwitch = (name: string): boolean => value === '1' && /(?<!id)s$/i.test(name);
+  const isSwitch = (name: string): boolean => value === '1' && place.in !== 'number' && /(?<!id)s$/i.test(name);
   if (source.role === 'id' && isSameSubject(source.subject, subject))
     return place.in === 'path' || !isSwitch(place.name);
   if (role === 'id' && source.subject === subject && subject !== '') return !isSwitch(source.name);
@@ -138,6 +138,7 @@ function fromOwnRow(sources: readonly Source[]): Choice | null {
   for (const source of sources.slice(0, maxTried)) {
     const { response, played } = source.producer;
     const locator = source.rows().find(({ read, mark }) => {
+      if (mark!.isRefused === true) return false;
       const marked = played.filter((each) => each.marks?.has(mark!.text));
       const found = marked.filter((each) => showsOwn(each, mark!)).map((each) => read(each)[0] ?? source.value);
       return (

@@ -1,8 +1,17 @@
-import { changesSomething, mapValues, maskIds, type Place, type Request } from '../../http/request.ts';
+import { changesSomething, isCallNumber, mapValues, type Place, type Request } from '../../http/request.ts';
 import type { DraftStep } from '../../plan/draft-plan.ts';
 import type { ReaderParts } from '../../reader.ts';
-import { looksRandom, Names } from '../../text/names.ts';
-import { literal, mapLiterals, percentDecoded, placeholder, replaceParts, substitute } from '../../text/templates.ts';
+import { Names } from '../../text/names.ts';
+import {
+  expressionOf,
+  fromBase64,
+  literal,
+  mapLiterals,
+  percentDecoded,
+  placeholder,
+  replaceParts,
+  substitute,
+} from '../../text/templates.ts';
 import { isIdName, looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
 import { isPasswordName, isSecret } from '../../values/secrets.ts';
 import type { Entry } from '../entries.ts';
@@ -18,12 +27,11 @@ import {
 import { couldBeGenerated, isProbablyGenerated, GeneratedValues, startsSignOn } from './generated-values.ts';
 import { guessSource } from './guess-source.ts';
 import type { Logins } from './logins.ts';
-import { SourceIndex, token } from './source-index.ts';
+import { isToken, SourceIndex, token } from './source-index.ts';
 import { type Variable, Variables } from './variables.ts';
 
 /** The browser sets these headers itself, so their values never come from a response. */
 const browserHeader = /^(?:accept.*|content-.*|user-agent|origin|host|sec-.*|if-none-match|if-modified-since)$/i;
-const dateOrAmount = /^20\d{6}$|^\d+0000$/;
 
 /** What the correlator has found out about a request. */
 export interface Findings {
@@ -33,6 +41,7 @@ export interface Findings {
   readonly guesses: Map<string, boolean>;
   readonly ownIds: Set<string>;
   readonly doubtfulIds: Set<string>;
+  readonly recordedItems: Set<string>;
   readonly isLogin: boolean;
 }
 
@@ -77,6 +86,7 @@ export class Correlator {
       guesses: new Map<string, boolean>(),
       ownIds: new Set<string>(),
       doubtfulIds: new Set<string>(),
+      recordedItems: new Set<string>(),
       isLogin: this.#logins.has(entry),
     };
     const context = { ...findings, entry, step, subject: subjectOfRequest(request) };
@@ -105,6 +115,7 @@ export class Correlator {
 
   #template(value: string, place: Place, context: Context): string {
     if (value === '' || (place.in === 'header' && browserHeader.test(place.name))) return literal(value);
+    if (isCallNumber(context.entry.request, place)) return value;
     // If the field's name marks it as a password, leave the value here: code that all file formats share hides it
     // later.
     if (this.#logins.isPassword(place))
@@ -120,7 +131,20 @@ export class Correlator {
     const isBare = parents === '' && meaningOf(place.name, '', isInPath).subject === '' && /id$/i.test(place.name);
     const use = { ...meaning, value: isInPath ? percentDecoded(value) : value, place, isBare };
     const whole = this.#find(use, context, true);
-    return whole ?? (place.in === 'number' ? value : this.#inText(value, place, context));
+    const template = whole ?? (place.in === 'number' ? value : this.#inText(value, place, context));
+    return (template === value ? this.#inBase64(value, place, context) : null) ?? template;
+  }
+
+  /** Replaces a token that a script has wrapped, as in the Base64 of `user:token`. What follows it may be a password. */
+  #inBase64(value: string, { name }: Place, context: Context): string | null {
+    const { scheme = '', text = '' } = fromBase64(value) ?? {};
+    const template = substitute(text, token, ({ 0: part, index }) => {
+      const use: Use = { role: 'state', subject: 'token', value: part, place: { in: 'text', name }, isBare: false };
+      return isToken(part) && !/\w/.test(text.slice(index + part.length)) ? this.#find(use, context, false) : null;
+    });
+    return template === literal(text)
+      ? null
+      : scheme + placeholder(`base64(${expressionOf(this.#parts.secrets.hideWithin(template))})`);
   }
 
   /** Replaces the tokens and the ids within a text, such as an address, XML or JSON in a form. */
@@ -166,7 +190,7 @@ export class Correlator {
     const held = this.variables.find(use, sources, isRandom);
     if (held !== undefined && (isRandom || hasChanged(held) || !this.#parts.lessons.isReplay))
       return written(held, use, context);
-    const key = isRandom ? value : `${use.subject || place.name} ${value}`;
+    const key = isRandom ? value : `${use.subject || place.name || context.subject} ${value}`;
     // A short value that was sent earlier may since have become the id of a new item.
     const isOwn = this.#ownValues.has(key) && use.role !== 'state';
     const described = { ...use, isSlug: typed !== undefined };
@@ -185,11 +209,15 @@ export class Correlator {
   }
 
   /** Notes a value that stays as it was recorded. An id that first appears after a change may name its result. */
-  #keep({ value, place }: Use, key: string, sources: readonly Source[], context: Context): void {
+  #keep({ value, place, role, isBare }: Use, key: string, sources: readonly Source[], context: Context): void {
     this.#ownValues.add(key);
     if (!this.#index.hasChange || sources.some(({ producer }) => producer.change === null)) this.#oldValues.add(key);
-    if (!this.#oldValues.has(key) && looksLikeId(value) && (place.in === 'path' || isIdName(place.name)))
-      context.doubtfulIds.add(place.name);
+    const isId = isIdName(place.name) || (role === 'id' && place.in !== 'query' && place.in !== 'header');
+    if (this.#oldValues.has(key) || !looksLikeId(value) || !isId) return;
+    context.doubtfulIds.add(place.name);
+    // If the row has no mark to be found by, its typed text still tells whose it is.
+    const rows = sources.flatMap((source) => (place.in === 'path' || isBare ? source.rows() : []));
+    for (const { mark } of rows) if (mark!.isRefused === true) context.recordedItems.add(mark!.text);
   }
 
   /** Chooses the source of a value that is too short to be recognized by itself. */
@@ -232,13 +260,6 @@ export class Correlator {
     guesses.set(key, varies);
     return varies !== this.#parts.lessons.reversed.has(key);
   }
-}
-
-/** Returns whether a value looks like a token. A path counts only with a long random part, as base64 has. */
-function isToken(value: string): boolean {
-  if (!/^(?:https?:\/)?\/[\w./~%-]*(?:[?#].*)?$|^https?:/.test(value))
-    return looksRandom(value) && !dateOrAmount.test(value);
-  return /[\w+]{24}/.test(value) && maskIds(value) !== value && !value.startsWith('http');
 }
 
 /** Returns the template for a variable, with the encoding and the JSON type that the recorded value had. */

@@ -1,4 +1,4 @@
-import { changesSomething, type Place, valuesOf } from '../../http/request.ts';
+import { changesSomething, isCallNumber, type Place, valuesOf } from '../../http/request.ts';
 import type { ReaderParts } from '../../reader.ts';
 import { isCountName, isIdName, looksLikeId } from '../../values/id-names.ts';
 import { showsOwn } from '../../values/marks.ts';
@@ -44,7 +44,10 @@ function isCoincidence(
   if (changesSomething(entry.request)) {
     // A request that names its item elsewhere has no need to name it here.
     const isItem = ([each, other]: readonly [string, Place]): boolean =>
-      each === value && other.name !== place.name && (other.in === 'path' || isIdName(other.name));
+      each === value &&
+      other.name !== place.name &&
+      !isCallNumber(entry.request, other) &&
+      (other.in === 'path' || isIdName(other.name));
     return valuesOf(entry.request).some(isItem);
   }
 

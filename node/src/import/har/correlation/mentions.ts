@@ -1,5 +1,5 @@
 import type { HtmlElement } from '../../../load/generator/scenario/response/html-document.ts';
-import { changesSomething, type Request } from '../../http/request.ts';
+import { changesSomething, type Request, rpcMethodOf } from '../../http/request.ts';
 import { bodyOf, cookiesSetBy, withAncestors, type Response } from '../../http/response.ts';
 import { jsonPathOf, listOf, recordOf, textOf, Unquoted } from '../../text/json.ts';
 import { percentDecoded, placeholder } from '../../text/templates.ts';
@@ -88,6 +88,7 @@ class Scan {
   /** The kind of item that the request is about. */
   readonly #owner: string;
   readonly #isOfChange: boolean;
+  readonly #isOfCall: boolean;
   readonly #wanted: ReadonlySet<string>;
 
   constructor(response: Response, request: Request, wanted: ReadonlySet<string>) {
@@ -95,9 +96,11 @@ class Scan {
     this.#owner = subjectOfRequest(request);
     this.#isOfChange = changesSomething(request);
     this.#wanted = wanted;
+    this.#isOfCall = rpcMethodOf(request).length > 0;
   }
 
   json(node: unknown, path: JsonPath): void {
+    if (this.#isOfCall && path.join() === 'id') return;
     if (typeof node === 'object' && node !== null && !(node instanceof Unquoted)) {
       const children = Array.isArray(node) ? [...node.entries()] : Object.entries(node);
       if (path.length < maxDepth) for (const [key, child] of children) this.json(child, [...path, key]);
@@ -214,7 +217,10 @@ class Scan {
           }),
         ];
       });
-    const isOnlyRow = (each: Response): boolean => lists.every((at) => rowsAt(each, at).length === 1);
+    // A list of plain values that keeps its length is a tuple, such as a user's id and a token.
+    const isTuple = (at: number): boolean => this.#isOfChange && at === path.length - 1;
+    const isOnlyRow = (each: Response): boolean =>
+      lists.every((at) => rowsAt(each, at).length === (isTuple(at) ? rowsAt(response, at).length : 1));
     // Some APIs return a newly created item in a list. Such a list holds no items of other users.
     return { isListed: !(lists.at(-1) === 0 && this.#isOfChange), locators, byMark, isOnlyRow };
   }

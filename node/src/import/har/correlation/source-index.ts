@@ -1,11 +1,11 @@
 import { planLimits } from '../../../load/plan/limits.ts';
 import { getOrAdd } from '../../collections.ts';
-import { mapValues, type Request } from '../../http/request.ts';
+import { mapValues, maskIds, type Request } from '../../http/request.ts';
 import { bodyOf } from '../../http/response.ts';
 import type { DraftStep } from '../../plan/draft-plan.ts';
 import type { Lessons, ReaderParts } from '../../reader.ts';
 import { looksRandom } from '../../text/names.ts';
-import { percentDecoded } from '../../text/templates.ts';
+import { fromBase64, percentDecoded } from '../../text/templates.ts';
 import { looksLikeId, partsOf } from '../../values/id-names.ts';
 import type { Mark, Marks } from '../../values/marks.ts';
 import type { Entry } from '../entries.ts';
@@ -21,6 +21,15 @@ const searchedResponses = 20;
 const sourcesPerValue = 120;
 /** How far a value may be from the mark of its row, with and without a replay that checks the guess. */
 const [maxRowLength, maxGuessedRowLength] = [1_000, 100];
+
+const dateOrAmount = /^20\d{6}$|^\d+0000$/;
+
+/** Returns whether a value looks like a token. A path counts only with a long random part, as base64 has. */
+export function isToken(value: string): boolean {
+  if (!/^(?:https?:\/)?\/[\w./~%-]*(?:[?#].*)?$|^https?:/.test(value))
+    return looksRandom(value) && !dateOrAmount.test(value);
+  return /[\w+]{24}/.test(value) && maskIds(value) !== value && !value.startsWith('http');
+}
 
 /** Records which responses of a recording mention each value that a request sends. */
 export class SourceIndex {
@@ -42,7 +51,13 @@ export class SourceIndex {
     this.#lessons = lessons;
     const add = (text: string): string => {
       const parts = [...partsOf(text)].map(({ value }) => value).filter(looksLikeId);
-      for (const each of [text, percentDecoded(text), ...(text.match(token) ?? []), ...parts]) this.#sent.add(each);
+      for (const each of [
+        text,
+        percentDecoded(text),
+        ...(`${text} ${fromBase64(text)?.text ?? ''}`.match(token) ?? []),
+        ...parts,
+      ])
+        this.#sent.add(each);
       return text;
     };
     for (const request of requests) mapValues(request, add, add);
@@ -52,9 +67,7 @@ export class SourceIndex {
   addChange(step: DraftStep, subject: string, request: Request): void {
     this.#changer = step;
     this.#change = { subject };
-    // A row may turn on the mark of a code or an address, unless the site has refused that mark.
-    for (const mark of this.#marks.sentBy(request))
-      if (this.#lessons.marks.get(mark.text)?.isOn !== false) this.#written.add(mark);
+    for (const mark of this.#marks.sentBy(request)) this.#written.add(mark);
   }
 
   get hasChange(): boolean {

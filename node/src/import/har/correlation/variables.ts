@@ -76,7 +76,7 @@ export class Variables {
 
 /** Suggests a variable name. A bare `id`, or the `7` of `/issues/7`, is named after its subject: `issue id`. */
 function hintOf({ name, subject, kind, role }: Source): string {
-  if (/^(?:_?id|uu?id|slug|key|number|pk)$/i.test(name)) return `${subject} ${name}`;
+  if (/^(?:_?id|uu?id|slug|key|number|pk|result)$/i.test(name)) return `${subject} ${name}`;
   return kind === 'link' && role === 'id' && !/id$|^(?:code|state)$|token/i.test(name) ? `${subject} id` : name;
 }
 
