@@ -179,11 +179,12 @@ describe('a replay', () => {
     const { respond } = notebook((notes) =>
       json({ notes: notes.map(({ id, title }) => ({ id, title: title.slice(0, 12) })) }),
     );
-    const { differing } = await recordAndReplay(
+    const { differing, site } = await recordAndReplay(
       (request) => (request.url === '/add' ? respond(request) : {}),
       [add, postJson('/notes/1', {})],
     );
-    expect(differing?.difference.details).toEqual(['it changes the recorded "Oil the gate"']);
+    expect(differing?.difference.details).toEqual(['it would change the recorded "Oil the gate"']);
+    expect(site.lines()).not.toContain('POST /notes/1 {}');
   });
 
   it('does not trust a response that repeats a text which a later read lacks', async () => {
@@ -200,6 +201,18 @@ describe('a replay', () => {
       { url: '/notes/4/delete' },
     ]);
     expect(unconfirmed).toEqual(['add the form', 'save note', 'load notes delete']);
+  });
+
+  it('lets the items of two users have the same time', async () => {
+    let count = 40;
+    const respond: Respond = ({ url, body }) =>
+      json(
+        url === '/add'
+          ? { notes: [{ ...(JSON.parse(body) as object), id: ++count, stamp: `5550${Math.min(count, 43)}17` }] }
+          : {},
+      );
+    const { differing, users } = await recordAndReplay(respond, [add, postJson('/notes/41', { stamp: '55504117' })]);
+    expect([differing?.difference, users]).toEqual([undefined, 2]);
   });
 
   it('fails if two users take the same new item', async () => {

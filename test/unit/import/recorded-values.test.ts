@@ -65,3 +65,11 @@ it('warns if a login page sends no password that it recognizes', async () => {
   const file = har([{ url: '/', answer: '<input type=password>' }, postJson('/enter', { a: 'mia', b: 'tiger' })]);
   expect((await imported(file)).untranslated).toContain('submit enter');
 });
+
+it.each(['Use password: hunter now', 'It is plum-Tree-88 now'])('asserts no text with a secret: %s', async (note) => {
+  const file = har([
+    postJson('/enter', { password: 'plum-Tree-88' }),
+    postJson('/notes', { note }, JSON.stringify({ note })),
+  ]);
+  expect((await imported(file)).plan).not.toMatch(/hunter|plum/);
+});

@@ -2,6 +2,7 @@ import { changesSomething, type Request, toTemplates, valuesOf } from '../http/r
 import { summarize } from '../http/response-summary.ts';
 import { bodyOf, textIn } from '../http/response.ts';
 import type { ReaderParts } from '../reader.ts';
+import { looksRandom } from '../text/names.ts';
 import { percentDecoded } from '../text/templates.ts';
 import { type Mark, patternOf } from '../values/marks.ts';
 import { isSecret } from '../values/secrets.ts';
@@ -26,13 +27,21 @@ export function chooseMarks(
   const writes = changes.filter(
     (entry) => !logins.has(entry) && !/\b_?(?:search|suggest|autocomplete)\b/i.test(entry.request.path),
   );
-  const ofLogins = new Set(
-    changes.flatMap((entry) =>
-      valuesOf(entry.request).flatMap(([value, place]) =>
-        logins.has(entry) || logins.isPassword(place) ? [value] : [],
-      ),
+  const ofLogins = changes
+    .flatMap((entry) => (logins.has(entry) ? valuesOf(entry.request) : []))
+    .map(([value]) => value);
+  // The plan asserts a marked text, which would reveal a secret in it.
+  const secrets = [
+    ...new Set(
+      entries
+        .flatMap(({ request }) => valuesOf(request))
+        .flatMap(([value, place]) =>
+          value !== '' && (logins.isPassword(place) || isSecret(place.name, value)) ? [value] : [],
+        ),
     ),
-  );
+  ];
+  const hasSecret = (text: string): boolean =>
+    secrets.some((secret) => secret.includes(text) || (looksRandom(secret) && text.includes(secret)));
   const sources = [...all, ...entries.filter(({ request }) => request.base === '')];
   const emptyInputs = new Set<string>();
   const seen = new Set<string>(ofLogins);
@@ -52,7 +61,7 @@ export function chooseMarks(
     const earlier = (): readonly Entry[] =>
       entriesBefore(sources, entry).filter((each) => each.isNavigation || !(each.endedMs > entry.startedMs));
     const isNew = (text: string, name = ''): boolean => {
-      if (isKnown(text)) return false;
+      if (isKnown(text) || hasSecret(text)) return false;
       if (!emptyInputs.has(name) && isOffered(text, earlier())) seen.add(text);
       return !seen.has(text);
     };

@@ -6,7 +6,7 @@ import { placeholder } from '../text/templates.ts';
 import { subjectOfRequest } from '../values/id-names.ts';
 import { type Mark, shownAs, showsOwn } from '../values/marks.ts';
 
-/** Makes steps assert the marks that earlier steps have written. It must get the steps in the order of the recording. */
+/** Makes steps assert the marks that earlier steps have written. It must get the steps in recorded order. */
 export class ReadBack {
   readonly #parts: ReaderParts;
   /** For each mark, the latest step that has sent it to be stored. */

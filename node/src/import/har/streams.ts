@@ -1,4 +1,4 @@
-import { parserFor } from '../../load/generator/protocols/stream/event-parsers.ts';
+import { createParser } from 'eventsource-parser';
 import { changesSomething } from '../http/request.ts';
 import type { StreamEvent } from '../http/response.ts';
 import type { DraftStep } from '../plan/draft-plan.ts';
@@ -151,8 +151,7 @@ const isHeartbeat = (event: StreamEvent): boolean =>
 
 function eventsIn(text: string): readonly StreamEvent[] {
   const events: StreamEvent[] = [];
-  const onEvent = (data: string, type?: string): void => void events.push({ data, type });
-  parserFor('sse')({ onEvent, onTooLong: () => onEvent('') }).write(`${text}\n\n`);
+  createParser({ onEvent: ({ data, event }) => void events.push({ data, type: event }) }).feed(`${text}\n\n`);
   return events;
 }
 

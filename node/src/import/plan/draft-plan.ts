@@ -98,7 +98,7 @@ export interface Recorded {
   readonly guesses: ReadonlyMap<string, boolean>;
   /** Whether the step changes something on the site, or follows the redirect of a step that does. */
   readonly isChange: boolean;
-  /** The typed texts that the request sends, the stored ones that its response shows, and those that the step asserts. */
+  /** The typed texts that the request sends, the stored ones that its response shows, and the asserted ones. */
   readonly sends: readonly Mark[];
   readonly shows: readonly Mark[];
   readonly asserts: readonly Mark[];

@@ -60,7 +60,12 @@ export async function attempt(
       const unexpected = differenceOf(step, played, others) ?? lostResults(step, played, imported);
       if (unexpected === null) observe(step, played, seen);
       const difference = unexpected ?? foreignItem(step, played, imported);
-      if (difference === null && played.failure === null) return visit.set(step, played).size > 0;
+      if (difference === null && played.failure === null) {
+        visit.set(step, played);
+        const next = recordedItem(steps[steps.indexOf(step) + 1]);
+        if (next !== null) failures.push({ same: countOf(visit.keys()), differing: next });
+        return next === null;
+      }
       const cause = 'the plan asserts something that has changed since the recording';
       const differing: Finding =
         difference !== null
@@ -77,7 +82,7 @@ export async function attempt(
                 step,
                 difference: {
                   ...unread.difference,
-                  details: [`"${unread.step.name}": ${unread.difference.details[0]!}`],
+                  details: [`an id is missing, because in "${unread.step.name}" ${unread.difference.details[0]!}`],
                 },
               },
       });
@@ -86,8 +91,7 @@ export async function attempt(
     return visit;
   };
   const visits = await Promise.all(Array.from({ length: users }, visitOnce));
-  const late =
-    visits.map((visit) => unreadMark(visit, imported) ?? recordedItem(visit)).find(Boolean) ?? sharedItem(visits, seen);
+  const late = visits.map((visit) => unreadMark(visit, imported)).find(Boolean) ?? sharedItem(visits, seen);
   for (const visit of visits)
     for (const pair of [...visit.values()].at(-1)?.values ?? []) seen.values.add(pair.join(' '));
   return {
@@ -117,7 +121,7 @@ const described = (detail: string, cause: string, suspects?: readonly Mark[]): D
   ...(suspects && { suspects }),
 });
 
-/** A page repeats a new name as often with a mark as without. If it shows the name less often, the name was a search. */
+/** A page repeats a new name as often with a mark as without. Fewer repeats mean that a search has lost its hits. */
 function lostResults(
   { recorded, request }: DraftStep,
   { responses }: PlayedStep,
@@ -175,31 +179,33 @@ function foreignItem(
     : described(`it gets the "${foreign.text}" of the recording or of another user`, cause, mayBeCut ? [foreign] : []);
 }
 
-/** Finds a change that still has the id of an item that the recording has created. */
-function recordedItem(visit: Visit): Finding | null {
-  const step = [...visit.keys()].find(
-    ({ request, recorded }) => changesSomething(request) && recorded?.recordedItems.size,
-  );
-  if (step === undefined) return null;
-  const [text] = step.recorded!.recordedItems;
+/** Detects a change that still has the id of an item that the recording has created, so that it is not sent. */
+function recordedItem(step: DraftStep | undefined): Finding | null {
+  const [text] = step?.recorded?.recordedItems ?? [];
+  if (step === undefined || text === undefined || !changesSomething(step.request)) return null;
   const cause =
-    'the site does not keep a mark in that text, so users cannot find their own rows. Record a shorter text';
-  return { step, difference: described(`it changes the recorded "${text!}"`, cause), isLate: true };
+    'the list does not show the mark of that text, so users cannot find their own rows. Record a shorter text';
+  return { step, difference: described(`it would change the recorded "${text}"`, cause) };
 }
 
 /** Finds a change for which two users have taken the same new id. */
 function sharedItem([one, other]: readonly Visit[], seen: Observations): Finding | null {
-  for (const [step, { values }] of one!)
-    for (const name of changesSomething(step.request) ? (step.recorded?.ownIds ?? []) : []) {
-      const value = other?.get(step)?.values.get(name);
-      if (value === undefined || value !== values.get(name) || seen.values.has(`${name} ${value}`)) continue;
-      const cause =
-        'the plan takes the newest row of a list, or the item belongs to the account. Record a journey that gives the item a name, or give each user an account';
-      return {
-        step,
-        difference: described(`two users change the same item, because they get the same ${name}`, cause),
-        isLate: true,
-      };
-    }
+  for (const [step, { values }] of one!) {
+    if (step.recorded === undefined || !changesSomething(step.request)) continue;
+    const { ownIds, doubtfulIds } = step.recorded;
+    const shared = [...ownIds].filter(
+      (name) => values.has(name) && values.get(name) === other?.get(step)?.values.get(name),
+    );
+    const name = shared.find((each) => !seen.values.has(`${each} ${values.get(each)!}`));
+    // Two items with different ids may well have the same version or time.
+    if (name === undefined || (shared.length < ownIds.size && doubtfulIds.size === 0)) continue;
+    const cause =
+      'the plan takes the newest row of a list, or the item belongs to the account. Record a journey that gives the item a name, or give each user an account';
+    return {
+      step,
+      difference: described(`two users change the same item, because they get the same ${name}`, cause),
+      isLate: true,
+    };
+  }
   return null;
 }

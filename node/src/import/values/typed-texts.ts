@@ -3,7 +3,7 @@ import { type Request, standInContent, valuesOf } from '../http/request.ts';
 import { listOf, parseJson, textOf } from '../text/json.ts';
 import { spaced } from '../text/names.ts';
 import { literalOf } from '../text/templates.ts';
-import { isSecret } from './secrets.ts';
+import { holdsSecret, isSecret } from './secrets.ts';
 
 export interface TypedText {
   readonly text: string;
@@ -38,7 +38,7 @@ export function typedTextsOf(request: Request, isNew: (text: string, name: strin
     .flatMap(([value, name]) => {
       const field = spaced(name);
       if (neverKept.test(field) || data.test(value) || isSecret(name, value)) return [];
-      const text = linesOf(value).find((line) => isNew(line, name));
+      const text = linesOf(value).find((line) => !holdsSecret(line) && isNew(line, name));
       if (text === undefined) return [];
       const isIdentifying = identifying.test(field) || /^[^@\s]+@[^@\s]+$/.test(text);
       const isFree =

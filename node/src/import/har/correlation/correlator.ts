@@ -13,6 +13,7 @@ import {
   substitute,
 } from '../../text/templates.ts';
 import { isIdName, looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
+import { showsOwn } from '../../values/marks.ts';
 import { isPasswordName, isSecret } from '../../values/secrets.ts';
 import type { Entry } from '../entries.ts';
 import {
@@ -135,7 +136,7 @@ export class Correlator {
     return (template === value ? this.#inBase64(value, place, context) : null) ?? template;
   }
 
-  /** Replaces a token that a script has wrapped, as in the Base64 of `user:token`. What follows it may be a password. */
+  /** Replaces the token in the Base64 of `user:token`, unless something follows it that may be a password. */
   #inBase64(value: string, { name }: Place, context: Context): string | null {
     const { scheme = '', text = '' } = fromBase64(value) ?? {};
     const template = substitute(text, token, ({ 0: part, index }) => {
@@ -216,8 +217,13 @@ export class Correlator {
     if (this.#oldValues.has(key) || !looksLikeId(value) || !isId) return;
     context.doubtfulIds.add(place.name);
     // If the row has no mark to be found by, its typed text still tells whose it is.
-    const rows = sources.flatMap((source) => (place.in === 'path' || isBare ? source.rows() : []));
-    for (const { mark } of rows) if (mark!.isRefused === true) context.recordedItems.add(mark!.text);
+    for (const {
+      rows,
+      producer: { played },
+    } of place.in === 'path' || isBare ? sources : [])
+      for (const { mark } of played.length > 0 ? rows() : [])
+        if ((mark!.isOn || mark!.isRefused) && !played.some((each) => showsOwn(each, mark!)))
+          context.recordedItems.add(mark!.text);
   }
 
   /** Chooses the source of a value that is too short to be recognized by itself. */
