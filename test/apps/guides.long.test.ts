@@ -138,7 +138,8 @@ describe('recipes.md', { timeout: buildTimeoutMs }, () => {
       return started;
     });
     const printed = await cook(recipes.get(context.task.name)!.replace('login.example.com', 'localhost'), sandbox, {});
-    const visits = 1 + printed.match(/^Attempt \d/gm)!.length + iterationsIn(printed);
+    // The recording is a visit, and the last attempt has two users.
+    const visits = 2 + printed.match(/^Attempt \d/gm)!.length + iterationsIn(printed);
     expect(await count()).toEqual({
       tasks: visits,
       finished: visits,
