@@ -60,7 +60,7 @@ export function correctionsFor(
 
   const sent = (suspects ?? sender.recorded?.sends ?? []).filter(({ isOn }) => isOn);
   const isNamed = ({ field }: TypedText): boolean => difference.details.join().toLowerCase().includes(field);
-  // There are too few attempts to try each of many marks by itself.
+  // There are too few attempts to try each of many marks separately.
   const singles = sent.toSorted((a, b) => +isNamed(b) - +isNamed(a)).map((mark) => [mark]);
   const unmarked = [...singles.slice(0, 2), sent, ...singles.slice(2)].flatMap((texts) => marking(texts, false, base));
   const unique = isLate ? [] : uniqueTexts(sender, steps).flatMap((texts) => marking(texts, true, base));

@@ -119,7 +119,7 @@ function playedOf(
       ? `the status is ${responses.at(-1)?.status}`
       : `expected that ${assertion.expected}, but found ${assertion.found}`;
   const reason = failure.reason || (kind === 'judged' ? judged : failure.category.replace('_', ' '));
-  // The assertions of marks come last, and the replay judges them by itself.
+  // The assertions of marks come last, and the replay judges them separately.
   const failsOnContent = failedAssertions
     .filter(({ number }) => number <= assertions.length - (step.recorded?.asserts.length ?? 0))
     .map(({ number }) => assertions[number - 1]!)

@@ -226,7 +226,7 @@ export class Correlator {
           context.recordedItems.add(mark!.text);
   }
 
-  /** Chooses the source of a value that is too short to be recognized by itself. */
+  /** Chooses the source of a value that is too short to be recognized without its name. */
   #chooseShort(use: Use, sources: readonly Source[], key: string, context: Context): Choice | null {
     const agreeing = sources.filter((source) => agrees(source, use));
     const named = agreeing.length > 0 ? chooseForShort(use, agreeing) : null;
