@@ -11,7 +11,7 @@ import { upWithRetries } from '../engine/retry.ts';
 import { CloudFailure } from '../failure.ts';
 import { allowedMsOf, type AwaitedResult, awaitResult, teardownMsOf } from '../results.ts';
 import { saveEvidence } from '../run/evidence.ts';
-import { followRun, stopRun } from '../run/follow.ts';
+import { awaitLastPush, followRun, stopRun } from '../run/follow.ts';
 import { awaitGrants, grantLines } from '../run/invokers.ts';
 import {
   describeRun,
@@ -145,6 +145,8 @@ async function runOnStack(context: CloudContext, prepared: PreparedRun, options:
     out: textsOf(options, 'out'),
     plan: { text: deployed.text },
   });
+  if ('OTLP_ENABLED' in definition.config.settings)
+    for (const problem of await awaitLastPush(context, outputs, report.run.id)) printer.progress(`warning: ${problem}`);
   return exitCodeOf(report);
 }
 

@@ -1,6 +1,6 @@
 import { ClusterClient } from '../../../../node/src/cli/cluster/client.ts';
 import type { ProgressLine } from '../../../../node/src/cli/terminal/progress-line.ts';
-import { currentRun, showRun } from '../../../../node/src/cli/cluster/watch.ts';
+import { currentRun, outputProblems, showRun } from '../../../../node/src/cli/cluster/watch.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import type { StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
@@ -11,6 +11,8 @@ import { isActive } from '../tunnel/cluster-report.ts';
 /** How long the client waits for a leader. An election between continents takes less. */
 const patienceMs = 10_000;
 const reopenAfterMs = 2_000;
+/** The nodes cost money while the command waits. */
+const lastPushMs = 60_000;
 
 /**
  * Shows the progress of the current run until its result is in the bucket, and returns the result. The progress comes
@@ -32,6 +34,14 @@ export async function followRun(
     await drawn;
     line.end();
   }
+}
+
+/** Waits for the leader's last push of metrics, and returns what it could not deliver. Never rejects. */
+export function awaitLastPush(context: CloudContext, outputs: StackOutputs, runId: string): Promise<readonly string[]> {
+  const signal = AbortSignal.any([context.secondSignal, AbortSignal.timeout(lastPushMs)]);
+  return withClient(context.boundTo(signal), outputs, { attempt: 0, token: null }, (client) =>
+    outputProblems(client, runId, signal),
+  ).catch((thrown: unknown) => [`cannot tell whether the last metrics were delivered: ${(thrown as Error).message}`]);
 }
 
 /** Draws the run through a tunnel, and tries the next node after each failure. Never rejects. */

@@ -135,6 +135,11 @@ describe('upload', () => {
     expect(progress[0]).toMatch(/^the plan sends about \d/);
   });
 
+  it('tells the nodes the chosen profile', async () => {
+    await upload.run(fakeContext({ storage }).context, ['examples/mix.yaml'], { ...options, profile: 'smoke' });
+    expect(await storage.read('my-plans', 'plan.yaml')).toMatch(/^"?profile"?: .?smoke/m);
+  });
+
   it('uploads the files before the plan, and finds the result, whose name includes them', async () => {
     writeFileSync(join(folder, 'users.csv'), 'user\nada\n');
     writeFileSync(planFile, planText.replace('name: a,', 'name: a, dataFile: { path: ./users.csv },'));

@@ -66,6 +66,14 @@ describe('run', () => {
     expect(savedLogs()).toEqual([]);
   });
 
+  it('says that the last push of metrics has failed', async () => {
+    nodes.run = { ...nodes.run, runId: report.run.id, outputs: { done: true, problems: ['could not push metrics'] } };
+    const setting = ['OTLP_ENABLED=true', 'OTEL_EXPORTER_OTLP_ENDPOINT=https://collector.example'];
+    const { code, progress } = start({}, { setting });
+    expect(await code).toBe(exitCodeOf(report));
+    expect(progress).toContain('warning: could not push metrics');
+  });
+
   it('shows each failed tunnel on a line of its own', async () => {
     let nowMs = 0;
     const tunnels = { ...nodes.tunnels, open: failed('gcloud ended (1): ERROR\r\n4003: failed to connect') };
