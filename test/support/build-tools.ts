@@ -1,6 +1,7 @@
 import { findGooglePrograms } from '../cloud/proof/tools.ts';
 import { findChecker } from '../linearizability/history/check.ts';
 import { findConsul } from './consul/find.ts';
+import { findWan } from './distance/network.ts';
 import { pinnedDockerCompose } from './docker/compose-program.ts';
 import { findFakeGcs } from './gcs/find.ts';
 import { goTool } from './go-tool.ts';
@@ -23,6 +24,7 @@ const finders: readonly (() => Promise<unknown>)[] = [
   findGooglePrograms,
   findChecker,
   findSocketSite,
+  findWan,
   () => findRelease('first'),
   () => findRelease('second'),
   () => findRelease('third'),

@@ -24,6 +24,12 @@ export interface TestMember {
   readonly id: string;
   readonly raft: string;
   readonly api: string;
+  /** For a node in another network namespace: the command that enters it, and the settings that the node needs there. */
+  readonly machine?: {
+    readonly command: readonly string[];
+    readonly flags: Readonly<Record<string, string>>;
+    readonly environment: Readonly<Record<string, string>>;
+  };
 }
 
 /** A line of a node's log. Lines have more fields, which depend on the event. */
@@ -40,14 +46,14 @@ export interface LogLine {
 const isFormed = (health: ClusterHealth): boolean =>
   health.cluster_formed && health.members.every((member) => member.connected);
 
-/** A cluster of node processes on loopback, each with its own data directory. */
+/** A cluster of node processes, each with its own data directory. */
 export class TestCluster {
   readonly directory = mkdtempSync(join(tmpdir(), 'tutti-e2e-'));
   readonly processes = new Processes(this.directory);
   readonly members: readonly TestMember[];
   readonly client: ClusterClient;
 
-  private constructor(members: readonly TestMember[]) {
+  constructor(members: readonly TestMember[]) {
     this.members = members;
     this.client = new ClusterClient({
       nodes: members.map(({ api }) => `http://${api}`),
@@ -90,7 +96,7 @@ export class TestCluster {
     environment: Record<string, string> = {},
     program = 'node/bin/tutti',
   ): void {
-    const { raft, api } = this.member(id);
+    const { raft, api, machine } = this.member(id);
     const list = this.members.map((member) => `${member.id}=${member.raft}`).join(',');
     const own = {
       'node-id': id,
@@ -101,10 +107,12 @@ export class TestCluster {
     };
     // Generators may start slowly beside those of other tests.
     const common = { 'config-source': 'api', 'config-timeout-secs': '120', generators: '1', 'log-format': 'json' };
-    const all = { ...own, ...common, ...flags };
+    const all = { ...own, ...common, ...machine?.flags, ...flags };
     const given = Object.entries(all).filter(([, value]) => value !== '');
     const command = [program, 'node', ...given.flatMap(([flag, value]) => [`--${flag}`, value])];
-    endWithUs(this.processes.start(id, command, environment));
+    endWithUs(
+      this.processes.start(id, [...(machine?.command ?? []), ...command], { ...machine?.environment, ...environment }),
+    );
   }
 
   /** Asks until the answer is not false, and returns it. Rejects as soon as a node has ended by itself. */
