@@ -12,6 +12,8 @@ export interface Response {
   headers(name: string): readonly string[];
   /** Returns the text of the body, decompressed and decoded, up to `keptBodyBytes`. */
   bodyText(): string;
+  /** Returns the bytes of `bodyText()` if the body is valid UTF-8, or else null. */
+  utf8Body?(): Buffer | null;
   /** Returns the text to parse as JSON if that is not the whole body, such as the last JSON object of a stream. */
   jsonText?(): string;
   /** Present for a message, and for an event of a stream. */

@@ -24,7 +24,8 @@ const compressed: Record<string, Buffer> = {
 };
 
 function decode(bytes: Buffer, encoding: string, body: Partial<EncodedBody> = {}, limit = 10_000) {
-  return decodeBody({ bytes, isCut: false, encodings: [encoding], contentType: '', ...body }, limit);
+  const decoded = decodeBody({ bytes, isCut: false, encodings: [encoding], contentType: '', ...body }, limit);
+  return { text: decoded.text, isCut: decoded.isCut, problem: decoded.problem };
 }
 
 describe('a compressed body', () => {

@@ -7,7 +7,7 @@ import { someVariables } from './a-response.ts';
 
 /** Returns the only node that matches, or else how many do. */
 function find(path: string, document: unknown, values: Record<string, string> = {}): JsonNode | number {
-  const nodes = compileJsonPath(path)(document, someVariables(values)) ?? [];
+  const nodes = compileJsonPath(path)(someVariables(values))?.find(document) ?? [];
   return nodes.length === 1 ? nodes[0]! : nodes.length;
 }
 

@@ -65,7 +65,7 @@ describe('a JSONPath', () => {
     fc.assert(
       fc.property(fc.array(segment, { minLength: 1, maxLength: 2 }), value, value, (segments, a, b) => {
         const [path, document] = [`$${segments.join('')}`, { a, b }];
-        const found = compileJsonPath(path)(document, someVariables())!;
+        const found = compileJsonPath(path)(someVariables())!.find(document);
         expect(found.map((node) => node.value)).toEqual(query(document as Parameters<typeof query>[0], path));
       }),
       { ...seeded, numRuns: 1_000 },
@@ -98,7 +98,7 @@ describe('a JSONPath', () => {
 
   it('refuses a value that is no index', () => {
     const variables = someVariables({ at: '1.5' });
-    expect(compileJsonPath('$[${at}]')([], variables)).toBeNull();
+    expect(compileJsonPath('$[${at}]')(variables)).toBeNull();
     expect(variables.problem).toBe('the value of ${at} does not fit its place in the JSONPath');
   });
 

@@ -3,12 +3,25 @@ import { decompress } from './content-coding.ts';
 import { decodeText } from '../../../../lib/text/decode-text.ts';
 
 /** The body of a response as text. */
-export interface DecodedBody {
-  readonly text: string;
+export class DecodedBody {
+  /** The bytes of the text if the body is valid UTF-8. They are decoded only if a step needs the text. */
+  readonly utf8: Buffer | null;
   /** Whether the text ends before the body does. */
   readonly isCut: boolean;
   /** Why the text may not be what the target meant, such as "broken gzip". */
   readonly problem: string | null;
+  #text: string | null;
+
+  constructor(content: Buffer | string, isCut: boolean, problem: string | null = null) {
+    this.utf8 = typeof content === 'string' ? null : content;
+    this.#text = typeof content === 'string' ? content : null;
+    this.isCut = isCut;
+    this.problem = problem;
+  }
+
+  get text(): string {
+    return (this.#text ??= this.utf8!.toString());
+  }
 }
 
 export interface EncodedBody {
@@ -27,18 +40,20 @@ export const tooManyCodings = `more than ${maxCodings} codings in Content-Encodi
 /** Decompresses a body and decodes its text. Returns at most `limit` bytes of text. */
 export function decodeBody({ bytes, isCut, encodings, contentType }: EncodedBody, limit: number): DecodedBody {
   let body = { bytes, isCut };
+  if (encodings.length === 0) return textOf(body, contentType);
   // The codings are listed in the order in which the server applied them.
   const codings = codingsOf(encodings).reverse();
-  if (codings.length > maxCodings) return { text: '', isCut, problem: tooManyCodings };
+  if (codings.length > maxCodings) return new DecodedBody('', isCut, tooManyCodings);
   for (const name of codings) {
     if (body.bytes.length === 0) break;
     try {
       const decompressed = decompress(name, body.bytes, body.isCut, limit);
       // Some servers name a charset here, or "none". Like browsers, take the body as it is.
-      if (decompressed === null) return { ...textOf(body, contentType), problem: 'unknown Content-Encoding' };
+      if (decompressed === null)
+        return new DecodedBody(textOf(body, contentType).text, body.isCut, 'unknown Content-Encoding');
       body = decompressed;
     } catch {
-      return { text: '', isCut: body.isCut, problem: `broken ${name}` };
+      return new DecodedBody('', body.isCut, `broken ${name}`);
     }
   }
   return textOf(body, contentType);
@@ -58,14 +73,15 @@ export const codingsOf = (encodings: readonly string[]): string[] =>
  */
 function textOf({ bytes, isCut }: { bytes: Buffer; isCut: boolean }, contentType: string): DecodedBody {
   const mark = markedCharset(bytes);
-  if (mark !== null) return { text: decodeText(bytes, mark)!, isCut, problem: null };
+  if (mark !== null) return new DecodedBody(decodeText(bytes, mark)!, isCut);
   const named = /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(contentType)?.[1] ?? null;
-  const isTrusted = named !== null && (!isJson.test(contentType) || /^utf-?16/i.test(named));
-  if (!isTrusted && isUtf8(bytes)) return { text: bytes.toString('utf8'), isCut, problem: null };
+  const prefersUtf8 =
+    named === null || /^utf-8$/i.test(named) || (isJson.test(contentType) && !/^utf-?16/i.test(named));
+  if (prefersUtf8 && isUtf8(bytes)) return new DecodedBody(bytes, isCut);
   const charset = named ?? declaredCharset(bytes) ?? 'utf-8';
   const text = decodeText(bytes, charset);
   const isUnknown = text === null && !isUtf8(bytes);
-  return { text: text ?? bytes.toString('utf8'), isCut, problem: isUnknown ? 'unknown charset' : null };
+  return new DecodedBody(text ?? bytes.toString('utf8'), isCut, isUnknown ? 'unknown charset' : null);
 }
 
 const isJson = /^\s*[^;]*[/+]json\s*(;|$)/i;

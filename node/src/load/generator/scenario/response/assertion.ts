@@ -10,7 +10,8 @@ import { maskFailure } from '../../../secrets/mask-assertion.ts';
 import { noMask, type TrafficMask } from '../../../secrets/traffic-mask.ts';
 import { keptBodyBytes } from '../../response.ts';
 import { compileCondition } from '../values/expressions.ts';
-import { compileJsonPath, describeMatches } from './json-path.ts';
+import { describeMatches } from './json-path.ts';
+import { compileJsonSearch } from './json-search.ts';
 import { compileRegexTemplate } from './regex.ts';
 import type { ResponseView } from './response-view.ts';
 import { compileXPath } from './xpath.ts';
@@ -158,26 +159,27 @@ function bodyCheck(search: (view: ResponseView) => boolean | string): Check {
 }
 
 function compileJsonCheck(path: string, expected: string | null): Check {
-  const find = compileJsonPath(path);
+  const search = compileJsonSearch(path);
   const template = expected === null ? null : parseTemplate(expected);
   return {
     needsBody: true,
-    holds: ({ json, variables }) => {
-      const nodes = json === null ? null : find(json.value, variables);
-      if (json === null || nodes === null || nodes.length > 1) return null;
-      const [node] = nodes;
+    holds: (view) => {
+      const found = search(view);
+      if (found === null || found.nodes.length > 1) return null;
+      const { variables } = view;
+      const [node] = found.nodes;
       if (node === undefined || template === null) return node !== undefined;
       const wanted = variables.render(template);
       if (wanted === null) return null;
       if (Number.isSafeInteger(node.value) && wanted === String(node.value)) return true;
-      const text = json.textOf(node);
+      const text = found.json.textOf(node);
       return text === wanted || (typeof node.value === 'number' && isSameNumber(text, wanted));
     },
     found: (view, shorten) => {
-      const { json, variables } = view;
-      if (json === null) return notJson(view);
-      const nodes = find(json.value, variables);
-      if (nodes === null) return variables.problem;
+      const { variables } = view;
+      const found = search(view);
+      if (found === null) return view.json === null ? notJson(view) : variables.problem;
+      const { json, nodes } = found;
       if (nodes.length !== 1) return describeMatches(nodes.length);
       const wanted = template === null || isStatic(template) ? '' : variables.render(template);
       if (wanted === null) return variables.problem;

@@ -8,7 +8,8 @@ import { compileXPath } from './xpath.ts';
 import { notJson } from './assertion.ts';
 import { compileValue } from '../values/expressions.ts';
 import { libraries, maxElements } from './html-document.ts';
-import { compileJsonPath, describeMatches } from './json-path.ts';
+import { describeMatches } from './json-path.ts';
+import { compileJsonSearch } from './json-search.ts';
 import { compileRegexTemplate } from './regex.ts';
 import type { ResponseView } from './response-view.ts';
 import type { Value, Variables } from '../values/variables.ts';
@@ -74,8 +75,9 @@ export function whyMissing(extraction: Extraction, view: ResponseView): string |
       const limit = searchLimit(extraction, view);
       return limit === null ? null : `found ${limit}`;
     }
-    if (view.json === null) return `found ${notJson(view)}`;
-    const count = compileJsonPath(extraction.jsonPath)(view.json.value, view.variables)?.length ?? 0;
+    const found = compileJsonSearch(extraction.jsonPath)(view);
+    if (found === null && view.json === null) return `found ${notJson(view)}`;
+    const count = found?.nodes.length ?? 0;
     return count > 0 ? `found ${describeMatches(count)}` : null;
   } catch (error) {
     return `found that ${whyEvaluationFailed(error)}`;
@@ -122,15 +124,16 @@ function compileExtraction(extraction: Extraction): Find {
   };
   switch (extraction.type) {
     case 'jsonPath': {
-      const find = compileJsonPath(extraction.jsonPath);
-      return ({ json, variables }) => {
-        const nodes = json === null ? null : find(json.value, variables);
-        if (json === null || nodes === null) return null;
+      const search = compileJsonSearch(extraction.jsonPath);
+      return (view) => {
+        const found = search(view);
+        if (found === null) return null;
+        const { json, nodes } = found;
         if (pick === undefined && nodes.length > 1) return describeMatches(nodes.length);
         return choose(
           nodes,
           (node) => ({ text: json.textOf(node), isJson: typeof node.value !== 'string' }),
-          variables,
+          view.variables,
         );
       };
     }

@@ -11,44 +11,53 @@ export interface JsonNode {
   readonly path: readonly (string | number)[];
 }
 
-/**
- * Returns the nodes of a document that match, or null if a variable in the path has no usable value;
- * `Variables.problem` then says why. Throws LimitExceeded if that takes too much work.
- */
-export type JsonPath = (document: unknown, variables: Variables) => readonly JsonNode[] | null;
+/** A JSONPath whose variables have been filled in. */
+interface JsonPath {
+  /** Null unless the path consists only of names and indexes. */
+  readonly segments: JsonNode['path'] | null;
+  /** Returns the nodes of a document that match. Throws LimitExceeded if that takes too much work. */
+  find(document: unknown): readonly JsonNode[];
+}
 
 /**
  * Compiles a JSONPath (RFC 9535), which may contain variables. Most paths consist only of names and indexes and are
- * evaluated directly; the others are parsed by the library.
+ * evaluated directly; the others are parsed by the library. The function returns null if a variable has no usable
+ * value; `Variables.problem` then says why.
  */
-export function compileJsonPath(text: string): JsonPath {
+export function compileJsonPath(text: string): (variables: Variables) => JsonPath | null {
   const template = parseTemplate(text);
-  if (isStatic(template)) return compileFixed(text);
-  let last: { readonly text: string; readonly find: ReturnType<typeof compileFixed> } | null = null;
-  return (document, variables) => {
+  if (isStatic(template)) {
+    const path = compileFixed(text);
+    return () => path;
+  }
+  let last: { readonly text: string; readonly path: JsonPath } | null = null;
+  return (variables) => {
     const rendered = render(template, variables);
     if (rendered === null) return null;
     try {
-      if (last?.text !== rendered) last = { text: rendered, find: compileFixed(rendered) };
+      if (last?.text !== rendered) last = { text: rendered, path: compileFixed(rendered) };
     } catch (error) {
       if ((error as Error).name !== 'SyntaxError') throw error;
       // A variable has made the path invalid, for example with an index of 1.5.
       return variables.refuse(template, 'does not fit its place in the JSONPath');
     }
-    return last.find(document);
+    return last.path;
   };
 }
 
-function compileFixed(text: string): (document: unknown) => readonly JsonNode[] {
+function compileFixed(text: string): JsonPath {
   const segments = singularSegments(text);
   if (segments !== null) {
-    return (document) => {
-      const node = nodeAt(document, segments);
-      return node === null ? [] : [node];
+    return {
+      segments,
+      find(document) {
+        const node = nodeAt(document, segments);
+        return node === null ? [] : [node];
+      },
     };
   }
   const query = parse(text);
-  return (document) => withWorkLimit(() => queryJson(query.segments, document));
+  return { segments, find: (document) => withWorkLimit(() => queryJson(query.segments, document)) };
 }
 
 /** Describes a JSONPath result with no match or several matches, and gives the remedy for several. */

@@ -1,8 +1,10 @@
+import { spendWork } from '../../../../lib/work-limit.ts';
 import { readXml, XmlDocument } from '../../../plan/xml/xml-document.ts';
 import { keptBodyBytes, type Response } from '../../response.ts';
 import { CookieJar, type ReceivedCookies } from '../../http/cookie-jar.ts';
 import { HtmlDocument } from './html-document.ts';
 import { JsonDocument } from './json-document.ts';
+import { ScannedJson } from './json-scanner.ts';
 import type { Variables } from '../values/variables.ts';
 
 /** The requests that led to a response: the step's request and its redirects. */
@@ -28,6 +30,8 @@ export class ResponseView {
   #xml: XmlDocument | null = null;
   #selectableXml: HtmlDocument | null | undefined = undefined;
   #json: JsonDocument | null | undefined = undefined;
+  #scanned: ScannedJson | null = null;
+  #onParsed: (() => void) | null = null;
 
   constructor(response: Response, responseMs: number, variables: Variables, chain: RequestChain | null = null) {
     this.#chain = chain;
@@ -120,8 +124,25 @@ export class ResponseView {
 
   /** The body as JSON, or null if it is not JSON or was cut. */
   get json(): JsonDocument | null {
-    if (this.#json === undefined) this.#json = JsonDocument.parse(this.response.jsonText?.() ?? this.body);
-    return this.#json;
+    if (this.#json !== undefined) return this.#json;
+    this.#onParsed?.();
+    return (this.#json = JsonDocument.parse(this.response.jsonText?.() ?? this.body));
+  }
+
+  /**
+   * Returns the scanned body, or null if the caller must use `json`. If the body is parsed after all, the call that has
+   * caused the scan gets `onParsed`. Throws if the work limit is reached.
+   */
+  scanJson(onParsed: () => void): ScannedJson | null {
+    if (this.#json !== undefined) return null;
+    if (this.#scanned !== null) return this.#scanned;
+    const bytes = this.response.utf8Body?.() ?? null;
+    if (bytes === null) return null;
+    spendWork(bytes.length, 'reading JSON');
+    const scanned = ScannedJson.of(bytes);
+    this.#onParsed = onParsed;
+    if (scanned === 'invalid') this.#json = null;
+    return typeof scanned === 'string' ? null : (this.#scanned = scanned);
   }
 }
 
