@@ -43,7 +43,7 @@ const kinds = {
 
 export const usageFields = Object.keys(kinds) as readonly UsageField[];
 export const stallFields = ['lateAfterStall', 'shedAfterStall', 'saturatedAfterStallMs'] as const;
-export const optionalFields = [...stallFields, ...shortageNames] as const;
+export const optionalFields = [...stallFields, ...shortageNames, 'roundTripUs'] as const;
 
 /** Returns an object with a value for each field that the usage of a node always has. */
 export function byUsageField<Value>(
@@ -75,7 +75,11 @@ function combine(one: NodeUsage, other: NodeUsage, levels: 'sum' | 'maximum'): N
       ? one[field] + other[field]
       : Math.max(one[field], other[field]),
   );
-  return { ...always, ...optionalUsage((field) => (one[field] ?? 0) + (other[field] ?? 0)) };
+  const optional = optionalUsage((field) => {
+    const [a = 0, b = 0] = [one[field], other[field]];
+    return field === 'roundTripUs' ? Math.min(a || b, b || a) : a + b;
+  });
+  return { ...always, ...optional };
 }
 
 /** Merges what generators used in the same second. Returns undefined if none has reported it. */

@@ -35,6 +35,8 @@ export interface Usage extends StallUsage, ShortageUsage {
   readonly connectionsOpened: number;
   /** The most connections that were open at once. */
   readonly mostConnections: number;
+  /** The fastest TCP handshake with the target. An interval has it only if it is faster than all earlier ones. */
+  readonly roundTripUs?: number;
 }
 
 /**

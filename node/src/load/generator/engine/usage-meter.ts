@@ -9,6 +9,8 @@ import type { StallWatch } from './stall-watch.ts';
 export type ConnectionCounts = Pick<Usage, 'connectionsOpened' | 'mostConnections' | 'readLate' | 'waitedForSocket'> & {
   /** What the machine has run out of since the previous call. */
   readonly shortages?: readonly Shortage[];
+  /** The shortest round trip to the target. Infinity if none has been measured. */
+  readonly roundTripMs?: number;
 };
 
 /** If a generator is behind while its event loop is less busy than this, the processor is not the bottleneck. */
@@ -100,7 +102,10 @@ export class UsageMeter {
       mostConnections: counts.mostConnections,
     };
     const shortages = Object.fromEntries((counts.shortages ?? []).map((name) => [name, 1]));
-    return { ...usage, ...shortages, ...this.#explainedByStall(usage, interval, since.nowMs) };
+    const { roundTripMs = Infinity } = counts;
+    const isShorter = roundTripMs < (before.roundTripMs ?? Infinity);
+    const roundTrip = isShorter && { roundTripUs: Math.ceil(roundTripMs * 1_000) };
+    return { ...usage, ...shortages, ...roundTrip, ...this.#explainedByStall(usage, interval, since.nowMs) };
   }
 
   #explainedByStall(usage: Usage, { measurements }: Omit<Interval, 'number'>, fromMs: number): StallUsage {

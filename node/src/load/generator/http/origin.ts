@@ -19,6 +19,8 @@ export interface Resolution {
 /** Overrides the plan's HTTP version: `http2` always uses HTTP/2, and `upgrade` uses HTTP/1.1 to switch protocols. */
 export type OriginUse = 'http2' | 'upgrade';
 
+const hostOf = ({ hostname }: URL): string => hostname.replace(/^\[(.*)\]$/, '$1');
+
 /** The destination of requests with the same scheme, host and port, and what the client has learnt about it. */
 export class Origin {
   /** The scheme, host and port, as `URL.origin` writes them. */
@@ -36,6 +38,8 @@ export class Origin {
   renewSessionMs = -Infinity;
   /** How many concurrent requests a connection takes, as last observed. Null until a connection has opened. */
   streamLimit: number | null = null;
+  /** The fastest TCP handshake so far. A busy machine or a lost packet only ever adds to the true round trip. */
+  roundTripMs = Infinity;
   resolution: Resolution = { addresses: null, error: null, lookedUpAtMs: 0, refreshMs: 0, expiresMs: 0 };
 
   /** Throws PLAN_INVALID if the scheme is neither http nor https. */
@@ -46,7 +50,7 @@ export class Origin {
     this.id = url.origin;
     this.use = use;
     this.secure = url.protocol === 'https:';
-    this.host = url.hostname.replace(/^\[(.*)\]$/, '$1');
+    this.host = hostOf(url);
     this.port = url.port === '' ? (this.secure ? 443 : 80) : Number(url.port);
     this.authority = url.host;
   }
@@ -70,6 +74,13 @@ export class Origins {
   /** The origins that the plan names literally, without variables. */
   get fixed(): readonly Origin[] {
     return [...this.#fixed.values()];
+  }
+
+  /** Returns the shortest round trip to the host of a URL, on any port. Infinity if none has been measured. */
+  roundTripMs(url: string): number {
+    const host = URL.canParse(url) ? hostOf(new URL(url)) : null;
+    const own = [...this.#fixed.values(), ...this.#dynamic.values()].filter((origin) => origin.host === host);
+    return Math.min(...own.map(({ roundTripMs }) => roundTripMs));
   }
 
   /** `isDynamic` means that the URL comes from a variable. Such origins are unbounded, so the oldest are evicted. */
