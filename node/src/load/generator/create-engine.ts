@@ -50,11 +50,12 @@ export function createEngine(
   const isClosedModel = schedulesOf(plan).every(({ isClosed }) => isClosed);
   // A stalled target forces new connections only if arrivals keep coming and requests share connections.
   const stalls = !isClosedModel && client.isShared ? new StallWatch(client) : null;
+  const counts = () => ({ ...client.counts(), roundTripMs: client.roundTripMs(plan.baseUrl) });
   let samples: SampleRecorder | null = null;
   const engine: LoadEngine = new LoadEngine({
     ...parts,
     clock: loop,
-    meter: new UsageMeter(loop, () => client.counts(), isClosedModel, stalls),
+    meter: new UsageMeter(loop, counts, isClosedModel, stalls),
     emit(interval) {
       samples?.flush();
       parts.emit(interval);

@@ -112,6 +112,11 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     };
   }
 
+  /** Returns the fastest TCP handshake with the host of a URL. Infinity if there has been none. */
+  roundTripMs(url: string): number {
+    return this.#origins.roundTripMs(url);
+  }
+
   /**
    * Returns the origin of a URL. The same origin is always the same object. `dynamic` means that the URL comes from a
    * variable, so there may be any number of origins.
