@@ -36,6 +36,10 @@ export class KeptResponse implements Response {
     return this.#decodedBody.text;
   }
 
+  utf8Body(): Buffer | null {
+    return this.#decodedBody.utf8;
+  }
+
   get isBodyCut(): boolean {
     return this.#decodedBody.isCut;
   }
@@ -84,8 +88,9 @@ export class KeptResponse implements Response {
 
   /** Decoded on first use, because most steps need no body. */
   get #decodedBody(): DecodedBody {
+    if (this.#decoded !== null) return this.#decoded;
     const { bytes, isCut } = this.#body;
-    return (this.#decoded ??= decodeBody(
+    return (this.#decoded = decodeBody(
       { bytes, isCut, encodings: this.headers('content-encoding'), contentType: this.headers('content-type')[0] ?? '' },
       keptBodyBytes,
     ));
