@@ -52,7 +52,12 @@ export class Dial {
     this.#listener = listener;
     this.#startedAtMs = clock.nowMs();
     this.#socket = this.#watch(network.connect(address, onread, via === null ? tls : via.tls));
-    this.#socket.on('connect', () => this.#connected());
+    // Creating the socket is this machine's time, and a handshake with a proxy says nothing of the target.
+    const sentAtMs = clock.nowMs();
+    this.#socket.on('connect', () => {
+      if (via === null) route.origin.roundTripMs = Math.min(route.origin.roundTripMs, clock.nowMs() - sentAtMs);
+      this.#connected();
+    });
   }
 
   /** Records the connect and TLS phases in the phase clock of the request that started this dial. */
