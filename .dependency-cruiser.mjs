@@ -109,6 +109,7 @@ export default {
     ...['consensus/raft', 'load/(schedule|measure|judge|secrets)', 'cluster/state'].map((folder) =>
       pureOfPlatform(folder),
     ),
+    pureOfPlatform('load/generator/http/http2/(framing|hpack)'),
     except(pureOfPlatform('load/plan'), 'load/plan/(check|expression)/'),
     except(pureOfPlatform('load/result'), 'load/result/saved/'),
     except(pureOfPlatform('report'), 'report/thread/'),

@@ -1,6 +1,4 @@
-import { AsyncResource } from 'node:async_hooks';
 import { readFileSync } from 'node:fs';
-import { cheapBind } from './http/http2/cheap-bind.ts';
 import { loadGeneratorCode } from './module-code.ts';
 import type { ToGenerator } from './messages.ts';
 
@@ -20,8 +18,6 @@ if (send === undefined) {
 // Ctrl-C, timeout(1), systemd and a closing terminal signal every process, but the agent decides when its generators
 // end. Loading the rest of the code takes long enough for a signal to arrive, so these handlers come first.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK'] as const) process.on(signal, () => undefined);
-
-AsyncResource.prototype.bind = cheapBind as AsyncResource['bind'];
 
 const code = readFileSync(0, 'utf8');
 if (code !== '') loadGeneratorCode(code);

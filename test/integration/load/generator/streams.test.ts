@@ -5,6 +5,7 @@ import { Readable, type Writable } from 'node:stream';
 import * as zlib from 'node:zlib';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { zstdInParts } from '../../../../node/src/load/generator/http/body/zstd.ts';
+import { PacedBody } from '../../../../node/src/load/generator/http/http2/paced-body.ts';
 import { parserFor } from '../../../../node/src/load/generator/protocols/stream/event-parsers.ts';
 import { TextStream } from '../../../../node/src/load/generator/protocols/stream/text-stream.ts';
 import { extraCount, extraCounts, extraTimes } from '../../../../node/src/load/measure/extras.ts';
@@ -101,7 +102,8 @@ scenarios: [{ name: s, steps: [{ request: { method: GET, path: / }, ${keys} }] }
   it('a stream that floods is read in turns with other work, and loses no event', async () => {
     // On this clock, each piece of the stream uses up a slice of time.
     let nowMs = 0;
-    const pause = vi.spyOn(Readable.prototype, 'pause');
+    const source: { pause(): unknown } = version === '2' ? PacedBody.prototype : Readable.prototype;
+    const pause = vi.spyOn(source, 'pause');
     onTestFinished(() => pause.mockRestore());
     const respond = (reply: Reply): void => void reply.end('x\n'.repeat(200_000));
     const { step, failure } = await run('stream: { format: lines }', respond, 2, () => nowMs++);

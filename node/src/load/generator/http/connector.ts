@@ -7,8 +7,8 @@ import type { OpenFailure } from './connect/failure-reason.ts';
 import type { HttpProxy } from './connect/proxy.ts';
 import { createTargetContext } from './connect/secure-context.ts';
 import type { Connection, ConnectionOwner, ExchangeObserver } from './connection.ts';
-import { Http1Connection, readBuffer } from './http1/http1-connection.ts';
-import { Http2Connection, loadHttp2 } from './http2/http2-connection.ts';
+import { Http1Connection } from './http1/http1-connection.ts';
+import { Http2Connection } from './http2/http2-connection.ts';
 import { httpLimits } from './limits.ts';
 import type { Network } from './network.ts';
 import type { Origin } from './origin.ts';
@@ -40,6 +40,12 @@ const offers: Readonly<Record<Version, string[]>> = { '1.1': ['http/1.1'], '2': 
 /** How long connections resume the same TLS session. Saving a session adds a tenth to the cost of a connection. */
 const sessionPeriodMs = 1_000;
 
+/**
+ * All connections share one read buffer, because they consume the bytes before the callback returns. Separate buffers
+ * would take 64 KB for each of thousands of connections.
+ */
+const readBuffer = Buffer.allocUnsafe(httpLimits.readBytes);
+
 /** Opens connections. This is the one place that chooses their route and their version of HTTP. */
 export class Connector {
   readonly #settings: ConnectorSettings;
@@ -49,8 +55,6 @@ export class Connector {
   constructor(settings: ConnectorSettings, parts: ConnectorParts) {
     this.#settings = settings;
     this.#parts = parts;
-    // Loading node:http2 takes milliseconds, so do it before the run starts.
-    if (settings.httpVersion !== undefined) loadHttp2();
   }
 
   /** Returns whether `loadCertificates` has to be called before a connection to the origin is opened. */
@@ -78,24 +82,27 @@ export class Connector {
     const { network, clock, observer } = this.#parts;
     const version = this.versionOf(origin);
     const via = this.#via(origin, version);
-    let http1: Http1Connection | null = null;
+    let reader: Http1Connection | Http2Connection | null = null;
     // The shared buffer is the fastest way to read, but it needs a socket that nothing else takes over.
-    const usesBuffer = version === '1.1' && origin.use === null && (via === null || via.tunnel === null);
+    const usesBuffer = origin.use !== 'upgrade' && (via === null || via.tunnel === null);
     const onread = usesBuffer
-      ? { buffer: readBuffer, callback: (length: number) => http1?.received(readBuffer, length) ?? true }
+      ? { buffer: readBuffer, callback: (length: number) => reader?.received(readBuffer, length) ?? true }
       : null;
     const route = { origin, address, via, onread, ...this.#security(origin, version) };
     return new Dial(network, clock, route, {
       onFailed: (failure) => listener.onFailed(failure),
       onOpened(socket) {
         const parts = { origin, address, socket, clock, owner, observer };
-        if (version === '2' || (socket as TLSSocket).alpnProtocol === 'h2')
-          return Http2Connection.open(parts, (result) =>
-            result instanceof Http2Connection ? listener.onOpened(result) : listener.onFailed(result),
+        const connection = (reader =
+          version === '2' || (socket as TLSSocket).alpnProtocol === 'h2'
+            ? new Http2Connection(parts)
+            : new Http1Connection(parts, via?.tunnel === null ? via.proxy : null));
+        if (!usesBuffer) socket.on('data', (bytes: Buffer) => connection.received(bytes, bytes.length));
+        if (connection instanceof Http2Connection)
+          return connection.open((failure) =>
+            failure === null ? listener.onOpened(connection) : listener.onFailed(failure),
           );
         origin.streamLimit = 1;
-        const connection = (http1 = new Http1Connection(parts, via?.tunnel === null ? via.proxy : null));
-        if (!usesBuffer) connection.listen();
         listener.onOpened(connection);
       },
     });

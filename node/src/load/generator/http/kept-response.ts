@@ -1,3 +1,4 @@
+import type { NameValue } from '../../plan/plan.ts';
 import { keptBodyBytes, type Response } from '../response.ts';
 import { decodeBody, type DecodedBody } from './body/decode-body.ts';
 import { KeptBody, reusableBytes } from './body/kept-body.ts';
@@ -48,14 +49,11 @@ export class KeptResponse implements Response {
     return this.#decodedBody.problem;
   }
 
-  /** Keeps the selected headers from a flat list of lower-case names and their values. */
-  addHeaders(fields: readonly string[]): void {
+  /** Keeps the selected headers. Their names must be in lower case. */
+  addHeaders(headers: readonly NameValue[]): void {
     const { keepsBody, options } = this;
-    for (let at = 0; at < fields.length; at += 2) {
-      const name = fields[at]!;
-      const isSelected = options.keepHeaders.has(name) || (keepsBody && bodyHeaders.has(name));
-      if (isSelected && !name.startsWith(':')) this.fields.push(name, fields[at + 1]!);
-    }
+    for (const { name, value } of headers)
+      if (options.keepHeaders.has(name) || (keepsBody && bodyHeaders.has(name))) this.fields.push(name, value);
   }
 
   /** Keeps bytes[start..end) if the body is needed. `expected` is how much of the body is known to follow them. */

@@ -22,12 +22,6 @@ export class LinkedList<Item extends Linked<Item>> {
     this.length++;
   }
 
-  toArray(): Item[] {
-    const items = [];
-    for (let item = this.first; item !== null; item = item.next) items.push(item);
-    return items;
-  }
-
   remove(item: Item): void {
     if (item.previous === null) this.first = item.next;
     else item.previous.next = item.next;

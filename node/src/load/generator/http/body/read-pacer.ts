@@ -15,7 +15,7 @@ export class ReadPacer {
   readonly #source: Pausable;
   readonly #clock: Clock;
   #usedMs = 0;
-  #state: 'reading' | 'paused' | 'stopped' = 'reading';
+  #isPaused = false;
 
   constructor(source: Pausable, clock: Clock) {
     this.#source = source;
@@ -24,24 +24,17 @@ export class ReadPacer {
 
   /** Reports that the reader has worked from `sinceMs` until now. */
   charge(sinceMs: number): void {
-    if (this.#state !== 'reading') return;
+    if (this.#isPaused) return;
     this.#usedMs += this.#clock.nowMs() - sinceMs;
     if (this.#usedMs < sliceMs) return;
     this.#usedMs = 0;
-    this.#state = 'paused';
+    this.#isPaused = true;
     this.#source.pause();
     this.#clock.at(-Infinity, () => this.#resume());
   }
 
-  /** Lets the rest of the response through at once. */
-  stop(): void {
-    this.#resume();
-    this.#state = 'stopped';
-  }
-
   #resume(): void {
-    if (this.#state !== 'paused') return;
-    this.#state = 'reading';
+    this.#isPaused = false;
     this.#source.resume();
   }
 }

@@ -14,12 +14,6 @@ import { phase } from '../phase-clock.ts';
 import { toHttp1, writeStreamed, type StreamedBody } from '../request.ts';
 import { ResponseParser } from './parser.ts';
 
-/**
- * All connections share one read buffer, because the parser consumes the bytes before the callback returns. Separate
- * buffers would take 64 KB for each of thousands of connections.
- */
-export const readBuffer = Buffer.allocUnsafe(httpLimits.readBytes);
-
 /** A socket that serves one exchange at a time. */
 export class Http1Connection implements Connection {
   readonly origin: Origin;
@@ -47,7 +41,7 @@ export class Http1Connection implements Connection {
   #isRetired = false;
   #isClosed = false;
 
-  /** `proxy` is null unless it is used without a tunnel. Pass what the socket reads to `received`, or call `listen`. */
+  /** `proxy` is null unless it is used without a tunnel. Pass what the socket reads to `received`. */
   constructor({ origin, address, socket, clock, owner, observer }: ConnectionParts, proxy: HttpProxy | null) {
     this.origin = origin;
     this.address = address;
@@ -68,10 +62,6 @@ export class Http1Connection implements Connection {
 
   get isBusy(): boolean {
     return this.#parser !== null;
-  }
-
-  listen(): void {
-    this.#socket.on('data', (bytes: Buffer) => this.received(bytes, bytes.length));
   }
 
   send(exchange: Exchange, nowMs: number): void {

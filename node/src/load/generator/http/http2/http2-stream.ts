@@ -1,131 +1,153 @@
-import type { ClientHttp2Stream, IncomingHttpHeaders, IncomingHttpStatusHeader } from 'node:http2';
-import { Readable } from 'node:stream';
 import type { ErrorCategory } from '../../../measure/measurements.ts';
-import { ReadPacer } from '../body/read-pacer.ts';
 import { ContinueWait } from '../client-headers.ts';
 import type { ConnectionParts, Unanswered } from '../connection.ts';
-import type { Exchange, UserConnections, BodyWriter } from '../exchange.ts';
+import type { BodyWriter, Exchange, UserConnections } from '../exchange.ts';
 import { KeptResponse } from '../kept-response.ts';
 import { httpLimits } from '../limits.ts';
 import { phase } from '../phase-clock.ts';
 import { writeStreamed, type StreamedBody } from '../request.ts';
-
-export interface StreamFailure {
-  readonly category: ErrorCategory;
-  readonly reason: string;
-  readonly unanswered: Unanswered | null;
-}
+import { noBytes } from './framing/frame-writer.ts';
+import { errorCode, errorName } from './framing/frames.ts';
+import type { Session } from './framing/session.ts';
+import type { Stream, StreamListener } from './framing/stream.ts';
+import type { Field } from './hpack/tables.ts';
+import { PacedBody } from './paced-body.ts';
+import { fieldsOf } from './request-fields.ts';
 
 /** What a stream needs from its connection. */
 export interface StreamOwner {
   readonly parts: Pick<ConnectionParts, 'clock' | 'observer'>;
-  /** The streams add to these. `reads` grows whenever a stream receives something from the target. */
-  bodyBytesSent: number;
-  bodyBytesReceived: number;
-  reads: number;
-  countOverhead(exchange: Exchange): void;
-  /** Says why a stream has closed before the end of its response. */
-  explain(id: number, resetCode: number, error: Error | null): StreamFailure;
+  readonly session: Session<Http2Stream>;
+  /** Has the output of the session written, if there is any. */
+  flushSoon(): void;
   /** Makes the connection take no more requests. */
   retire(): void;
-  onStreamEnded(stream: Http2Stream, user: UserConnections | null, nowMs: number): void;
+  onStreamEnded(user: UserConnections | null, nowMs: number): void;
 }
 
-/** The HTTP/2 error names, indexed by code (RFC 9113, section 7). */
-const errorNames = `NO_ERROR PROTOCOL_ERROR INTERNAL_ERROR FLOW_CONTROL_ERROR SETTINGS_TIMEOUT STREAM_CLOSED
-  FRAME_SIZE_ERROR REFUSED_STREAM CANCEL COMPRESSION_ERROR CONNECT_ERROR ENHANCE_YOUR_CALM INADEQUATE_SECURITY
-  HTTP_1_1_REQUIRED`.split(/\s+/);
-const cancelCode = errorNames.indexOf('CANCEL');
-
-export const errorName = (code: number): string => errorNames[code] ?? `error ${code}`;
-
 /** One exchange on an HTTP/2 connection. */
-export class Http2Stream {
-  previous: Http2Stream | null = null;
-  next: Http2Stream | null = null;
+export class Http2Stream implements StreamListener {
   readonly #owner: StreamOwner;
-  readonly #stream: ClientHttp2Stream;
+  readonly #stream: Stream;
   readonly #readsBefore: number;
-  /** Null unless the exchange has a reader for its body. */
-  readonly #pacer: ReadPacer | null;
   /** Null once the exchange has been reported or cancelled. */
   #exchange: Exchange | null;
   #response: KeptResponse | null = null;
-  /** The bytes that Content-Length still promises. */
-  #left = 0;
-  #error: Error | null = null;
+  /** Null unless the body goes to the exchange's reader. */
+  #body: PacedBody | null = null;
+  #onDrain: (() => void) | null = null;
   #cancelLinger: (() => void) | null = null;
   #continueWait: ContinueWait | null = null;
-  /** Whether the target has ended the response with END_STREAM. */
-  #isWhole = false;
-  #hasEnded = false;
+  #isReleased = false;
 
-  constructor(owner: StreamOwner, stream: ClientHttp2Stream, exchange: Exchange, nowMs: number) {
+  /** Sends the request of the exchange. */
+  constructor(owner: StreamOwner, exchange: Exchange, nowMs: number) {
+    const request = exchange.request!;
     this.#owner = owner;
-    this.#stream = stream;
     this.#exchange = exchange;
-    this.#readsBefore = owner.reads;
-    this.#pacer = exchange.bodyReader === null ? null : new ReadPacer(stream, owner.parts.clock);
+    this.#readsBefore = owner.session.reads;
+    this.#stream = owner.session.request(fieldsOf(request), (request.body?.length ?? 0) > 0, this, exchange);
     exchange.connection = this;
-    stream.on(
-      'response',
-      (headers: IncomingHttpHeaders & IncomingHttpStatusHeader, _flags: number, fields?: string[]) =>
-        this.#onHead(headers, fields!),
-    );
-    stream.on('trailers', (_headers: unknown, _flags: number, fields?: string[]) =>
-      this.#response?.addHeaders(fields!),
-    );
-    stream.on('end', () => this.#onEnd());
-    stream.on('error', (error: Error) => (this.#error = error));
-    stream.on('close', () => this.onClosed());
-    // Node.js emits 'end' for truncated streams too. The only difference is that a complete stream gets its
-    // `push(null)` before it is closed, so intercept that call.
-    stream.push = this.#push.bind(this);
     exchange.phases.enter(phase.send, nowMs);
-    if (exchange.request!.expectsContinue === true) this.#awaitContinue(exchange);
+    if (request.expectsContinue === true) this.#awaitContinue(exchange);
     else this.#sendBody(exchange, nowMs);
+  }
+
+  get id(): number {
+    return this.#stream.id;
   }
 
   cancel(): void {
     const owner = this.#owner;
-    if (this.#exchange !== null) owner.countOverhead(this.#exchange);
     // A connection that has been silent for a whole timeout may be dead, and would fail every later request too.
-    if (owner.reads === this.#readsBefore) owner.retire();
-    this.#end(owner.parts.clock.nowMs());
+    if (owner.session.reads === this.#readsBefore) owner.retire();
+    this.#release(owner.parts.clock.nowMs());
+    this.detach();
   }
 
   /** Detaches the exchange without calling the observer. */
   detach(): void {
     if (this.#exchange !== null) this.#exchange.connection = null;
     this.#exchange = null;
+    this.#stream.traffic = this.#owner.session.traffic;
     this.#cancelLinger?.();
     this.#continueWait?.cancel();
   }
 
-  /** Fails the exchange, unless it has ended. */
-  onClosed(): void {
-    if (this.#hasEnded) return;
-    const { id = Infinity, rstCode } = this.#stream;
-    const failure = this.#owner.explain(id, rstCode, this.#error);
-    this.#fail(this.#response === null ? failure : { ...failure, unanswered: null });
+  /** Closes the stream, and fails the exchange once its reader has got what has arrived. */
+  fail(category: ErrorCategory, reason: string, unanswered: Unanswered | null): void {
+    const { clock, observer } = this.#owner.parts;
+    this.#release(clock.nowMs());
+    if (this.#body?.isEmpty === false) return this.#body.whenEmpty(() => this.fail(category, reason, unanswered));
+    const exchange = this.#exchange;
+    this.detach();
+    if (exchange !== null) observer.onFailed(exchange, category, reason, this.#response === null ? unanswered : null);
   }
 
-  #push(bytes: Buffer | null): boolean {
-    const stream = this.#stream;
-    if (bytes === null && !stream.closed && !stream.destroyed) {
-      this.#isWhole = true;
-      // Stop pacing, because the target may close the connection now, and Node.js would then drop what has not been read.
-      this.#pacer?.stop();
+  onHead(status: number, headers: readonly Field[]): void {
+    if (status === 100 || status >= 200) this.#continueWait?.onStatus(status);
+    const exchange = this.#exchange;
+    if (status < 200 || exchange === null) return;
+    const response = (this.#response = new KeptResponse(2, exchange.request!.parseOptions));
+    response.status = status;
+    response.addHeaders(headers);
+    const { clock } = this.#owner.parts;
+    const nowMs = clock.nowMs();
+    exchange.phases.enter(phase.download, nowMs);
+    if (status >= 300 || exchange.bodyReader === null) return;
+    this.#body = new PacedBody(this, clock);
+    if (exchange.bodyReader.onHead?.(exchange, response, nowMs) === false) this.#abandon();
+  }
+
+  onData(bytes: Buffer, start: number, end: number): void {
+    if (this.#body !== null) return this.#body.push(bytes.subarray(start, end));
+    this.#response!.addBody(bytes, start, end, Math.max(0, this.#stream.expectedBytes));
+    this.#owner.session.consume(this.#stream, end - start);
+  }
+
+  /** Passes a piece of the body to the exchange's reader. */
+  read(bytes: Buffer, nowMs: number): void {
+    this.#owner.session.consume(this.#stream, bytes.length);
+    this.#owner.flushSoon();
+    if (this.#exchange?.bodyReader!.onData(bytes, this.#response!, nowMs) === false) this.#abandon();
+  }
+
+  onTrailers(trailers: readonly Field[]): void {
+    this.#response!.addHeaders(trailers);
+  }
+
+  onEnd(): void {
+    const exchange = this.#exchange;
+    if (exchange === null) return this.cancel();
+    if (this.#body?.isEmpty === false) {
+      this.#body.whenEmpty(this.onEnd.bind(this));
+      return this.#release(this.#owner.parts.clock.nowMs());
     }
-    return Readable.prototype.push.call(stream, bytes);
+    this.#owner.parts.observer.onCompleted(exchange, this.#response!);
+    this.#release(exchange.answeredAtMs);
+    this.detach();
+  }
+
+  onReset(code: number): void {
+    if (code === errorCode.REFUSED_STREAM)
+      this.fail('reset_error', 'the target refused the stream (REFUSED_STREAM)', 'refused');
+    else if (code === errorCode.PROTOCOL_ERROR)
+      this.fail('protocol_error', 'the request or the response violates HTTP/2 (PROTOCOL_ERROR)', null);
+    else this.fail('reset_error', `the stream was reset (${errorName(code)})`, null);
+  }
+
+  onDrain(): void {
+    const onDrain = this.#onDrain;
+    this.#onDrain = null;
+    onDrain?.();
   }
 
   #awaitContinue(exchange: Exchange): void {
     const { clock } = this.#owner.parts;
-    const wait = (this.#continueWait = new ContinueWait(clock, () => {
-      if (this.#stream.writable) this.#sendBody(exchange, clock.nowMs());
-    }));
-    this.#stream.on('continue', () => wait.onStatus(100));
+    this.#continueWait = new ContinueWait(clock, () => {
+      this.#sendBody(exchange, clock.nowMs());
+      this.#owner.flushSoon();
+    });
   }
 
   #sendBody(exchange: Exchange, nowMs: number): void {
@@ -134,49 +156,39 @@ export class Http2Stream {
       return exchange.bodyReader.onWritable(exchange, this.#bodyWriter());
     if (body === null || body.length === 0) return exchange.phases.enter(phase.firstByte, nowMs);
     if (!Buffer.isBuffer(body)) return void this.#upload(body);
-    this.#countSent(body);
-    if (body.length > httpLimits.smallRequestBytes) this.#stream.end(body, () => this.#sent());
-    else {
+    if (this.#owner.session.write(this.#stream, body, true) || body.length <= httpLimits.smallRequestBytes)
       exchange.phases.enter(phase.firstByte, nowMs);
-      this.#stream.end(body);
-    }
+    else this.#onDrain = this.#sent.bind(this);
   }
 
   #bodyWriter(): BodyWriter {
-    const stream = this.#stream;
     return {
-      write: (bytes, onDrain) => {
-        this.#countSent(bytes);
-        if (stream.write(bytes)) return true;
-        stream.once('drain', onDrain);
-        return false;
-      },
-      end: () => void stream.end(),
+      write: (bytes, onDrain) => this.#write(bytes, false, onDrain),
+      end: () => void this.#write(noBytes, true, this.#onDrain),
     };
   }
 
-  /** Stops early if the target responds or the request fails. */
-  async #upload(body: StreamedBody): Promise<void> {
-    const stream = this.#stream;
-    try {
-      await writeStreamed(body, async (chunk, isLast) => {
-        if (this.#exchange === null || !stream.writable) return false;
-        this.#countSent(chunk);
-        await new Promise<unknown>((resolve) =>
-          isLast ? stream.end(chunk, () => resolve(null)) : stream.write(chunk, resolve),
-        );
-        return true;
-      });
-      this.#sent();
-    } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
-      this.#fail({ category: 'local_error', reason, unanswered: null });
-    }
+  #write(bytes: Buffer, isLast: boolean, onDrain: (() => void) | null): boolean {
+    const isAccepted = this.#owner.session.write(this.#stream, bytes, isLast);
+    if (!isAccepted) this.#onDrain = onDrain;
+    this.#owner.flushSoon();
+    return isAccepted;
   }
 
-  #countSent({ length }: Buffer): void {
-    if (this.#exchange !== null) this.#exchange.bytesSent += length;
-    this.#owner.bodyBytesSent += length;
+  /** Never settles if the stream closes first. That leaks nothing, because a body holds no file of its own. */
+  async #upload(body: StreamedBody): Promise<void> {
+    try {
+      await writeStreamed(
+        body,
+        (chunk, isLast) =>
+          new Promise((resolve) => {
+            if (this.#write(chunk, isLast, () => resolve(true))) resolve(true);
+          }),
+      );
+      this.#sent();
+    } catch (error) {
+      this.fail('local_error', error instanceof Error ? error.message : String(error), null);
+    }
   }
 
   #sent(): void {
@@ -184,77 +196,34 @@ export class Http2Stream {
     if (phases?.current === phase.send) phases.enter(phase.firstByte, this.#owner.parts.clock.nowMs());
   }
 
-  #onHead(headers: IncomingHttpHeaders & IncomingHttpStatusHeader, fields: readonly string[]): void {
-    // Over TLS, Node.js may deliver data before it reports the head. It buffers that data until this listener is added.
-    this.#stream.on('data', (bytes: Buffer) => this.#onData(bytes));
+  #abandon(): void {
     const exchange = this.#exchange;
-    this.#owner.reads++;
     if (exchange === null) return;
-    const { parseOptions } = exchange.request!;
-    const response = (this.#response = new KeptResponse(2, parseOptions));
-    response.status = headers[':status']!;
-    response.addHeaders(fields);
-    this.#continueWait?.onStatus(response.status);
-    this.#left = Number(headers['content-length'] ?? 0);
-    const nowMs = this.#owner.parts.clock.nowMs();
-    exchange.phases.enter(phase.download, nowMs);
-    if (response.status < 300 && exchange.bodyReader?.onHead?.(exchange, response, nowMs) === false)
-      this.#abandon(exchange);
-  }
-
-  #onData(bytes: Buffer): void {
-    const [owner, exchange, response] = [this.#owner, this.#exchange, this.#response];
-    owner.reads++;
-    if (exchange === null || response === null) return;
-    owner.bodyBytesReceived += bytes.length;
-    exchange.bytesReceived += bytes.length;
-    this.#left -= bytes.length;
-    if (exchange.bodyReader === null || response.status >= 300)
-      return response.addBody(bytes, 0, bytes.length, Math.max(0, this.#left));
-    const nowMs = owner.parts.clock.nowMs();
-    if (exchange.bodyReader.onData(bytes, response, nowMs)) this.#pacer!.charge(nowMs);
-    else this.#abandon(exchange);
-  }
-
-  #abandon(exchange: Exchange): void {
-    const { clock } = this.#owner.parts;
-    this.#report(exchange);
-    // Do not wait for the rest on a user's own connection: the user may finish first, and no other user may reuse it.
-    if (exchange.userConnections !== null) return this.#end(exchange.answeredAtMs);
-    this.detach();
-    this.#cancelLinger = clock.at(exchange.answeredAtMs + httpLimits.lingerMs, () => this.#end(clock.nowMs()));
-  }
-
-  #onEnd(): void {
-    const exchange = this.#exchange;
-    if (exchange === null) return this.#end(this.#owner.parts.clock.nowMs());
-    // If the response is incomplete, the 'close' event follows and fails the exchange.
-    if (this.#response === null || !this.#isWhole) return;
-    this.#report(exchange);
-    this.#end(exchange.answeredAtMs);
-  }
-
-  #report(exchange: Exchange): void {
-    this.#owner.countOverhead(exchange);
-    this.#owner.parts.observer.onCompleted(exchange, this.#response!);
-  }
-
-  #fail({ category, reason, unanswered }: StreamFailure): void {
-    const exchange = this.#exchange;
     const { clock, observer } = this.#owner.parts;
-    if (exchange !== null) this.#owner.countOverhead(exchange);
-    this.#end(clock.nowMs());
-    if (exchange !== null) observer.onFailed(exchange, category, reason, unanswered);
+    observer.onCompleted(exchange, this.#response!);
+    // Do not wait for the rest on a user's own connection: the user may finish first, and no other user may reuse it.
+    if (exchange.userConnections !== null) return this.cancel();
+    this.#countOverhead(exchange);
+    this.detach();
+    if (!this.#isReleased)
+      this.#cancelLinger = clock.at(exchange.answeredAtMs + httpLimits.lingerMs, () => this.cancel());
   }
 
-  #end(nowMs: number): void {
-    if (this.#hasEnded) return;
-    const stream = this.#stream;
-    const user = this.#exchange?.userConnections ?? null;
-    this.#hasEnded = true;
-    this.detach();
-    const isComplete = this.#isWhole && stream.writableLength === 0 && stream.writableEnded;
-    if (!isComplete && !stream.closed && !stream.destroyed) stream.close(cancelCode);
-    this.#owner.onStreamEnded(this, user, nowMs);
+  /** Frees the stream's place on the connection, and resets the stream if it is still open. */
+  #release(nowMs: number): void {
+    if (this.#isReleased) return;
+    const exchange = this.#exchange;
+    this.#isReleased = true;
+    this.#owner.session.reset(this.#stream, errorCode.CANCEL);
+    if (exchange !== null) this.#countOverhead(exchange);
+    this.#owner.onStreamEnded(exchange?.userConnections ?? null, nowMs);
+  }
+
+  /** The frames that belong to no exchange count for the next one that ends. */
+  #countOverhead(exchange: Exchange): void {
+    const { traffic } = this.#owner.session;
+    exchange.bytesSent += traffic.bytesSent;
+    exchange.bytesReceived += traffic.bytesReceived;
+    traffic.bytesSent = traffic.bytesReceived = 0;
   }
 }
