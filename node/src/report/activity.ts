@@ -1,7 +1,7 @@
 import { formatCounted } from '../lib/text/format-number.ts';
 import { ratesText } from '../load/judge/findings/held-text.ts';
 import { clip } from '../load/plan/values/units.ts';
-import type { LoadPeriod, LoadReport, Period, RunReport } from '../load/result/schema/report.ts';
+import type { LoadPeriod, LoadReport, Period, RunReport, ScenarioReport } from '../load/result/schema/report.ts';
 import { columnsOf, valueOver } from './columns.ts';
 import type { Color } from './series-colors.ts';
 import { counted, level, percentileSeries, type Series, type Span } from './series.ts';
@@ -48,8 +48,19 @@ export function activityOf({ loads = [], scenarios }: RunReport, axis: Span): Ac
     .toSorted((one, other) => other.duration.count - one.duration.count)
     .slice(0, palette.length);
   const shown = scenarios.filter((scenario) => busiest.includes(scenario));
+  const lines = p95Lines(shown);
+  // A load that several scenarios share has the colour of none of them.
+  const lanes = loads.map((load) =>
+    laneOf(load, axis, palette[shown.findIndex(({ name }) => name === load.name)] ?? 'grey'),
+  );
+  const which = shown.length < scenarios.length ? `the ${shown.length} busiest scenarios` : 'each scenario';
+  return { title: `p95 of ${which}, and who was active`, periods, lines, lanes };
+}
+
+/** Returns a line for each of the first timelines, as far as the colours last. The timelines must have the same periods. */
+export function p95Lines(all: readonly Pick<ScenarioReport, 'name' | 'timeline'>[]): readonly Series<Period>[] {
   const p95 = percentileSeries('p95');
-  const lines = shown.map(({ name, timeline = [] }, at): Series<Period> => {
+  return all.slice(0, palette.length).map(({ name, timeline = [] }, at): Series<Period> => {
     const own = new Map(timeline.map((period) => [period.fromMs, period]));
     const ofOwn =
       <Value>(of: (period: Period) => Value, missing: Value) =>
@@ -64,12 +75,6 @@ export function activityOf({ loads = [], scenarios }: RunReport, axis: Span): Ac
       isLowerBound: ofOwn(p95.isLowerBound!, false),
     };
   });
-  // A load that several scenarios share has the colour of none of them.
-  const lanes = loads.map((load) =>
-    laneOf(load, axis, palette[shown.findIndex(({ name }) => name === load.name)] ?? 'grey'),
-  );
-  const which = shown.length < scenarios.length ? `the ${shown.length} busiest scenarios` : 'each scenario';
-  return { title: `p95 of ${which}, and who was active`, periods, lines, lanes };
 }
 
 const rate = counted('iterations/s', 'started', 'teal', ({ started }: LoadPeriod) => started);

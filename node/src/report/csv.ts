@@ -8,12 +8,15 @@ import { stalledMs } from '../load/judge/findings/stalls.ts';
 import { groupsOf, stepsOf } from '../load/result/steps.ts';
 import { kinds } from './kinds/kinds.ts';
 import { requestsOfRegion, requestsOfRun } from './tables/requests.ts';
+import { outageMs } from '../load/judge/findings/outages.ts';
 
 interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response'>> {
   readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group';
   readonly outcome?: string;
   readonly heldPerSecond?: number;
   readonly stalledMs?: number;
+  readonly roundTripMs?: number | undefined;
+  readonly outageMs?: number;
   readonly region?: string;
   readonly scenario?: string;
   readonly name?: string;
@@ -85,6 +88,8 @@ const columns: readonly Column[] = [
   ...kindColumns
     .toSpliced(heldPosition, 0, ['held_iterations_per_second', (row) => rounded(row.heldPerSecond)])
     .toSpliced(profilePosition, 0, ['profile', (_row, { profile }) => profile]),
+  ['round_trip_ms', (row) => rounded(row.roundTripMs)],
+  ['outage_ms', (row, { rules = 1 }) => (rules >= 4 ? rounded(row.outageMs) : null)],
 ];
 
 const header = columns.map(([name]) => name);
@@ -110,6 +115,7 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
       scope: 'run',
       outcome: headlineOf(report).outcome,
       stalledMs: stalledMs(report),
+      ...(regions.length === 1 && { roundTripMs: regions[0]!.roundTripMs }),
       ...(report.held && { heldPerSecond: report.held.ratePerSecond ?? 0 }),
       ...requestsOfRun(report),
       errors: totals.errors,
@@ -122,7 +128,7 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
         errorCategories.map((cause) => [cause, steps.reduce((sum, step) => sum + (step.errors[cause] ?? 0), 0)]),
       );
       return [
-        { scope: 'region' as const, region, ...requestsOfRegion(each), errors },
+        { scope: 'region' as const, region, ...requestsOfRegion(each), errors, outageMs: outageMs(report, region) },
         ...steps.map((step) => ({ scope: 'region_step' as const, region, ...step })),
       ];
     }),

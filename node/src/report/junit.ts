@@ -19,6 +19,7 @@ import { planNameOf, warningsOf } from './content/summary.ts';
 import { phaseText } from './content/phases.ts';
 import { kindsIn } from './kinds/kinds.ts';
 import { problemsOf } from './tables/run.ts';
+import { distanceLines } from './content/distance.ts';
 
 /** Every JUnit report starts with this text. */
 export const junitStart = '<?xml version="1.0" encoding="UTF-8"?>\n<!-- tutti.report/1 -->\n';
@@ -69,6 +70,7 @@ function verdictCase(report: RunReport): TestCase {
     ...headline.notes,
     ...warningsOf(report).map((text) => `warning: ${text}`),
     target === undefined ? null : `target: ${target}`,
+    ...distanceLines(report),
     ...hookFacts(report).map(([label, text]) => `${label}: ${text}`),
     ...timeNotes(report),
     bodiesNote(report),

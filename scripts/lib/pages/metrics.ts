@@ -12,8 +12,9 @@ const cluster = { ...node, term: 0, commitIndex: 0, appliedIndex: 0, members: 0,
 export function metricsPage(): string {
   const input = featureInput();
   const report = buildReport(input);
+  const regions = report.regions.map((region) => ({ ...region, roundTripMs: 1 }));
   const metrics = allMetrics(
-    { ...report, loads: [], run: { ...report.run, rules: 2, target: '', profile: '' } },
+    { ...report, regions, loads: [], run: { ...report.run, rules: 2, target: '', profile: '' } },
     input,
     cluster,
   );

@@ -21,6 +21,7 @@ import { usageColumns } from '../../report/tables/usage.ts';
 import { alignTable, colorOf, withoutMinorColumns } from '../../report/text/table.ts';
 import { thresholdLines } from '../../report/text/threshold-section.ts';
 import { compactLoadTable } from '../../report/text/load-table.ts';
+import { compactRegionTable } from '../../report/text/region-section.ts';
 
 /** A part of the view below the charts. The view shows its full form if there is room, and otherwise its brief form. */
 interface Section {
@@ -43,6 +44,7 @@ export function details(progress: RunProgress, live: LiveRun | null, { width, he
       loads: loads(live.report, width),
       usage: usage(live.report, width),
       events: events(live.report),
+      regions: regions(live.report, width),
       features: features(live.report, width),
     }),
   };
@@ -61,7 +63,7 @@ export function details(progress: RunProgress, live: LiveRun | null, { width, he
     shown.set(section, [...rows, []]);
     left = room - rows.length;
   }
-  const order = ['loads', 'features', 'failing', 'errors', 'events', 'nodes', 'usage', 'verdict'] as const;
+  const order = ['loads', 'regions', 'features', 'failing', 'errors', 'events', 'nodes', 'usage', 'verdict'] as const;
   const rows = order.flatMap((name) => shown.get(byImportance[name]) ?? []);
   return [...top, ...(rows.at(-1)?.length === 0 ? rows.slice(0, -1) : rows)];
 }
@@ -88,6 +90,11 @@ function rowsOf<Item>(
   styleOf: (row: TableRow<Item>) => Style | undefined = colorOf,
 ): readonly Row[] {
   return alignTable(table, width).map((line, at) => [span(line, at === 0 ? 'bold' : styleOf(table.rows[at - 1]!))]);
+}
+
+function regions(report: RunReport, width: number): Section {
+  const table = compactRegionTable(report);
+  return { brief: [], full: table.rows.length === 0 ? [] : rowsOf(table, width) };
 }
 
 type Errors = RunReport['totals']['errors'];

@@ -3,6 +3,7 @@ import { lateAboveMs } from '../measure/usage.ts';
 import { changesOutcome, changesPercentiles, type Delays } from './late-effect.ts';
 import {
   afterStall,
+  inOutages,
   isCauseOfDrops,
   longestLoopDelayMs,
   maxLateShare,
@@ -15,6 +16,7 @@ import {
   type JudgedLoad,
   type VerdictInput,
 } from './verdict-input.ts';
+import { unansweredText } from './findings/outages.ts';
 
 /**
  * In a short run, one pause of the machine exceeds `maxLateShare`. Up to this higher share, late requests count against
@@ -80,14 +82,26 @@ function delaysOf(judged: VerdictInput, loads: readonly JudgedLoad[], read: numb
   };
 }
 
-function stallText({ late, books, allSteps }: VerdictInput, lateRequests: number, shed: number): string {
+/** To a generator, an outage of its region looks like a stall. Returns the regions if that explains all such delays. */
+export function regionsBehindStall(judged: VerdictInput): readonly string[] {
+  const { regions, rest } = inOutages(
+    judged,
+    ({ usage }) => (usage?.total.lateAfterStall ?? 0) + (usage?.total.shedAfterStall ?? 0),
+  );
+  return rest === 0 ? regions : [];
+}
+
+function stallText(judged: VerdictInput, lateRequests: number, shed: number): string {
+  const { late, books, allSteps } = judged;
+  const regions = regionsBehindStall(judged);
+  const cause = regions.length > 0 ? unansweredText(regions) : 'the target stalled first';
   const effects = [
     lateRequests > 0 &&
       `${ofAll(lateRequests, late.of)} requests ${were(lateRequests)} sent up to ${formatMs(allSteps.latenessUs.max / 1_000)} late`,
     shed > 0 && `${ofAll(shed, plannedOf(books))} planned iterations ${were(shed)} dropped`,
   ];
   return (
-    'the target stalled first, so each request needed a new connection, and connections could not be opened fast enough: ' +
+    `${cause}, so each request needed a new connection, and connections could not be opened fast enough: ` +
     effects.filter((effect) => effect !== false).join(', and ')
   );
 }

@@ -2,7 +2,7 @@ import { formatCount } from '../../lib/text/format-number.ts';
 import type { Histogram } from '../measure/histogram/histogram.ts';
 import type { StepMeasurements } from '../measure/measurements.ts';
 import type { NodeUsage, UsageSoFar } from '../measure/node-usage.ts';
-import type { IterationReport, NodeReport, RunReport } from '../result/schema/report.ts';
+import type { IterationReport, NodeReport, Outage, RunReport } from '../result/schema/report.ts';
 import type { JudgedThreshold } from './thresholds/judge.ts';
 import { clip } from '../plan/values/units.ts';
 
@@ -39,6 +39,8 @@ export interface RunState {
   readonly withoutMajority: RunReport['withoutMajority'];
   /** The nodes that could not be reached when their users moved, so that these users may have run twice for a while. */
   readonly possibleOverlaps?: NonNullable<RunReport['possibleOverlaps']>;
+  readonly lateStops?: NonNullable<RunReport['lateStops']>;
+  readonly outages?: readonly Outage[];
 }
 
 export interface VerdictInput extends RunState {
@@ -53,7 +55,7 @@ export interface VerdictInput extends RunState {
   readonly thresholds: readonly JudgedThreshold[];
   /** Iterations whose first request could not be built. The target cannot have caused that. */
   readonly unsent?: number;
-  readonly nodes: readonly (Pick<NodeReport, 'node' | 'state' | 'lost' | 'books'> & {
+  readonly nodes: readonly (Pick<NodeReport, 'node' | 'region' | 'state' | 'lost' | 'books'> & {
     readonly inFlight: number;
     readonly usage?: UsageSoFar;
   })[];
@@ -104,6 +106,20 @@ export const longestLoopDelayMs = (judged: VerdictInput): number =>
  */
 export function isCauseOfDrops(judged: VerdictInput, dropped: number): boolean {
   return judged.books.dropped > mayBeMissing(judged) && dropped > mayBeMissing(judged) / 2;
+}
+
+/**
+ * Returns how much of a count belongs to the regions that got no responses while others did, and names these regions.
+ * The target is to blame only for the `rest`.
+ */
+export function inOutages(
+  { nodes, outages = [] }: VerdictInput,
+  countOf: (node: VerdictInput['nodes'][number]) => number,
+): { readonly regions: readonly string[]; readonly count: number; readonly rest: number } {
+  const cutOff = outages.filter(({ kind }) => kind === 'unanswered').map(({ region }) => region);
+  const own = nodes.filter((node) => cutOff.includes(node.region) && countOf(node) > 0);
+  const total = (some: typeof nodes): number => some.reduce((sum, node) => sum + countOf(node), 0);
+  return { regions: [...new Set(own.map(({ region }) => region))], count: total(own), rest: total(nodes) - total(own) };
 }
 
 export const ofAll = (part: number, whole: number): string => `${formatCount(part)} of ${formatCount(whole)}`;

@@ -3,18 +3,18 @@ import { phases } from '../measure/phases.ts';
 import { shortageNames, shortages } from '../measure/shortages.ts';
 import { lateAboveMs } from '../measure/usage.ts';
 import type { RunReport, Verdict } from '../result/schema/report.ts';
-import { judgeDelays, type JudgedDelays } from './delays.ts';
-import { inFlightCause } from './findings/verdict-text.ts';
+import { judgeDelays, regionsBehindStall, type JudgedDelays } from './delays.ts';
+import { dropReasons, regionsBehindDrops } from './drops.ts';
+import { unansweredText } from './findings/outages.ts';
 import { isOftenSaturated, processorReasons } from './processor-limit.ts';
 import {
   afterStall,
-  isCauseOfDrops,
+  inOutages,
   longestLoopDelayMs,
   maxLateShare,
   maxMissingShare,
   mayBeMissing,
   ofAll,
-  plannedOf,
   reasonsOf,
   sumOf,
   usagesOf,
@@ -34,13 +34,15 @@ export function verdictOf(judged: VerdictInput, loads: readonly JudgedLoad[] = [
   const delays = judgeDelays(judged, loads);
   const { reasons: own, isOnlyInFlight } = limitedReasons(judged, loads, delays);
   const limited = [...own, ...delays.stallReasons];
-  const texts = [...delays.notes, ...overlapNotes(judged)];
+  const texts = [...delays.notes, ...overlapNotes(judged), ...lateStopNotes(judged)];
   const notes = texts.length > 0 && { notes: texts };
   if (missing.length > 0) return { kind: 'degraded', reasons: [...missing, ...limited], ...notes };
   if (limited.length === 0) return { kind: judged.run.ended === null ? 'running' : 'valid', reasons: [], ...notes };
   const isInFlight = judged.run.rules !== undefined && isOnlyInFlight;
-  const limitedBy = own.length === 0 ? 'stall' : isInFlight ? 'inFlight' : null;
-  return { kind: 'generator-limited', reasons: limited, ...(limitedBy && { limitedBy }), ...notes };
+  const limitedBy: Verdict['limitedBy'] = own.length === 0 ? 'stall' : isInFlight ? 'inFlight' : undefined;
+  const regions = limitedBy === 'stall' ? regionsBehindStall(judged) : regionsBehindDrops(judged, loads);
+  const cause = limitedBy && { limitedBy, ...(regions.length > 0 && { regions }) };
+  return { kind: 'generator-limited', reasons: limited, ...cause, ...notes };
 }
 
 const overlapNotes = ({ possibleOverlaps = [] }: VerdictInput): readonly string[] =>
@@ -49,6 +51,15 @@ const overlapNotes = ({ possibleOverlaps = [] }: VerdictInput): readonly string[
       `node ${node} could not be reached when its users moved at ${inSeconds(atMs)}, so their last iterations there may ` +
       'have overlapped with their first ones on other nodes',
   );
+
+function lateStopNotes({ lateStops = [] }: VerdictInput): readonly string[] {
+  if (lateStops.length === 0) return [];
+  const nodes = `${lateStops.length === 1 ? 'node' : 'nodes'} ${lateStops.map(({ node }) => node).join(', ')}`;
+  const until = inSeconds(Math.max(...lateStops.map(({ untilMs }) => untilMs)));
+  return [
+    `the stop did not reach ${nodes} in time (cut off, or older than 0.5.0), so load may have been sent until ${until}`,
+  ];
+}
 
 function abortReason({ ended }: RunReport['run']): string {
   return ended === 'stopped' ? 'it was stopped' : (ended ?? 'no reason given');
@@ -68,7 +79,10 @@ function limitedReasons(
   });
   const waited = sumOf(judged, 'waitedForSocket');
   const shed = reasonsOf(loads, (load) => [dropReasons(judged, load).shed]);
-  const overLimit = reasonsOf(loads, (load) => [dropReasons(judged, load).overLimit]);
+  const overLimit = reasonsOf(loads, (load) => {
+    const { byOutage, byTarget } = dropReasons(judged, load);
+    return [byOutage, byTarget];
+  });
   const held = reasonsOf(loads, (load) => (isHeldByOverload(load) ? heldReasons(load) : []));
   const notStarted = sumOf(judged, 'usersNotStarted');
   const lacksUsers = notStarted * judged.run.durationMs > (books.plannedUserMs ?? Infinity) * maxLateShare;
@@ -116,24 +130,6 @@ function localCause(judged: VerdictInput): string {
   const reason = judged.allSteps.errorReasons.get('local_error');
   if (shortage === null && reason !== undefined) return `on a generating machine: ${reason}`;
   return `because ${shortage ?? unknownShortage}`;
-}
-
-/** Explains the dropped iterations of a load: those that generators shed, and those above the limit in flight. */
-function dropReasons(judged: VerdictInput, load: JudgedLoad): Record<'shed' | 'overLimit', string | false> {
-  const { dropped } = load.books;
-  const reason = (count: number, why: string): string | false =>
-    isCauseOfDrops(load, count) &&
-    `${ofAll(count, plannedOf(load.books))} planned iterations ${were(count)} dropped because ${why}`;
-  const tooSlow = 'the generators could not keep up';
-  const tooMany = `the maximum number was already in flight (${inFlightCause(load.run, load.name !== undefined)})`;
-  // Generators count what they shed for all loads together, so the part of one load may be unknown.
-  const allShed = Math.min(sumOf(judged, 'shed'), judged.books.dropped);
-  const [least, most] = [Math.max(0, allShed - (judged.books.dropped - dropped)), Math.min(allShed, dropped)];
-  if (least < most) return { shed: reason(dropped, `${tooSlow}, or because ${tooMany}`), overLimit: false };
-  return {
-    shed: reason(most - afterStall(judged, 'shedAfterStall'), tooSlow),
-    overLimit: reason(dropped - most, tooMany),
-  };
 }
 
 /** Returns at least one reason why generators fell behind although they were never saturated for a whole second. */
@@ -236,9 +232,14 @@ function missingIterationReasons(judged: VerdictInput): readonly string[] {
       run.rules === undefined
         ? 'their times are missing, so the percentiles look better than they should'
         : 'their open requests count with the time that they had waited';
+    const { regions, count } = inOutages(judged, (node) => (node.lost === null ? node.inFlight : 0));
+    const cause =
+      count >= givenUp
+        ? unansweredText(regions)
+        : 'the target hangs, config.gracefulStop is too short, or their node was stopped';
     reasons.push(
       `${ofAll(givenUp, books.fired)} iterations ${were(givenUp)} still unanswered when the time to finish them ran out: ` +
-        `${effect} (the target hangs, config.gracefulStop is too short, or their node was stopped)`,
+        `${effect} (${cause})`,
     );
   }
   if (settled && !books.balanced)

@@ -14,7 +14,7 @@ import * as sections from './sections.ts';
 import { script } from './script.ts';
 import { foldingStyle, stepTable } from './step-table.ts';
 import { note, shortTable, table } from './table.ts';
-import { regionRows, type StepRow, stepRows } from '../tables/steps.ts';
+import { type StepRow, stepRows } from '../tables/steps.ts';
 import { assertionTable } from '../tables/details.ts';
 import { errorTable, storyTable, thresholdTable } from '../tables/run.ts';
 
@@ -96,7 +96,7 @@ function partsOf(report: RunReport, steps: readonly StepRow[], plan: ShownPlan):
     axis.marks.length > 0
       ? { title: 'Story of the run', content: shortTable(storyTable(story), rowsShown) }
       : { title: 'Story of the run', content: table(storyTable(story)), isOpen: false },
-    { title: 'Regions', content: stepTable(report, 'Region', regionRows(report), axis) },
+    { title: 'Regions', content: sections.regions(report, axis) },
     { title: 'Nodes', content: sections.nodes(report), isOpen: false },
     ...last,
   ];

@@ -10,8 +10,12 @@ import { chartsOf } from '../series-choice.ts';
 import { series } from '../series.ts';
 import { accountingTable, nodeTable } from '../tables/run.ts';
 import { usageTable } from '../tables/usage.ts';
-import { activityOf } from '../activity.ts';
+import { activityOf, p95Lines } from '../activity.ts';
 import { loadTable } from '../tables/loads.ts';
+import { distanceParts, distanceSegments, distanceTable } from '../content/distance.ts';
+import { regionRows } from '../tables/steps.ts';
+import { key, painted } from './chart.ts';
+import { stepTable } from './step-table.ts';
 
 /** The sections of the HTML report. Each returns null if it has nothing to show. */
 
@@ -55,6 +59,32 @@ export function loads(report: RunReport, axis: TimeAxis): Markup | null {
   const chart =
     activity && lineChart(axis, activity.periods, activity.title, activity.lines, { lanes: activity.lanes });
   return markup`${chart}${table(loadTable(report))}`;
+}
+
+export function regions(report: RunReport, axis: TimeAxis): Markup | null {
+  const rows = regionRows(report);
+  if (rows.length === 0) return null;
+  const slowestFirst = rows.toSorted((one, other) => (other.response?.p95 ?? 0) - (one.response?.p95 ?? 0));
+  const timed = slowestFirst.map(({ name, timeline = [] }) => ({ name, timeline }));
+  const [periods = []] = timed.map(({ timeline }) => timeline).sort((one, other) => other.length - one.length);
+  const lines = p95Lines(timed);
+  const title = `p95 of ${lines.length < rows.length ? `the ${lines.length} slowest regions` : 'each region'}`;
+  const chart = periods.length > 1 ? lineChart(axis, periods, title, lines) : null;
+  return markup`${stepTable(report, 'Region', rows, axis)}${distance(report)}${chart}`;
+}
+
+function distance(report: RunReport): Markup | null {
+  const content = distanceTable(report);
+  if (content.rows.length === 0) return null;
+  const bars = content.rows.map(({ item }) => {
+    const parts = distanceSegments(item).map(
+      ({ color, x, width }) =>
+        markup`<rect ${painted(color)} x="${x}" width="${width}" height="14" fill="currentColor"></rect>`,
+    );
+    return markup`<svg class="phases" aria-hidden="true" width="100%" height="14">${parts}</svg>`;
+  });
+  const legend = distanceParts.map(({ name, color }) => key(name, color));
+  return markup`<h3>${content.title}</h3><p class="legend">${legend}</p>${table(content, { bars })}`;
 }
 
 export function nodes(report: RunReport): Markup | null {

@@ -17,6 +17,7 @@ import { accountingTable, errorTable, nodeTable, thresholdTable } from '../table
 import { figure, type Table, tableOf } from '../tables/table.ts';
 import { usageTable } from '../tables/usage.ts';
 import { loadTable } from '../tables/loads.ts';
+import { distanceBar, distanceLegend, distanceTable } from '../content/distance.ts';
 
 /** Every Markdown report starts with this line, so a bot can use it to find its earlier comment. */
 export const markdownStart = '<!-- tutti.report/1 -->\n';
@@ -54,6 +55,7 @@ function body(report: RunReport, rows: number): readonly string[] {
     ...open(loadTable(report)),
     ...section('Steps', stepTable(report, rows)),
     ...[...featureTables(report), outcomeTable(report), errorTable(report), assertionTable(report)].flatMap(open),
+    ...open(distanceWithBars(report)),
     ...closed(exampleTable(report)),
     ...closed(phaseTable(phaseRowsOf(report, rows))),
     ...closed({ ...slowestTable(report), note: null }),
@@ -66,6 +68,18 @@ function body(report: RunReport, rows: number): readonly string[] {
       ...accounting,
     ]),
   ];
+}
+
+const barWidth = 20;
+
+function distanceWithBars(report: RunReport): Table {
+  const table = distanceTable(report);
+  const rows = table.rows.map((row) => ({
+    ...row,
+    cells: [...row.cells, distanceBar(row.item, barWidth)],
+    tones: [...row.tones, null],
+  }));
+  return { ...table, columns: [...table.columns, { title: distanceLegend, kind: 'text' }], rows };
 }
 
 function stepTable(report: RunReport, rows: number): readonly string[] {

@@ -49,6 +49,7 @@ export function runMetrics(report: RunReport, measured?: Measured): readonly Met
     ...kinds.flatMap(({ counters }) => counters).map((each) => stepCounter(report, each)),
     ...kinds.flatMap(({ gauges = [] }) => gauges).map((each) => gaugeOf(report, each)),
     ...loadMetrics(report),
+    ...roundTripMetrics(report),
     ...(measured === undefined ? [] : measuredMetrics(measured)),
   ].map(ofRun);
 }
@@ -154,7 +155,7 @@ function loadMetrics({ loads, run }: RunReport): readonly NumberMetric[] {
     ),
     gauge(
       'load_active_seconds',
-      'Time for which a load has been on',
+      'Time for which a load has been active',
       byLoad(({ fromMs, toMs }) => (toMs - fromMs) / 1_000),
     ),
     gauge('load_users', 'Virtual users that were active in the last second', latest('users')),
@@ -258,6 +259,14 @@ function explanations(report: RunReport): readonly NumberMetric[] {
     }),
     stepCounter(report, unansweredCounter),
   ];
+}
+
+function roundTripMetrics({ regions }: RunReport): readonly NumberMetric[] {
+  const samples = regions.flatMap(({ region, roundTripMs }) =>
+    roundTripMs === undefined ? [] : [{ labels: { region }, value: roundTripMs / 1_000 }],
+  );
+  const help = 'The fastest TCP handshake with the target';
+  return samples.length === 0 ? [] : [gauge('target_round_trip_seconds', help, { labelNames: ['region'], samples })];
 }
 
 function groupMetrics(report: RunReport): readonly NumberMetric[] {

@@ -5,7 +5,7 @@ import type { Period } from '../../load/result/schema/report.ts';
 import type { NamedStep } from '../../load/result/steps.ts';
 import { compactTime, formatTime, type TimeName, type Times } from '../../load/result/times.ts';
 import { perSecond } from '../series.ts';
-import { type Counts, failedColumn, failedShareColumn, requestsColumn } from './requests.ts';
+import { type Counts, failedColumn, failedShareColumn, requestsColumn, roundTripColumns } from './requests.ts';
 import {
   type Column,
   columnsOfPart,
@@ -25,6 +25,7 @@ type Timed = Counts & { readonly response: Times | null };
 /** The requests of a step or a region. */
 export interface LiveRow extends Timed {
   readonly title: string;
+  readonly roundTripMs?: number | undefined;
   /** Null if nothing was measured in the last seconds. */
   readonly recent: Period | null;
 }
@@ -67,7 +68,12 @@ export function liveRequestTable<Item extends LiveRow>(
 ): Table<Item> {
   const rate = figure('Requests/s', rateOf, { value: (period) => perSecond(period.requests, period) });
   const recent = recently([rate, waitingColumn, failedColumn, ...times(['p99'], formatTime)]);
-  const whole = [requestsColumn, { ...failedColumn, isKey: true }, ...times(['p50', 'p95', 'p99', 'max'], formatTime)];
+  const whole: readonly Column<LiveRow>[] = [
+    requestsColumn,
+    { ...failedColumn, isKey: true },
+    ...roundTripColumns(rows),
+    ...times(['p50', 'p95', 'p99', 'max'], formatTime),
+  ];
   const figures = isLive ? [...inGroup('Last seconds', recent), ...inGroup('Whole run', whole)] : whole;
   return tableOf<Item>(`${heading}s`, rows, [titleColumn(heading), ...figures]);
 }

@@ -34,7 +34,7 @@ export const loadColumns = {
   ),
 } as const satisfies Record<string, Column<LoadReport>>;
 
-/** Says when each load was on, and what it reached. Has no rows if the result has no `loads`. */
+/** Says when each load was active, and what it reached. Has no rows if the result has no `loads`. */
 export function loadTable({ loads = [] }: RunReport): Table<LoadReport> {
   const isPaced = loads.some(({ overruns }) => overruns !== undefined);
   const columns = Object.values(loadColumns).filter((column) => isPaced || column !== loadColumns.overruns);

@@ -1,4 +1,4 @@
-import { formatCount, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import { formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import { requestRateOf } from '../../load/result/rates.ts';
 import type { Breakdown, Percentiles, Period, RegionReport, RunReport } from '../../load/result/schema/report.ts';
 import { groupsOf, type NamedStep, statusesText, stepsOf } from '../../load/result/steps.ts';
@@ -12,6 +12,8 @@ export interface Requests extends Breakdown {
   readonly failed: number;
   /** Null if an older node made the report and did not compute percentiles for these requests. */
   readonly response: Percentiles | null;
+  /** Only a region has one. */
+  readonly roundTripMs?: number | undefined;
 }
 
 export type Counts = Pick<Period, 'requests' | 'failed' | 'notBuilt'>;
@@ -29,6 +31,15 @@ export const failedColumn = figure<Counts>(
 /** A narrower form of `failedColumn`, for terminals. */
 export const failedShareColumn: Column<Counts> = { ...failedColumn, cell: failedShare };
 
+type Distant = Pick<Requests, 'roundTripMs'>;
+
+/** Returns the column of round trips, or nothing if no row has one. */
+export function roundTripColumns(rows: readonly Distant[]): readonly Column<Distant>[] {
+  if (rows.every(({ roundTripMs }) => roundTripMs === undefined)) return [];
+  const cell = ({ roundTripMs }: Distant): string => (roundTripMs === undefined ? '-' : formatMs(roundTripMs));
+  return [figure('Round trip', cell, { value: ({ roundTripMs }) => roundTripMs ?? null })];
+}
+
 export const requestsOfRun = ({ totals }: RunReport): RunReport['totals'] & Requests => ({
   ...totals,
   failed: totals.failedRequests,
@@ -38,8 +49,10 @@ export function requestsOfRegion(region: RegionReport): Requests {
   const steps = stepsOf(region);
   return {
     ...region.totals,
-    requests: steps.reduce((sum, step) => sum + step.requests, 0),
-    failed: steps.reduce((sum, step) => sum + step.failed, 0),
+    roundTripMs: region.roundTripMs,
+    // Older results have no totals, and the live view has no steps.
+    requests: region.totals?.requests ?? steps.reduce((sum, step) => sum + step.requests, 0),
+    failed: region.totals?.failedRequests ?? steps.reduce((sum, step) => sum + step.failed, 0),
     response: region.totals?.response ?? null,
   };
 }
@@ -68,6 +81,7 @@ export function requestTable<Item extends RequestRow>(
       value: (row) => requestRateOf(row, run),
     }),
     { ...failedColumn, isKey: true },
+    ...roundTripColumns(rows),
     ...timeColumns(({ response }: RequestRow) => response, 'p95'),
   ]);
 }

@@ -14,7 +14,7 @@ interface SummaryRow {
   readonly requests?: number;
   /** The requests that began during the load. The rate is computed from this count. */
   readonly duringLoad?: number | undefined;
-  /** The time for which the load was on, if it is not that of the run. */
+  /** The time for which the load was active, if it is not that of the run. */
   readonly durationMs?: number | undefined;
   readonly times?: Times;
 }

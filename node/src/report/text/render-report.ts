@@ -19,6 +19,7 @@ import { tableLines, withoutMinorColumns } from './table.ts';
 import { compactLoadTable } from './load-table.ts';
 import { warningsOf } from '../content/summary.ts';
 import { profileText } from '../title.ts';
+import { regionSection } from './region-section.ts';
 
 export interface TextOptions {
   /** Whether to use ANSI colours. The caller checks NO_COLOR and whether it writes to a terminal. */
@@ -109,6 +110,7 @@ const allSections = (report: RunReport): readonly Section[] => [
   tableSection(compactLoadTable(report)),
   iterationCounts,
   majorityGaps,
+  regionSection,
   nodes,
   usage,
   events,
@@ -132,8 +134,9 @@ function explanations(report: RunReport): readonly Section[] {
     (lacksNodes || (isDegraded && report.nodes.length > 1)) && nodes,
     isLimited && verdict.limitedBy === undefined && usage,
     (isDegraded || verdict.limitedBy === 'stall' || loadChanges.length > 0) && events,
-    verdict.limitedBy === 'inFlight' && ((...given) => phaseSection(...given, maxPhaseRows.brief)),
+    verdict.limitedBy === 'inFlight' && !verdict.regions && ((...given) => phaseSection(...given, maxPhaseRows.brief)),
     loads.length > 1 && tableSection(compactLoadTable(report)),
+    regionSection,
     // A stream is judged by the time to its first event, which the table of steps lacks.
     tableSection(stream.table!(stepsOf(report))),
   ];

@@ -85,11 +85,12 @@ export const eventNames = {
   loadChanged: 'Load changed',
   stopped: 'Stopped',
   stall: 'Stall',
+  outage: 'Outage',
 } as const satisfies Record<TimelineEvent['kind'], string>;
 
 /** Returns the CSS class that colours an event. */
 export const eventTone = ({ kind }: TimelineEvent): string =>
-  kind === 'nodeLost' || kind === 'noMajority' || kind === 'stall' ? 'bad' : 'muted';
+  ['nodeLost', 'noMajority', 'stall', 'outage'].includes(kind) ? 'bad' : 'muted';
 
 /** The line of an event at `x`, and the `width` of its label, in pixels. */
 interface Mark {

@@ -11,6 +11,10 @@ import { figure, tableOf, text } from '../../report/tables/table.ts';
 import { connectionsText, usageTable } from '../../report/tables/usage.ts';
 import { StepTable } from './step-table.ts';
 import { TableCard } from './table.ts';
+import { onDemand } from '../parts.ts';
+import type { DistanceProps } from './distance.ts';
+
+const Distance = onDemand<DistanceProps>('The distances', async () => (await import('./distance.ts')).Distance);
 
 interface Props {
   readonly run: ShownRun;
@@ -26,6 +30,7 @@ export function Tables({ run, lastMs }: Props & { readonly lastMs: number }): Co
     h(Errors, { run }),
     h(TableCard, { table: assertionTable(report) }),
     report.regions.length > 1 && h(StepTable, { run, heading: 'Region', lastMs }),
+    report.regions.length > 1 && h(Distance, { report }),
     h(Usage, { report }),
   );
 }

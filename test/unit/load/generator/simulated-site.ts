@@ -6,13 +6,14 @@ import type { Network } from '../../../../node/src/load/generator/http/network.t
 import { timeToFinishMs } from '../../../../node/src/load/plan/graceful-stop.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import type {
+  EncodedInterval,
   EncodedMeasurements,
   IterationCounts,
   StepMeasurements,
 } from '../../../../node/src/load/measure/measurements.ts';
 import { addMeasurements, createMeasurements, sumOfSteps } from '../../../../node/src/load/measure/merge.ts';
 import { encodeMeasurements, intervalToJson } from '../../../../node/src/load/measure/encoding/encoding.ts';
-import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport, type ReportInput } from '../../../../node/src/load/result/build/build-report.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
 import type { Usage } from '../../../../node/src/load/measure/usage.ts';
@@ -109,11 +110,13 @@ export interface SimulatedRun {
   readonly requestsPerSecond: readonly number[];
   /** What the generator reported. */
   readonly intervals: readonly (IterationCounts & Usage)[];
+  readonly sent: readonly EncodedInterval[];
   readonly steps: StepMeasurements;
   /** When a threshold would have stopped the run. */
   readonly stopMs: number | null;
   readonly encoded: EncodedMeasurements;
   total(field: keyof (IterationCounts & Usage)): number;
+  reportInput(): ReportInput;
   report(): RunReport;
 }
 
@@ -131,6 +134,7 @@ export function runAgainst(
   const plan = { ...given, baseUrl: 'https://127.0.0.1', skipTlsVerify: true };
   const machine = new Machine(site);
   const intervals: SimulatedRun['intervals'][number][] = [];
+  const sent: EncodedInterval[] = [];
   const measurements = createMeasurements(plan);
   const result = new StandaloneResult(plan, { id: 'run', planHash: '' });
   let stopMs: number | null = null;
@@ -144,7 +148,8 @@ export function runAgainst(
       emit: (interval) => {
         intervals.push({ ...interval.books, ...interval.usage! });
         addMeasurements(measurements, interval.measurements);
-        result.add(intervalToJson(interval));
+        sent.push(intervalToJson(interval));
+        result.add(sent.at(-1)!);
         if (result.thresholdToStopAt() !== null) stopMs ??= (interval.number + 1) * 1_000;
       },
     },
@@ -164,14 +169,17 @@ export function runAgainst(
   const graceMs = timeToFinishMs(plan, ended);
   engine.drain(leavesAtMs ?? endMs, endMs + graceMs);
   machine.clock.advanceTo(endMs + graceMs + 1_000);
+  const reportInput = (): ReportInput => result.reportInput({ state: 'finished', ended, endMs });
   return {
+    sent,
     connections: machine.connections,
     requestsPerSecond: machine.requestsPerSecond,
     intervals,
     stopMs,
     encoded: encodeMeasurements(measurements),
     steps: sumOfSteps(measurements),
-    report: () => buildReport(result.reportInput({ state: 'finished', ended, endMs })),
+    reportInput,
+    report: () => buildReport(reportInput()),
     total: (field) => intervals.reduce((sum, interval) => sum + (interval[field] ?? 0), 0),
   };
 }

@@ -10,6 +10,7 @@ import { stallsText } from './stalls.ts';
 import { flatteredThresholds, thresholdFailure } from './thresholds.ts';
 import { isDoubtful, runTimeText } from './verdict-text.ts';
 import { clip } from '../../plan/values/units.ts';
+import { outageTexts } from './outages.ts';
 
 /** How a run went. The texts contain names from the plan, so the caller must escape them for its output format. */
 export interface Headline {
@@ -95,6 +96,7 @@ function outcomeOf(report: RunReport): Headline {
   const findings = [
     ...failures,
     ...thresholds.filter(({ stoppedRun }) => stoppedRun).map(({ text }) => `the run was stopped because of ${text}`),
+    ...outageTexts(report),
     flattered,
     failed?.text ?? null,
     stalled,
@@ -110,6 +112,7 @@ function outcomeOf(report: RunReport): Headline {
   if (run.ended === null) {
     if (failures.length > 0) return headline('Failing', 'bad');
     if (isDoubtful(verdict)) return headline('In progress', 'warning', doubt);
+    if (report.outages) return headline('In progress', 'warning');
     if (failed === null) return headline('In progress', 'neutral', 'nothing has failed so far');
     return headline('In progress', isWorrying ? 'warning' : 'neutral');
   }
@@ -122,6 +125,7 @@ function outcomeOf(report: RunReport): Headline {
   const judged = thresholds.filter(({ passed }) => passed === true).length;
   const word = judged === 0 ? 'Completed' : 'Passed';
   if (isWorrying) return headline(`${word} with failures`, 'warning');
+  if (report.outages) return headline(`${word} with outages`, 'warning');
   if (stalled !== null)
     return { ...headline(`${word} with stalls`, 'warning', stalled), notes: failed ? [failed.text] : [] };
   if (judged === 0)

@@ -1,10 +1,11 @@
 import type { RunEvent, RunReport, Stall } from '../../result/schema/report.ts';
 import { formatCount, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
 import { attemptNoun } from '../../result/steps.ts';
+import { outageText } from './outages.ts';
 
-/** An event of the run, or a stall of its target. */
+/** An event of the run, a stall of its target, or an outage of a region. */
 export interface TimelineEvent extends Omit<RunEvent, 'kind'> {
-  readonly kind: RunEvent['kind'] | 'stall';
+  readonly kind: RunEvent['kind'] | 'stall' | 'outage';
 }
 
 const lengthOf = ({ fromMs, toMs }: Stall): number => toMs - fromMs;
@@ -15,9 +16,9 @@ const stallText = (stall: Stall, noun: string): string =>
 /** The charts mark all stalls, but listing more than this many would bury the other events. */
 const maxStallsListed = 10;
 
-/** Returns the events and the longest stalls, in chronological order. One more event counts the other stalls. */
+/** Returns the events, outages and longest stalls, in chronological order. One more event counts the other stalls. */
 export function eventsOf(report: RunReport): readonly TimelineEvent[] {
-  const { events = [], stalls = [] } = report;
+  const { events = [], stalls = [], outages = [] } = report;
   const byLength = stalls.toSorted((one, other) => lengthOf(other) - lengthOf(one));
   const longest = byLength.slice(0, stalls.length > maxStallsListed ? maxStallsListed - 1 : maxStallsListed);
   const others = stalls.filter((stall) => !longest.includes(stall));
@@ -25,6 +26,9 @@ export function eventsOf(report: RunReport): readonly TimelineEvent[] {
   const listed = longest.map((stall) => eventOf(stall, stallText(stall, attemptNoun(report))));
   if (others.length > 0)
     listed.push(eventOf(others[0]!, `the first of ${formatCount(others.length)} further stalls, which are not listed`));
+  // The nodes of a lost region have events of their own.
+  for (const outage of outages.filter(({ kind }) => kind !== 'lost').slice(0, maxStallsListed))
+    listed.push({ atMs: outage.fromMs, kind: 'outage', text: outageText(outage) });
   return [...events, ...listed].sort((one, other) => one.atMs - other.atMs);
 }
 

@@ -1,6 +1,7 @@
 import type { RunReport, Verdict } from '../../result/schema/report.ts';
 import { formatRunTime } from '../../../lib/text/format-number.ts';
 import { planLimits } from '../../plan/limits.ts';
+import { unansweredText } from './outages.ts';
 
 /**
  * The verdict in words. It describes the measurements and not the target, so it has no colour of its own. The texts
@@ -45,7 +46,7 @@ export function inFlightCause({ rules = 2 }: RunReport['run'], hasSeveralLoads: 
 function wordsOf({
   run,
   loads = [],
-  verdict: { kind, limitedBy },
+  verdict: { kind, limitedBy, regions },
 }: RunReport): readonly [title: string, meaning: string] {
   if (kind === 'aborted') return ['ABORTED before the start', meanings.aborted];
   const word = kind === 'running' ? 'VALID' : kind.toUpperCase();
@@ -53,7 +54,8 @@ function wordsOf({
     inFlight: inFlightCause(run, loads.length > 1),
     stall: 'a stall of the target kept the load from being sent as planned',
   };
-  const meaning = limitedBy === undefined ? meanings[kind] : limits[limitedBy];
+  const outage = regions && `${unansweredText(regions)}, which kept the load from being sent as planned`;
+  const meaning = outage ?? (limitedBy === undefined ? meanings[kind] : limits[limitedBy]);
   // While the run is in progress, the verdict can still change.
   if (run.ended === null) return [`${word} SO FAR`, meaning];
   if (run.ended !== 'stopped' || run.durationMs >= run.plannedDurationMs) return [word, meaning];

@@ -1,7 +1,7 @@
 import { zeroCounts } from '../../measure/measurements.ts';
 import { addCounts } from '../../measure/merge.ts';
 import { usageReport } from '../../measure/node-usage.ts';
-import type { IterationReport, NodeReport, RunReport } from '../schema/report.ts';
+import type { IterationReport, NodeReport, RegionReport, RunReport } from '../schema/report.ts';
 import { loadOf, uniqueDataOf, type ReportInput, type ReportNode } from './report-input.ts';
 
 /**
@@ -35,6 +35,11 @@ export function connectionsOf({ nodes, mostConnections = 0 }: ReportInput): Pick
   const opened = all.reduce((sum, usage) => sum + usage.connectionsOpened, 0);
   const mostOpen = all.reduce((most, usage) => Math.max(most, usage.mostConnections), mostConnections);
   return { connections: { opened, mostOpen } };
+}
+
+export function roundTripOf(region: string, { nodes }: ReportInput): Pick<RegionReport, 'roundTripMs'> {
+  const allUs = nodes.flatMap((node) => (node.region === region ? (node.usage?.total.roundTripUs ?? []) : []));
+  return allUs.length === 0 ? {} : { roundTripMs: Math.min(...allUs) / 1_000 };
 }
 
 function usageOf(

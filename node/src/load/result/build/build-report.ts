@@ -2,16 +2,15 @@ import type { Threshold } from '../../plan/thresholds.ts';
 import { heldLoadOf } from '../../judge/capacity/held-load.ts';
 import type { StepMeasurements } from '../../measure/measurements.ts';
 import { addMeasurements, createMeasurements, sumOfSteps } from '../../measure/merge.ts';
-import type { RunReport, Stall } from '../schema/report.ts';
-import { connectionsOf, nodesOf } from './build-nodes.ts';
+import type { RunReport } from '../schema/report.ts';
+import { connectionsOf, nodesOf, roundTripOf } from './build-nodes.ts';
 import { neverRan, tooShortFor, withLoadTimes } from './build-rates.ts';
 import { regionTotals, scenariosOf, subtotalsOf, totalsOf, withExamples } from './build-steps.ts';
-import { loadOf, type ReportInput } from './report-input.ts';
+import type { ReportInput } from './report-input.ts';
 import { judgeThresholds } from '../../judge/thresholds/judge.ts';
 import { samplesOf } from '../../judge/thresholds/windows.ts';
 import { withBatches, withTimelines } from './periods.ts';
-import { stallsOf } from '../../measure/timeline/stalls.ts';
-import type { Series } from '../../measure/timeline/timeline.ts';
+import { stallsAndOutages } from './build-stalls.ts';
 import { verdictsOf } from './build-verdicts.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
@@ -25,9 +24,9 @@ export function buildReport(input: ReportInput): RunReport {
   const rated = withLoadTimes({ totals, scenarios, regions: summary.regions }, input);
   const timed = withTimelines(rated, input.timeline, seconds);
   const figures = { totals: rated.totals, scenarios: timed.scenarios };
-  const stalls = stallsUntil(seconds, input, usualMs);
+  const { stalls, outages } = stallsAndOutages(input, usualMs, seconds);
   const thresholds = judgeThresholds(input.plan, samples, { ...input, durationMs: input.run.durationMs });
-  const { verdict, ...accounts } = verdictsOf(input, { ...summary, thresholds }, seconds);
+  const { verdict, ...accounts } = verdictsOf({ ...input, outages }, { ...summary, thresholds }, seconds);
   const { possibleOverlaps = [] } = input;
   return {
     schema: 'tutti.report/1',
@@ -45,9 +44,10 @@ export function buildReport(input: ReportInput): RunReport {
     ...tooShortFor(input, scenarios),
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),
-    regions: timed.regions,
+    regions: timed.regions.map((each) => ({ ...each, ...roundTripOf(each.region, input) })),
     ...accounts,
     ...(possibleOverlaps.length > 0 && { possibleOverlaps }),
+    ...(input.lateStops && { lateStops: input.lateStops }),
     nodes: nodesOf(input),
     missing: input.missing,
     withoutMajority: input.withoutMajority,
@@ -58,19 +58,8 @@ export function buildReport(input: ReportInput): RunReport {
     timeline: timed.timeline,
     events: input.events,
     ...(stalls.length > 0 && { stalls }),
+    ...(outages.length > 0 && { outages }),
   };
-}
-
-function stallsUntil(seconds: number, input: ReportInput, usualMs: readonly number[]): readonly Stall[] {
-  const { timeline, run, plan } = input;
-  const endsMs = plan.scenarios.flatMap((scenario, at) => scenario.steps.map(() => loadOf(input, at).toMs));
-  const shown = (series: Series): Series => series.filter(({ from }) => from < seconds);
-  const steps = usualMs.map((ms, step) => ({
-    series: shown(timeline.steps[step] ?? timeline.run),
-    usualMs: ms,
-    endMs: endsMs[step]!,
-  }));
-  return stallsOf(shown(timeline.run), steps, run.durationMs);
 }
 
 function judgesFailures(threshold: Threshold, scenarios: RunReport['scenarios']): boolean {

@@ -99,6 +99,7 @@ function partOf(input: ReportInput, load: ReportedLoad): ReportInput {
       measurements: { scenarios: schedule.scenarios.map((at) => measurements.scenarios[at]!) },
     })),
     withoutMajority: input.withoutMajority.filter((span) => span.fromMs < toMs && span.toMs > fromMs),
+    outages: (input.outages ?? []).filter((span) => span.fromMs < toMs && span.toMs > fromMs),
     possibleOverlaps: (input.possibleOverlaps ?? []).filter(
       ({ atMs }) => users !== null && fromMs < atMs && atMs < toMs,
     ),

@@ -265,6 +265,8 @@ export type ScenarioReport = TypeOf<typeof scenario>;
 
 export const region = object({
   region: text,
+  /** The fastest TCP handshake with the host of `baseUrl`. Omitted behind a proxy, and by older nodes. */
+  roundTripMs: optional(amount),
   scenarios: list(scenario),
   /** The requests of all steps. Reports of older nodes lack this field. */
   totals: optional(regionTotals),

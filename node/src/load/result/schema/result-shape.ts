@@ -47,6 +47,8 @@ const verdict = object({
   reasons: list(text),
   /** Present if a run is generator-limited only by the limit on iterations in flight, or only by a stalled target. */
   limitedBy: optional(openEnum<'inFlight' | 'stall'>()),
+  /** Present with `limitedBy` if the outages of these regions are the cause, and not the target. */
+  regions: optional(list(text)),
   /** Delays that do not count against the run. Omitted if there are none. */
   notes: optional(list(text)),
 });
@@ -270,6 +272,17 @@ const stall = object({ ...span, longestWaitMs: amount });
 /** A span of run time in which at least a tenth of the requests got no response for much longer than usual. */
 export type Stall = TypeOf<typeof stall>;
 
+const outage = object({
+  region: text,
+  ...span,
+  /** The region got no responses, or only responses that failed, or all of its nodes were out of contact. */
+  kind: openEnum<'unanswered' | 'failed' | 'lost'>(),
+  /** The regions that got successful responses meanwhile. */
+  served: list(text),
+});
+/** A span of run time in which one region failed, while the target served others. */
+export type Outage = TypeOf<typeof outage>;
+
 export const resultShape = object({
   schema: z.literal('tutti.report/1'),
   run,
@@ -306,6 +319,8 @@ export const resultShape = object({
   loads: optional(list(load)),
   /** The nodes that could not be reached when their users moved to other nodes. Omitted if there are none. */
   possibleOverlaps: optional(list(object({ node: text, atMs: z.number() }))),
+  /** The nodes that a stop did not reach in time, and until when they were allowed to send. */
+  lateStops: optional(list(object({ node: text, untilMs: z.number() }))),
   nodes: list(node),
   /** The ids or addresses of listed members that were not connected at the start. Late joiners are also in `nodes`. */
   missing: list(text),
@@ -330,6 +345,8 @@ export const resultShape = object({
   events: optional(list(event)),
   /** In chronological order. Omitted if there are none. */
   stalls: optional(list(stall)),
+  /** In chronological order. Omitted if there are none, and before version 4 of the rules. */
+  outages: optional(list(outage)),
 });
 /**
  * The result of a run, from `GET /result`, `tutti result --json` and `tutti run`. It is the same for standalone runs

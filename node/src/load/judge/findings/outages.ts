@@ -1,0 +1,51 @@
+import { formatCount, formatCounted, formatRunTime } from '../../../lib/text/format-number.ts';
+import { clip } from '../../plan/values/units.ts';
+import type { Outage, RunReport } from '../../result/schema/report.ts';
+
+/** The JSON result lists them all. */
+const maxRegionsNamed = 3;
+
+/** Returns, for example, "eu and us", or "a, b, c and 17 more". */
+function namesOf(regions: readonly string[]): string {
+  const more = regions.length > maxRegionsNamed ? [`${regions.length - maxRegionsNamed} more`] : [];
+  const names = [...regions.slice(0, maxRegionsNamed).map((region) => clip(region)), ...more];
+  return names.length === 1 ? names[0]! : `${names.slice(0, -1).join(', ')} and ${names.at(-1)!}`;
+}
+
+/** Returns, for example, "region asia got no responses". */
+export const unansweredText = (regions: readonly string[]): string =>
+  `${regions.length === 1 ? 'region' : 'regions'} ${namesOf(regions)} got no responses`;
+
+export function outageTitle({ region, kind }: Outage): string {
+  if (kind === 'unanswered') return unansweredText([region]);
+  return kind === 'lost'
+    ? `region ${clip(region)} was out of contact`
+    : `the requests of region ${clip(region)} failed`;
+}
+
+export const servedText = ({ served }: Outage): string => `the target served ${namesOf(served)}`;
+
+export const outageText = (outage: Outage): string =>
+  `${outageTitle(outage)} from ${formatRunTime(outage.fromMs)} to ${formatRunTime(outage.toMs)}, while ${servedText(outage)}`;
+
+export const outageAdvice = ({ kind }: Outage): string =>
+  kind === 'lost'
+    ? 'check the network and the machines of that region'
+    : `check ${kind === 'unanswered' ? 'the network of that region, and ' : ''}whether the target blocks its addresses`;
+
+/** Describes the longest outage of each region, as sentences without a full stop. */
+export function outageTexts({ outages = [] }: RunReport): readonly string[] {
+  const byLength = outages.toSorted((one, other) => other.toMs - other.fromMs - (one.toMs - one.fromMs));
+  const regions = [...new Set(byLength.map(({ region }) => region))];
+  const texts = regions.slice(0, maxRegionsNamed).map((region) => {
+    const own = byLength.filter((outage) => outage.region === region);
+    const count = own.length > 1 ? ` (the longest of ${formatCount(own.length)} outages)` : '';
+    return `${outageText(own[0]!)}${count}; ${outageAdvice(own[0]!)}`;
+  });
+  const more = regions.length - texts.length;
+  return more > 0 ? [...texts, `${formatCounted(more, 'more region')} had outages`] : texts;
+}
+
+/** Returns for how long a region has failed while others were served. */
+export const outageMs = ({ outages = [] }: RunReport, region: string): number =>
+  outages.reduce((sum, each) => sum + (each.region === region ? each.toMs - each.fromMs : 0), 0);
