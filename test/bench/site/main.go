@@ -43,6 +43,7 @@ const bucketWidth = 50 * time.Microsecond
 
 var (
 	requests, connections, resumed atomic.Int64
+	keyExchange                    atomic.Value
 	responseTimes                  [10 * time.Second / bucketWidth]atomic.Int64
 	firstRequest                   = sync.OnceValue(func() time.Time {
 		now := time.Now()
@@ -56,6 +57,10 @@ func main() {
 	listener, scheme := must(net.Listen("tcp", "127.0.0.1:0")), "http://"
 	if *authority != "" {
 		config := &tls.Config{Certificates: []tls.Certificate{issueCertificate()}, SessionTicketsDisabled: *fullOnly}
+		config.VerifyConnection = func(state tls.ConnectionState) error {
+			keyExchange.Store(state.CurveID.String())
+			return nil
+		}
 		if *useHTTP2 {
 			config.NextProtos = []string{"h2", "http/1.1"}
 		}
@@ -73,7 +78,7 @@ func main() {
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
 		say(map[string]any{
 			"requests": requests.Load(), "connections": connections.Load(), "resumed": resumed.Load(),
-			"p50": quantileMs(0.5), "p99": quantileMs(0.99),
+			"p50": quantileMs(0.5), "p99": quantileMs(0.99), "keyExchange": keyExchange.Load(),
 		})
 	}
 }

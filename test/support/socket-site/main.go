@@ -25,6 +25,7 @@ import (
 	"net/http"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gorilla/websocket"
@@ -43,6 +44,7 @@ var (
 )
 
 var (
+	keyExchange  atomic.Value
 	mutex        sync.Mutex
 	counts       = map[string]int{"requests": 0, "connections": 0}
 	firstRequest = sync.OnceFunc(func() { say(time.Now().UnixMilli()) })
@@ -55,6 +57,10 @@ func main() {
 	scheme := "http://"
 	if *authority != "" {
 		config, scheme = &tls.Config{Certificates: []tls.Certificate{issueCertificate()}}, "https://"
+		config.VerifyConnection = func(state tls.ConnectionState) error {
+			keyExchange.Store(state.CurveID.String())
+			return nil
+		}
 	}
 	if *protocol == "grpc" {
 		go serveGrpc(listener, config)
@@ -66,7 +72,14 @@ func main() {
 	say(scheme + listener.Addr().String())
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
 		mutex.Lock()
-		say(counts)
+		all := map[string]any{}
+		for name, count := range counts {
+			all[name] = count
+		}
+		if group := keyExchange.Load(); group != nil {
+			all["keyExchange"] = group
+		}
+		say(all)
 		mutex.Unlock()
 	}
 }
