@@ -1,6 +1,6 @@
 import { shortName } from '../../load/plan/values/units.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { capitalized, formatCount, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import { capitalized, formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import { hookFacts } from '../../load/judge/findings/setup-teardown.ts';
 import { attemptsOf, formatTime } from '../../load/result/times.ts';
 import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
@@ -13,6 +13,8 @@ export const planNameOf = ({ run }: RunReport): string => shortName(run.planName
 /** Lists the facts at the top of a report, such as its target, start and load. */
 export function factsOf(report: RunReport): readonly Fact[] {
   const { run, nodes, totals } = report;
+  // Several regions have a table with their round trips.
+  const roundTripMs = report.regions.length === 1 ? report.regions[0]!.roundTripMs : undefined;
   const nodeCount = new Set(nodes.map(({ node }) => node)).size;
   return Object.entries({
     Target: run.target ?? null,
@@ -24,6 +26,7 @@ export function factsOf(report: RunReport): readonly Fact[] {
     Load: run.load ?? null,
     Nodes: nodeCount === 0 ? null : formatCount(nodeCount),
     Connections: totals.connections === undefined ? null : connectionsText(totals.connections),
+    'Round trip': roundTripMs === undefined ? null : formatMs(roundTripMs),
     ...Object.fromEntries(
       [...hookFacts(report), ...kindFacts(report)].map(([label, text]) => [capitalized(label), text]),
     ),

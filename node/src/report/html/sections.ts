@@ -70,7 +70,7 @@ export function regions(report: RunReport, axis: TimeAxis): Markup | null {
   const lines = p95Lines(timed);
   const title = `p95 of ${lines.length < rows.length ? `the ${lines.length} slowest regions` : 'each region'}`;
   const chart = periods.length > 1 ? lineChart(axis, periods, title, lines) : null;
-  return markup`${stepTable(report, 'Region', rows, axis)}${distance(report)}${chart}`;
+  return markup`${chart}${stepTable(report, 'Region', rows, axis)}${distance(report)}`;
 }
 
 function distance(report: RunReport): Markup | null {

@@ -54,7 +54,7 @@ figcaption strong { margin-right: auto; font-size: 15px }
 svg { display: block; overflow: visible; print-color-adjust: exact }
 .lane { padding: 4px 14px 0 42px; color: var(--soft); font-size: 12px; overflow-wrap: anywhere }
 .lane svg { display: block; border-bottom: 1px solid var(--line) }
-#loads figure { margin-bottom: 12px }
+#loads figure, #regions > figure { margin-bottom: 12px }
 .plot br { display: none }
 .legend svg, figcaption svg { display: inline }
 .tips rect:hover { fill-opacity: .15 }

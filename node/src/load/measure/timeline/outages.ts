@@ -31,8 +31,19 @@ const failedIn = (span: Span): number =>
   errorsIn(span) - (span.errors.template_error ?? 0) - (span.errors.local_error ?? 0);
 const responsesIn = ({ responseUs }: Span): number => countOf(responseUs);
 const timeOf = ({ from, to }: Span): Time => ({ fromMs: from * 1_000, toMs: to * 1_000 });
-const during = (series: Series, time: Time): Series => series.filter((span) => overlap(timeOf(span), time));
 const hungAfter = (span?: Span): number => (span?.longWaitsUs ? countOf(span.longWaitsUs) : 0);
+
+/** Searches by halves, because a node builds a report every second, and may then look up each span of each region. */
+function during(series: Series, { fromMs, toMs }: Time): Series {
+  let [first, end] = [0, series.length];
+  while (first < end) {
+    const middle = (first + end) >> 1;
+    if (series[middle]!.to * 1_000 > fromMs) end = middle;
+    else first = middle + 1;
+  }
+  while (end < series.length && series[end]!.from * 1_000 < toMs) end++;
+  return series.slice(first, end);
+}
 
 function failedShareOf(spans: Series): number {
   const failed = sum(spans, failedIn) + hungAfter(spans.at(-1));
